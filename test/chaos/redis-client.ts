@@ -39,14 +39,17 @@ export class ConnectedClient implements RedisClient {
   readonly rng: Rng;
   /** It asks any of them. */
   readonly #ports: readonly number[];
+  readonly #onViolation: (violation: Violation) => void;
   readonly #connections = new Map<string, Promise<Resp3Client>>();
   #watching: Resp3Client | undefined;
   #isClosed = false;
   answered = 0;
 
-  constructor(rng: Rng, ports: readonly number[]) {
+  /** `onViolation` hears of answers that are wrong, whoever waits for them. */
+  constructor(rng: Rng, ports: readonly number[], onViolation: (violation: Violation) => void) {
     this.rng = rng;
     this.#ports = ports;
+    this.#onViolation = onViolation;
   }
 
   get nowMs(): number {
@@ -143,7 +146,8 @@ export class ConnectedClient implements RedisClient {
       return;
     }
     if (error !== undefined && errors?.expected?.test(text) !== true) {
-      throw new Violation(`${commands.join("; ").slice(0, 100)} was answered ${text}`);
+      const asked = commands.join("; ").slice(0, 100);
+      this.#onViolation(new Violation(`${asked} was answered ${text}`));
     }
     call.replies = take === undefined ? replies : take(replies);
     this.answered++;

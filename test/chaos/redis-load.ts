@@ -26,7 +26,7 @@ export class RedisLoad {
   ) {
     const ports = members.map(portOf);
     this.#clients = [...ports.map((port) => [port]), ports].map(
-      (asked, number) => new ConnectedClient(rngOf(number), asked),
+      (asked, number) => new ConnectedClient(rngOf(number), asked, onViolation),
     );
     this.#done = Promise.all(this.#clients.map((client) => this.#live(client).catch(onViolation)));
   }
@@ -52,9 +52,13 @@ export class RedisLoad {
   /** After the end, with all members up. Throws Violation. */
   async judge(members: readonly ChaosMember[], rng: Rng): Promise<void> {
     const [first, ...others] = members.map(portOf) as [number, ...number[]];
-    const observer = new ConnectedClient(rng, [first, ...others]);
+    const violations: unknown[] = [];
+    const observer = new ConnectedClient(rng, [first, ...others], (each) => violations.push(each));
     await this.#activities.settle(observer);
     await observer.close();
+    if (violations.length > 0) {
+      throw violations[0];
+    }
     this.#activities.check();
     for (const other of others) {
       await compareData(first, other);
