@@ -8,7 +8,7 @@ export const txnOpsDefault = 128;
 /** Longest lease, seconds (etcd MaxLeaseTTL). */
 export const leaseTtlSecondsMax = 9_000_000_000;
 /**
- * Committed but not applied entries beyond which proposals are refused (etcd's
+ * Committed but not applied entries beyond which proposals wait or are refused (etcd's
  * maxGapBetweenApplyAndCommitIndex).
  */
 export const applyBacklogEntriesMax = 5_000;

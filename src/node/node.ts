@@ -403,6 +403,7 @@ export class QuorateNode implements NodeHandle {
           this.#core.driver.reportUnreachable(to);
           this.#leadership.unreachable(to);
         },
+        hasRoomFor: (bytes) => this.#core.driver.raft.hasRoomFor(bytes),
         faultOf: (proposal) => this.#core.machine.state.applier.faultOf(proposal),
         proposalsRefused: (count) => this.#metrics.proposalsFailed.inc(count),
         isRemoved: (id) => this.#core.isRemovedForGood(id),

@@ -121,16 +121,20 @@ export class LeaderRole {
     }
   }
 
+  /** Whether proposals of so many bytes are taken. One always is, or it could never be. */
+  hasRoomFor(bytes: number): boolean {
+    const held = this.#uncommittedBytes;
+    return held === 0 || held + bytes <= this.#core.limits.uncommittedBytesMax;
+  }
+
   propose(data: Uint8Array): ProposeOutcome {
     if (this.#transferee !== noMember) {
       return { kind: "refused", reason: "transferring" };
     }
-    const bytes = this.#uncommittedBytes + data.length;
-    // One proposal is always taken, however large, or it could never be.
-    if (bytes > this.#core.limits.uncommittedBytesMax && this.#uncommittedBytes > 0) {
+    if (!this.hasRoomFor(data.length)) {
       return { kind: "refused", reason: "backlog" };
     }
-    this.#uncommittedBytes = bytes;
+    this.#uncommittedBytes += data.length;
     this.#flushDue = true;
     const { index, term } = this.#core.log.append(this.#core.term, "command", data);
     return { kind: "appended", index, term };

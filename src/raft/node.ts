@@ -262,6 +262,10 @@ export class RaftNode implements RaftCore {
     this.#core.log.compactTo(keepFrom);
   }
 
+  hasRoomFor(bytes: number): boolean {
+    return this.#role.kind !== "leader" || this.#role.hasRoomFor(bytes);
+  }
+
   get logSizeBytes(): number {
     return this.#core.log.sizeBytes;
   }

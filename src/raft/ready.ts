@@ -179,6 +179,8 @@ export interface RaftCore {
   appliedTo(index: LogIndex): void;
   /** Drops the entries before `keepFrom`, which is at most one beyond the applied index. */
   compactTo(keepFrom: LogIndex): void;
+  /** False for a leader that would drop some of so many bytes of forwarded proposals. */
+  hasRoomFor(bytes: number): boolean;
   /** What the entries in memory weigh. */
   readonly logSizeBytes: number;
   /** The least index from which on the entries in memory weigh at most `bytesMax`. */

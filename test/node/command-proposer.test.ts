@@ -33,6 +33,7 @@ beforeEach(() => {
       return outcome;
     },
     status: () => status,
+    isBehind: () => false,
     features: () => ({ value: level }),
     onRepeated: (count: number) => {
       repeated += count;
@@ -150,4 +151,15 @@ test("members of the first release get no command twice", () => {
   proposer.tick(100);
   proposer.tick(6_000);
   expect(take()).toEqual([]);
+});
+
+test("commands that were given up while no member led leave their room to others", () => {
+  outcome = noLeader;
+  for (let i = 0; i < 10_001; i++) {
+    void propose();
+  }
+  expect(proposals.expire(7_000, "timeoutLeaderFailure")).toBe(10_000);
+  proposer.tick(7_100);
+  void propose();
+  expect(proposals.pending).toBe(1);
 });

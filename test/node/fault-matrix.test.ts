@@ -2,7 +2,8 @@
 // promise that is broken is broken every time.
 
 import { expect, test } from "vitest";
-import { applyBacklogEntriesMax, must } from "../../src/base/index.ts";
+import { applyBacklogEntriesMax, must, system, utf8 } from "../../src/base/index.ts";
+import { PutRequest } from "../../src/wire/index.ts";
 import type { SimMember } from "../sim/member.ts";
 import { healthyLink } from "../sim/network.ts";
 import { VirtualCluster, electionTimeoutMs } from "./virtual-cluster.ts";
@@ -123,3 +124,27 @@ test("writes are refused while too many are committed and not applied, and then 
   await cluster.run(100);
   expect(outcomes).toEqual(Array(applyBacklogEntriesMax + 2).fill("put"));
 });
+
+test("forwarded writes that the leader has no room for are taken when they come again", async () => {
+  const cluster = await VirtualCluster.start(3, { segmentBytes: 8 * 1024 * 1024 });
+  const { leader, world } = cluster;
+  // Commands are sent again from feature level 1 on.
+  leader.process?.run(() => void leader.node?.proposeOnData("put", putOf(1), system));
+  await cluster.run(100);
+  const large = putOf(1_000_000);
+  const outcomes: string[] = [];
+  for (const { process, node } of world.members) {
+    process?.run(() => {
+      for (let i = 0; i < 30; i++) {
+        void node?.propose("put", large).then(({ kind }) => outcomes.push(kind));
+      }
+    });
+  }
+  await cluster.run(3_000);
+  expect(outcomes).toEqual(Array(90).fill("put"));
+});
+
+function putOf(valueBytes: number): Uint8Array {
+  const value = new Uint8Array(valueBytes);
+  return PutRequest.encode(PutRequest.create({ key: utf8("key"), value }));
+}

@@ -66,6 +66,7 @@ test("what is refused is counted, and the core does not see it", () => {
   const stepped: Message[] = [];
   let refused = 0;
   const node: Partial<PeerExchangeNode> = {
+    hasRoomFor: () => true,
     faultOf: (proposal) => new Applier({} as ReplicatedParts).faultOf(proposal),
     step: (message) => stepped.push(message),
     proposalsRefused: (count) => {

@@ -11,10 +11,14 @@
 //
 // After a received state was put in place nobody knows whether it includes a command. Those who
 // wait are told then that the outcome is unknown, as below level 1.
+//
+// While too much is not committed or not applied, etcd's commands are refused, as by etcd.
+// Operations wait here instead: clients of Redis and Memcached do not try again after an error,
+// and their connections bring nothing further until they have their answers.
 
 import { encodeCommand, repeatedCommandsLevel } from "../../apply/index.ts";
 import type { FeatureLevel } from "../../apply/index.ts";
-import { must } from "../../base/index.ts";
+import { must, QuorateError } from "../../base/index.ts";
 import type { Caller, Term } from "../../base/index.ts";
 import type { RaftStatus } from "../../raft/index.ts";
 import { withLastTerm } from "../../wire/index.ts";
@@ -23,10 +27,14 @@ import type { OnPart, Proposals, Waiter } from "./proposals.ts";
 import type { RaftDriver } from "./raft-driver.ts";
 
 const parkedMax = 10_000;
+/** Operations wait beyond so many bytes under way, so that a leader has room for all members. */
+const offeredBytesMax = 8 * 1024 * 1024;
 
 export interface ProposerCore {
   propose: RaftDriver["propose"];
   status(): Pick<RaftStatus, "term" | "role">;
+  /** Too many entries are committed and not applied. */
+  isBehind(): boolean;
   features(): Pick<FeatureLevel, "value">;
   /** So many commands are proposed again. */
   onRepeated(count: number): void;
@@ -57,13 +65,19 @@ export class CommandProposer {
     deadlineMs: number,
     onPart?: OnPart,
   ): Promise<CommandResult> {
+    const isPatient = kind === "operation";
+    if (!isPatient && this.#core.isBehind()) {
+      throw new QuorateError("tooManyRequests");
+    }
     const { origin } = this.#proposals;
     const sequence = this.#proposals.nextSequence();
     const lastTerm = this.#lastTerm;
     const envelope = { origin, sequence, user, authRevision, lastTerm };
     const command = encodeCommand(kind, encoded, envelope);
     const answer = this.#proposals.wait(sequence, deadlineMs, command, lastTerm, onPart);
-    this.#propose(must(this.#proposals.waiterOf(sequence), "it waits for its answer"));
+    const waiter = must(this.#proposals.waiterOf(sequence), "it waits for its answer");
+    waiter.isPatient = isPatient;
+    this.#propose(waiter);
     return answer;
   }
 
@@ -80,16 +94,20 @@ export class CommandProposer {
 
   /** Tries again what is parked, in order. */
   retry(): void {
-    if (this.#parked.length === 0) {
-      return;
-    }
-    const waiting = this.#parked.filter((each) => this.#proposals.waiterOf(each.sequence) === each);
-    this.#parked = [];
-    for (const waiter of waiting) {
-      if (this.#parked.length > 0 || !this.#offer(waiter)) {
-        this.#parked.push(waiter);
+    let done = 0;
+    for (const waiter of this.#parked) {
+      if (this.#isWaiting(waiter) && !this.#offer(waiter)) {
+        break;
       }
+      done++;
     }
+    if (done > 0) {
+      this.#parked = this.#parked.slice(done);
+    }
+  }
+
+  #isWaiting(waiter: Waiter): boolean {
+    return this.#proposals.waiterOf(waiter.sequence) === waiter;
   }
 
   /** An entry of `term` was applied here. */
@@ -102,6 +120,8 @@ export class CommandProposer {
 
   /** Called some times a second. */
   tick(nowMs: number): void {
+    // Without a leader nothing is tried again, and those who were given up would take the room.
+    this.#parked = this.#parked.filter((each) => this.#isWaiting(each));
     this.#proposeLost();
     const { role, term } = this.#core.status();
     if (role === "leader") {
@@ -128,6 +148,7 @@ export class CommandProposer {
     const lost = this.#offered().filter(({ lastTerm }) => lastTerm < this.#appliedTerm);
     if (lost.length > 0) {
       this.#core.onRepeated(lost.length);
+      lost.forEach((each) => this.#proposals.setOffered(each, false));
       this.#parked = [...lost, ...this.#parked].sort((a, b) => a.sequence - b.sequence);
       this.retry();
     }
@@ -147,6 +168,10 @@ export class CommandProposer {
 
   /** False when it must wait. */
   #offer(waiter: Waiter): boolean {
+    const isBusy = this.#proposals.offeredBytes >= offeredBytesMax || this.#core.isBehind();
+    if (isBusy && waiter.isPatient) {
+      return false;
+    }
     const lastTerm = this.#lastTerm;
     if (lastTerm !== undefined && lastTerm !== waiter.lastTerm) {
       waiter.command = withLastTerm(waiter.command, lastTerm);
@@ -154,6 +179,7 @@ export class CommandProposer {
     }
     const outcome = this.#core.propose(waiter.command);
     if (outcome.kind !== "refused") {
+      this.#proposals.setOffered(waiter, true);
       return true;
     }
     switch (outcome.reason) {
@@ -161,6 +187,9 @@ export class CommandProposer {
       case "transferring":
         return false;
       case "backlog":
+        if (waiter.isPatient) {
+          return false;
+        }
         this.#proposals.fail(waiter.sequence, "tooManyRequests");
         return true;
       default:

@@ -115,6 +115,7 @@ export class MemberCore {
         return this.driver.propose(data);
       },
       status: () => this.#status,
+      isBehind: () => this.#status.commit - this.machine.applied > applyBacklogEntriesMax,
       features: () => this.machine.state.features,
       onRepeated: (count: number) => hooks.metrics.agreements.proposalsRepeated.inc(count),
     };
@@ -173,9 +174,6 @@ export class MemberCore {
   readonly propose: Propose = (kind, encoded, caller, onPart) => {
     if (encoded.length > this.#config.requestSizeBytesMax) {
       throw new QuorateError("requestTooLarge");
-    }
-    if (this.#status.commit - this.machine.applied > applyBacklogEntriesMax) {
-      throw new QuorateError("tooManyRequests");
     }
     return this.#proposer.propose(kind, encoded, caller, this.deadlineMs(), onPart);
   };

@@ -26,6 +26,10 @@ export interface Waiter {
   readonly resolve: (result: CommandResult) => void;
   readonly reject: (error: Error) => void;
   readonly onPart: OnPart | undefined;
+  /** It waits while the member has too much to do, where others are refused. */
+  isPatient: boolean;
+  /** Its share of `Proposals.offeredBytes`. */
+  offeredBytes: number;
   /** As it was proposed last; empty for a change of the members. */
   command: Uint8Array;
   /** The last term in which that is valid; 0 if it must not be proposed again. */
@@ -44,6 +48,7 @@ export class Proposals {
   #answeredBefore = 0;
   /** When that was last seen to rise. */
   #risenAtMs = 0;
+  #offeredBytes = 0;
 
   constructor(origin: bigint) {
     this.origin = origin;
@@ -51,6 +56,18 @@ export class Proposals {
 
   get pending(): number {
     return this.#waiters.size;
+  }
+
+  /** Of the commands that are on their way through the log. */
+  get offeredBytes(): number {
+    return this.#offeredBytes;
+  }
+
+  /** Says whether a command is on that way. */
+  setOffered(waiter: Waiter, isOffered: boolean): void {
+    const bytes = isOffered ? waiter.command.length : 0;
+    this.#offeredBytes += bytes - waiter.offeredBytes;
+    waiter.offeredBytes = bytes;
   }
 
   /** The sequence number that is given next. */
@@ -81,6 +98,8 @@ export class Proposals {
         resolve,
         reject,
         onPart,
+        isPatient: false,
+        offeredBytes: 0,
         command,
         lastTerm,
         overdueAtMs: 0,
@@ -109,6 +128,7 @@ export class Proposals {
       queueMicrotask(() => waiter?.onPart?.(result));
     } else if (waiter !== undefined) {
       this.#waiters.delete(sequence);
+      this.setOffered(waiter, false);
       waiter.resolve(result);
     }
   }
@@ -140,6 +160,7 @@ export class Proposals {
     const waiter = this.#waiters.get(sequence);
     if (waiter !== undefined) {
       this.#waiters.delete(sequence);
+      this.setOffered(waiter, false);
       waiter.reject(new QuorateError(code));
     }
   }

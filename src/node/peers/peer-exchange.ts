@@ -25,6 +25,7 @@ import type { SnapshotExchange } from "./snapshot-exchange.ts";
 
 /** What a copy of a disk that was made while the member ran may be older by, unnoticed. */
 const introductionIntervalMsDefault = 60_000;
+const ownEntryBytesMax = 1024;
 
 /** The part of Introductions that links need. */
 export type PeerIntroductions = Pick<
@@ -35,6 +36,8 @@ export type PeerIntroductions = Pick<
 export interface PeerExchangeNode {
   step(message: Message): void;
   unreachable(to: MemberId): void;
+  /** Whether so many bytes of forwarded proposals would be taken. */
+  hasRoomFor(bytes: number): boolean;
   /** Why apply could not read a command, if that is so. */
   faultOf(proposal: Uint8Array): DecodeError | undefined;
   /** So many forwarded proposals cannot be read here. */
@@ -130,7 +133,14 @@ export class PeerExchange implements PeerHandlers {
       return;
     }
     if (message.kind === "proposeForward") {
+      // The leader's time may be appended before them.
+      let bytes = ownEntryBytesMax;
       const proposals = this.#readable(from, message.proposals).filter((proposal) => {
+        bytes += proposal.length;
+        if (!this.#node.hasRoomFor(bytes)) {
+          // Its number stays free for when it comes again.
+          return false;
+        }
         const number = proposalNumberOf(proposal);
         // Whoever holds it for the next leader sends it in a term in which it is void.
         return (
