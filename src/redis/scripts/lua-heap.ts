@@ -109,6 +109,8 @@ export class LuaHeap {
   }
 
   restore({ end, pieces, free }: HeapCopy): void {
+    // The copy may be of a heap that had grown.
+    this.#reach(end);
     for (const { address, bytes } of pieces) {
       this.#bytes.set(bytes, address);
     }
@@ -153,6 +155,12 @@ export class LuaHeap {
     if (!(end - this.#start <= heapBytesMax)) {
       this.#onFull();
     }
+    this.#reach(end);
+    this.#end = end;
+    return start;
+  }
+
+  #reach(end: number): void {
     if (end > this.#bytes.length) {
       // By a quarter more, since growing is slow.
       const wanted = Math.ceil(((end - this.#bytes.length) * 1.25) / pageBytes) + 64;
@@ -161,8 +169,6 @@ export class LuaHeap {
       this.#doubles = new Float64Array(this.#memory.buffer);
       this.#bytes = new Uint8Array(this.#memory.buffer);
     }
-    this.#end = end;
-    return start;
   }
 }
 

@@ -1,0 +1,13 @@
+// Members differ in which scripts they keep compiled. That must never change a result.
+
+import { expect, it } from "vitest";
+import { utf8 } from "../../src/base/index.ts";
+import { LuaEngine } from "../../src/redis/scripts/engine.ts";
+
+it("runs a kept script that needs more memory than a new state of Lua has", () => {
+  const engine = new LuaEngine();
+  const text = utf8(`return #{${"function()end,".repeat(95_000)}}`);
+  const host = { random: () => 0, knows: () => true, call: () => "OK", took: () => undefined };
+  const run = () => engine.run({ sha1: engine.sha1Of(text), text }, [], [], host);
+  expect([run(), run()]).toEqual([95_000, 95_000]);
+});
