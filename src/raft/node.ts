@@ -309,6 +309,10 @@ export class RaftNode implements RaftCore {
       (message.lastTerm === core.log.lastTerm && message.lastIndex >= core.log.lastIndex);
     if (message.preVote) {
       const granted = message.term > core.term && upToDate;
+      if (message.term > core.term && !upToDate && core.leader !== noMember) {
+        // Both miss the leader, and of the two only this one can win: it stands at its next tick.
+        core.electionTimeout = core.limits.electionTicks;
+      }
       this.#answerVote(message, granted, granted ? message.term : core.term);
       return;
     }
