@@ -13,6 +13,7 @@ import {
   type PeerInfo,
   peerOf,
   ReadingPace,
+  writeAtOnce,
 } from "../port/index.ts";
 import type { Call } from "./call.ts";
 import { Connection, type ConnectionHost, type ConnectionShared } from "./connection.ts";
@@ -46,6 +47,8 @@ class SocketConnection implements ConnectionHost, Holder {
   #closeWanted = false;
   readonly #pace: ReadingPace;
   #messagesSeen = 0;
+  /** Not counted by the socket. */
+  #writtenAtOnceBytes = 0;
 
   constructor(server: DirectServer, shared: ConnectionShared, socket: Socket) {
     this.#server = server;
@@ -116,10 +119,10 @@ class SocketConnection implements ConnectionHost, Holder {
     for (const chunk of chunks) {
       bytes += chunk.length;
       left--;
-      if (left === 0) {
-        socket.write(chunk, this.#written);
-      } else {
-        socket.write(chunk);
+      const taken = writeAtOnce(socket, chunk, chunk.length);
+      this.#writtenAtOnceBytes += taken;
+      if (taken < chunk.length) {
+        socket.write(chunk.subarray(taken), left === 0 ? this.#written : undefined);
       }
     }
     if (chunks.length > 1) {
@@ -201,7 +204,7 @@ class SocketConnection implements ConnectionHost, Holder {
     // Without replies to read there may be requests to finish.
     const isIdle = this.share.bytes === 0 || messagesAssembled !== this.#messagesSeen;
     if (queued > 0 || isIdle) {
-      this.#pace.look(nowMs, queued, bytesWritten - writableLength);
+      this.#pace.look(nowMs, queued, this.#writtenAtOnceBytes + bytesWritten - writableLength);
     }
     this.#messagesSeen = messagesAssembled;
   }

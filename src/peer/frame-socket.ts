@@ -4,14 +4,15 @@
 
 import type { Socket } from "node:net";
 import { DecodeError, writeU32 } from "../base/index.ts";
+import { onChunk, Output } from "../port/index.ts";
 import { takeFrame } from "./framing.ts";
 import type { ByteQueue } from "./framing.ts";
 
 /** Beyond this many bytes the socket's own buffer gets no more, and frames wait here. */
 const socketBytesMax = 1024 * 1024;
 export const queueBytesMax = 64 * 1024 * 1024;
-/** Smaller pieces are joined before they are written. */
-const joinBytesMax = 16 * 1024;
+/** Its `then` is queueMicrotask without the resource that Node.js makes for each call. */
+const resolved = Promise.resolve();
 
 export interface FrameSocketEvents {
   onFrame(kind: number, body: Uint8Array): void;
@@ -34,6 +35,7 @@ export class FrameSocket {
   readonly #socket: Socket;
   readonly #events: FrameSocketEvents;
   readonly #received: ByteQueue;
+  readonly #output = new Output();
   #queue: QueuedFrame[] = [];
   #queuedBytes = 0;
   #flushScheduled = false;
@@ -46,7 +48,11 @@ export class FrameSocket {
     this.#socket = socket;
     this.#received = received;
     this.#events = events;
-    socket.on("data", (chunk: Uint8Array) => this.#onData(chunk));
+    // Later chunks do not pass the stream, and must not overtake what is in it.
+    while (socket.readableLength > 0) {
+      received.push(socket.read() as Uint8Array);
+    }
+    onChunk(socket, (chunk) => this.#onData(chunk));
     socket.on("drain", () => this.#flush());
     socket.on("error", (error) => {
       this.#error ??= error;
@@ -85,12 +91,14 @@ export class FrameSocket {
     this.#queuedBytes += frame.sizeBytes;
     if (!this.#flushScheduled) {
       this.#flushScheduled = true;
-      queueMicrotask(() => {
-        this.#flushScheduled = false;
-        this.#flush();
-      });
+      void resolved.then(this.#flushLater);
     }
   }
+
+  readonly #flushLater = (): void => {
+    this.#flushScheduled = false;
+    this.#flush();
+  };
 
   /** Resolves when everything sent so far was handed to the system, or the socket is closed. */
   async drained(): Promise<void> {
@@ -163,24 +171,27 @@ export class FrameSocket {
     }
     let taken = 0;
     let bytes = 0;
-    const parts: Uint8Array[] = [];
     for (const frame of this.#queue) {
       if (taken > 0 && socket.writableLength + bytes >= socketBytesMax) {
         break;
       }
-      parts.push(frame.head, ...frame.parts);
+      this.#output.bytes(frame.head);
+      for (const part of frame.parts) {
+        this.#output.bytes(part);
+      }
       bytes += frame.sizeBytes;
       taken++;
     }
     this.#queue = taken === this.#queue.length ? [] : this.#queue.slice(taken);
     this.#queuedBytes -= bytes;
-    writeTogether(socket, parts);
+    this.#output.flush(socket);
     this.#events.onSent(bytes);
   }
 
   #onData(chunk: Uint8Array): void {
     this.#events.onReceived(chunk.length);
-    this.#received.push(chunk);
+    // Views of a Buffer cost more, and would give all code behind this two kinds of arrays.
+    this.#received.push(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
     this.#readFrames();
   }
 
@@ -209,32 +220,4 @@ export class FrameSocket {
       this.#events.onClosed(this.#error);
     }
   }
-}
-
-/** Small pieces joined, large ones as they are, all in one system call. */
-function writeTogether(socket: Socket, parts: readonly Uint8Array[]): void {
-  socket.cork();
-  let from = 0;
-  while (from < parts.length) {
-    let end = from;
-    let size = 0;
-    while (end < parts.length && (parts[end] as Uint8Array).length < joinBytesMax) {
-      size += (parts[end] as Uint8Array).length;
-      end++;
-    }
-    if (end > from) {
-      const joined = Buffer.allocUnsafe(size);
-      let offset = 0;
-      for (let i = from; i < end; i++) {
-        joined.set(parts[i] as Uint8Array, offset);
-        offset += (parts[i] as Uint8Array).length;
-      }
-      socket.write(joined);
-      from = end;
-    } else {
-      socket.write(parts[from] as Uint8Array);
-      from++;
-    }
-  }
-  socket.uncork();
 }

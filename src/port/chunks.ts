@@ -10,11 +10,37 @@ import type { Socket } from "node:net";
 /** For all connections: each read is copied before the next one begins. */
 const shared = Buffer.allocUnsafeSlow(64 * 1024);
 
+/**
+ * Small chunks share an allocation. Only those of one connection do, since whoever keeps a piece of
+ * one keeps them all.
+ */
+const slabBytesMax = 4 * 1024;
+
 /** As net.Socket keeps what `onread` says. */
 const fieldNames = ["kBuffer", "kBufferCb", "kBufferGen"] as const;
 
 interface Handle {
   useUserBuffer?(buffer: Buffer): void;
+}
+
+class Slab {
+  #memory = new ArrayBuffer(0);
+  #sizeBytes = 0;
+  #usedBytes = 0;
+
+  take(length: number): Buffer {
+    if (length > slabBytesMax / 4) {
+      return Buffer.allocUnsafeSlow(length);
+    }
+    if (this.#usedBytes + length > this.#sizeBytes) {
+      // It grows slowly, since most connections are quiet.
+      this.#sizeBytes = Math.min(slabBytesMax, this.#sizeBytes + length);
+      this.#memory = new ArrayBuffer(this.#sizeBytes);
+      this.#usedBytes = 0;
+    }
+    this.#usedBytes += length;
+    return Buffer.from(this.#memory, this.#usedBytes - length, length);
+  }
 }
 
 /**
@@ -40,8 +66,9 @@ export function onChunk(socket: Socket, listener: (chunk: Buffer) => void): bool
     return false;
   }
   fields[buffer] = shared;
+  const slab = new Slab();
   fields[callback] = (length: number): true => {
-    const chunk = Buffer.allocUnsafeSlow(length);
+    const chunk = slab.take(length);
     shared.copy(chunk, 0, 0, length);
     listener(chunk);
     return true;

@@ -13,6 +13,7 @@
 //   tls-handshakes.ts   TLS, inside of which the first bytes are examined again
 //   peer.ts             the client's address and certificate
 //   chunks.ts           hands on what a connection sends
+//   write-at-once.ts    writes what the system takes at once, without the socket's stream
 //   unread-watch.ts     closes clients that do not read their answers
 //   departures.ts       lets answers to several clients leave together
 //   close-socket.ts     ends a connection behind the last answer
@@ -44,3 +45,4 @@ export { clearStaleSocket } from "./stale-socket.ts";
 export type { ClientTls } from "./tls-handshakes.ts";
 export { type UnreadLimits, unreadLimits } from "./unread-limits.ts";
 export { UnreadWatch, type WatchedSocket } from "./unread-watch.ts";
+export { writeAtOnce } from "./write-at-once.ts";

@@ -5,6 +5,7 @@
 
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
+import { writeAtOnce } from "./write-at-once.ts";
 
 const slabBytes = 32 * 1024;
 const slabsKept = 64;
@@ -42,6 +43,17 @@ export class Output {
   /** Gives the socket all that was written. */
   flush(socket: Socket): void {
     const slab = this.#slab;
+    if (slab !== undefined && this.#chunks.length === 0) {
+      const taken = writeAtOnce(socket, slab, this.#at);
+      if (taken < this.#at) {
+        // A copy: each of many small answers that wait would keep a whole slab.
+        socket.write(Buffer.from(slab.subarray(taken, this.#at)));
+      }
+      this.#slab = undefined;
+      this.#at = 0;
+      giveBack(slab);
+      return;
+    }
     const chunks = this.#taken();
     if (chunks.length > 1) {
       socket.cork();
@@ -52,7 +64,7 @@ export class Output {
     if (chunks.length > 1) {
       socket.uncork();
     }
-    // The system has taken everything already, as it mostly does: nobody looks at the slab.
+    // The system has taken everything already: nobody looks at the slab.
     if (socket.writableLength === 0 && !(socket instanceof TLSSocket)) {
       giveBack(slab);
     }
@@ -150,18 +162,14 @@ export class Output {
   }
 
   #taken(): readonly Uint8Array[] {
-    const isWritten = this.#slab !== undefined && this.#at > this.#from;
-    const last = isWritten ? this.#slab?.subarray(this.#from, this.#at) : undefined;
+    this.#setAside();
     const chunks = this.#chunks;
     this.#slab = undefined;
     this.#chunksBytes = 0;
     this.#from = 0;
     this.#at = 0;
-    if (last === undefined || chunks.length > 0) {
-      this.#chunks = [];
-    }
-    // Mostly there is nothing else. A list that is added to takes several times the memory.
-    return last === undefined ? chunks : chunks.length === 0 ? [last] : [...chunks, last];
+    this.#chunks = [];
+    return chunks;
   }
 
   /** What the slab has goes before what comes now. */

@@ -43,7 +43,7 @@ export class Persistence {
    * cumulative, so one that still waits for the same write gives way to the later.
    */
   acknowledge(core: CoreState, to: MemberId, index: LogIndex): void {
-    const last = this.#waiting[this.#waiting.length - 1];
+    const last = this.#waiting.at(-1);
     if (last?.kind === "appendResponse" && last.to === to && last.index <= index) {
       this.#waiting.pop();
     }

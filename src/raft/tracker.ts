@@ -15,7 +15,6 @@ export class Tracker {
   #others: readonly Progress[] = [];
   #voters: readonly Progress[] = [];
   #outgoing: readonly Progress[] = [];
-  readonly #scratch: number[] = [];
 
   constructor(self: MemberId, limits: RaftLimits, conf: ConfState, next: LogIndex) {
     this.#self = self;
@@ -60,12 +59,7 @@ export class Tracker {
   }
 
   #groupMatch(group: readonly Progress[]): number {
-    const scratch = this.#scratch;
-    scratch.length = 0;
-    for (const progress of group) {
-      scratch.push(progress.match);
-    }
-    return majorityIndex(scratch);
+    return majorityIndex(group.map(({ match }) => match));
   }
 
   /** Whether a majority of both groups, this member counted in, acknowledged read round `round`. */

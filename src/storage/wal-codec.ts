@@ -176,7 +176,10 @@ export class BatchEncoder {
     view.setUint32(at + 12, bodyCrc);
     view.setUint32(at + 16, this.#chain);
     this.#size += recordSizeBytes(bodyBytes);
-    this.#buffer.fill(0, bodyAt + bodyBytes, this.#size);
+    // A few bytes, for which `fill` costs more than the loop.
+    for (let padding = bodyAt + bodyBytes; padding < this.#size; padding++) {
+      this.#buffer[padding] = 0;
+    }
   }
 }
 

@@ -1,11 +1,11 @@
-// Reading accepted connections: whole, in order, and only while the reader wants it.
+// Reading and writing accepted connections: whole, in order, and only while the reader wants it.
 
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls, createServer as createTlsServer } from "node:tls";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
-import { onChunk } from "../../src/port/index.ts";
+import { onChunk, Output, writeAtOnce } from "../../src/port/index.ts";
 import { CertificateFolder } from "../support/certificates.ts";
 
 const host = "127.0.0.1";
@@ -63,6 +63,45 @@ describe.each(kinds)("$kind", ({ event, makeServer, open }) => {
     client.end(sent);
     await once(accepted, "end");
     expect(Buffer.concat(chunks).equals(Buffer.concat([Buffer.from("first "), sent]))).toBe(true);
+  });
+
+  it("leaves small chunks as they are when later ones come", async () => {
+    const chunks: Buffer[] = [];
+    onChunk(accepted, (chunk) => {
+      chunks.push(chunk);
+      accepted.write("+");
+    });
+    const sent = Array.from({ length: 300 }, (_, at) => Buffer.alloc(1 + ((at * 37) % 1_100), at));
+    for (const piece of sent) {
+      client.write(piece);
+      await once(client, "data");
+    }
+    expect(Buffer.concat(chunks).equals(Buffer.concat(sent))).toBe(true);
+  });
+
+  it("keeps answers in order when the system takes only some of them", async () => {
+    const output = new Output();
+    const sent: Buffer[] = [];
+    while (accepted.writableLength < 100_000) {
+      const answer = Buffer.alloc(sent.length % 50 === 0 ? 9_001 : 3_001, sent.length);
+      sent.push(answer);
+      output.bytes(answer);
+      output.flush(accepted);
+    }
+    accepted.end();
+    const received = Buffer.concat((await client.toArray()) as Buffer[]);
+    expect(received.equals(Buffer.concat(sent))).toBe(true);
+  });
+
+  it("writes without the stream only what is plain, and never when corked or closed", () => {
+    const write = (): number => writeAtOnce(accepted, Buffer.from("answer"), 3);
+    expect(write()).toBe(event === "connection" ? 3 : 0);
+    accepted.cork();
+    expect(write()).toBe(0);
+    accepted.uncork();
+    client.on("error", () => undefined);
+    accepted.destroy();
+    expect(write()).toBe(0);
   });
 
   it("reads nothing while it is paused", async () => {

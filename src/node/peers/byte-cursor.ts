@@ -1,38 +1,39 @@
 // Reads and writes fixed binary formats: big endian, with 8 bytes for counters and ids.
 
-import { DecodeError, assert } from "../../base/index.ts";
+import { DecodeError, assert, newBytes, readU32, writeU32, writeU64 } from "../../base/index.ts";
 import type { LogIndex, MemberId, Term } from "../../base/index.ts";
+
+/** For ids. A view of each message would cost more than all that is written to it. */
+const scratch = new DataView(new ArrayBuffer(8));
 
 /** Fills a buffer whose size is known beforehand. */
 export class ByteSink {
   readonly #bytes: Uint8Array;
-  readonly #view: DataView;
   #offset = 0;
 
   constructor(sizeBytes: number) {
-    this.#bytes = new Uint8Array(sizeBytes);
-    this.#view = new DataView(this.#bytes.buffer);
+    this.#bytes = newBytes(sizeBytes);
   }
 
   u8(value: number): void {
-    this.#view.setUint8(this.#offset, value);
+    this.#bytes[this.#offset] = value;
     this.#offset += 1;
   }
 
   u32(value: number): void {
-    this.#view.setUint32(this.#offset, value);
+    writeU32(this.#bytes, this.#offset, value);
     this.#offset += 4;
   }
 
   counter(value: number): void {
-    this.#view.setUint32(this.#offset, Math.floor(value / 0x1_0000_0000));
-    this.#view.setUint32(this.#offset + 4, value >>> 0);
+    writeU64(this.#bytes, this.#offset, value);
     this.#offset += 8;
   }
 
   id(value: bigint): void {
-    this.#view.setBigUint64(this.#offset, value);
-    this.#offset += 8;
+    scratch.setBigUint64(0, value);
+    this.u32(scratch.getUint32(0));
+    this.u32(scratch.getUint32(4));
   }
 
   boolean(value: boolean): void {
@@ -53,29 +54,27 @@ export class ByteSink {
 /** Reads what a peer sent; a read past the end and a value out of range throw DecodeError. */
 export class ByteCursor {
   readonly #bytes: Uint8Array;
-  readonly #view: DataView;
   #offset = 0;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
   u8(): number {
-    return this.#view.getUint8(this.#take(1));
+    return this.#bytes[this.#take(1)] as number;
   }
 
   u32(): number {
-    return this.#view.getUint32(this.#take(4));
+    return readU32(this.#bytes, this.#take(4));
   }
 
   counter(): number {
     const at = this.#take(8);
-    const high = this.#view.getUint32(at);
+    const high = readU32(this.#bytes, at);
     if (high > 0x1f_ffff) {
       throw new DecodeError("counter beyond 2^53 - 1");
     }
-    return high * 0x1_0000_0000 + this.#view.getUint32(at + 4);
+    return high * 0x1_0000_0000 + readU32(this.#bytes, at + 4);
   }
 
   index(): LogIndex {
@@ -94,7 +93,9 @@ export class ByteCursor {
   }
 
   memberId(): MemberId {
-    return this.#view.getBigUint64(this.#take(8)) as MemberId;
+    scratch.setUint32(0, this.u32());
+    scratch.setUint32(4, this.u32());
+    return scratch.getBigUint64(0) as MemberId;
   }
 
   boolean(): boolean {

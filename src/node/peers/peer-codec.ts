@@ -10,7 +10,14 @@
 // entries, so these are encoded once and shared.
 
 import { DecodeError, assert } from "../../base/index.ts";
-import type { ConfState, Entry, EntryKind, MemberId, SnapshotMeta } from "../../base/index.ts";
+import type {
+  ConfState,
+  Entry,
+  EntryKind,
+  MemberId,
+  SnapshotMeta,
+  Term,
+} from "../../base/index.ts";
 import type { AppendRequest, Message } from "../../raft/index.ts";
 import type { OutgoingFrame } from "../../peer/contract.ts";
 import { ByteCursor, ByteSink } from "./byte-cursor.ts";
@@ -248,7 +255,7 @@ function decodeBody(kind: Message["kind"], cursor: ByteCursor): Message {
   const term = cursor.term();
   switch (kind) {
     case "appendRequest":
-      return { kind, from, to, term, ...decodeAppend(cursor) };
+      return decodeAppend(cursor, from, to, term);
     case "appendResponse": {
       const index = cursor.index();
       const rejected = cursor.boolean();
@@ -290,9 +297,7 @@ function decodeBody(kind: Message["kind"], cursor: ByteCursor): Message {
   }
 }
 
-function decodeAppend(
-  cursor: ByteCursor,
-): Pick<AppendRequest, "previousIndex" | "previousTerm" | "entries" | "commit" | "quiet"> {
+function decodeAppend(cursor: ByteCursor, from: MemberId, to: MemberId, term: Term): AppendRequest {
   const previousIndex = cursor.index();
   const previousTerm = cursor.term();
   const commit = cursor.index();
@@ -305,11 +310,21 @@ function decodeAppend(
     if (kind === undefined) {
       throw new DecodeError(`unknown entry kind ${kindCode}`);
     }
-    const term = cursor.term();
+    const entryTerm = cursor.term();
     const data = cursor.bytes(cursor.u32());
-    entries.push({ index: cursor.indexAfter(previousIndex, i), term, kind, data });
+    entries.push({ index: cursor.indexAfter(previousIndex, i), term: entryTerm, kind, data });
   }
-  return { previousIndex, previousTerm, entries, commit, quiet };
+  return {
+    kind: "appendRequest",
+    from,
+    to,
+    term,
+    previousIndex,
+    previousTerm,
+    entries,
+    commit,
+    quiet,
+  };
 }
 
 function decodeMeta(cursor: ByteCursor): SnapshotMeta {
