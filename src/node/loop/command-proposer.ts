@@ -116,6 +116,7 @@ export class CommandProposer {
       this.#appliedTerm = term;
       this.#proposeLost();
     }
+    this.retry();
   }
 
   /** Called some times a second. */

@@ -340,7 +340,7 @@ export class MemberCore {
   #makeDriver(raft: RaftNode): RaftDriver {
     const { disk, clock } = this.#devices;
     return new RaftDriver(raft, disk.wal, clock, {
-      send: (messages) => this.#hooks.peers().send(messages),
+      send: (message) => this.#hooks.peers().send(message),
       onCommitted: (entries) => this.machine.enqueue(entries),
       onReads: (reads) => {
         for (const read of reads) {

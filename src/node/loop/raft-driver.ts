@@ -25,9 +25,10 @@ import type {
   ReadReady,
 } from "../../raft/index.ts";
 import type { Wal } from "../../storage/wal-contract.ts";
+import { AppendPacer } from "./append-pacer.ts";
 
 export interface RaftDriverHooks {
-  send(messages: readonly Message[]): void;
+  send(message: Message): void;
   /** Committed and durable here, in order. */
   onCommitted(entries: readonly Entry[]): void;
   onReads(reads: readonly ReadReady[]): void;
@@ -49,7 +50,9 @@ export class RaftDriver {
   readonly #wal: Wal;
   readonly #clock: Clock;
   readonly #hooks: RaftDriverHooks;
+  readonly #pacer: AppendPacer;
   #pumpScheduled = false;
+  #isHandingOut = false;
   #commitHeld = false;
   #writeStartedMs: number | undefined;
   #writing: Promise<void> = Promise.resolve();
@@ -60,6 +63,8 @@ export class RaftDriver {
     this.#wal = wal;
     this.#clock = clock;
     this.#hooks = hooks;
+    const member = { send: (message: Message) => hooks.send(message), status: () => raft.status() };
+    this.#pacer = new AppendPacer(member, clock);
   }
 
   /** For reading only (status); changes go through this class. */
@@ -79,12 +84,16 @@ export class RaftDriver {
 
   step(message: Message): void {
     this.#raft.step(message);
+    this.#pacer.received(message);
     this.schedule();
   }
 
   propose(data: Uint8Array): ReturnType<RaftCore["propose"]> {
     const outcome = this.#raft.propose(data);
-    this.schedule();
+    // What is refused is tried again at each pump, and would keep the loop turning.
+    if (outcome.kind !== "refused") {
+      this.schedule();
+    }
     return outcome;
   }
 
@@ -123,7 +132,10 @@ export class RaftDriver {
 
   appliedTo(index: LogIndex): void {
     this.#raft.appliedTo(index);
-    this.schedule();
+    // A pump that has handed out the entries looks again by itself.
+    if (!this.#isHandingOut) {
+      this.schedule();
+    }
   }
 
   /** Whether the state that came with a snapshot message will be asked for. */
@@ -161,6 +173,7 @@ export class RaftDriver {
   /** No more pumps; resolves when the write under way has ended. */
   async stop(): Promise<void> {
     this.#stopped = true;
+    this.#pacer.flush();
     await this.#writing;
   }
 
@@ -174,9 +187,7 @@ export class RaftDriver {
       while (this.#raft.hasReady(this.#writeStartedMs === undefined, tellCommit)) {
         const canPersist = this.#writeStartedMs === undefined;
         const ready = this.#raft.ready(canPersist, tellCommit, this.#hooks.leaseNow());
-        if (ready.sendNow.length > 0) {
-          this.#hooks.send(ready.sendNow);
-        }
+        this.#send(ready.sendNow);
         if (ready.persist !== undefined) {
           this.#startWrite(ready.persist);
         }
@@ -187,7 +198,9 @@ export class RaftDriver {
           this.#hooks.onReadsDropped(ready.readsDropped);
         }
         if (ready.committed.length > 0) {
+          this.#isHandingOut = true;
           this.#hooks.onCommitted(ready.committed);
+          this.#isHandingOut = false;
         }
       }
       this.#hooks.afterPump();
@@ -197,6 +210,12 @@ export class RaftDriver {
       }
     } catch (error) {
       this.#fatal(error);
+    }
+  }
+
+  #send(messages: readonly Message[]): void {
+    for (const message of messages) {
+      this.#pacer.send(message);
     }
   }
 
@@ -211,9 +230,7 @@ export class RaftDriver {
         }
         this.#hooks.onWalWrite(this.#clock.monotonicMs() - startedMs);
         this.#raft.persisted();
-        if (persist.thenSend.length > 0) {
-          this.#hooks.send(persist.thenSend);
-        }
+        this.#send(persist.thenSend);
         // The write's end is an event of its own: what it unblocks need not wait a turn.
         this.#pump(false);
       },

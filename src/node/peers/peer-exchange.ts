@@ -79,18 +79,15 @@ export class PeerExchange implements PeerHandlers {
     return this.#introductions.features;
   }
 
-  send(messages: readonly Message[]): void {
-    const { features } = this.#introductions;
-    for (const message of messages) {
-      if (features.isOutdated(message.to)) {
-        // It might hold what an earlier version cannot read. Raft sends it again.
-        continue;
-      }
-      if (message.kind === "snapshotRequest") {
-        this.#snapshots.send(message);
-      } else {
-        this.#network.send(message.to, encodeFrame(message));
-      }
+  send(message: Message): void {
+    if (this.isOutdated(message.to)) {
+      // It might hold what an earlier version cannot read. Raft sends it again.
+      return;
+    }
+    if (message.kind === "snapshotRequest") {
+      this.#snapshots.send(message);
+    } else {
+      this.#network.send(message.to, encodeFrame(message));
     }
   }
 
