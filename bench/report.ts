@@ -73,6 +73,14 @@ function stores({ stores: all }: Results): string {
   return table([...head, "restart, s"], rows);
 }
 
+function bulkCosts({ bulk }: Results): string {
+  const rows = bulk.map(({ row, medians: { quorate, etcd } }) => [
+    row,
+    ...[quorate, etcd].map((value) => whole(value ?? Number.NaN)),
+  ]);
+  return table(["one member", "Quorate", "etcd"], rows);
+}
+
 function limits({ limits: { log, h2load } }: Results): string {
   const rows = log.map((each) => [
     `put, ${each.inFlight}`,
@@ -144,6 +152,7 @@ async function main(): Promise<void> {
   text = between(text, "targets", targetTable(results));
   text = between(text, "rows", comparison(results));
   text = between(text, "stores", `${stores(results)}\n\n${residentAfterRows(results)}`);
+  text = between(text, "bulk", bulkCosts(results));
   text = between(text, "doors", doorRates(results));
   text = between(text, "limits", limits(results));
   const images = plots.map(({ plot, title }) => `![${title}](performance/${plot}.svg)`);

@@ -1,5 +1,6 @@
 // What a run of the benchmark writes as JSON, and the options that it ran with.
 
+import type { BulkFigures } from "./bulk.ts";
 import type { DoorFigures } from "./doors.ts";
 import type { LimitFigures } from "./limits.ts";
 import type { Effort, RowFigures } from "./measure.ts";
@@ -15,6 +16,7 @@ export interface Results {
   /** Of the largest member after the rows, bytes, by system and number of members. */
   readonly resident: Readonly<Record<string, number>>;
   readonly stores: readonly StoreFigures[];
+  readonly bulk: readonly BulkFigures[];
   /** Of Redis and Memcached clients. */
   readonly doors: readonly DoorFigures[];
   readonly limits: LimitFigures;

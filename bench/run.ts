@@ -8,9 +8,9 @@
 //
 // `--rows` takes names of rows, and words that names have. Without it h2load checks the figures,
 // and the rows of Redis and Memcached clients follow (doors.ts).
-// `--all` adds the rows with a million keys and a restart (million.ts), the comparison with what
-// is possible (limits.ts) and the curves (scaling.ts): some 40 minutes. `npm run bench:docs` does
-// that and puts the results into docs/performance.md.
+// `--all` adds the rows with a million keys and a restart (million.ts), large deletions and many
+// leases (bulk.ts), the comparison with what is possible (limits.ts) and the curves (scaling.ts):
+// some 40 minutes. `npm run bench:docs` does that and puts the results into docs/performance.md.
 
 import { mkdir, writeFile } from "node:fs/promises";
 import { cpus, totalmem } from "node:os";
@@ -18,6 +18,7 @@ import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { readArguments } from "../test/support/read-arguments.ts";
+import { measureBulk } from "./bulk.ts";
 import { clientRows } from "./client-rows.ts";
 import { measureDoors } from "./doors.ts";
 import { firstPuts, firstWatches, measureFirstSeconds } from "./first-seconds.ts";
@@ -115,6 +116,7 @@ async function main(): Promise<void> {
     figures: [...figures, ...(large?.figures ?? [])],
     resident,
     stores: large?.stores ?? [],
+    bulk: options.all ? await measureBulk(options.rounds) : [],
     doors: options.only.length === 0 ? await measureDoors(options) : [],
     limits: options.all
       ? await measureLimits(options.rounds, options.seconds)

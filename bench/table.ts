@@ -61,6 +61,10 @@ export function printTable(results: Results): void {
         `restarted; restart ${store.restartSeconds.toFixed(1)} s`,
     );
   }
+  for (const { row, medians } of results.bulk) {
+    const cells = Object.entries(medians).map(([system, value]) => `${system} ${value.toFixed(0)}`);
+    lines.push(`${row}: ${cells.join(", ")}`);
+  }
   for (const { inFlight, putsPerSecond, entriesPerWrite, logEntriesPerSecond } of limits.log) {
     lines.push(
       `put, ${inFlight} on one node: ${putsPerSecond.toFixed(0)} per s, the log alone ` +

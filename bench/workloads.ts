@@ -138,7 +138,7 @@ export async function compact(endpoints: readonly string[]): Promise<void> {
 }
 
 /** One call to the first endpoint; the message of its reply. */
-async function ask(
+export async function ask(
   endpoints: readonly string[],
   path: string,
   message: Uint8Array,

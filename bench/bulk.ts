@@ -1,0 +1,115 @@
+// What very many keys or leases at once cost one member, beside etcd. Less is better in all rows.
+
+import {
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  WatchCreateRequest,
+  WatchRequest,
+} from "../src/wire/index.ts";
+import { closedLoop } from "./load/closed-loop.ts";
+import { LoadConnection } from "./load/connection.ts";
+import { median, systemNames } from "./measure.ts";
+import { System, type SystemName } from "./systems.ts";
+import { ask, fill, keyOf, leaseGrant } from "./workloads.ts";
+
+export interface BulkFigures {
+  /** With its unit. */
+  readonly row: string;
+  readonly medians: Partial<Record<SystemName, number>>;
+}
+
+const watchedKeys = 100_000;
+const leases = 200_000;
+const patienceMs = 60_000;
+
+const bulkRows: Readonly<Record<string, (system: System) => Promise<number>>> = {
+  "deleting a million keys, ms": async ({ endpoints }) => {
+    await fill(endpoints, 1_000_000);
+    const sinceMs = performance.now();
+    await deleteKeys(endpoints, 1_000_000);
+    return performance.now() - sinceMs;
+  },
+  "longest pause while a watcher gets 100,000 deletions with previous pairs, ms": longestPauseMs,
+  "resident memory of a lease, bytes": async (system) => {
+    // The first ones also fill the log in memory and the heap's room for garbage.
+    await grantLeases(system.endpoints);
+    const before = system.usage().residentBytes;
+    await grantLeases(system.endpoints);
+    return (system.usage().residentBytes - before) / leases;
+  },
+};
+
+async function deleteKeys(endpoints: readonly string[], keys: number): Promise<void> {
+  const request = DeleteRangeRequest.create({ key: keyOf(0), rangeEnd: keyOf(keys) });
+  const path = "/etcdserverpb.KV/DeleteRange";
+  const reply = await ask(endpoints, path, DeleteRangeRequest.encode(request));
+  const { deleted } = DeleteRangeResponse.decode(reply);
+  if (deleted !== keys) {
+    throw new Error(`${deleted} of ${keys} keys were deleted`);
+  }
+}
+
+async function grantLeases(endpoints: readonly string[]): Promise<void> {
+  const load = { endpoints, inFlight: 500, connections: 10, seconds: patienceMs / 1_000 };
+  const { requests, errors } = await closedLoop({ ...load, requestsMax: leases, next: leaseGrant });
+  if (requests - errors !== leases) {
+    throw new Error(`${requests - errors} of ${leases} leases were granted`);
+  }
+}
+
+/** Of a client that asks for the members again and again, which needs none of the keys. */
+async function longestPauseMs({ endpoints }: System): Promise<number> {
+  await fill(endpoints, watchedKeys);
+  const [host, port] = (endpoints[0] as string).split(":") as [string, string];
+  const watcher = await LoadConnection.open(host, Number(port));
+  let responses = 0;
+  const pauseUntil = async (wanted: number): Promise<number> => {
+    const endMs = performance.now() + patienceMs;
+    let longestMs = 0;
+    for (let nowMs = performance.now(); responses < wanted; nowMs = performance.now()) {
+      if (nowMs > endMs) {
+        throw new Error("the watcher gets no response");
+      }
+      await ask(endpoints, "/etcdserverpb.Cluster/MemberList", new Uint8Array(0));
+      longestMs = Math.max(longestMs, performance.now() - nowMs);
+    }
+    return longestMs;
+  };
+  try {
+    const events = { onMessage: () => responses++, onEnd: () => undefined };
+    const write = watcher.openStream("/etcdserverpb.Watch/Watch", events);
+    const value = WatchCreateRequest.create({
+      key: keyOf(0),
+      rangeEnd: keyOf(watchedKeys),
+      prevKv: true,
+    });
+    write(WatchRequest.encode({ requestUnion: { kind: "createRequest", value } }));
+    await pauseUntil(1);
+    const [longestMs] = await Promise.all([pauseUntil(2), deleteKeys(endpoints, watchedKeys)]);
+    return longestMs;
+  } finally {
+    watcher.close();
+  }
+}
+
+/** Starts a new member for each row, round and system. */
+export async function measureBulk(rounds: number): Promise<readonly BulkFigures[]> {
+  const figures: BulkFigures[] = [];
+  for (const [row, run] of Object.entries(bulkRows)) {
+    process.stderr.write(`1 node: ${row}\n`);
+    const taken = systemNames.map((name) => ({ name, values: [] as number[] }));
+    for (let round = 0; round < rounds; round++) {
+      for (const { name, values } of taken) {
+        const system = await System.start(name, 1);
+        try {
+          values.push(await run(system));
+        } finally {
+          await system.stop();
+        }
+      }
+    }
+    const medians = Object.fromEntries(taken.map(({ name, values }) => [name, median(values)]));
+    figures.push({ row, medians });
+  }
+  return figures;
+}
