@@ -92,8 +92,8 @@ export class RecordingTransaction implements TrialTransaction {
     return this.#try(() => this.#store.hasLeaseKey(lease, begin, end), false);
   }
 
-  events(from: Revision, to: Revision, maxEvents: number): Commit[] {
-    return this.#try(() => this.#store.events(from, to, maxEvents), []);
+  events(from: Revision, to: Revision, maxEvents: number, firstSub?: number): Commit[] {
+    return this.#try(() => this.#store.events(from, to, maxEvents, firstSub), []);
   }
 
   value(key: Uint8Array): Uint8Array | undefined {

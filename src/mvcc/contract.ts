@@ -153,10 +153,10 @@ export interface StoreReader {
    */
   hasLeaseKey(lease: LeaseId, begin: Uint8Array, end: Uint8Array | undefined): boolean;
   /**
-   * Events of revisions from..to inclusive, compacted <= from, in order; whole revisions, and no
-   * further one once there are `maxEvents`.
+   * Events of revisions from..to inclusive, compacted <= from, in order, beginning at `firstSub` of
+   * the first one. At most `maxEvents`: the last revision may have more then.
    */
-  events(from: Revision, to: Revision, maxEvents: number): Commit[];
+  events(from: Revision, to: Revision, maxEvents: number, firstSub?: number): Commit[];
 }
 
 export interface ValueRow {

@@ -171,20 +171,18 @@ class Reader implements StoreReader, ValueReader {
     return found;
   }
 
-  events(from: Revision, to: Revision, maxEvents: number): Commit[] {
+  events(from: Revision, to: Revision, maxEvents: number, firstSub = 0): Commit[] {
     const { history, head } = this.whole;
     const events: StoredEvent[] = [];
     let revision: number = from;
-    let sub = 0;
+    let sub = firstSub;
     for (;;) {
       const block = history.blockFrom(revision, sub);
       if (block === undefined) {
         return toCommits(events);
       }
       for (let i = block.lowerBound(revision, sub); i < block.count; i++) {
-        const at = block.revisionAt(i);
-        const last = events[events.length - 1];
-        if (at > to || (events.length >= maxEvents && last?.revision !== at)) {
+        if (block.revisionAt(i) > to || events.length >= maxEvents) {
           return toCommits(events);
         }
         events.push(readEvent(head, block, i));
@@ -436,7 +434,7 @@ class StoredCommit implements Commit {
   }
 
   get events(): readonly StoredEvent[] {
-    return this.#store.events(this.revision, this.revision, 1).flatMap(({ events }) => events);
+    return this.#store.events(this.revision, this.revision, this.eventCount)[0]?.events ?? [];
   }
 }
 

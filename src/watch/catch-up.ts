@@ -36,14 +36,17 @@ interface ReadGroup {
 
 /**
  * A read from `watchers[0].next`, which must be the lowest, up to `to` or about `eventsMax` events.
- * Replaced pairs are read in steps: a revision may have very many, and reaches its watchers whole.
+ * It takes steps: the last revision may have very many events, and reaches its watchers whole.
  */
 export class CatchUpReading {
   /** If compaction moves on, what is left to read is not what it was: then it must begin anew. */
   readonly compactedRevision: Revision;
   readonly #covered: Revision;
-  readonly #events: readonly StoredEvent[];
-  readonly #groups: readonly ReadGroup[];
+  readonly #store: StoreReader;
+  readonly #events: StoredEvent[] = [];
+  /** The last revision has no further events. */
+  #isWhole = false;
+  readonly #groups: Groups;
   readonly #views: EventViews;
   /** The first event whose replaced pair was not looked for yet. */
   #next = 0;
@@ -65,19 +68,39 @@ export class CatchUpReading {
     checkCommits(commits, from, to, store.compactedRevision);
     const covered = commits[commits.length - 1]?.revision ?? to;
     this.#covered = covered;
-    this.#events = commits.flatMap((commit) => commit.events);
-    this.#groups = matchEvents(groupByRange(watchers, covered, rng), this.#events);
+    this.#store = store;
+    this.#groups = groupByRange(watchers, covered, rng);
     this.#views = new EventViews(this.#events, store);
+    this.#add(commits, eventsMax);
+  }
+
+  /** Takes what a read of at most `eventsMax` events has given, and finds who watches them. */
+  #add(commits: readonly Commit[], eventsMax: number): void {
+    const events = commits.flatMap((commit) => commit.events);
+    this.#isWhole = events.length < eventsMax;
+    const hits: ReadGroup[] = [];
+    for (const event of events) {
+      hits.length = 0;
+      this.#groups.index.collect(event.key, hits);
+      for (const group of hits) {
+        group.matched.push(this.#events.length);
+      }
+      this.#events.push(event);
+    }
   }
 
   /**
-   * Reads the replaced pairs of the next `eventsMax` events, where a watcher wants them; true while
+   * Reads the next `eventsMax` events, and replaced pairs where a watcher wants them; true while
    * there are more. Throws MissingRecords naming all that these miss: then they are next again.
    */
   step(eventsMax: number): boolean {
+    if (!this.#isWhole) {
+      const { revision, sub } = this.#events.at(-1) as StoredEvent;
+      this.#add(this.#store.events(revision, revision, eventsMax, sub + 1), eventsMax);
+    }
     const end = Math.min(this.#next + eventsMax, this.#events.length);
     const missing = new Map<string, Uint8Array>();
-    for (const { watchers, matched } of this.#groups) {
+    for (const { watchers, matched } of this.#groups.all) {
       const variants = [...new Set(watchers.map(({ variant }) => variant))];
       for (let i = lowerBound(matched, this.#next); (matched[i] ?? end) < end; i++) {
         this.#views.prepare(matched[i] as number, variants, missing);
@@ -91,13 +114,13 @@ export class CatchUpReading {
     for (; this.#next < end; this.#next++) {
       this.#eventBytes += (this.#events[this.#next] as StoredEvent).message.length;
     }
-    return end < this.#events.length;
+    return !this.#isWhole || end < this.#events.length;
   }
 
   /** What was read, once no step is left. */
   finish(): CatchUpRead {
     const deliveries: { watcher: Watcher; events: readonly WatchEvent[] }[] = [];
-    for (const group of this.#groups) {
+    for (const group of this.#groups.all) {
       for (const watcher of group.watchers) {
         deliveries.push({ watcher, events: batchFor(group, watcher, this.#events, this.#views) });
       }
@@ -163,18 +186,6 @@ function groupByRange(watchers: readonly Watcher[], covered: Revision, rng: Rng)
     group.watchers.push(watcher);
   }
   return { index, all };
-}
-
-function matchEvents(groups: Groups, events: readonly StoredEvent[]): readonly ReadGroup[] {
-  const hits: ReadGroup[] = [];
-  events.forEach((event, position) => {
-    hits.length = 0;
-    groups.index.collect(event.key, hits);
-    for (const group of hits) {
-      group.matched.push(position);
-    }
-  });
-  return groups.all;
 }
 
 function batchFor(

@@ -21,6 +21,7 @@ import type {
 } from "../../src/node/handle.ts";
 import { Event, KeyValue, lengthPrefix } from "../../src/wire/index.ts";
 import { concatBytes } from "../../src/base/index.ts";
+import { toCommits } from "../../src/mvcc/event.ts";
 
 interface Version {
   readonly revision: number;
@@ -152,8 +153,11 @@ export class FakeStore implements StoreReader {
     );
   }
 
-  events(from: Revision, to: Revision): Commit[] {
-    return this.#commits.filter(({ revision }) => revision >= from && revision <= to);
+  events(from: Revision, to: Revision, maxEvents: number, firstSub = 0): Commit[] {
+    const events = this.#commits
+      .filter(({ revision }) => revision >= from && revision <= to)
+      .flatMap((commit) => commit.events);
+    return toCommits(events.slice(firstSub, firstSub + maxEvents));
   }
 
   put(key: Uint8Array, value: Uint8Array, lease: bigint): KeyValue | undefined {

@@ -412,11 +412,7 @@ export class Workload {
     const max = 1 + this.#rng.below(50);
     const commits = this.#attempt(() => this.#store.events(from as Revision, to as Revision, max));
     const events = commits.flatMap((commit) => commit.events);
-    const last = commits.at(-1)?.revision ?? from;
-    expectEvents(events, model.eventsOf(from, last));
-    if (last < to) {
-      expect(events.length).toBeGreaterThanOrEqual(max);
-    }
+    expectEvents(events, model.eventsOf(from, to).slice(0, max));
   }
 
   /** Every key at some revisions, every lease, every event, and the hash. */

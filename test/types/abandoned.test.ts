@@ -29,7 +29,7 @@ function filled(): TypeWorld {
 function written(world: TypeWorld, run: (database: Database) => void): number {
   world.change(run);
   const { revision } = world.store;
-  return world.store.events(revision, revision, 1)[0]?.events.length ?? 0;
+  return world.store.events(revision, revision, Infinity)[0]?.events.length ?? 0;
 }
 
 it("trims many entries of a stream at the cost of some", () => {

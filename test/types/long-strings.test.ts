@@ -109,7 +109,7 @@ it("writes what changes of a long string, however long it is", () => {
   const changedBytes = (run: (database: Database) => void): number => {
     world.change(run);
     const { revision } = world.store;
-    const events = world.store.events(revision, revision, 1)[0]?.events ?? [];
+    const events = world.store.events(revision, revision, Infinity)[0]?.events ?? [];
     return events.reduce((sum, { message }) => sum + message.length, 0);
   };
   const megabytes = 8_000_000;

@@ -96,7 +96,7 @@ export class FakeStore implements StoreReader {
     }
   }
 
-  events(from: Revision, to: Revision, maxEvents: number): Commit[] {
+  events(from: Revision, to: Revision, maxEvents: number, firstSub = 0): Commit[] {
     const found: Commit[] = [];
     let count = 0;
     for (const commit of this.commits) {
@@ -106,8 +106,11 @@ export class FakeStore implements StoreReader {
       if (count >= maxEvents) {
         break;
       }
-      found.push(commit);
-      count += commit.events.length;
+      const events = commit.events
+        .filter(({ revision, sub }) => revision > from || sub >= firstSub)
+        .slice(0, maxEvents - count);
+      found.push({ revision: commit.revision, events });
+      count += events.length;
     }
     this.#need(found.map((commit) => commit.revision));
     return found;

@@ -1,6 +1,6 @@
 // A commit that is too large to be matched with watchers at once.
 
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { noLease, SeededRng, utf8 } from "../../src/base/index.ts";
 import type { Commit } from "../../src/mvcc/contract.ts";
 import { Recovery, storeConfigDefault } from "../../src/mvcc/index.ts";
@@ -34,13 +34,14 @@ function watched(watches: readonly WatchOptions[]) {
   };
   const delivered = (): number[] =>
     notices.flatMap((notice) => (notice.kind === "events" ? [notice.events.length] : []));
-  return { hub, put, delivered };
+  return { store, hub, put, delivered };
 }
 
 const other: WatchOptions = { ...options, key: utf8("other"), rangeEnd: new Uint8Array(0) };
 
 test("is given to watchers in steps, whole and in its turn", () => {
-  const { hub, put, delivered } = watched([options, other]);
+  const { store, hub, put, delivered } = watched([options, other]);
+  const reads = vi.spyOn(store, "events");
   put("a1");
   expect(delivered()).toEqual([1]);
   put(...Array.from({ length: count }, (_, n) => `a${n}`));
@@ -51,6 +52,8 @@ test("is given to watchers in steps, whole and in its turn", () => {
     steps++;
   }
   expect(steps).toBeGreaterThan(10);
+  const read = reads.mock.results.flatMap(({ value }) => value as Commit[]);
+  expect(Math.max(...read.map(({ events }) => events.length))).toBe(1_000);
   put("a1", "other");
   expect(delivered()).toEqual([1, count, 1, 1]);
 });

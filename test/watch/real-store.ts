@@ -84,8 +84,8 @@ export class RealStore implements StoreUnderTest {
     return new RealStore(new Map(this.#records));
   }
 
-  events(from: Revision, to: Revision, maxEvents: number): Commit[] {
-    return this.#store.events(from, to, maxEvents);
+  events(from: Revision, to: Revision, maxEvents: number, firstSub?: number): Commit[] {
+    return this.#store.events(from, to, maxEvents, firstSub);
   }
 
   at(revision: Revision, sub: number): StoredKeyValue | undefined {
