@@ -19,7 +19,12 @@ export interface Row {
   run(endpoints: readonly string[], keys: number, seconds: number): Promise<LoadResult>;
 }
 
-function loop(name: string, inFlight: number, next: (keys: number) => Request): Row {
+function loop(
+  name: string,
+  inFlight: number,
+  next: (keys: number) => Request,
+  requestsMax?: number,
+): Row {
   return {
     name,
     run: (endpoints, keys, seconds) =>
@@ -29,6 +34,7 @@ function loop(name: string, inFlight: number, next: (keys: number) => Request): 
         // Every member is asked, as balancing clients do, and by ten requests a connection.
         connections: Math.min(inFlight, Math.max(endpoints.length, Math.min(12, inFlight / 10))),
         seconds,
+        requestsMax,
         next: () => next(keys),
       }),
   };
@@ -47,7 +53,8 @@ export const rows: readonly Row[] = [
   ...[100, 1000].map((n) => loop(`20% put 80% range, ${n}`, n, mixed)),
   longRange("range of 1000 keys after random puts, 10"),
   loop("txn compare and put, 100", 100, compareAndPut),
-  loop("lease grant, 100", 100, leaseGrant),
+  // Those of all rounds stay, and a member takes 500,000.
+  loop("lease grant, 100", 100, leaseGrant, 25_000),
   {
     name: "lease keep-alive, 100",
     run: (endpoints, _keys, seconds) => leaseKeepAlive(endpoints, 100, seconds),
