@@ -49,6 +49,8 @@ export default defineConfig({
     expect: { poll: { timeout: 20_000 } },
     // A worker keeps the modules that it has loaded; files share no state but what modules hold.
     isolate: false,
+    // Programs that tests start on a terminal would inherit the wish of whoever runs the tests.
+    env: { NO_COLOR: "" },
     setupFiles: ["test/support/fast-check-seed.ts"],
     projects: [
       // More workers than there are cores, as a rule: many tests wait for time to pass.
