@@ -1,7 +1,7 @@
 // Writes to a socket without its stream.
 //
 // The system nearly always takes a small answer at once. `socket.write` still makes a request object
-// for it and calls back in the next tick, which costs a tenth of what a small request does.
+// for it and calls back in the next tick.
 
 import { writeSync } from "node:fs";
 import type { Socket } from "node:net";
