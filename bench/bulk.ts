@@ -2,7 +2,8 @@
 
 import {
   DeleteRangeRequest,
-  DeleteRangeResponse,
+  RangeRequest,
+  RangeResponse,
   WatchCreateRequest,
   WatchRequest,
 } from "../src/wire/index.ts";
@@ -42,10 +43,12 @@ const bulkRows: Readonly<Record<string, (system: System) => Promise<number>>> = 
 async function deleteKeys(endpoints: readonly string[], keys: number): Promise<void> {
   const request = DeleteRangeRequest.create({ key: keyOf(0), rangeEnd: keyOf(keys) });
   const path = "/etcdserverpb.KV/DeleteRange";
-  const reply = await ask(endpoints, path, DeleteRangeRequest.encode(request));
-  const { deleted } = DeleteRangeResponse.decode(reply);
-  if (deleted !== keys) {
-    throw new Error(`${deleted} of ${keys} keys were deleted`);
+  // After seven seconds a server gives up on a call, but goes on deleting. A read waits for that.
+  await ask(endpoints, path, DeleteRangeRequest.encode(request)).catch(() => undefined);
+  const last = RangeRequest.encode(RangeRequest.create({ key: keyOf(keys - 1) }));
+  const reply = await ask(endpoints, "/etcdserverpb.KV/Range", last);
+  if (RangeResponse.decode(reply).count !== 0) {
+    throw new Error("the keys were not deleted");
   }
 }
 
