@@ -57,6 +57,7 @@ function makeFeatureAgreement(
           .members()
           .map(({ id }) => id)
           .filter((id) => id !== config.memberId),
+      linearize: () => core.linearize(),
       raise: (level) => core.propose("featureLevel", FeatureLevelRecord.encode({ level }), system),
     },
     logger,

@@ -13,6 +13,7 @@ function makeAgreement(): { agreement: FeatureAgreement; raised: number[] } {
   const node = {
     level: () => raised.at(-1) ?? 0,
     others: () => [other],
+    linearize: () => Promise.resolve(),
     async raise(level: number) {
       await new Promise((resolve) => setImmediate(resolve));
       raised.push(level);

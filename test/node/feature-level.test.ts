@@ -47,6 +47,21 @@ it("keeps the level down while a member runs an older version", async () => {
   expect(cluster.world.members.map(({ disk }) => disk.format)).toEqual([2, 2, 2]);
 });
 
+it("uses a level that rose while it was away, though another member is down", async () => {
+  const cluster = await VirtualCluster.start(5);
+  const { leader, world } = cluster;
+  const [away, down] = world.members.filter((each) => each !== leader) as [SimMember, SimMember];
+  world.kill(away, false);
+  expect(await useOperation(cluster, leader)).toBe("operation");
+  world.kill(down, false);
+  world.start(away);
+  while (away.node === undefined) {
+    await cluster.run(1);
+  }
+  expect(away.featureLevel).toBe(0);
+  expect(await useOperation(cluster, away)).toBe("operation");
+});
+
 it("tells the first release from a state that was received, too", async () => {
   const cluster = await VirtualCluster.start(3, { snapshotCount: 5, catchUpEntries: 0 });
   const { leader, follower, world } = cluster;

@@ -6,8 +6,10 @@ import { plain } from "./command-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
 /** A member whose reads of its disk hang, with too many entries behind the one that needs them. */
-async function startStuck(): Promise<{ redis: RedisCluster; letGo: () => void }> {
-  const redis = await RedisCluster.start(1, {
+async function startStuck(
+  how: "start" | "startUnused" = "start",
+): Promise<{ redis: RedisCluster; letGo: () => void }> {
+  const redis = await RedisCluster[how](1, {
     memoryBudgetBytes: 2_000,
     pageSizeBytesMax: 256,
     blockSizeBytesTarget: 256,
@@ -46,6 +48,22 @@ test("a write waits until its member has applied what was committed before", asy
   const { leader, world } = redis.cluster;
   world.scheduler.after(1_000, letGo);
   expect(await redis.run(leader, "INCR count")).toEqual([1]);
+});
+
+test("so does the first write, for which the feature level must rise", async () => {
+  const { redis, letGo } = await startStuck("startUnused");
+  const { leader, world } = redis.cluster;
+  expect(leader.featureLevel).toBe(0);
+  world.scheduler.after(1_000, letGo);
+  expect(await redis.run(leader, "INCR count")).toEqual([1]);
+});
+
+test("so does a change of the settings", async () => {
+  const { redis, letGo } = await startStuck();
+  const { leader, world } = redis.cluster;
+  world.scheduler.after(1_000, letGo);
+  const change = () => leader.node?.data.changeSettings(nobody, { maxBytes: 1_000_000 });
+  expect(await redis.on(leader, change)).toMatchObject({ kind: "dataSettings" });
 });
 
 test("a write that has waited for too long fails, and is not done later", async () => {

@@ -23,10 +23,15 @@ export class RedisCluster {
   }
 
   static async start(members: number, options: Partial<SimOptions> = {}): Promise<RedisCluster> {
-    const redis = new RedisCluster(await VirtualCluster.start(members, options));
+    const redis = await RedisCluster.startUnused(members, options);
     // Here only the leader has met all members, so it must raise the feature level.
     await redis.run(redis.cluster.leader, "DEL nothing");
     return redis;
+  }
+
+  /** Still at feature level 0. */
+  static async startUnused(members: number, options: Partial<SimOptions>): Promise<RedisCluster> {
+    return new RedisCluster(await VirtualCluster.start(members, options));
   }
 
   /** What `work` gives within some simulated time. */

@@ -17,6 +17,8 @@ export interface FeatureAgreementNode {
   level(): number;
   /** All other members. */
   others(): readonly MemberId[];
+  /** Resolves when everything is applied here that was committed before. */
+  linearize(): Promise<void>;
   raise(level: number): Promise<CommandResult>;
 }
 
@@ -92,6 +94,11 @@ export class FeatureAgreement {
   }
 
   async #raise(level: number): Promise<void> {
+    // A member that has just started may find the level further on in its log.
+    await this.#node.linearize();
+    if (this.inForce >= level) {
+      return;
+    }
     if (this.#missing(level) > 0 || this.own < level) {
       throw new QuorateError("clusterUpgrading");
     }

@@ -13,8 +13,8 @@
 // wait are told then that the outcome is unknown, as below level 1.
 //
 // While too much is not committed or not applied, etcd's commands are refused, as by etcd.
-// Operations wait here instead: clients of Redis and Memcached do not try again after an error,
-// and their connections bring nothing further until they have their answers.
+// What clients of Redis and Memcached need waits here instead: they do not try again after an
+// error, and their connections bring nothing further until they have their answers.
 
 import { encodeCommand, repeatedCommandsLevel } from "../../apply/index.ts";
 import type { FeatureLevel } from "../../apply/index.ts";
@@ -65,7 +65,7 @@ export class CommandProposer {
     deadlineMs: number,
     onPart?: OnPart,
   ): Promise<CommandResult> {
-    const isPatient = kind === "operation";
+    const isPatient = kind === "operation" || kind === "dataSettings" || kind === "featureLevel";
     if (!isPatient && this.#core.isBehind()) {
       throw new QuorateError("tooManyRequests");
     }
