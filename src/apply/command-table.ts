@@ -9,7 +9,7 @@ import type { CommandKind } from "./command.ts";
 import { commands } from "./commands.ts";
 import { transactInParts, tryOnData } from "./data-operation.ts";
 import type { CommandDefinition } from "./definition.ts";
-import { checkLevelIsKnown } from "./feature-level.ts";
+import { boundedWorkLevel, checkLevelIsKnown } from "./feature-level.ts";
 import type { AnyOperation, DataOperation, Operation } from "./operation.ts";
 import { tryOut } from "./recording-transaction.ts";
 import { UnknownCommandError } from "./unknown-command.ts";
@@ -83,10 +83,12 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
   return {
     isOnData: true,
     touch: (trial, request, part) => tryOut(() => tryOnData(operation, trial, request, part)),
-    execute({ data }, request, sink, { part = 0, clockAgeMs }) {
+    execute({ data, features }, request, sink, { part = 0, clockAgeMs }) {
+      const isWorkBounded = features.value >= boundedWorkLevel;
       const { value, next } = transactInParts(
         data,
-        (transaction, parts) => operation.execute(transaction, request, parts, clockAgeMs),
+        (transaction, parts) =>
+          operation.execute(transaction, request, parts, clockAgeMs, isWorkBounded),
         (failure) => operation.failed(request, failure, part),
         sink,
         part,

@@ -13,8 +13,9 @@
 import { ReadError, StorageError } from "../base/index.ts";
 import type { ValueStore } from "../mvcc/contract.ts";
 import { MissingRecords } from "../mvcc/index.ts";
+import { TooMuchWork } from "../types/index.ts";
 import type { CommitSink } from "./command.ts";
-import { GuardedTransaction, TooMuchWork } from "./guarded-transaction.ts";
+import { GuardedTransaction } from "./guarded-transaction.ts";
 import type { DataOperation, DataTransaction, Failure, OperationParts } from "./operation.ts";
 
 /** Parts that may fail. Each costs another execution, so with one more everything fails. */
@@ -146,5 +147,5 @@ export function tryOnData(
   first = 0,
 ): void {
   const guard = new GuardedTransaction(trial);
-  operation.execute(guard, request, new Parts(guard, noFailures, first), 0);
+  operation.execute(guard, request, new Parts(guard, noFailures, first), 0, true);
 }

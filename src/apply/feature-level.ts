@@ -6,6 +6,8 @@
 //   1  registered operations (operation.ts) and the data store; members can promise to elect nobody
 //      else, so that a leader may read without asking them (raft/vote-promise.ts); a command may be
 //      valid up to a term only, so that it can be proposed again (node/loop/command-proposer.ts)
+//   2  a Redis command is bounded by the bytes and elements that it uses, too (types/work.ts), and
+//      a script by what Lua does within its instructions (redis/scripts/loop-counter.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -17,8 +19,9 @@ import { UnknownCommandError } from "./unknown-command.ts";
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
 export const repeatedCommandsLevel = 1;
+export const boundedWorkLevel = 2;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 1;
+export const newestFeatureLevel = 2;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

@@ -3,6 +3,7 @@
 
 import type { LeaseId } from "../base/index.ts";
 import type { KeyMeta, Presence, ValueRow } from "../mvcc/contract.ts";
+import { TooMuchWork } from "../types/index.ts";
 import type { DataTransaction } from "./operation.ts";
 
 /** Records that one part of an operation may read: about half a second. */
@@ -13,11 +14,6 @@ const togetherRecordsMax = 2_000;
 const entryRecordsMax = 24_000;
 /** A record that is written takes as long as so many that are read. */
 const readsPerWrite = 2;
-
-/** Thrown beyond these bounds; a result of the operation, and no fault. */
-export class TooMuchWork extends Error {
-  override name = "TooMuchWork";
-}
 
 export class GuardedTransaction implements DataTransaction {
   readonly #inner: DataTransaction;

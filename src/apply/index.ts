@@ -41,6 +41,7 @@ export type { ReplicatedParts } from "./definition.ts";
 export {
   FeatureLevel,
   featureLevelKey,
+  boundedWorkLevel,
   leaseReadsLevel,
   newestFeatureLevel,
   operationsLevel,

@@ -92,13 +92,15 @@ export interface DataOperation<Request, Value> extends OperationBase<Request> {
   /**
    * As that of `Operation`. After an error that nobody expected, the operation is executed anew
    * without the part that has thrown it, or has failed as a whole (data-operation.ts). It is
-   * `clockAgeMs` later than the clock of the store tells.
+   * `clockAgeMs` later than the clock of the store tells. `isWorkBounded` says that all members end
+   * a command whose steps are too many (types/work.ts).
    */
   execute(
     transaction: DataTransaction,
     request: Request,
     parts: OperationParts,
     clockAgeMs: number,
+    isWorkBounded: boolean,
   ): Value;
   /** The value when nothing was done, for the parts from `first` on. */
   failed(request: Request, failure: Failure, first: number): Value;

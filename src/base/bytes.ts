@@ -143,12 +143,16 @@ export function putBytes(target: Uint8Array, at: number, source: Uint8Array): vo
   }
 }
 
-export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
+export function totalLength(parts: readonly Uint8Array[]): number {
   let length = 0;
   for (const part of parts) {
     length += part.length;
   }
-  const all = new Uint8Array(length);
+  return length;
+}
+
+export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
+  const all = new Uint8Array(totalLength(parts));
   let offset = 0;
   for (const part of parts) {
     putBytes(all, offset, part);

@@ -5,6 +5,8 @@
 // pattern of more than 31 characters). So no pattern takes longer than its length times that of the
 // text.
 
+import type { Work } from "../types/index.ts";
+
 /** Which bytes may stand at one place of the text. */
 type Place = (byte: number) => boolean;
 
@@ -15,6 +17,9 @@ const bracketOpen = 0x5b;
 const bracketClose = 0x5d;
 const caret = 0x5e;
 const hyphen = 0x2d;
+
+/** For each byte of a pattern: its place is asked about all 256 values. */
+const stepsPerPatternByte = 128;
 
 const anyByte: Place = () => true;
 
@@ -28,8 +33,12 @@ export class Glob {
   readonly #reached: Int32Array;
   /** For each byte, at which places it may stand. */
   #accepted: Int32Array | undefined;
+  readonly #work: Work | undefined;
 
-  constructor(pattern: Uint8Array) {
+  /** `work` is that of the command on data which uses it. */
+  constructor(pattern: Uint8Array, work?: Work) {
+    this.#work = work;
+    work?.spend(pattern.length * stepsPerPatternByte);
     const stars = new Set<number>();
     const literal: number[] = [];
     for (let at = 0; at < pattern.length; at++) {
@@ -64,6 +73,7 @@ export class Glob {
     if (text.length < places) {
       return false;
     }
+    this.#work?.spend(text.length * this.#reached.length);
     const reached = this.#reached.fill(0);
     reached[0] = 1;
     for (let at = 0; at < text.length; at++) {

@@ -7,6 +7,7 @@ import {
   QuorateError,
   type Rng,
   system,
+  totalLength,
   utf8,
 } from "../base/index.ts";
 import type { ErrorResult, KeyRange, NodeHandle, OperationResult } from "../node/handle.ts";
@@ -14,12 +15,12 @@ import { GatheredWrites, type OnReplies } from "../requests/index.ts";
 import { type ExpiringKeys, expiringKeys, KeySpace } from "../types/index.ts";
 import { type RedisPlace, RedisTransaction, type RedisWaiter } from "../wire/index.ts";
 import type { Command } from "./commands/command.ts";
-import type { Execution } from "./commands/execution.ts";
+import { type Execution, tooLarge } from "./commands/execution.ts";
 import { commands as known } from "./commands/index.ts";
 import { isWrite, rangeOfKey, rangesOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
 import { noFollowers, outOfMemory } from "./commands/script-runner.ts";
-import { areUnchanged, type RedisOutcome, refusalOf, tooLarge } from "./commands/transaction.ts";
+import { areUnchanged, type RedisOutcome, refusalOf } from "./commands/transaction.ts";
 import type {
   DataAccess,
   DataCommand,
@@ -81,7 +82,8 @@ export class MemberData implements DataAccess {
   readonly #left: RedisPlace[] = [];
 
   /**
-   * `requestBytesMax`: larger commands are refused by the node. `scripts` runs those that only read.
+   * `requestBytesMax`: larger commands are refused by the node. `scripts` runs those that only
+   * read.
    */
   constructor(
     handle: NodeHandle,
@@ -192,7 +194,7 @@ export class MemberData implements DataAccess {
     const isFull =
       refusals.includes(outOfMemory) || (!data.hasRoomFor(0) && commands.some(isScript));
     return isFull
-      ? data.roomFor(Math.max(...commands.map(({ args }) => bytesOf(args))))
+      ? data.roomFor(Math.max(...commands.map(({ args }) => totalLength(args))))
       : undefined;
   }
 
@@ -425,7 +427,7 @@ export class MemberData implements DataAccess {
     }
     return command.flags.includes("denyoom") &&
       isWrite(command, args) &&
-      !data.hasRoomFor(bytesOf(args))
+      !data.hasRoomFor(totalLength(args))
       ? outOfMemory
       : undefined;
   }
@@ -484,10 +486,6 @@ function isScript({ name }: DataCommand): boolean {
 
 function rangesOfCommand({ databaseIndex, name, args }: DataCommand): readonly KeyRange[] {
   return rangesOf(known.get(name) as Command, databaseIndex, args);
-}
-
-function bytesOf(args: readonly Uint8Array[]): number {
-  return args.reduce((sum, arg) => sum + arg.length, 0);
 }
 
 function outcomeOf(result: OperationResult<RedisOutcome> | ErrorResult): RedisOutcome {

@@ -12,12 +12,14 @@ import {
   partOf,
   putBytes,
   successor,
+  totalLength,
 } from "../base/index.ts";
 import type { RowVisitor, ValueRow } from "../mvcc/contract.ts";
 import type { DataReader, DataWriter, TakePart } from "./data-store.ts";
 import { PackedMap, packedElementsMax } from "./packed-map.ts";
 import { recordKeys } from "./passing-keys.ts";
 import { abandonedKey, droppedKey, elementBound } from "./records.ts";
+import type { Work } from "./work.ts";
 
 /** Elements that are read together where not all may be needed. */
 const walkedRows = 256;
@@ -29,6 +31,7 @@ export interface CollectionStore {
   readonly writer: DataWriter;
   /** Whether nothing will be written, so that whoever asks for a key wants its value. */
   readonly isReadOnly: boolean;
+  readonly work: Work;
   /** An id for a collection that becomes large. */
   nextId(): number;
 }
@@ -43,10 +46,12 @@ export interface CollectionState {
 class ElementRow implements ValueRow {
   readonly #row: ValueRow;
   readonly #prefixBytes: number;
+  readonly #work: Work;
 
-  constructor(row: ValueRow, prefixBytes: number) {
+  constructor(row: ValueRow, prefixBytes: number, work: Work) {
     this.#row = row;
     this.#prefixBytes = prefixBytes;
+    this.#work = work;
   }
 
   get key(): Uint8Array {
@@ -55,11 +60,15 @@ class ElementRow implements ValueRow {
 
   keyFrom(offset: number): Uint8Array {
     const from = this.#prefixBytes + offset;
-    return this.#row.keyFrom?.(from) ?? partOf(this.#row.key, from);
+    const key = this.#row.keyFrom?.(from) ?? partOf(this.#row.key, from);
+    this.#work.read(0, key.length);
+    return key;
   }
 
   get value(): Uint8Array {
-    return this.#row.value;
+    const { value } = this.#row;
+    this.#work.read(0, value.length);
+    return value;
   }
 }
 
@@ -119,13 +128,17 @@ export class Collection {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    return this.#packed === undefined
-      ? this.#store.reader.value(this.#elementOf(key))
-      : this.#packed.get(key);
+    const value =
+      this.#packed === undefined
+        ? this.#store.reader.value(this.#elementOf(key))
+        : this.#packed.get(key);
+    this.#store.work.read(1, key.length + (value?.length ?? 0));
+    return value;
   }
 
   /** Does not read the value. */
   has(key: Uint8Array): boolean {
+    this.#store.work.read(1, key.length);
     return this.#packed === undefined
       ? this.#store.reader.meta(this.#elementOf(key)) !== undefined
       : this.#packed.has(key);
@@ -133,6 +146,7 @@ export class Collection {
 
   /** Returns whether the key is new. Bytes are copied. */
   set(key: Uint8Array, value: Uint8Array): boolean {
+    this.#store.work.keep(1, key.length + value.length);
     this.isChanged = true;
     if (this.#packed !== undefined) {
       const isNew = this.#packed.set(key, value);
@@ -147,6 +161,7 @@ export class Collection {
 
   /** Returns whether it was there. */
   delete(key: Uint8Array): boolean {
+    this.#store.work.keep(1, key.length);
     this.#isFilled = false;
     const isDeleted =
       this.#packed === undefined
@@ -217,6 +232,7 @@ export class Collection {
 
   /** How many keys lie in [start, end); no `end` means all from `start` on. */
   count(start: Uint8Array, end?: Uint8Array): number {
+    this.#store.work.read(1, start.length);
     if (this.#packed !== undefined) {
       const to = end === undefined ? this.#packed.size : this.#packed.lowerBound(end);
       return Math.max(0, to - this.#packed.lowerBound(start));
@@ -226,13 +242,15 @@ export class Collection {
 
   /** The key that `rank` others of [start, end) stand before, or undefined. */
   keyAt(rank: number, start: Uint8Array = emptyBytes, end?: Uint8Array): Uint8Array | undefined {
+    const { reader, work } = this.#store;
     if (this.#packed !== undefined) {
+      work.read(1, 0);
       const index = this.#packed.lowerBound(start) + rank;
       const to = end === undefined ? this.#packed.size : this.#packed.lowerBound(end);
       return index < to ? this.#packed.rowAt(index).key : undefined;
     }
-    const from = this.#recordOf(start);
-    const key = this.#store.reader.keyAt(from, this.#endOf(end), rank);
+    const key = reader.keyAt(this.#recordOf(start), this.#endOf(end), rank);
+    work.read(1, key?.length ?? 0);
     return key && partOf(key, this.#prefix.length);
   }
 
@@ -243,12 +261,13 @@ export class Collection {
     end?: Uint8Array,
     isReverse = false,
   ): readonly ValueRow[] {
+    const { reader, work } = this.#store;
     if (this.#packed !== undefined) {
-      return packedPart(this.#packed, limit, start, end, isReverse, rowAt);
+      return packedPart(this.#packed, work, limit, start, end, isReverse, rowAt);
     }
-    const from = this.#recordOf(start);
-    const rows = this.#store.reader.rows(from, this.#endOf(end), limit, isReverse);
-    return rows.map((row) => new ElementRow(row, this.#prefix.length));
+    const rows = reader.rows(this.#recordOf(start), this.#endOf(end), limit, isReverse);
+    work.read(1 + rows.length, 0);
+    return rows.map((row) => new ElementRow(row, this.#prefix.length, work));
   }
 
   /** The keys of `rows`. Values are not read. */
@@ -258,11 +277,12 @@ export class Collection {
     end?: Uint8Array,
     isReverse = false,
   ): readonly Uint8Array[] {
+    const { reader, work } = this.#store;
     if (this.#packed !== undefined) {
-      return packedPart(this.#packed, limit, start, end, isReverse, keyAt);
+      return packedPart(this.#packed, work, limit, start, end, isReverse, keyAt);
     }
-    const from = this.#recordOf(start);
-    const keys = this.#store.reader.keys(from, this.#endOf(end), limit, isReverse);
+    const keys = reader.keys(this.#recordOf(start), this.#endOf(end), limit, isReverse);
+    work.read(1 + keys.length, totalLength(keys));
     return keys.map((key) => partOf(key, this.#prefix.length));
   }
 
@@ -282,21 +302,24 @@ export class Collection {
     isReverse = false,
   ): void {
     const { length } = this.#prefix;
-    this.#store.reader.visit?.(
+    const { reader, work } = this.#store;
+    reader.visit?.(
       this.#recordOf(start),
       this.#endOf(end),
       limit,
       isReverse,
       wantsValues,
-      (key, keyStart, keyEnd, value, valueStart, valueEnd) =>
-        visitor(key, keyStart + length, keyEnd, value, valueStart, valueEnd),
+      (key, keyStart, keyEnd, value, valueStart, valueEnd) => {
+        work.read(1, keyEnd - keyStart + (wantsValues ? valueEnd - valueStart : 0));
+        visitor(key, keyStart + length, keyEnd, value, valueStart, valueEnd);
+      },
     );
   }
 
   /** All elements of [start, end), or backwards, read bit by bit as they are asked for. */
   walk(start?: Uint8Array, end?: Uint8Array, isReverse = false): Iterable<ValueRow> {
     if (this.#packed !== undefined) {
-      return this.#packed.walk(start, end, isReverse);
+      return this.#packed.walk(start, end, isReverse, this.#store.work);
     }
     const read: Read<ValueRow> = (limit, from, to) => this.rows(limit, from, to, isReverse);
     return walk(read, this.#firstWalked, ({ key }) => key, start, end, isReverse);
@@ -411,6 +434,7 @@ const rowAt = (packed: PackedMap, index: number): ValueRow => packed.rowAt(index
 
 function packedPart<T>(
   packed: PackedMap,
+  work: Work,
   limit: number,
   start: Uint8Array,
   end: Uint8Array | undefined,
@@ -420,6 +444,7 @@ function packedPart<T>(
   const from = start.length === 0 ? 0 : packed.lowerBound(start);
   const to = end === undefined ? packed.size : packed.lowerBound(end);
   const count = Math.min(limit, to - from);
+  work.read(1 + Math.max(0, count), 0);
   const part: T[] = [];
   for (let index = 0; index < count; index++) {
     part.push(read(packed, isReverse ? to - 1 - index : from + index));

@@ -1,6 +1,6 @@
 // One of the numbered databases in a transaction, or in a read.
 
-import { emptyBytes, successor } from "../base/index.ts";
+import { emptyBytes, successor, totalLength } from "../base/index.ts";
 import type { Collection, CollectionStore } from "./collection.ts";
 import type { DataReader } from "./data-store.ts";
 import { HashFields } from "./hash-fields.ts";
@@ -75,6 +75,7 @@ export class Database {
   }
 
   #find(key: Uint8Array): KeyEntry {
+    this.#store.work.read(0, key.length);
     const hash = hashOf(key);
     this.#entries ??= new Map();
     const first = this.#entries.get(hash);
@@ -83,6 +84,7 @@ export class Database {
         return entry;
       }
     }
+    this.#store.work.keep(1, key.length);
     const made = new KeyEntry(this.#store, headKey(this.space, hash, key), this.#expiredMs);
     this.#onUse?.(hash, made.type !== undefined);
     made.next = first;
@@ -107,7 +109,11 @@ export class Database {
   string(key: Uint8Array): Uint8Array | undefined {
     const isFirstUse = this.#store.isReadOnly && key !== this.#lastKey;
     const text = isFirstUse ? this.plainString(key) : notPlain;
-    return text === notPlain ? this.#stringEntry(key)?.text : text;
+    if (text === notPlain) {
+      return this.#stringEntry(key)?.text;
+    }
+    this.#store.work.read(1, text?.length ?? 0);
+    return text;
   }
 
   /** Bytes of a string; undefined when there is none. Throws WrongTypeError. */
@@ -129,8 +135,8 @@ export class Database {
   }
 
   /**
-   * What most reads want, without an entry that would be of use to nobody after them. `notPlain` for
-   * a key of which only its entry can tell.
+   * What most reads want, without an entry that would be of use to nobody after them. `notPlain`
+   * for a key of which only its entry can tell.
    */
   plainString(key: Uint8Array): Uint8Array | undefined | typeof notPlain {
     const hash = hashOf(key);
@@ -293,6 +299,7 @@ export class Database {
   keyAt(rank: number): Uint8Array | undefined {
     const [start, end] = [headBound(this.space, 0), headBound(this.space, hashEnd)];
     const head = this.#reader.keyAt(start, end, rank);
+    this.#store.work.read(1, 0);
     return head === undefined ? undefined : this.#alive(head);
   }
 
@@ -309,6 +316,7 @@ export class Database {
     this.flush();
     const end = headBound(this.space, hashEnd);
     const heads = this.#reader.keys(headBound(this.space, cursor), end, limit, false);
+    this.#store.work.read(heads.length, totalLength(heads));
     const last = heads.at(-1);
     if (last === undefined) {
       return { cursor: 0, keys: [] };
@@ -339,6 +347,7 @@ export class Database {
 
   /** Writes what has changed. */
   flush(): void {
+    this.#store.work.spend(this.#entries?.size ?? 0);
     for (const first of this.#entries?.values() ?? []) {
       for (let entry: KeyEntry | undefined = first; entry !== undefined; entry = entry.next) {
         entry.flush();

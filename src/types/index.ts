@@ -13,6 +13,7 @@
 // - Deleting or replacing a key takes the same time whatever its size: what is left over is removed
 //   bit by bit (maintenance.ts).
 // - A transaction keeps the keys that it uses as objects and writes each once, in the end.
+// - Elements and bytes are counted as they are used, so that a command can be bounded (work.ts).
 
 export type { Collection } from "./collection.ts";
 export { Database, type ScannedKeys, WrongTypeError } from "./database.ts";
@@ -47,4 +48,5 @@ export {
   streamIdMax,
   timeOfId,
 } from "./stream-ids.ts";
+export { TooMuchWork, Work } from "./work.ts";
 export { noMarks, type StringMarks } from "./string-marks.ts";

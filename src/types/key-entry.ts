@@ -7,8 +7,8 @@
 // counter (varint). A string in pieces (long-string.ts) has the id and the counter of these.
 //
 // The record of a string that has nothing but its value, or a deadline too, is read only if
-// somebody asks for the value: the store knows how it begins (`ValueReader.presence`). So a key that
-// is not in memory can be overwritten without waiting for the disk.
+// somebody asks for the value: the store knows how it begins (`ValueReader.presence`). So a key
+// that is not in memory can be overwritten without waiting for the disk.
 
 import { CorruptionError, emptyBytes, noLease, readU64, writeU64 } from "../base/index.ts";
 import { numberMark } from "../mvcc/index.ts";
@@ -144,6 +144,11 @@ export class KeyEntry {
   }
 
   set deadlineMs(deadlineMs: number) {
+    const { work } = this.#store;
+    if (work.isBounded && !this.#isChanged) {
+      // The record is written anew, with its value.
+      work.keep(0, this.#whole?.length ?? 0);
+    }
     this.#isChanged = true;
     this.#deadlineMs = deadlineMs;
   }
@@ -156,6 +161,19 @@ export class KeyEntry {
     if (this.#isInPieces) {
       return this.#pieces().read(0, this.#pieces().length);
     }
+    const text = this.#whole;
+    this.#store.work.read(0, text?.length ?? 0);
+    return text;
+  }
+
+  /** Makes it a string without marks, whatever it was; the deadline stays if there was a key. */
+  set text(text: Uint8Array) {
+    this.#store.work.keep(0, text.length);
+    this.#setText(text);
+  }
+
+  /** As `text`, of a string that is not in pieces. */
+  get #whole(): Uint8Array | undefined {
     if (this.#text === undefined) {
       const textAt = this.#storedDeadlineMs === 0 ? 1 : 9;
       this.#text = this.#store.reader.value(this.head, textAt > 1)?.subarray(textAt);
@@ -163,8 +181,7 @@ export class KeyEntry {
     return this.#text;
   }
 
-  /** Makes it a string without marks, whatever it was; the deadline stays if there was a key. */
-  set text(text: Uint8Array) {
+  #setText(text: Uint8Array): void {
     if (this.type === undefined) {
       this.#deadlineMs = 0;
     }
@@ -177,14 +194,17 @@ export class KeyEntry {
 
   /** Only for a string: how long it is. */
   get textBytes(): number {
-    return this.#isInPieces ? this.#pieces().length : (this.text ?? emptyBytes).length;
+    return this.#isInPieces ? this.#pieces().length : (this.#whole ?? emptyBytes).length;
   }
 
   /** The bytes of a string from `start` up to `end`, as far as it has them. */
   textPart(start: number, end: number): Uint8Array {
-    return this.#isInPieces
-      ? this.#pieces().read(start, Math.max(start, Math.min(end, this.#pieces().length)))
-      : (this.text ?? emptyBytes).subarray(start, end);
+    if (this.#isInPieces) {
+      return this.#pieces().read(start, Math.max(start, Math.min(end, this.#pieces().length)));
+    }
+    const part = (this.#whole ?? emptyBytes).subarray(start, end);
+    this.#store.work.read(0, part.length);
+    return part;
   }
 
   /**
@@ -194,13 +214,15 @@ export class KeyEntry {
   writeText(offset: number, part: Uint8Array): void {
     if (!this.#isInPieces) {
       // A key without a type may still have the record of a collection that was emptied.
-      const whole = (this.type === undefined ? undefined : this.text) ?? emptyBytes;
+      const whole = (this.type === undefined ? undefined : this.#whole) ?? emptyBytes;
       const lengthBytes = Math.max(whole.length, offset + part.length);
       if (lengthBytes <= wholeBytesMax) {
+        // The copy of what was there replaces it, and takes next to no time.
+        this.#store.work.keep(0, lengthBytes - (this.#isChanged ? whole.length : 0));
         const text = new Uint8Array(lengthBytes);
         text.set(whole);
         text.set(part, offset);
-        this.text = text;
+        this.#setText(text);
         return;
       }
       this.text = emptyBytes;
@@ -215,7 +237,7 @@ export class KeyEntry {
 
   /** Only for a string in pieces. */
   #pieces(): LongString {
-    this.#longString ??= new LongString(this.#stored());
+    this.#longString ??= new LongString(this.#stored(), this.#store.work);
     return this.#longString;
   }
 
@@ -292,7 +314,8 @@ export class KeyEntry {
     this.#deadlineMs = from.#deadlineMs;
     this.#isInPieces = from.#isInPieces;
     const isText = type === "string" && !this.#isInPieces;
-    this.#text = isText ? from.text : emptyBytes;
+    this.#text = isText ? from.#whole : emptyBytes;
+    this.#store.work.keep(0, this.#text?.length ?? 0);
     this.#marks = from.#marks;
     this.#collection = type === undefined || isText ? undefined : from.#stored();
     this.#longString = from.#longString;
@@ -387,7 +410,7 @@ export class KeyEntry {
       return packed;
     }
     const textAt = headBytes + marksSize(this.#marks);
-    const text = this.text ?? emptyBytes;
+    const text = this.#whole ?? emptyBytes;
     const recordBytes = textAt + text.length;
     const record = newRecord(recordBytes);
     record.set(text, textAt);

@@ -17,6 +17,7 @@ import {
   spaceKey,
   writeU48,
 } from "./records.ts";
+import { Work } from "./work.ts";
 
 /** Databases that clients choose by a number. */
 export const databasesMax = 16;
@@ -53,13 +54,17 @@ export class KeySpace {
   readonly reader: DataReader;
   /** The state's clock, milliseconds since 1970. */
   readonly clockMs: number;
+  /** Without a bound until somebody sets one. */
+  readonly work: Work = new Work();
   readonly #writer: DataWriter;
   readonly #store: CollectionStore;
   readonly #databases: (Database | undefined)[] = [];
   readonly #onUse: OnUse | undefined;
   readonly #known: KeySpace | undefined;
 
-  /** `known` is of an earlier read at the same revision, so that this one need not read it again. */
+  /**
+   * `known` is of an earlier read at the same revision, so that this one need not read it again.
+   */
   constructor(reader: DataReader, writer: DataWriter = readOnly, onUse?: OnUse, known?: KeySpace) {
     this.#known = known;
     this.#onUse = onUse;
@@ -67,7 +72,11 @@ export class KeySpace {
     this.#writer = writer;
     this.clockMs = known?.clockMs ?? readClock(reader);
     const isReadOnly = writer === readOnly;
-    this.#store = { reader, writer, isReadOnly, nextId: () => this.takeId() };
+    this.#store = { reader, writer, isReadOnly, work: this.work, nextId: () => this.takeId() };
+  }
+
+  get isReadOnly(): boolean {
+    return this.#store.isReadOnly;
   }
 
   /** `index` is below `databasesMax`, or one of the databases above. */

@@ -6,6 +6,7 @@
 
 import { readU32, writeU32 } from "../base/index.ts";
 import type { Collection, CollectionState } from "./collection.ts";
+import type { Work } from "./work.ts";
 
 const pieceBytes = 2048;
 /** Changed pieces that wait to be stored. */
@@ -13,10 +14,12 @@ const changedMax = 64;
 
 export class LongString implements CollectionState {
   readonly #pieces: Collection;
+  readonly #work: Work;
   /** By number. Each is as long as a piece may be. */
   readonly #changed = new Map<number, Uint8Array>();
 
-  constructor(pieces: Collection) {
+  constructor(pieces: Collection, work: Work) {
+    this.#work = work;
     this.#pieces = pieces;
   }
 
@@ -26,6 +29,7 @@ export class LongString implements CollectionState {
 
   /** The bytes from `start` up to `end`, which is not beyond the length. */
   read(start: number, end: number): Uint8Array {
+    this.#work.read(0, end - start);
     const bytes = new Uint8Array(end - start);
     const put = (number: number, piece: Uint8Array): void => {
       const at = number * pieceBytes - start;
@@ -82,6 +86,7 @@ export class LongString implements CollectionState {
       if (this.#changed.size === changedMax) {
         this.store();
       }
+      this.#work.read(0, pieceBytes);
       piece = new Uint8Array(pieceBytes);
       piece.set(this.#stored(number));
       this.#changed.set(number, piece);

@@ -21,6 +21,7 @@ import {
   readU48,
   spaceOfHead,
 } from "./records.ts";
+import { Work } from "./work.ts";
 
 export interface ExpiredKey {
   readonly databaseIndex: number;
@@ -186,7 +187,8 @@ function sweepElements(
 
 /** By its record. */
 export function removeKey(reader: DataReader, writer: DataWriter, head: Uint8Array): void {
-  const entry = new KeyEntry({ reader, writer, isReadOnly: false, nextId: noId }, head, 0);
+  const store = { reader, writer, isReadOnly: false, work: new Work(), nextId: noId };
+  const entry = new KeyEntry(store, head, 0);
   entry.remove();
   entry.flush();
 }

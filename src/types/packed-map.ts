@@ -8,6 +8,7 @@ import { CorruptionError, newBytes, putBytes } from "../base/index.ts";
 import type { ValueRow } from "../mvcc/contract.ts";
 import { newRecord } from "./records.ts";
 import { varintBytes, writeVarint } from "./varint.ts";
+import type { Work } from "./work.ts";
 
 /** Elements and bytes up to which a map stays in one record. */
 export const packedElementsMax = 128;
@@ -161,6 +162,7 @@ export class PackedMap {
     start: Uint8Array | undefined,
     end: Uint8Array | undefined,
     isReverse: boolean,
+    work: Work,
   ): Generator<ValueRow, void, undefined> {
     const from = start === undefined ? 0 : this.lowerBound(start);
     const to = end === undefined ? this.size : this.lowerBound(end);
@@ -168,6 +170,7 @@ export class PackedMap {
     then.#starts = this.#elements().slice(from, to);
     this.#isShared = true;
     for (let count = 0; count < to - from; count++) {
+      work.read(1, 0);
       yield then.rowAt(isReverse ? to - from - 1 - count : count);
     }
   }

@@ -14,11 +14,7 @@ import {
 } from "../../src/apply/index.ts";
 import type { CommandKind } from "../../src/apply/command.ts";
 import { transactInParts } from "../../src/apply/data-operation.ts";
-import {
-  GuardedTransaction,
-  readRecordsMax,
-  TooMuchWork,
-} from "../../src/apply/guarded-transaction.ts";
+import { GuardedTransaction, readRecordsMax } from "../../src/apply/guarded-transaction.ts";
 import { AuthStore } from "../../src/auth/index.ts";
 import {
   CorruptionError,
@@ -34,7 +30,7 @@ import { Lessor } from "../../src/lease/index.ts";
 import { Membership } from "../../src/membership/index.ts";
 import type { ValueStore } from "../../src/mvcc/contract.ts";
 import { MissingRecords } from "../../src/mvcc/index.ts";
-import { type Database, KeySpace } from "../../src/types/index.ts";
+import { type Database, KeySpace, TooMuchWork } from "../../src/types/index.ts";
 import { KeyEntry } from "../../src/types/key-entry.ts";
 import { DataMaintenance } from "../../src/wire/index.ts";
 import { emptyDataStore } from "../mvcc/data-store.ts";

@@ -28,7 +28,7 @@ it("does not while others vote and leases are off", async () => {
   const cluster = await VirtualCluster.start(3);
   cluster.leader.process?.run(() => void cluster.leader.node?.execute(doNothing, undefined));
   await cluster.run(2_000);
-  expect(cluster.leader.featureLevel).toBe(1);
+  expect(cluster.leader.featureLevel).toBe(2);
   expect(answersAtOnce(cluster.leader)).toBe(false);
 });
 

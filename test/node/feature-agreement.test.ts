@@ -43,3 +43,12 @@ test("those who need different levels at the same time get theirs", async () => 
   expect(await Promise.all(levelsAtWork)).toEqual([1, 1, 2]);
   expect(raised).toEqual([1, 2]);
 });
+
+test("a level that is only wanted holds nobody up, and is used once all know it", async () => {
+  const { agreement, raised } = makeAgreement();
+  agreement.heard(other, 1);
+  expect(await agreement.use(1, work, 2)).toBe("done");
+  expect(raised).toEqual([1]);
+  agreement.heard(other, 2);
+  expect(await agreement.use(1, () => Promise.resolve(agreement.inForce), 2)).toBe(2);
+});

@@ -54,7 +54,12 @@ async function restart(): Promise<void> {
     new FeatureAgreement(
       1,
       false,
-      { level: () => levelInUse, others: () => [], raise: () => Promise.reject(new Error()) },
+      {
+        level: () => levelInUse,
+        others: () => [],
+        linearize: () => Promise.resolve(),
+        raise: () => Promise.reject(new Error()),
+      },
       silentLogger,
     ),
     new DataClock({ monotonicMs: () => 0, wallMs: () => 0 }, () => false),

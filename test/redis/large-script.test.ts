@@ -3,11 +3,18 @@
 import { expect, it } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
 import { LuaEngine } from "../../src/redis/scripts/engine.ts";
+import { Work } from "../../src/types/index.ts";
 
 it("runs a kept script that needs more memory than a new state of Lua has", () => {
   const engine = new LuaEngine();
   const text = utf8(`return #{${"function()end,".repeat(95_000)}}`);
-  const host = { random: () => 0, knows: () => true, call: () => "OK", took: () => undefined };
+  const host = {
+    random: () => 0,
+    knows: () => true,
+    call: () => "OK",
+    took: () => undefined,
+    work: new Work(),
+  };
   const run = () => engine.run({ sha1: engine.sha1Of(text), text }, [], [], host);
   expect([run(), run()]).toEqual([95_000, 95_000]);
 });

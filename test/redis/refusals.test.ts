@@ -3,15 +3,11 @@
 
 import { expect, it } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
-import {
-  GuardedTransaction,
-  readRecordsMax,
-  TooMuchWork,
-} from "../../src/apply/guarded-transaction.ts";
+import { GuardedTransaction, readRecordsMax } from "../../src/apply/guarded-transaction.ts";
 import type { DataTransaction } from "../../src/apply/operation.ts";
 import { Execution } from "../../src/redis/commands/execution.ts";
 import { luaEngine } from "../../src/redis/scripts/engine.ts";
-import { KeySpace } from "../../src/types/index.ts";
+import { KeySpace, TooMuchWork } from "../../src/types/index.ts";
 import { CommandWorld } from "./command-world.ts";
 
 /** Thrown to take a transaction back. */

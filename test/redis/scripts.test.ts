@@ -4,10 +4,9 @@ import { RecordingTransaction } from "../../src/apply/recording-transaction.ts";
 import { emptyBytes, utf8 } from "../../src/base/index.ts";
 import { MissingRecords } from "../../src/mvcc/index.ts";
 import { ErrorReply, type Reply } from "../../src/redis/reply.ts";
-import type { ScriptEngine } from "../../src/redis/commands/script-engine.ts";
-import { postponed, redisTransactionWith } from "../../src/redis/commands/transaction.ts";
+import { redisTransactionWith } from "../../src/redis/commands/transaction.ts";
 import { LuaEngine } from "../../src/redis/scripts/engine.ts";
-import { scriptDatabase } from "../../src/types/index.ts";
+import { scriptDatabase, Work } from "../../src/types/index.ts";
 import { RedisTransaction } from "../../src/wire/index.ts";
 import { CommandWorld, type Plain, plain } from "./command-world.ts";
 import { RedisCluster } from "./redis-cluster.ts";
@@ -22,7 +21,13 @@ class ScriptWorld extends CommandWorld {
 /** On an engine of its own, where commands do nothing but `call`. */
 function run(engine: LuaEngine, script: string, call: () => Reply = () => "OK"): Plain {
   const text = utf8(script);
-  const host = { random: () => 0.25, knows: () => true, call, took: () => undefined };
+  const host = {
+    random: () => 0.25,
+    knows: () => true,
+    call,
+    took: () => undefined,
+    work: new Work(),
+  };
   return plain(engine.run({ sha1: engine.sha1Of(text), text }, [], [], host));
 }
 
@@ -367,7 +372,7 @@ it("runs a script as it is after a trial run that missed its text", () => {
   const execute = (engine: LuaEngine, on: DataTransaction, name: string, text: string) => {
     const commands = [{ databaseIndex: 0, name, args: [utf8(text), utf8("0")] }];
     const request = RedisTransaction.create({ commands });
-    return redisTransactionWith(engine).execute(on, request, parts, 0).replies;
+    return redisTransactionWith(engine).execute(on, request, parts, 0, true).replies;
   };
   const engine = new LuaEngine();
   store.transact((transaction) => execute(engine, transaction, "eval", "return 7"));
@@ -383,26 +388,6 @@ it("runs a script as it is after a trial run that missed its text", () => {
   expect(execute(other, trial, "evalsha", sha1)).toEqual([expect.any(ErrorReply)]);
   const { value } = store.transact((transaction) => execute(other, transaction, "evalsha", sha1));
   expect(value).toEqual([7]);
-});
-
-it("begins no command of a transaction for which its scripts have left no time", () => {
-  const engine: ScriptEngine = {
-    ...{ sha1Of: String, check: () => undefined },
-    load: () => ({ functions: new Map(), steps: 0 }),
-    call: () => 0,
-    run(_script, _keys, _args, host) {
-      host.took(30_000_000);
-      return 1;
-    },
-  };
-  const line = { databaseIndex: 0, name: "eval", args: ["return 1", "0"].map(utf8) };
-  const commands = [line, line, line, { ...line, name: "dbsize", args: [] }];
-  const request = RedisTransaction.create({ commands });
-
-  const { value } = new CommandWorld().store.transact((transaction) =>
-    redisTransactionWith(engine).execute(transaction, request, parts, 0),
-  );
-  expect(value.replies).toEqual([1, 1, postponed, postponed]);
 });
 
 it("counts the work of library functions as steps", () => {

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { compareBytes, emptyBytes, fromUtf8, utf8 } from "../../src/base/index.ts";
 import { PackedMap } from "../../src/types/packed-map.ts";
+import { Work } from "../../src/types/index.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { randomOf } from "./type-world.ts";
 
@@ -30,7 +31,7 @@ it("is what an ordered map would be, and leaves alone what was read from it", ()
       }
     }
     const expected = [...model].sort(([a], [b]) => compareBytes(utf8(a), utf8(b)));
-    const rows = [...map.walk(undefined, undefined, false)];
+    const rows = [...map.walk(undefined, undefined, false, new Work())];
     const found = rows.map(({ key, value }) => [fromUtf8(key), fromUtf8(value)]);
     expect(found, `seed ${seed}`).toEqual(expected);
     expect(map.isEmpty).toBe(model.size === 0);

@@ -62,25 +62,27 @@ export class FeatureAgreement {
   }
 
   /**
-   * Does what needs `level`, after the members have agreed on that. Rejects with QuorateError while
-   * one of them does not know the level, or was not heard yet.
+   * Does what needs a level, after the members have agreed on that. Rejects with QuorateError while
+   * one of them does not know the level, or was not heard yet. They agree on `wanted` instead as
+   * soon as all know that.
    */
-  use<T>(level: number, work: () => Promise<T>): Promise<T> {
+  use<T>(needed: number, work: () => Promise<T>, wanted: number = needed): Promise<T> {
+    const level = this.inForce < wanted && this.#isKnownToAll(wanted) ? wanted : needed;
     return this.inForce >= level ? work() : this.#agree(level).then(work);
   }
 
   /** Some times a second. */
   tick(isLeader: boolean): void {
     const isDue = this.#raisesUnasked && isLeader && this.inForce < this.own;
-    if (isDue && this.#raising === undefined && this.#missing(this.own) === 0) {
+    if (isDue && this.#raising === undefined && this.#isKnownToAll(this.own)) {
       // It is tried again.
       this.#agree(this.own).catch(() => undefined);
     }
   }
 
-  /** How many other members are not known to know `level`. */
-  #missing(level: number): number {
-    return this.#node.others().filter((id) => (this.#known.get(id) ?? 0) < level).length;
+  #isKnownToAll(level: number): boolean {
+    const knowsIt = (id: MemberId): boolean => (this.#known.get(id) ?? 0) >= level;
+    return this.own >= level && this.#node.others().every(knowsIt);
   }
 
   async #agree(level: number): Promise<void> {
@@ -99,7 +101,7 @@ export class FeatureAgreement {
     if (this.inForce >= level) {
       return;
     }
-    if (this.#missing(level) > 0 || this.own < level) {
+    if (!this.#isKnownToAll(level)) {
       throw new QuorateError("clusterUpgrading");
     }
     const result = await this.#node.raise(level);

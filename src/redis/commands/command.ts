@@ -1,7 +1,7 @@
 // A command on data: what it is, and what it means. Every member executes a write on the same state
 // and must come to the same, so `execute` is a pure function of its arguments.
 
-import type { Database, KeySpace } from "../../types/index.ts";
+import type { Database, KeySpace, Work } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
 import type { ScriptSurroundings } from "./script-runner.ts";
 
@@ -39,6 +39,10 @@ export interface CommandContext {
   readonly database: Database;
   readonly databaseIndex: number;
   readonly keySpace: KeySpace;
+  /**
+   * Has the keys, elements and bytes that were used. A command that does more with them adds that.
+   */
+  readonly work: Work;
   /** Milliseconds since 1970. Deadlines are counted from it, and stored as absolute times. */
   readonly nowMs: number;
   /** From 0 to below 1; the same on every member. */

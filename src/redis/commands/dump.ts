@@ -52,7 +52,9 @@ function dump(context: CommandContext, args: Args): Reply {
   if (value === undefined) {
     return null;
   }
-  return dumpOf(rdbValueBytes(value), versionOf(value));
+  const bytes = rdbValueBytes(value);
+  context.work.keep(0, bytes.length);
+  return dumpOf(bytes, versionOf(value));
 }
 
 /** The version does not matter: forms that are not known are refused. */

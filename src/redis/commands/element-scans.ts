@@ -24,7 +24,7 @@ function hscan(context: CommandContext, args: Args): Reply {
     return empty;
   }
   const { options, hasFlag: isNamesOnly } = takeFlag(rest, "NOVALUES");
-  const { limit, matches } = parseScanOptions(options);
+  const { limit, matches } = parseScanOptions(options, context.work);
   const { cursor: next, fields } = hash.scan(Number(cursor), limit);
   const found = fields.filter(({ field }) => matches(field));
   return [
@@ -39,21 +39,21 @@ function takeFlag(args: Args, flag: string): { options: Args; hasFlag: boolean }
   return { options: found < 0 ? args : args.toSpliced(found, 1), hasFlag: found >= 0 };
 }
 
-function sscan({ database }: CommandContext, args: Args): Reply {
+function sscan({ database, work }: CommandContext, args: Args): Reply {
   const [key, position, ...rest] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
   const cursor = parseCursor(position);
   const set = new SetMembers(database.collection(key, "set"));
   if (!database.has(key)) {
     return empty;
   }
-  const { limit, matches } = parseScanOptions(rest);
+  const { limit, matches } = parseScanOptions(rest, work);
   // One more than there are, so that the end is seen.
   const atOnce = set.size <= scannedWhole ? scannedWhole + 1 : limit;
   const { cursor: next, members } = set.scan(Number(cursor), atOnce);
   return [utf8(String(next)), members.filter(matches)];
 }
 
-function zscan({ database }: CommandContext, args: Args): Reply {
+function zscan({ database, work }: CommandContext, args: Args): Reply {
   const [key, position, ...rest] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
   const cursor = parseCursor(position);
   const set = scoredMembers(database, key);
@@ -62,7 +62,7 @@ function zscan({ database }: CommandContext, args: Args): Reply {
     return empty;
   }
   const { options, hasFlag: isNamesOnly } = takeFlag(rest, "NOSCORES");
-  const { limit, matches } = parseScanOptions(options);
+  const { limit, matches } = parseScanOptions(options, work);
   const { cursor: next, members } =
     cursor === 0n && size <= scannedWhole
       ? { cursor: 0, members: set.list(allScores, 0, size, false) }

@@ -1,6 +1,6 @@
 // Executes commands on the keys of one transaction or read, one after the other.
 
-import { type KeySpace, WrongTypeError } from "../../types/index.ts";
+import { type KeySpace, TooMuchWork, type Work, WrongTypeError } from "../../types/index.ts";
 import type { RedisMessage, RedisTransaction } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { CalledCommands } from "./called-commands.ts";
@@ -14,8 +14,15 @@ export const wrongType: ErrorReply = new ErrorReply(
   "WRONGTYPE Operation against a key holding the wrong kind of value",
 );
 
-/** Steps after which an entry of the log begins no further command: those of one script. */
+/** Beyond what one command may read or write. */
+export const tooLarge: ErrorReply = new ErrorReply(
+  "ERR too many elements or bytes for one command, and nothing was changed. Do it in several steps",
+);
+
+/** Steps of one command or script. After as many an entry of the log begins no further command. */
 const stepsMax = 50_000_000;
+/** Those of a command that only reads, and so keeps no other member busy. */
+const readStepsMax = 500_000_000;
 /** Steps after which others have their turn before the next command of a pipeline. */
 const togetherStepsMax = 200_000;
 /** And after which other entries of the log come before it: some twenty milliseconds. */
@@ -44,17 +51,24 @@ export class Execution implements ScriptSurroundings {
   /** Of the last command; the next one mostly finds the same. */
   #context: CommandContext | undefined;
   #called: CalledCommands | undefined;
-  #steps = 0;
+  /** Lua's, which it counts by itself. */
+  #scriptSteps = 0;
+  readonly #isWorkBounded: boolean;
   readonly random: () => number;
 
-  /** `nowMs` is the clock of the state, or later in a read. */
+  /**
+   * `nowMs` is the clock of the state, or later in a read. Without `isWorkBounded` only the steps
+   * of scripts count.
+   */
   constructor(
     keySpace: KeySpace,
     nowMs: number,
     seed: number,
     engine: ScriptEngine,
     sender: Sender = usualSender,
+    isWorkBounded = true,
   ) {
+    this.#isWorkBounded = isWorkBounded;
     this.#keySpace = keySpace;
     this.nowMs = nowMs;
     this.engine = engine;
@@ -81,10 +95,18 @@ export class Execution implements ScriptSurroundings {
   }
 
   took(steps: number): void {
-    this.#steps += steps;
+    this.#scriptSteps += steps;
   }
 
-  /** Whether scripts have taken so long that others should have their turn. */
+  get work(): Work {
+    return this.#keySpace.work;
+  }
+
+  get #steps(): number {
+    return Math.max(this.#scriptSteps, this.#isWorkBounded ? this.work.steps : 0);
+  }
+
+  /** Whether commands have taken so long that others should have their turn. */
   get isLong(): boolean {
     return this.#steps >= togetherStepsMax;
   }
@@ -94,20 +116,36 @@ export class Execution implements ScriptSurroundings {
     return this.#steps >= entryStepsMax;
   }
 
-  /** Whether scripts have left time for further commands. */
+  /** Whether they have left time for further ones. */
   get hasTime(): boolean {
     return this.#steps < stepsMax;
   }
 
-  /** What the command answers, errors included. `name` is one of `commands`, and the arity fits. */
+  /**
+   * What the command answers, errors included. `name` is one of `commands`, and the arity fits. In
+   * a transaction it throws TooMuchWork, since what it has written must be taken back.
+   */
   run(databaseIndex: number, name: string, args: readonly Uint8Array[]): Reply {
     const command = commands.get(name);
     if (command === undefined) {
       return new ErrorReply(`ERR unknown command '${name}'`);
     }
-    const reply = this.#run(databaseIndex, command, args, false);
-    this.#called?.endScript(reply);
-    return reply;
+    const { isReadOnly, work } = this.#keySpace;
+    if (this.#isWorkBounded) {
+      work.allow(isReadOnly && command.group !== "scripting" ? readStepsMax : stepsMax);
+    }
+    try {
+      const reply = this.#run(databaseIndex, command, args, false);
+      this.#called?.endScript(reply);
+      return reply;
+    } catch (error) {
+      if (isReadOnly && error instanceof TooMuchWork) {
+        return tooLarge;
+      }
+      throw error;
+    } finally {
+      work.allow(Number.POSITIVE_INFINITY);
+    }
   }
 
   runInScript(databaseIndex: number, command: Command, args: readonly Uint8Array[]): Reply {
@@ -156,6 +194,7 @@ export class Execution implements ScriptSurroundings {
     };
     return {
       keySpace: this.#keySpace,
+      work: this.work,
       database: this.#keySpace.database(databaseIndex),
       databaseIndex,
       nowMs: this.nowMs,

@@ -87,9 +87,13 @@ export class FunctionLibraries {
     return (this.#library(name) as RedisLibrary).code;
   }
 
-  /** For the engine, which mostly has its text already. */
+  /**
+   * For the engine, which mostly has its text already. The record is read all the same: reads are
+   * counted, and members must agree on them.
+   */
   libraryOf({ library, sha1 }: RedisFunction): Library {
-    return { sha1, readText: () => textOf(this.codeOf(library)) };
+    const record = this.#database.string(utf8(libraryPrefix + library)) as Uint8Array;
+    return { sha1, readText: () => textOf(RedisLibrary.decode(record).code) };
   }
 
   /** The names of all libraries, in order. */

@@ -102,9 +102,10 @@ function parseListOptions(args: Args): ListOptions {
   return { pattern, withCode };
 }
 
-function list({ keySpace }: CommandContext, args: Args): Reply {
+function list({ keySpace, work }: CommandContext, args: Args): Reply {
   const { pattern, withCode } = parseListOptions(args);
-  const glob = pattern === undefined ? undefined : new Glob(utf8(latin1(pattern).toLowerCase()));
+  const glob =
+    pattern === undefined ? undefined : new Glob(utf8(latin1(pattern).toLowerCase()), work);
   const libraries = new FunctionLibraries(keySpace);
   return libraries
     .names()

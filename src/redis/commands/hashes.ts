@@ -100,7 +100,7 @@ function hrandfield(context: CommandContext, args: Args): Reply {
   }
   const hash = hashOf(context, key);
   const { size } = hash;
-  const ranksOf = (stored: number) => randomRanks(stored, count, context.random);
+  const ranksOf = (stored: number) => randomRanks(stored, count, context);
   const fields = size === 0 ? [] : count >= size ? hash.all() : hash.choose(ranksOf, count < 0);
   if (limit === undefined) {
     return fields[0]?.field ?? null;

@@ -9,12 +9,16 @@
 //   01llllll llllllll  the same for longer runs
 //   1vvvvvll           l + 1 registers are v + 1
 
+import { copyBytes, newBytes } from "../../base/index.ts";
+
 export const registersMax = 16_384;
 const indexBits = 14;
 /** Bits of the hash that a register counts in. */
 const countedBits = 64 - indexBits;
 
 const headBytes = 16;
+const encodingAt = 4;
+const [dense, sparse] = [0, 1];
 const denseBytes = headBytes + (registersMax * 6) / 8;
 /** The longest sparse form (hll-sparse-max-bytes). */
 const sparseBytesMax = 3000;
@@ -23,33 +27,30 @@ const magic = [0x48, 0x59, 0x4c, 0x4c];
 
 /** Whether the string begins as a HyperLogLog does. */
 export function isHyperLogLog(bytes: Uint8Array): boolean {
-  const encoding = bytes[4];
+  const encoding = bytes[encodingAt];
   return (
     bytes.length >= headBytes &&
     magic.every((byte, at) => bytes[at] === byte) &&
-    (encoding === 1 || (encoding === 0 && bytes.length === denseBytes))
+    (encoding === sparse || (encoding === dense && bytes.length === denseBytes))
   );
 }
 
-/** One byte for each register; undefined when the string is damaged. */
-export function readRegisters(bytes: Uint8Array): Uint8Array | undefined {
-  const registers = new Uint8Array(registersMax);
-  if (bytes[4] === 0) {
-    for (let index = 0; index < registersMax; index++) {
-      const bit = index * 6;
-      const at = headBytes + (bit >>> 3);
-      const pair = (bytes[at] as number) | ((bytes[at + 1] ?? 0) << 8);
-      registers[index] = (pair >>> (bit & 7)) & 0x3f;
-    }
-    return registers;
-  }
+/** A register with its value: the index, then 6 bits. So they are ordered as their indexes. */
+type Register = number;
+
+const valueBits = 6;
+const valueMask = 0x3f;
+
+/** The registers that are not 0, in order; undefined when the string is damaged. */
+function readSparse(bytes: Uint8Array): Register[] | undefined {
+  const registers: Register[] = [];
   let index = 0;
-  for (let at = headBytes; at < bytes.length; at++) {
+  for (let at = headBytes; at < bytes.length && index <= registersMax; at++) {
     const code = bytes[at] as number;
     if ((code & 0x80) !== 0) {
-      const end = index + (code & 3) + 1;
-      registers.fill(((code >>> 2) & 0x1f) + 1, index, end);
-      index = end;
+      for (const end = index + (code & 3) + 1; index < end; index++) {
+        registers.push((index << valueBits) | (((code >>> 2) & 0x1f) + 1));
+      }
     } else if ((code & 0x40) !== 0) {
       index += ((code & 0x3f) << 8) + (bytes[++at] ?? 0) + 1;
     } else {
@@ -59,68 +60,190 @@ export function readRegisters(bytes: Uint8Array): Uint8Array | undefined {
   return index === registersMax ? registers : undefined;
 }
 
-/** `isDense` keeps the dense form where the sparse one would do. */
-export function writeRegisters(registers: Uint8Array, isDense: boolean): Uint8Array {
-  const bytes = (isDense ? undefined : writeSparse(registers)) ?? writeDense(registers);
-  bytes.set(magic);
+/** Undefined when it would become too long, or cannot hold a value. */
+function writeSparse(registers: readonly Register[]): Uint8Array | undefined {
+  // At most a run of zeros and a value for each, and zeros in the end.
+  const bytes = newBytes(headBytes + 3 * registers.length + 2);
+  let at = headBytes;
+  let index = 0;
+  const writeZerosUpTo = (end: number): void => {
+    const length = end - index;
+    if (length > 64) {
+      bytes[at++] = 0x40 | ((length - 1) >>> 8);
+    }
+    if (length > 0) {
+      bytes[at++] = (length - 1) & 0xff;
+    }
+    index = end;
+  };
+  for (let next = 0; next < registers.length; ) {
+    const register = registers[next] as Register;
+    const value = register & valueMask;
+    if (value > sparseValueMax) {
+      return undefined;
+    }
+    writeZerosUpTo(register >>> valueBits);
+    let length = 1;
+    while (length < 4 && registers[next + length] === register + (length << valueBits)) {
+      length++;
+    }
+    bytes[at++] = 0x80 | ((value - 1) << 2) | (length - 1);
+    index += length;
+    next += length;
+  }
+  writeZerosUpTo(registersMax);
+  return at > sparseBytesMax ? undefined : withHead(bytes.subarray(0, at), sparse);
+}
+
+function denseValue(bytes: Uint8Array, index: number): number {
+  const bit = index * valueBits;
+  const at = headBytes + (bit >>> 3);
+  return (((bytes[at] as number) | ((bytes[at + 1] ?? 0) << 8)) >>> (bit & 7)) & valueMask;
+}
+
+/** Raises the registers that have less. */
+function raiseDense(bytes: Uint8Array, registers: readonly Register[]): Uint8Array {
+  for (const register of registers) {
+    const index = register >>> valueBits;
+    const value = denseValue(bytes, index);
+    if ((register & valueMask) > value) {
+      const bit = index * valueBits;
+      const at = headBytes + (bit >>> 3);
+      const flipped = (value ^ (register & valueMask)) << (bit & 7);
+      bytes[at] = (bytes[at] as number) ^ flipped;
+      if (flipped > 0xff) {
+        bytes[at + 1] = (bytes[at + 1] as number) ^ (flipped >>> 8);
+      }
+    }
+  }
+  return withHead(bytes, dense);
+}
+
+function withHead(bytes: Uint8Array, encoding: number): Uint8Array {
+  bytes.fill(0, 0, headBytes).set(magic);
+  bytes[encodingAt] = encoding;
   // The estimate is made when it is asked for.
   bytes[15] = 0x80;
   return bytes;
 }
 
-function writeDense(registers: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(denseBytes);
-  registers.forEach((value, index) => {
-    const bit = index * 6;
-    const at = headBytes + (bit >>> 3);
-    const pair = value << (bit & 7);
-    bytes[at] = (bytes[at] as number) | (pair & 0xff);
-    if (pair > 0xff) {
-      bytes[at + 1] = pair >>> 8;
-    }
-  });
-  return bytes;
-}
+/** A HyperLogLog as its string has it. Taking an element in does not look at all its registers. */
+export class HyperLogLog {
+  /** The string of a dense one, else its registers that are not 0. */
+  readonly #content: Uint8Array | Register[];
 
-/** Undefined when it would become too long, or cannot hold a value. */
-function writeSparse(registers: Uint8Array): Uint8Array | undefined {
-  const bytes = new Uint8Array(sparseBytesMax);
-  bytes[4] = 1;
-  let at = headBytes;
-  for (let index = 0; index < registersMax; ) {
-    const value = registers[index] as number;
-    const lengthMax = value === 0 ? registersMax : 4;
-    let length = 1;
-    while (length < lengthMax && registers[index + length] === value) {
-      length++;
+  constructor(content: Uint8Array | Register[] = []) {
+    this.#content = content;
+  }
+
+  /** Of a string that `isHyperLogLog`; undefined when it is damaged. */
+  static read(bytes: Uint8Array): HyperLogLog | undefined {
+    const content = bytes[encodingAt] === dense ? bytes : readSparse(bytes);
+    return content && new HyperLogLog(content);
+  }
+
+  /** The one of all their elements. It is dense if one of them is. */
+  static unionOf(counters: readonly HyperLogLog[]): HyperLogLog {
+    const values = new Uint8Array(registersMax);
+    for (const counter of counters) {
+      counter.#forEach((index, value) => {
+        values[index] = Math.max(values[index] as number, value);
+      });
     }
-    const isLong = value === 0 && length > 64;
-    if (value > sparseValueMax || at + (isLong ? 2 : 1) > sparseBytesMax) {
+    const registers: Register[] = [];
+    values.forEach((value, index) => value > 0 && registers.push((index << valueBits) | value));
+    const isDense = counters.some((counter) => counter.#content instanceof Uint8Array);
+    return new HyperLogLog(isDense ? raiseDense(new Uint8Array(denseBytes), registers) : registers);
+  }
+
+  get bytes(): Uint8Array {
+    const content = this.#content;
+    return content instanceof Uint8Array
+      ? content
+      : (writeSparse(content) ?? raiseDense(new Uint8Array(denseBytes), content));
+  }
+
+  /** One that has these elements too; undefined when no register would change. */
+  with(elements: readonly Uint8Array[]): HyperLogLog | undefined {
+    const content = this.#content;
+    const raised = elements
+      .map(registerOf)
+      .filter((register) => (register & valueMask) > this.#valueOf(register >>> valueBits));
+    if (raised.length === 0) {
       return undefined;
     }
-    if (isLong) {
-      bytes[at++] = 0x40 | ((length - 1) >>> 8);
+    if (content instanceof Uint8Array) {
+      return new HyperLogLog(raiseDense(copyBytes(content), raised));
     }
-    bytes[at++] = value === 0 ? (length - 1) & 0xff : 0x80 | ((value - 1) << 2) | (length - 1);
-    index += length;
+    const registers = [...content];
+    for (const register of raised) {
+      const at = placeOf(registers, register >>> valueBits);
+      const old = registers[at];
+      if (old === undefined || old >>> valueBits !== register >>> valueBits) {
+        registers.splice(at, 0, register);
+      } else {
+        registers[at] = Math.max(old, register);
+      }
+    }
+    return new HyperLogLog(registers);
   }
-  return bytes.slice(0, at);
+
+  /** How many different elements were taken in. */
+  get estimate(): number {
+    const counts = new Int32Array(valueMask + 1);
+    counts[0] = registersMax;
+    this.#forEach((_, value) => {
+      counts[0] = (counts[0] as number) - 1;
+      counts[value] = (counts[value] as number) + 1;
+    });
+    return estimateOf(counts);
+  }
+
+  #valueOf(index: number): number {
+    const content = this.#content;
+    if (content instanceof Uint8Array) {
+      return denseValue(content, index);
+    }
+    const register = content[placeOf(content, index)] ?? 0;
+    return register >>> valueBits === index ? register & valueMask : 0;
+  }
+
+  /** May leave out registers that are 0. */
+  #forEach(take: (index: number, value: number) => void): void {
+    const content = this.#content;
+    if (content instanceof Uint8Array) {
+      for (let index = 0; index < registersMax; index++) {
+        take(index, denseValue(content, index));
+      }
+    } else {
+      content.forEach((register) => take(register >>> valueBits, register & valueMask));
+    }
+  }
 }
 
-/** Takes an element in. Returns whether a register has changed. */
-export function addElement(registers: Uint8Array, element: Uint8Array): boolean {
+/** How many of them have a lower index. */
+function placeOf(registers: readonly Register[], index: number): number {
+  let low = 0;
+  for (let high = registers.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if ((registers[middle] as Register) >>> valueBits < index) {
+      low = middle + 1;
+    } else {
+      high = middle;
+    }
+  }
+  return low;
+}
+
+/** The register that counts an element, and what it is at least then. */
+function registerOf(element: Uint8Array): Register {
   const { high, low } = hashOf(element);
-  const index = low & (registersMax - 1);
   const rest = (low >>> indexBits) | (high << (32 - indexBits));
   const upper = high >>> indexBits;
   // The place of the lowest bit that is set, counted from 1.
   const count =
     rest !== 0 ? lowestBit(rest) + 1 : upper !== 0 ? 32 + lowestBit(upper) + 1 : countedBits + 1;
-  if (count <= (registers[index] as number)) {
-    return false;
-  }
-  registers[index] = count;
-  return true;
+  return ((low & (registersMax - 1)) << valueBits) | count;
 }
 
 function lowestBit(value: number): number {
@@ -130,12 +253,8 @@ function lowestBit(value: number): number {
 /** 1 / (2 ln 2) */
 const alpha = 0.7213475204444817;
 
-/** How many different elements were taken in: Ertl's estimator, which Redis uses. */
-export function estimate(registers: Uint8Array): number {
-  const counts = new Array<number>(countedBits + 2).fill(0);
-  for (const value of registers) {
-    counts[value] = (counts[value] ?? 0) + 1;
-  }
+/** Ertl's estimator, which Redis uses. `counts` tells how many registers have each value. */
+function estimateOf(counts: Int32Array): number {
   let sum = registersMax * tau((registersMax - (counts[countedBits + 1] as number)) / registersMax);
   for (let value = countedBits; value >= 1; value--) {
     sum = (sum + (counts[value] as number)) * 0.5;

@@ -1,25 +1,16 @@
 // PFADD, PFCOUNT, PFMERGE: counting different elements in 12 kB, with an error of about 0.8 %.
 
-import { emptyBytes } from "../../base/index.ts";
+import { totalLength } from "../../base/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import type { Command, CommandContext } from "./command.ts";
-import {
-  addElement,
-  estimate,
-  isHyperLogLog,
-  readRegisters,
-  registersMax,
-  writeRegisters,
-} from "./hyperloglog-registers.ts";
+import { HyperLogLog, isHyperLogLog, registersMax } from "./hyperloglog-registers.ts";
 
 type Args = readonly Uint8Array[];
 
-interface Counter {
-  readonly registers: Uint8Array;
-  readonly isDense: boolean;
-}
+/** To look at all registers of one. */
+const stepsPerPass = registersMax / 2;
 
-function read({ database }: CommandContext, key: Uint8Array): Counter | undefined {
+function read({ database }: CommandContext, key: Uint8Array): HyperLogLog | undefined {
   const bytes = database.string(key);
   if (bytes === undefined) {
     return undefined;
@@ -27,54 +18,41 @@ function read({ database }: CommandContext, key: Uint8Array): Counter | undefine
   if (!isHyperLogLog(bytes)) {
     throw new ErrorReply("WRONGTYPE Key is not a valid HyperLogLog string value.");
   }
-  const registers = readRegisters(bytes);
-  if (registers === undefined) {
+  const counter = HyperLogLog.read(bytes);
+  if (counter === undefined) {
     throw new ErrorReply("INVALIDOBJ Corrupted HLL object detected");
   }
-  return { registers, isDense: bytes[4] === 0 };
+  return counter;
 }
 
 function pfadd(context: CommandContext, args: Args): Reply {
   const [key, ...elements] = args as [Uint8Array, ...Uint8Array[]];
   const old = read(context, key);
-  const registers = old?.registers ?? new Uint8Array(registersMax);
-  let isChanged = old === undefined;
-  for (const element of elements) {
-    isChanged = addElement(registers, element) || isChanged;
-  }
-  if (!isChanged) {
+  context.work.spend(totalLength(elements));
+  const start = old ?? new HyperLogLog();
+  const counter = start.with(elements) ?? start;
+  if (counter === old) {
     return 0;
   }
-  const bytes = writeRegisters(registers, old?.isDense ?? false);
-  context.database.setString(key, bytes, old === undefined ? 0 : undefined);
+  context.database.setString(key, counter.bytes, old === undefined ? 0 : undefined);
   context.notify("$", "pfadd", key);
   return 1;
 }
 
-/** The registers of all elements together. */
-function merge(counters: readonly (Counter | undefined)[]): Uint8Array {
-  const merged = new Uint8Array(registersMax);
-  for (const registers of counters.map((counter) => counter?.registers ?? emptyBytes)) {
-    for (let index = 0; index < registers.length; index++) {
-      const value = registers[index] as number;
-      if (value > (merged[index] as number)) {
-        merged[index] = value;
-      }
-    }
-  }
-  return merged;
+function unionOf(context: CommandContext, keys: Args): HyperLogLog {
+  context.work.spend((keys.length + 2) * stepsPerPass);
+  return HyperLogLog.unionOf(keys.map((key) => read(context, key) ?? new HyperLogLog()));
 }
 
 function pfcount(context: CommandContext, args: Args): Reply {
-  return estimate(merge(args.map((key) => read(context, key))));
+  const counter = args.length === 1 ? read(context, args[0] as Uint8Array) : unionOf(context, args);
+  return counter?.estimate ?? 0;
 }
 
 function pfmerge(context: CommandContext, args: Args): Reply {
   const [target] = args as [Uint8Array];
-  const counters = args.map((key) => read(context, key));
-  const isDense = counters.some((counter) => counter?.isDense);
-  const bytes = writeRegisters(merge(counters), isDense);
-  context.database.setString(target, bytes, counters[0] === undefined ? 0 : undefined);
+  const { bytes } = unionOf(context, args);
+  context.database.setString(target, bytes, context.database.has(target) ? undefined : 0);
   context.notify("$", "pfadd", target);
   return "OK";
 }

@@ -14,9 +14,9 @@ const pageKeys = 1000;
 /** Draws of RANDOMKEY, each of which may meet a key that has just expired. */
 const drawsMax = 100;
 
-function scan({ database }: CommandContext, args: Args): Reply {
+function scan({ database, work }: CommandContext, args: Args): Reply {
   const cursor = parseCursor(args[0] as Uint8Array);
-  const { limit, matches, type } = parseScanOptions(args.slice(1), true);
+  const { limit, matches, type } = parseScanOptions(args.slice(1), work, true);
   const scanned = database.scan(Number(cursor), limit);
   const keys = scanned.keys.filter(
     (key) => matches(key) && (type === undefined || database.typeOf(key) === type),
@@ -24,8 +24,8 @@ function scan({ database }: CommandContext, args: Args): Reply {
   return [utf8(String(scanned.cursor)), keys];
 }
 
-function keys({ database }: CommandContext, args: Args): Reply {
-  const glob = new Glob(args[0] as Uint8Array);
+function keys({ database, work }: CommandContext, args: Args): Reply {
+  const glob = new Glob(args[0] as Uint8Array, work);
   if (glob.literal !== undefined) {
     return database.has(glob.literal) ? [glob.literal] : [];
   }

@@ -9,6 +9,7 @@ type Args = readonly Uint8Array[];
 
 /** As in Redis, whose table has 4 bytes for each pair of beginnings and may have 512 MB. */
 const pairsMax = 2 ** 27;
+const pairsPerStep = 64;
 
 interface LcsOptions {
   wantsLength: boolean;
@@ -159,7 +160,7 @@ function matchesOf(a: Uint8Array, b: Uint8Array, growth: Growth): Match[] {
   return matches;
 }
 
-function lcs({ database }: CommandContext, args: Args): Reply {
+function lcs({ database, work }: CommandContext, args: Args): Reply {
   const [a, b] = args.slice(0, 2).map((key) => {
     const type = database.typeOf(key);
     if (type !== undefined && type !== "string") {
@@ -173,6 +174,7 @@ function lcs({ database }: CommandContext, args: Args): Reply {
       "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len",
     );
   }
+  work.spend(a.length + b.length + Math.floor((a.length * b.length) / pairsPerStep));
   if (options.wantsLength) {
     return lengthOf(a, b);
   }

@@ -2,6 +2,7 @@
 
 import { ErrorReply } from "../reply.ts";
 import { parseCount } from "./arguments.ts";
+import type { CommandContext } from "./command.ts";
 
 /** Elements that may be asked for with repetition; the answer has them all, whatever is stored. */
 const repeatedMax = 1_000_000;
@@ -22,8 +23,13 @@ export function randomRank(size: number, random: () => number): number {
 }
 
 /** Ranks below `size`, which is above 0. */
-export function randomRanks(size: number, count: number, random: () => number): number[] {
+export function randomRanks(
+  size: number,
+  count: number,
+  { random, work }: CommandContext,
+): number[] {
   if (count < 0) {
+    work.keep(-count, 0);
     return Array.from({ length: -count }, () => randomRank(size, random));
   }
   // Each step adds one of the ranks up to `last`, or `last` when that one is taken: every choice of

@@ -1,5 +1,6 @@
 // What SCAN, HSCAN, SSCAN and ZSCAN have in common: the cursor and the options.
 
+import type { Work } from "../../types/index.ts";
 import { Glob } from "../glob.ts";
 import { ErrorReply } from "../reply.ts";
 import { latin1, optionOf, parseCount, syntaxError } from "./arguments.ts";
@@ -26,7 +27,11 @@ export function parseCursor(arg: Uint8Array): bigint {
 }
 
 /** `args` are what follows the cursor. Only SCAN knows TYPE. */
-export function parseScanOptions(args: readonly Uint8Array[], hasType = false): ScanOptions {
+export function parseScanOptions(
+  args: readonly Uint8Array[],
+  work: Work,
+  hasType = false,
+): ScanOptions {
   let limit = 10;
   let pattern: Glob | undefined;
   let type: string | undefined;
@@ -42,7 +47,7 @@ export function parseScanOptions(args: readonly Uint8Array[], hasType = false): 
         throw new ErrorReply(syntaxError);
       }
     } else if (option === "MATCH") {
-      pattern = new Glob(value);
+      pattern = new Glob(value, work);
     } else if (option === "TYPE" && hasType) {
       type = optionOf(value).toLowerCase();
     } else {

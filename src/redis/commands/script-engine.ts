@@ -1,6 +1,7 @@
 // What commands need of an engine for scripts. The engine is given to them from outside: it uses
 // WebAssembly, which may not be loaded here. Every member must have the same one.
 
+import type { Work } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
 
 export interface Script {
@@ -34,6 +35,8 @@ export interface LoadedLibrary {
 export interface ScriptHost {
   /** From 0 to below 1; the same on every member. */
   readonly random: () => number;
+  /** Of the command that runs the script. */
+  readonly work: Work;
   /** Whether there is a command of that name that scripts may call. */
   knows(name: Uint8Array): boolean;
   /** Executes a command. Its name is in lower case. */

@@ -1,6 +1,7 @@
 // Runs scripts inside of an execution: what they call are commands of the same transaction.
 
-import { utf8 } from "../../base/index.ts";
+import { totalLength, utf8 } from "../../base/index.ts";
+import type { Work } from "../../types/index.ts";
 import type { RedisMessage } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { integerOf, latin1, notAnInteger, parseInteger } from "./arguments.ts";
@@ -35,6 +36,7 @@ export interface ScriptSurroundings {
   readonly engine: ScriptEngine;
   readonly nowMs: number;
   readonly random: () => number;
+  readonly work: Work;
   readonly messages: RedisMessage[];
   readonly commands: ReadonlyMap<string, Command>;
   /** The quota is reached: scripts do not add to the data, unless their flags allow it. */
@@ -157,12 +159,17 @@ class ScriptCalls implements ScriptHost {
     return this.surroundings.random;
   }
 
+  get work(): Work {
+    return this.surroundings.work;
+  }
+
   knows(name: Uint8Array): boolean {
     const text = latin1(name).toLowerCase();
     return this.surroundings.commands.has(text) || ownCommands.has(text) || others.has(text);
   }
 
   call(name: string, args: readonly Uint8Array[]): Reply {
+    this.work.read(args.length, totalLength(args));
     const callee = callees.get(name) ?? this.#firstCallee(name);
     if (callee === undefined) {
       return this.#callOwn(name, args);
@@ -229,10 +236,12 @@ class ScriptCalls implements ScriptHost {
 }
 
 function publish(isSharded: boolean): OwnCommand {
-  return ({ surroundings, isReadOnly: readsOnly }, [channel, text]) => {
+  return ({ surroundings, isReadOnly: readsOnly }, args) => {
     if (readsOnly) {
       return isReadOnly;
     }
+    const [channel, text] = args;
+    surroundings.work.keep(1, totalLength(args));
     surroundings.messages.push({
       channel: channel as Uint8Array,
       text: text as Uint8Array,

@@ -111,9 +111,7 @@ function srandmember(context: CommandContext, args: Args): Reply {
     return limit === undefined ? null : [];
   }
   const members =
-    count >= size
-      ? set.all()
-      : randomRanks(size, count, context.random).map((rank) => set.at(rank));
+    count >= size ? set.all() : randomRanks(size, count, context).map((rank) => set.at(rank));
   return limit === undefined ? (members[0] as Uint8Array) : members;
 }
 

@@ -63,10 +63,11 @@ function parsePattern(pattern: Uint8Array): KeyPattern {
 
 /** What a pattern leads to; undefined for nothing, or for a key of another type. */
 function lookUp(
-  { database }: CommandContext,
+  { database, work }: CommandContext,
   { isElement, parts, field }: KeyPattern,
   element: Uint8Array,
 ): Uint8Array | undefined {
+  work.read(1, element.length);
   if (isElement || parts === undefined) {
     return isElement ? element : undefined;
   }

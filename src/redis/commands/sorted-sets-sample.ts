@@ -75,14 +75,14 @@ export function zmpop(context: CommandContext, args: Args): Reply {
   return [key, popped.map(({ member, score }) => [member, new DoubleReply(score)])];
 }
 
-function zrandmember({ database, random }: CommandContext, args: Args): Reply {
+function zrandmember(context: CommandContext, args: Args): Reply {
   const [key, limit] = args as [Uint8Array, Uint8Array?];
   const withScores = args.length === 3 && optionOf(args[2]) === "WITHSCORES";
   const count = limit === undefined ? 1 : parseRandomCount(limit);
   if (args.length > 2 && !withScores) {
     throw new ErrorReply(syntaxError);
   }
-  const members = scoredMembers(database, key);
+  const members = scoredMembers(context.database, key);
   const { size } = members;
   if (size === 0) {
     return limit === undefined ? null : [];
@@ -90,7 +90,7 @@ function zrandmember({ database, random }: CommandContext, args: Args): Reply {
   const chosen =
     count >= size
       ? members.list(allScores, 0, size, true)
-      : randomRanks(size, count, random).map((rank) => members.at(rank));
+      : randomRanks(size, count, context).map((rank) => members.at(rank));
   return limit === undefined
     ? (chosen[0] as ScoredMember).member
     : membersReply(chosen, withScores);

@@ -17,7 +17,7 @@ import {
 import { ErrorReply, type Reply } from "../reply.ts";
 import type { Command } from "./command.ts";
 import type { CalledCommands } from "./called-commands.ts";
-import { Execution, type KeyEvent } from "./execution.ts";
+import { Execution, type KeyEvent, tooLarge } from "./execution.ts";
 import { commands } from "./index.ts";
 import { isWrite, rangeOfChannel, rangesOf } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
@@ -28,10 +28,6 @@ import type { LineNews } from "./waiting-lines.ts";
 const commandOverheadBytes = 32;
 const argumentOverheadBytes = 6;
 
-/** Beyond what one step may read or write. */
-export const tooLarge: ErrorReply = new ErrorReply(
-  "ERR too many elements for one command, and nothing was changed. Do it in several steps",
-);
 /**
  * Of a command in a pipeline that is to be sent to the log again (../postponed-writes.ts); in a
  * transaction, the answer.
@@ -102,7 +98,7 @@ export const redisTransactionWith = (
       .map(({ key, rangeEnd }) => caller.write(key, rangeEnd))
       .find((refusal) => refusal !== undefined);
   },
-  execute(transaction, request, parts, clockAgeMs) {
+  execute(transaction, request, parts, clockAgeMs, isWorkBounded) {
     const { commands: sent, watched, messages, isPipeline, mayEndEarly } = request;
     const { first } = parts;
     const seed = (request.seed + first) >>> 0;
@@ -111,7 +107,7 @@ export const redisTransactionWith = (
       return new RedisOutcome(undefined, [], [], []);
     }
     const nowMs = keySpace.clockMs + clockAgeMs;
-    const execution = new Execution(keySpace, nowMs, seed, engine, request);
+    const execution = new Execution(keySpace, nowMs, seed, engine, request, isWorkBounded);
     const turns = Turns.of(request, keySpace, execution, first);
     const eventEnds: number[] = [];
     const replies: Reply[] = [];

@@ -1,7 +1,8 @@
 // bit: operations on integers of 32 bits.
 
 import { LuaError } from "./lua-error.ts";
-import { type HostFunction, type LuaState, luaTypes } from "./lua-state.ts";
+import { luaTypes } from "./lua-layout.ts";
+import type { HostFunction, LuaState } from "./lua-state.ts";
 
 function operand(lua: LuaState, index: number): number {
   const type = lua.typeAt(index);

@@ -5,6 +5,7 @@
 // compiled script in it is kept, since compiling takes far longer than copying.
 
 import { AssertionError } from "../../base/index.ts";
+import { Work } from "../../types/index.ts";
 import type {
   Library,
   LibraryFunction,
@@ -17,10 +18,12 @@ import { ErrorReply, type Reply } from "../reply.ts";
 import { pushHost, sha1Of, stepsPerCall } from "./host-libraries.ts";
 import { countLibraries } from "./library-costs.ts";
 import { sizeOfCopy } from "./lua-heap.ts";
-import { LuaState, luaTypes, type StateCopy } from "./lua-state.ts";
+import { luaTypes } from "./lua-layout.ts";
+import { LuaState, type StateCopy } from "./lua-state.ts";
 import { prelude } from "./prelude.ts";
 import { Run } from "./redis-library.ts";
 import { popReply } from "./reply-values.ts";
+import { wasm } from "./web-assembly.ts";
 
 /** Instructions that a script may execute: some tenths of a second, and the same everywhere. */
 const commonStepsMax = 50_000_000;
@@ -31,6 +34,8 @@ const stepsPerLibrary = 10_000;
 const stepsPerByte = 2;
 /** A command counts as so many. */
 const stepsPerCommand = 400;
+/** Of Lua's own loops. An ordinary instruction takes fewer, so its steps are used up first. */
+const iterationsPerStep = 8;
 /** Of states with a compiled script. */
 const copiesBytesMax = 32 * 1024 * 1024;
 /** A state that has grown beyond is given back. */
@@ -43,6 +48,9 @@ const callbacksAt = 3;
 const visibilityAt = 4;
 const libraryGlobalsAt = 5;
 const preludeCount = 5;
+
+const scriptTooLong = "ERR the script was stopped: it takes too many steps";
+const loadingTooLong = "ERR FUNCTION LOAD timeout: loading the library takes too many steps";
 
 const scriptName = "@user_script";
 const libraryName = "@user_function";
@@ -57,6 +65,7 @@ interface Prepared {
 /** Of a library while it is loaded, when commands cannot be called. */
 const noHost: ScriptHost = {
   random: () => 0,
+  work: new Work(),
   knows: () => false,
   call: () => new ErrorReply("ERR redis.call/pcall can only be called inside a script invocation"),
   took: () => undefined,
@@ -124,8 +133,10 @@ export class LuaEngine implements ScriptEngine {
 
   /** `start` calls what is on the stack, and leaves a result or an error. */
   #execute(lua: LuaState, host: ScriptHost, name: string, start: () => boolean): Reply {
+    const { random, work } = host;
     const run = new Run({
-      random: host.random,
+      random,
+      work,
       knows: (name) => host.knows(name),
       call: (name, args) => {
         this.#count(stepsPerCommand);
@@ -135,8 +146,11 @@ export class LuaEngine implements ScriptEngine {
     });
     this.#run = run;
     try {
-      return start() ? popReply(lua) : errorOnTop(lua, name);
+      return within(lua, work.isBounded ? this.#stepsMax : undefined, scriptTooLong, () =>
+        start() ? popReply(lua, work) : errorOnTop(lua, name),
+      );
     } finally {
+      work.steps += stepsOfLoops(lua);
       host.took(run.steps);
       this.#end(lua);
     }
@@ -154,9 +168,7 @@ export class LuaEngine implements ScriptEngine {
     if (run !== undefined) {
       run.steps += steps;
       if (run.steps > this.#stepsMax) {
-        throw run.functions === undefined
-          ? new ErrorReply("ERR the script was stopped: it takes too many steps")
-          : new ErrorReply("ERR FUNCTION LOAD timeout: loading the library takes too many steps");
+        throw new ErrorReply(run.functions === undefined ? scriptTooLong : loadingTooLong);
       }
     }
   }
@@ -169,7 +181,7 @@ export class LuaEngine implements ScriptEngine {
     if (kept !== undefined) {
       return lua;
     }
-    if (!lua.load(script.text, scriptName)) {
+    if (!within(lua, this.#stepsMax, scriptTooLong, () => lua.load(script.text, scriptName))) {
       throw new ErrorReply(`ERR Error compiling script (new function): ${lua.textAt(-1)}`);
     }
     this.#keep(script.sha1, { copy: lua.copy(), loaded: undefined });
@@ -181,7 +193,7 @@ export class LuaEngine implements ScriptEngine {
     const text = library.readText();
     const lua = this.#lua ?? this.#open();
     lua.restore(this.#start as StateCopy);
-    if (!lua.load(text, libraryName)) {
+    if (!within(lua, this.#stepsMax, loadingTooLong, () => lua.load(text, libraryName))) {
       throw new ErrorReply(`ERR Error compiling function: ${lua.textAt(-1)}`);
     }
     const run = new Run(noHost);
@@ -192,14 +204,15 @@ export class LuaEngine implements ScriptEngine {
     this.#run = run;
     try {
       showGlobals(lua, libraryGlobalsAt);
-      if (!lua.call(0, 0, 0)) {
+      if (!within(lua, loadingStepsMax, loadingTooLong, () => lua.call(0, 0, 0))) {
         throw new ErrorReply(`ERR Error registering functions: ${messageOnTop(lua)}`);
       }
       if (lua.usedBytes > keptBytesMax) {
         throw new ErrorReply("ERR the library needs too much memory while it is loaded");
       }
       showGlobals(lua, globalsAt);
-      const steps = run.steps - first + stepsPerLibrary + text.length * stepsPerByte;
+      const counted = run.steps - first + stepsPerLibrary + text.length * stepsPerByte;
+      const steps = Math.max(counted, stepsOfLoops(lua));
       const prepared = { copy: lua.copy(), loaded: { functions, steps } };
       this.#keep(keyOf(library), prepared);
       return prepared;
@@ -257,6 +270,23 @@ export class LuaEngine implements ScriptEngine {
     this.#lua = lua;
     return lua;
   }
+}
+
+/** Throws ErrorReply when Lua's loops take longer than so many steps, if a number is given. */
+function within<T>(lua: LuaState, steps: number | undefined, refusal: string, run: () => T): T {
+  const { loops } = lua;
+  loops.restart(steps && steps * iterationsPerStep);
+  try {
+    return run();
+  } catch (error) {
+    throw error instanceof wasm.RuntimeError && loops.isExceeded ? new ErrorReply(refusal) : error;
+  } finally {
+    loops.lift();
+  }
+}
+
+function stepsOfLoops({ loops }: LuaState): number {
+  return Math.floor(loops.iterations / iterationsPerStep);
 }
 
 function setGlobal(lua: LuaState, name: string, values: readonly Uint8Array[]): void {

@@ -2,7 +2,8 @@
 
 import { latin1, optionOf } from "../commands/arguments.ts";
 import { isFunctionName, scriptFlags, wrongFunctionName } from "../commands/script-header.ts";
-import { type LuaState, luaTypes } from "./lua-state.ts";
+import { luaTypes } from "./lua-layout.ts";
+import type { LuaState } from "./lua-state.ts";
 import { raise, type Run } from "./redis-library.ts";
 
 interface Registration {

@@ -9,7 +9,8 @@ import { JsonEncoder, type JsonSettings, jsonSettings } from "./json-encoder.ts"
 import { charged } from "./library-costs.ts";
 import { heapBytesMax } from "./lua-heap.ts";
 import { LuaError } from "./lua-error.ts";
-import { type HostFunction, type LuaState, luaTypes } from "./lua-state.ts";
+import { luaTypes } from "./lua-layout.ts";
+import type { HostFunction, LuaState } from "./lua-state.ts";
 import { pack, unpack, unpackSome } from "./message-pack.ts";
 import { mathFunctions, raise, redisLibrary, type Run } from "./redis-library.ts";
 import { stringLibrary } from "./string-library.ts";

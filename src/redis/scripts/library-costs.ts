@@ -2,7 +2,8 @@
 // may do much is replaced by one that charges for it and then calls it. A step stands for some 10
 // nanoseconds.
 
-import { type HostFunction, type LuaState, luaTypes } from "./lua-state.ts";
+import { luaTypes } from "./lua-layout.ts";
+import type { HostFunction, LuaState } from "./lua-state.ts";
 
 type OnSteps = (steps: number) => void;
 type Cost = (lua: LuaState) => number;

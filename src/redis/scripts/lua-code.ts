@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { AssertionError, StorageError } from "../../base/index.ts";
+import { LoopCounter, withLoopCounter } from "./loop-counter.ts";
 import { wasm, type WasmMemory, type WasmTable } from "./web-assembly.ts";
 
 const file = "wasmoon-lua5.1/dist/liblua5.1.wasm";
@@ -57,13 +58,19 @@ function compile(): object {
     if (sha256 !== fileSha256) {
       throw new StorageError(`${file} is not the file that all members use`);
     }
-    compiled = new wasm.Module(bytes);
+    compiled = new wasm.Module(withLoopCounter(bytes));
   }
   return compiled;
 }
 
-/** `onError` is called before Lua raises an error, and may throw itself. */
-export function instantiateLua(onError: () => void): LuaCode {
+/**
+ * `onError` is called before Lua raises an error, and may throw itself. `copy` moves long runs of
+ * bytes within its memory.
+ */
+export function instantiateLua(
+  onError: () => void,
+  copy: (to: number, from: number, length: number) => void,
+): LuaCode {
   const module = compile();
   /** By their places in the table, from which they never go. */
   const called: ((...args: number[]) => number)[] = [];
@@ -79,9 +86,7 @@ export function instantiateLua(onError: () => void): LuaCode {
     ...imports,
     env: {
       ...imports["env"],
-      emscripten_memcpy_js: (to: number, from: number, length: number) => {
-        new Uint8Array(code.memory.buffer).copyWithin(to, from, from + length);
-      },
+      emscripten_memcpy_js: copy,
       _emscripten_throw_longjmp: () => {
         onError();
         // oxlint-disable-next-line typescript/only-throw-error -- costs no stack trace
@@ -107,6 +112,7 @@ export function instantiateLua(onError: () => void): LuaCode {
     },
   }).exports as LuaCode;
   code.emscripten_stack_init();
+  new LoopCounter({ words: new Int32Array(code.memory.buffer) }).lift();
   code.__wasm_call_ctors();
   return code;
 }

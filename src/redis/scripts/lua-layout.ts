@@ -1,4 +1,19 @@
-// Where Lua keeps what, in bytes. The file with its code is always the same (lua-code.ts).
+// The constants of Lua, and where it keeps what, in bytes. The file with its code is always the
+// same (lua-code.ts).
+
+/** As lua_type tells them. */
+export const luaTypes = {
+  nil: 0,
+  boolean: 1,
+  pointer: 2,
+  number: 3,
+  string: 4,
+  table: 5,
+  function: 6,
+} as const;
+
+export const globalsIndex = -10_002;
+export const countMask = 8;
 
 /** In a thread: the end of its stack, and where the values of the running function begin. */
 export const topAt = 8;

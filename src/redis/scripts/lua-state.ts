@@ -9,6 +9,7 @@
 
 import { emptyBytes, fromUtf8, utf8 } from "../../base/index.ts";
 import { KnownStrings } from "./known-strings.ts";
+import { LoopCounter } from "./loop-counter.ts";
 import { instantiateLua, type LuaCode } from "./lua-code.ts";
 import { LuaError } from "./lua-error.ts";
 import { type HeapCopy, LuaHeap } from "./lua-heap.ts";
@@ -16,19 +17,7 @@ import * as layout from "./lua-layout.ts";
 import { copyValue, elementAt, hasFields, isMarked } from "./lua-tables.ts";
 import { asWasmFunction } from "./web-assembly.ts";
 
-/** As lua_type tells them. */
-export const luaTypes = {
-  nil: 0,
-  boolean: 1,
-  pointer: 2,
-  number: 3,
-  string: 4,
-  table: 5,
-  function: 6,
-} as const;
-
-const globalsIndex = -10_002;
-const countMask = 8;
+const { luaTypes } = layout;
 
 /** Constants and variables of C code begin here. */
 const dataStart = 1024;
@@ -64,6 +53,7 @@ export interface StateHooks {
 }
 
 export class LuaState {
+  readonly loops: LoopCounter;
   readonly #code: LuaCode;
   readonly #heap: LuaHeap;
   readonly #dataEnd: number;
@@ -78,7 +68,13 @@ export class LuaState {
   #thread: number;
 
   constructor({ onSteps, stepsPerCall, onFull, onWork }: StateHooks) {
-    const code = instantiateLua(() => onWork(stepsPerError));
+    const code = instantiateLua(
+      () => onWork(stepsPerError),
+      (to, from, length) => {
+        heap.bytes.copyWithin(to, from, from + length);
+        this.loops.add(length >>> 4);
+      },
+    );
     this.#onWork = onWork;
     this.#code = code;
     // In memory: data, the stack, which grows down, what C code allocates, and Lua's heap.
@@ -87,6 +83,7 @@ export class LuaState {
     const heapStart = (this.#stackStart + otherHeapBytes + 15) & ~15;
     const heap = new LuaHeap(code.memory, heapStart, onFull);
     this.#heap = heap;
+    this.loops = new LoopCounter(heap);
     const allocate = this.#place(4, (_, block, oldBytes, newBytes) => {
       if (newBytes > 0) {
         onWork(stepsPerBlock + newBytes / bytesPerStep);
@@ -97,7 +94,7 @@ export class LuaState {
     this.#thread = this.#main;
     this.#passage = heap.resize(0, 0, passageBytes);
     this.#dispatchAt = this.#place(1, (thread) => this.#dispatch(thread as number));
-    code.lua_sethook(this.#main, this.#place(2, onSteps, false), countMask, stepsPerCall);
+    code.lua_sethook(this.#main, this.#place(2, onSteps, false), layout.countMask, stepsPerCall);
     for (const open of ["base", "string", "table", "math", "debug"] as const) {
       code[`luaopen_${open}`](this.#main);
     }
@@ -201,11 +198,9 @@ export class LuaState {
 
   get top(): number {
     const { words } = this.#heap;
-    const [top, base] = [
-      words[(this.#thread + layout.topAt) >> 2],
-      words[(this.#thread + layout.baseAt) >> 2],
-    ];
-    return ((top as number) - (base as number)) / layout.valueBytes;
+    const top = words[(this.#thread + layout.topAt) >> 2] as number;
+    const base = words[(this.#thread + layout.baseAt) >> 2] as number;
+    return (top - base) / layout.valueBytes;
   }
 
   /** The address of a value. */
@@ -278,14 +273,18 @@ export class LuaState {
   }
 
   textAt(index: number): string {
-    return fromUtf8(this.bytesAt(index));
+    const bytes = this.bytesAt(index);
+    this.loops.add(bytes.length);
+    return fromUtf8(bytes);
   }
 
   /** Of a string: a character for each byte, in lower case. */
   nameAt(index: number): string {
     const { words } = this.#heap;
     const text = words[this.#at(index) >> 2] as number;
-    this.#onWork((words[(text + layout.lengthOffset) >> 2] as number) / bytesPerStep);
+    const length = words[(text + layout.lengthOffset) >> 2] as number;
+    this.#onWork(length / bytesPerStep);
+    this.loops.add(length);
     return this.#strings.nameAt(this.#heap, text);
   }
 
@@ -441,7 +440,7 @@ export class LuaState {
   /** A library, or `_G`; scripts have other globals. */
   pushGlobal(name: string): void {
     this.pushText(name);
-    this.#code.lua_rawget(this.#thread, globalsIndex);
+    this.#code.lua_rawget(this.#thread, layout.globalsIndex);
   }
 
   // Tables, without metamethods.

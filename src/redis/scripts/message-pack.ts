@@ -2,7 +2,8 @@
 
 import { ByteOutput } from "./byte-output.ts";
 import { LuaError } from "./lua-error.ts";
-import { type LuaState, luaTypes } from "./lua-state.ts";
+import { luaTypes } from "./lua-layout.ts";
+import type { LuaState } from "./lua-state.ts";
 
 /** A table deeper than that is packed as nil. */
 const depthMax = 16;

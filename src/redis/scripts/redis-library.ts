@@ -5,7 +5,8 @@ import type { LibraryFunction, ScriptHost } from "../commands/script-engine.ts";
 import { seededRandom } from "../commands/seeded-random.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { LuaError } from "./lua-error.ts";
-import { type HostFunction, type LuaState, luaTypes } from "./lua-state.ts";
+import { luaTypes } from "./lua-layout.ts";
+import type { HostFunction, LuaState } from "./lua-state.ts";
 import { pushError, pushReply, type ScriptProtocol } from "./reply-values.ts";
 
 /** The script that runs. */
@@ -89,7 +90,8 @@ function textArgument(lua: LuaState): string | undefined {
 function errorReply(lua: LuaState): number {
   const text = textArgument(lua)
     ?.replace(/^-/, "")
-    .replace(/[\r\n]+$/, "");
+    // Without looking behind, each of many line breaks would be tried as the first one.
+    .replace(/(?<![\r\n])[\r\n]+$/, "");
   if (text === undefined) {
     pushError(lua, "ERR wrong number or type of arguments");
   } else {

@@ -1,5 +1,6 @@
 // Replies of commands as values of Lua, and back.
 
+import type { Work } from "../../types/index.ts";
 import { doubleBytes } from "../commands/arguments.ts";
 import {
   DoubleReply,
@@ -12,7 +13,8 @@ import {
   SetReply,
   VerbatimReply,
 } from "../reply.ts";
-import { type LuaState, luaTypes } from "./lua-state.ts";
+import { luaTypes } from "./lua-layout.ts";
+import type { LuaState } from "./lua-state.ts";
 
 export type ScriptProtocol = 2 | 3;
 
@@ -130,13 +132,15 @@ function pushTyped(lua: LuaState, reply: TypedReply): void {
 const depthMax = 100;
 
 /** Pops the value on top. */
-export function popReply(lua: LuaState, depth = 0): Reply {
-  const reply = replyOnTop(lua, depth);
+export function popReply(lua: LuaState, work: Work, depth = 0): Reply {
+  // One string or table may stand in a reply any number of times.
+  work.keep(1, lua.typeAt(-1) === luaTypes.string ? lua.lengthAt(-1) : 0);
+  const reply = replyOnTop(lua, work, depth);
   lua.pop();
   return reply;
 }
 
-function replyOnTop(lua: LuaState, depth: number): Reply {
+function replyOnTop(lua: LuaState, work: Work, depth: number): Reply {
   switch (lua.typeAt(-1)) {
     case luaTypes.string:
       return lua.bytesAt(-1);
@@ -146,7 +150,7 @@ function replyOnTop(lua: LuaState, depth: number): Reply {
       return lua.booleanAt(-1) ? 1 : null;
     case luaTypes.table:
       return depth < depthMax && lua.hasRoomFor(8)
-        ? ofTable(lua, depth + 1)
+        ? ofTable(lua, work, depth + 1)
         : new ErrorReply("ERR reached lua stack limit");
     default:
       return null;
@@ -182,12 +186,15 @@ function taken<T>(lua: LuaState, read: () => T): T {
 
 const lineBreaks = /[\r\n]/g;
 
-function ofTable(lua: LuaState, depth: number): Reply {
-  return (lua.hasFieldsAt(-1) ? ofFields(lua, depth) : undefined) ?? elementsOnTop(lua, depth);
+function ofTable(lua: LuaState, work: Work, depth: number): Reply {
+  return (
+    (lua.hasFieldsAt(-1) ? ofFields(lua, work, depth) : undefined) ??
+    elementsOnTop(lua, work, depth)
+  );
 }
 
 /** Undefined for a table that is an array. */
-function ofFields(lua: LuaState, depth: number): Reply | undefined {
+function ofFields(lua: LuaState, work: Work, depth: number): Reply | undefined {
   if (hasField(lua, "err", luaTypes.string)) {
     return new ErrorReply(taken(lua, () => lua.textAt(-1)));
   }
@@ -198,15 +205,15 @@ function ofFields(lua: LuaState, depth: number): Reply | undefined {
     return new DoubleReply(taken(lua, () => lua.numberAt(-1)));
   }
   if (hasField(lua, "map", luaTypes.table)) {
-    return new MapReply(taken(lua, () => entriesOnTop(lua, true, depth)));
+    return new MapReply(taken(lua, () => entriesOnTop(lua, work, true, depth)));
   }
   if (hasField(lua, "set", luaTypes.table)) {
-    return new SetReply(taken(lua, () => entriesOnTop(lua, false, depth)));
+    return new SetReply(taken(lua, () => entriesOnTop(lua, work, false, depth)));
   }
   return undefined;
 }
 
-function elementsOnTop(lua: LuaState, depth: number): Reply[] {
+function elementsOnTop(lua: LuaState, work: Work, depth: number): Reply[] {
   const items: Reply[] = [];
   for (;;) {
     lua.getElement(-1, items.length + 1);
@@ -214,18 +221,18 @@ function elementsOnTop(lua: LuaState, depth: number): Reply[] {
       lua.pop();
       return items;
     }
-    items.push(popReply(lua, depth));
+    items.push(popReply(lua, work, depth));
   }
 }
 
-function entriesOnTop(lua: LuaState, withValues: boolean, depth: number): Reply[] {
+function entriesOnTop(lua: LuaState, work: Work, withValues: boolean, depth: number): Reply[] {
   const items: Reply[] = [];
   lua.pushNil();
   while (lua.next(-2)) {
     // A copy, since reading a number as text would change the key itself.
     lua.pushCopy(-2);
-    items.push(popReply(lua, depth));
-    const value = popReply(lua, depth);
+    items.push(popReply(lua, work, depth));
+    const value = popReply(lua, work, depth);
     if (withValues) {
       items.push(value);
     }

@@ -3,7 +3,8 @@
 import { utf8 } from "../../base/index.ts";
 import { ByteOutput } from "./byte-output.ts";
 import { LuaError } from "./lua-error.ts";
-import { type HostFunction, type LuaState, luaTypes } from "./lua-state.ts";
+import { luaTypes } from "./lua-layout.ts";
+import type { HostFunction, LuaState } from "./lua-state.ts";
 import { Matcher, positionCapture } from "./pattern.ts";
 
 /** Of a text that is searched for: so much is found in a time that only the length decides. */

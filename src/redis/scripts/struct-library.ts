@@ -3,7 +3,8 @@
 import { latin1 } from "../commands/arguments.ts";
 import { ByteOutput } from "./byte-output.ts";
 import { LuaError } from "./lua-error.ts";
-import { type HostFunction, type LuaState, luaTypes } from "./lua-state.ts";
+import { luaTypes } from "./lua-layout.ts";
+import type { HostFunction, LuaState } from "./lua-state.ts";
 
 const integerBytesMax = 32;
 const alignmentMax = 8;

@@ -22,6 +22,8 @@ export interface WasmApi {
     imports(module: object): readonly { readonly module: string; readonly name: string }[];
   };
   readonly Instance: new (module: object, imports: Imports) => { readonly exports: unknown };
+  /** What a trap throws. */
+  readonly RuntimeError: new () => Error;
 }
 
 const { WebAssembly: api } = globalThis as unknown as { readonly WebAssembly: WasmApi };

@@ -4,7 +4,7 @@
 import { crc32 } from "node:zlib";
 import { QuorateError, readU64, system } from "../../../src/base/index.ts";
 import type { ValueStore } from "../../../src/mvcc/contract.ts";
-import { hasLeftovers, nextExpiryMs } from "../../../src/types/index.ts";
+import { hasLeftovers, nextExpiryMs, Work } from "../../../src/types/index.ts";
 import { KeyEntry } from "../../../src/types/key-entry.ts";
 import type { SimMember } from "../member.ts";
 import { demand, Violation } from "../violation.ts";
@@ -151,8 +151,9 @@ function idOf(store: ValueStore, head: Uint8Array): number {
   const refuse = (): never => {
     throw new Violation("a look at the data writes nothing");
   };
+  const writer = { put: refuse, delete: refuse };
   return new KeyEntry(
-    { reader: store, writer: { put: refuse, delete: refuse }, isReadOnly: true, nextId: refuse },
+    { reader: store, writer, isReadOnly: true, work: new Work(), nextId: refuse },
     head,
     0,
   ).elementsId;

@@ -1,0 +1,51 @@
+// Counts what commands do with keys that are in memory, so that one which would keep the member
+// busy for long, or fill its memory, can be ended. Counting records is not enough for that: one
+// record may have megabytes or a hundred elements, and a script may use it again and again.
+//
+// The unit is a step, some 10 nanoseconds. All members must count the same for a command of the
+// log, so nothing is counted that depends on what a member has cached.
+
+/** To find an element or a key, and to hand it out. */
+const stepsPerElement = 20;
+/** Bytes that are compared, hashed or copied in a step. */
+const readBytesPerStep = 8;
+/** Bytes that stay in memory until the command has ended count for more. */
+const keptBytesPerStep = 4;
+
+/** Thrown beyond a bound on the work of a command; a result, and no fault. */
+export class TooMuchWork extends Error {
+  override name = "TooMuchWork";
+}
+
+export class Work {
+  /** Of all commands so far. */
+  steps = 0;
+  #stepsMax = Number.POSITIVE_INFINITY;
+
+  get isBounded(): boolean {
+    return this.#stepsMax < Number.POSITIVE_INFINITY;
+  }
+
+  /** What follows may take so many steps. */
+  allow(steps: number): void {
+    this.#stepsMax = this.steps + steps;
+  }
+
+  /** Throws TooMuchWork, as do the methods below. */
+  spend(steps: number): void {
+    this.steps += steps;
+    if (this.steps > this.#stepsMax) {
+      throw new TooMuchWork("a command takes too many steps");
+    }
+  }
+
+  /** So many elements are looked at, which have so many bytes together. */
+  read(elements: number, bytes: number): void {
+    this.spend(elements * stepsPerElement + Math.floor(bytes / readBytesPerStep));
+  }
+
+  /** The same for what is written, or becomes part of a reply. */
+  keep(elements: number, bytes: number): void {
+    this.spend(elements * stepsPerElement + Math.floor(bytes / keptBytesPerStep));
+  }
+}

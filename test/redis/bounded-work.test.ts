@@ -1,0 +1,213 @@
+// Every member executes a command of the log, and again at each start. So one that took hours, or
+// more memory than there is, would end the cluster for good.
+
+import { describe, expect, it } from "vitest";
+import { transactInParts } from "../../src/apply/data-operation.ts";
+import { nobody, utf8 } from "../../src/base/index.ts";
+import { Execution, tooLarge } from "../../src/redis/commands/execution.ts";
+import { postponed, redisTransactionWith } from "../../src/redis/commands/transaction.ts";
+import type { Reply } from "../../src/redis/reply.ts";
+import { LuaEngine, luaEngine } from "../../src/redis/scripts/engine.ts";
+import { KeySpace, Work } from "../../src/types/index.ts";
+import { RedisTransaction } from "../../src/wire/index.ts";
+import { CommandWorld, plain } from "./command-world.ts";
+import { commandOf, RedisCluster } from "./redis-cluster.ts";
+
+const stopped = "ERR the script was stopped: it takes too many steps";
+
+function evalOf(script: string, name = "eval") {
+  return { databaseIndex: 0, name, args: [utf8(script), utf8("0")] };
+}
+
+/** As apply does it: the first transaction of an entry. */
+function apply(world: CommandWorld, given: Partial<RedisTransaction>, isWorkBounded = true) {
+  const request = RedisTransaction.create(given);
+  const operation = redisTransactionWith(luaEngine);
+  const { value, next } = transactInParts(
+    world.store,
+    (transaction, parts) => operation.execute(transaction, request, parts, 0, isWorkBounded),
+    (failure) => operation.failed(request, failure, 0),
+    { fault: (error) => expect.unreachable(String(error)) },
+  );
+  return { replies: value.replies as readonly Reply[], next };
+}
+
+describe("what Lua does within one instruction", () => {
+  /** The reply, and what was counted. Lua's own count of steps stays far below the limit. */
+  function run(engine: LuaEngine, script: string, isBounded = true): [unknown, number] {
+    const work = new Work();
+    work.allow(isBounded ? 1e9 : Number.POSITIVE_INFINITY);
+    const host = { random: () => 0, knows: () => true, call: () => 0, took: () => undefined, work };
+    const text = utf8(script);
+    try {
+      return [plain(engine.run({ sha1: engine.sha1Of(text), text }, [], [], host)), work.steps];
+    } catch (error) {
+      return [(error as Error).message, work.steps];
+    }
+  }
+
+  const long = "local a = ('x'):rep(1e5) local b, n = a .. 'y', ('0'):rep(1e5) .. '1'";
+  const repeated = (what: string): string => `${long} for i = 1, 2000 do ${what} end return 1`;
+  const comparing = repeated("local c = a < b");
+  const alike = "local t, p = {}, ('x'):rep(200) for i = 1e4, 2e4 do t[p .. i .. 'y'] = 1 end";
+
+  it.each([
+    ["comparing strings", comparing],
+    ["joining strings to one that exists", repeated("local c = a .. 'y'")],
+    ["reading a number", repeated("local c = n + 1")],
+    ["reading a number for a function", repeated("math.floor(n)")],
+    ["making a message", repeated("pcall(assert, false, a)")],
+    ["the same in a coroutine", `coroutine.wrap(function() ${comparing} end)()`],
+    ["the same in a protected call", `pcall(function() ${comparing} end) return 1`],
+    ["finding strings whose hashes are alike", alike],
+  ])("is counted: %s", (_, script) => {
+    const engine = new LuaEngine(1_000_000);
+    expect(run(engine, script)[0]).toBe(stopped);
+    expect(run(engine, "return 1 + 1")[0]).toBe(2);
+  });
+
+  it("is not bounded while a member may be of a version that does not count it", () => {
+    expect(run(new LuaEngine(1_000_000), comparing, false)[0]).toBe(1);
+  });
+
+  it("counts the same whatever ran before", () => {
+    const script = `local t = {} for i = 1, 500 do t['k' .. i] = {i / 7, redis.call('x', i)} end
+      return cjson.decode(cjson.encode(t)).k9[2] .. loadstring('return 5')()`;
+    const first = run(new LuaEngine(), script);
+    const used = new LuaEngine(1_000_000);
+    run(used, comparing);
+    expect([run(used, script), run(used, script)]).toEqual([first, first]);
+    expect(first[0]).toBe("05");
+    expect(first[1]).toBeGreaterThan(1_000);
+  });
+
+  it("is bounded while a library is loaded", () => {
+    const text = utf8("local a = 'x' for i = 1, 20 do a = a .. a end while a < a .. 'y' do end");
+    expect(() => new LuaEngine().load({ sha1: "", readText: () => text })).toThrow(/LOAD timeout/);
+  });
+
+  it("is little for a message with very many line breaks", () => {
+    const script = "return #redis.error_reply(('\\n'):rep(1e6) .. 'x\\r\\n').err";
+    expect(run(new LuaEngine(), script)[0]).toBe(1_000_005);
+  });
+});
+
+describe("the work of commands", () => {
+  const big = "redis.call('set', 'b', ('x'):rep(1e6))";
+  const sparse = "redis.call('setbit', 'b', 5e8, 1)";
+  const small = (words: string): string => `for i = 1, 120 do redis.call(${words}) end`;
+  const fat = (words: string): string =>
+    `local v = ('x'):rep(5e5) for i = 1, 20 do redis.call(${words}) end`;
+  const often = (words: string): string => `for i = 1, 1e5 do redis.pcall(${words}) end`;
+  const many = (word: string): string => `local t = {} for i = 1, 5000 do t[i] = ${word} end `;
+  const huge = "local v = ('x'):rep(1e7) ";
+
+  it.each([
+    ["copies of a string", big, often("'copy', 'b', 'k' .. i")],
+    ["copies of large elements", fat("'hset', 'h', i, v"), often("'copy', 'h', 'k' .. i")],
+    ["values", "", huge + often("'set', 'k' .. i, v")],
+    ["long keys", "", `local k = ('k'):rep(1e5) ${often("'exists', i .. k")}`],
+    ["messages", "", huge + often("'publish', 'c', v")],
+    ["strings of zeros", "", often("'setrange', 'k' .. i, 8000, 'x'")],
+    ["one string many times in a reply", "", `${huge}${many("v")}return t`],
+    ["one string many times in a call", sparse, `${many("'b'")}redis.call('mget', unpack(t))`],
+    ["reading a string", big, often("'bitcount', 'b'")],
+    ["searching large elements", fat("'rpush', 'l', v"), often("'lpos', 'l', 'y'")],
+    ["small collections", small("'rpush', 'l', i"), often("'sort', 'l', 'limit', 0, 1")],
+    ["random elements", small("'sadd', 's', i"), often("'srandmember', 's', -1e6")],
+    ["arguments", "", many("'k'") + often("'exists', unpack(t)")],
+    ["keys in use", "", "for i = 1, 5e4 do redis.call('exists', i) redis.call('dbsize') end"],
+    ["patterns", "", "redis.call('keys', ('*a'):rep(5e5))"],
+    ["registers", "", `${many("'h'")}${often("'pfcount', unpack(t)")}`],
+    ["subsequences", "redis.call('set', 'a', ('ab'):rep(5e3))", often("'lcs', 'a', 'a', 'len'")],
+  ])("is bounded in a script, which is taken back: %s", (_, before, script) => {
+    const world = new CommandWorld();
+    apply(world, { commands: [evalOf(before)] });
+    const commands = [evalOf(`redis.call('set', 'mine', 1) ${script}`), commandOf("SET other 1")];
+    expect(apply(world, { commands }).replies).toEqual([tooLarge, "OK"]);
+    expect(world.run("MGET mine other")).toEqual([null, "1"]);
+  });
+
+  it("is bounded for values that are only written again", () => {
+    const world = new CommandWorld();
+    const value = new Uint8Array(30_000_000);
+    for (let number = 1; number <= 7; number++) {
+      world.run("SET", number, value);
+    }
+    for (const call of ["'expire', i, 100", "'rename', i, -i"]) {
+      const commands = [evalOf(`for i = 1, 7 do redis.call(${call}) end`)];
+      expect(apply(world, { commands }).replies).toEqual([tooLarge]);
+    }
+  });
+
+  it("is bounded in a read", () => {
+    const world = new CommandWorld();
+    world.run("SETBIT b 500000000 1");
+    const script = "while true do redis.call('bitpos', 'b', 1) end";
+    expect(world.reply("EVAL_RO", script, 0)).toBe(tooLarge);
+    expect(world.reply("MGET", ...new Array<string>(5_000).fill("b"))).toBe(tooLarge);
+    expect(world.run("BITPOS b 1")).toBe(500_000_000);
+  });
+
+  it("leaves room for the longest strings, and for 100,000 small calls", () => {
+    const world = new CommandWorld();
+    const lines = ["SETBIT a 511999999 1", "COPY a b", "BITOP AND c a b"];
+    const replies = lines.flatMap((line) => apply(world, { commands: [commandOf(line)] }).replies);
+    expect(replies).toEqual([0, 1, 64_000_000]);
+    for (const call of ["'set', i, i", "'setbit', 'bits', i % 60000, 1", "'strlen', 'c'"]) {
+      expect(apply(world, { commands: [evalOf(often(call))] }).replies).toEqual([null]);
+    }
+  });
+
+  const copies = Array.from({ length: 400 }, (_, number) => commandOf(`COPY b k${number}`));
+
+  it("ends a transaction, and lets others in between the commands of a pipeline", () => {
+    const world = new CommandWorld();
+    apply(world, { commands: [evalOf(big)] });
+    expect(apply(world, { commands: copies, isPipeline: true })).toEqual({ replies: [1], next: 1 });
+    const { replies } = apply(world, { commands: copies });
+    expect([replies[100], replies[200]]).toEqual([1, postponed]);
+  });
+
+  it("ends a transaction for which its scripts have left no time", () => {
+    const line = evalOf("for i = 1, 75000 do redis.call('ping') end return 1");
+    const commands = [line, line, line, commandOf("DBSIZE")];
+    expect(apply(new CommandWorld(), { commands }).replies).toEqual([1, 1, postponed, postponed]);
+  });
+
+  it("changes nothing while a member may be of a version that does not count it", () => {
+    const world = new CommandWorld();
+    apply(world, { commands: [evalOf(big)] });
+    const commands = [evalOf("for i = 1, 500 do redis.call('bitcount', 'b') end"), ...copies];
+    const request = { commands: commands.slice(0, 3), isPipeline: true };
+    expect(apply(world, request).replies[0]).toBe(tooLarge);
+    expect(apply(world, request, false).replies[0]).toBe(null);
+    expect(apply(world, { ...request, commands: copies.slice(3, 6) }, false).next).toBeUndefined();
+  });
+
+  it("is the same for a function on a member that has to load its library", () => {
+    const world = new CommandWorld();
+    const code = "#!lua name=l\nredis.register_function('f', function() return 1 end)";
+    world.run("FUNCTION", "LOAD", code);
+    const engine = new LuaEngine();
+    const count = (): number => {
+      const keySpace = new KeySpace(world.store);
+      const execution = new Execution(keySpace, world.nowMs, 1, engine);
+      expect(execution.run(0, "fcall", [utf8("f"), utf8("0")])).toBe(1);
+      return keySpace.work.steps;
+    };
+    expect(count()).toBe(count());
+  });
+
+  it("leaves a cluster serving, also after a restart", async () => {
+    const redis = await RedisCluster.start(3);
+    const { leader, follower, world } = redis.cluster;
+    const script = evalOf(`${big} ${often("'copy', 'b', 'k' .. i")}`);
+    expect(await redis.on(follower, (data) => data.run(nobody, [script]))).toEqual([tooLarge]);
+    world.kill(follower, false);
+    world.start(follower);
+    await redis.cluster.run(3_000);
+    expect(await redis.run(leader, "INCR n")).toEqual([1]);
+    expect(await redis.run(follower, "DBSIZE")).toEqual([1]);
+  });
+});
