@@ -17,6 +17,7 @@ export * from "./limits.ts";
 export * from "./log-entry.ts";
 export * from "./metrics-text.ts";
 export * from "./metrics.ts";
+export * from "./numbers.ts";
 export * from "./pem.ts";
 export * from "./rising-map.ts";
 export * from "./steps.ts";

@@ -1,6 +1,6 @@
 // The data of Memcached clients in the replicated state of a member.
 
-import { type Caller, type Clock, system } from "../base/index.ts";
+import { type Caller, type Clock, greatestOf, system } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
 import { GatheredWrites } from "../requests/index.ts";
 import { commonDatabase, KeySpace, KnownPlaces } from "../types/index.ts";
@@ -91,7 +91,7 @@ export class MemberData implements DataAccess {
 
   #roomFor(commands: readonly MemcachedCommand[]): Promise<void> | undefined {
     const sizes = commands.map(({ key, value }) => key.length + value.length);
-    return this.#handle.data.roomFor(Math.max(...sizes));
+    return this.#handle.data.roomFor(greatestOf(sizes));
   }
 
   /** What is refused has its error, and the rest is executed. */

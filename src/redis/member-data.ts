@@ -3,6 +3,7 @@
 import {
   type Caller,
   type Clock,
+  greatestOf,
   idToHex,
   QuorateError,
   type Rng,
@@ -14,6 +15,7 @@ import type { ErrorResult, KeyRange, NodeHandle, OperationResult } from "../node
 import { GatheredWrites, type OnReplies } from "../requests/index.ts";
 import { type ExpiringKeys, expiringKeys, KeySpace } from "../types/index.ts";
 import { type RedisPlace, RedisTransaction, type RedisWaiter } from "../wire/index.ts";
+import { LeftPlaces } from "./blocking/left-places.ts";
 import type { Command } from "./commands/command.ts";
 import { type Execution, tooLarge } from "./commands/execution.ts";
 import { commands as known } from "./commands/index.ts";
@@ -52,10 +54,6 @@ const noPermission = new ErrorReply(
  */
 const removedMax = 4_000;
 
-/** Places that clients leave, in one entry of the log. */
-const leftPlacesMax = 2_000;
-const leftBytesMax = 256 * 1024;
-
 const noRanges: readonly KeyRange[] = [];
 
 type Refusals = readonly (ErrorReply | undefined)[];
@@ -78,8 +76,7 @@ export class MemberData implements DataAccess {
   >();
   readonly #clock: Pick<Clock, "soon" | "monotonicMs">;
   #memberStart: string | undefined;
-  /** To be told in the end of this turn. */
-  readonly #left: RedisPlace[] = [];
+  readonly #left: LeftPlaces;
 
   /**
    * `requestBytesMax`: larger commands are refused by the node. `scripts` runs those that only
@@ -96,6 +93,7 @@ export class MemberData implements DataAccess {
     this.#rng = rng;
     this.#reads = new MemberReads(handle, rng, scripts);
     this.#clock = clock;
+    this.#left = new LeftPlaces(clock, (left) => this.#tell({ left }));
     const soon = (callback: () => void): void => {
       clock.soon(callback);
       handle.data.expectCommands();
@@ -132,19 +130,8 @@ export class MemberData implements DataAccess {
   }
 
   leave(places: readonly Place[]): void {
-    if (this.#left.length === 0) {
-      this.#clock.soon(() => this.#tellLeft());
-    }
-    this.#left.push(...places.map((place) => ({ ...place, member: this.memberStart })));
-  }
-
-  /** In pieces that fit into an entry. */
-  #tellLeft(): void {
-    while (this.#left.length > 0) {
-      let bytes = 0;
-      const end = this.#left.findIndex(({ key }) => (bytes += key.length) > leftBytesMax);
-      const count = end < 0 ? leftPlacesMax : Math.min(leftPlacesMax, Math.max(1, end));
-      this.#tell({ left: this.#left.splice(0, count) });
+    for (const place of places) {
+      this.#left.add({ ...place, member: this.memberStart });
     }
   }
 
@@ -194,7 +181,7 @@ export class MemberData implements DataAccess {
     const isFull =
       refusals.includes(outOfMemory) || (!data.hasRoomFor(0) && commands.some(isScript));
     return isFull
-      ? data.roomFor(Math.max(...commands.map(({ args }) => totalLength(args))))
+      ? data.roomFor(greatestOf(commands.map(({ args }) => totalLength(args))))
       : undefined;
   }
 

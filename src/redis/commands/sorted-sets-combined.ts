@@ -1,7 +1,7 @@
 // Sorted sets made of several others, or of plain sets, whose members all have the score 1: ZUNION,
 // ZINTER, ZDIFF, what stores their results, and ZINTERCARD.
 
-import { compareBytes } from "../../base/index.ts";
+import { compareBytes, greatestOf } from "../../base/index.ts";
 import { packedElementsMax, type ScoredMember, SetMembers } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, parseDouble, syntaxError } from "./arguments.ts";
@@ -124,7 +124,7 @@ function bySize(a: Source, b: Source): number {
 function expectUnion({ keySpace }: CommandContext, sources: readonly Source[], isStored: boolean) {
   const sizes = sources.map(({ size }) => (size > packedElementsMax ? size : 0));
   const all = sizes.reduce((sum, size) => sum + size, 0);
-  keySpace.expect(all, isStored ? 2 * Math.max(...sizes) : 0);
+  keySpace.expect(all, isStored ? 2 * greatestOf(sizes) : 0);
 }
 
 const union: Combine = (sources, aggregate) => {
