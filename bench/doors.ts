@@ -124,6 +124,7 @@ export async function measureDoors(
   if (isRedisInstalled()) {
     await using redis = await RedisServer.start(
       ...["--appendonly", "yes", "--appendfsync", "always", "--notify-keyspace-events", ""],
+      ...["--stream-node-max-bytes", "4096"],
     );
     const peer = { name: "redis-server", port: redis.port } as const;
     for (const load of loads) {

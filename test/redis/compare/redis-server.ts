@@ -38,9 +38,10 @@ export class RedisServer {
   static async start(...more: readonly string[]): Promise<RedisServer> {
     const directory = await mkdtemp(join(tmpdir(), "quorate-redis-"));
     const [port] = (await freePorts(1)) as [number];
+    // Here `MAXLEN ~` goes by the number of entries alone (docs/redis.md).
     const flags =
       `--port ${port} --bind 127.0.0.1 --dir ${directory} --appendonly no ` +
-      "--notify-keyspace-events EA";
+      "--notify-keyspace-events EA --stream-node-max-bytes 0";
     const args = [...flags.split(" "), "--save", "", ...more];
     const child = spawn("redis-server", args, { stdio: "ignore" });
     while (child.exitCode === null) {
