@@ -4,6 +4,7 @@ import { emptyBytes } from "../../base/index.ts";
 import type { Database } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { integerOf, optionOf, parseCount, parseInteger, syntaxError } from "./arguments.ts";
+import { type BitOperator, combine, endOfRun, onesIn, onesOf } from "./bit-runs.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { stringBytesMax } from "./strings.ts";
 
@@ -81,26 +82,14 @@ function parseRange(args: Args, lengthBytes: number): BitRange {
   return { start: start * unit, end: end * unit };
 }
 
-const onesOf: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) => {
-  let ones = 0;
-  for (let rest = byte; rest > 0; rest >>>= 1) {
-    ones += rest & 1;
-  }
-  return ones;
-});
-
 function countOnes(database: Database, key: Uint8Array, { start, end }: BitRange): number {
   if (start >= end) {
     return 0;
   }
   const bytes = database.stringPart(key, Math.floor(start / 8), Math.ceil(end / 8));
-  let ones = 0;
-  for (let at = 0; at < bytes.length; at++) {
-    ones += onesOf[bytes[at] as number] as number;
-  }
   const before = (bytes[0] as number) & ~(0xff >>> (start % 8));
   const after = (bytes.at(-1) as number) & (0xff >>> (((end - 1) % 8) + 1));
-  return ones - (onesOf[before & 0xff] as number) - (onesOf[after] as number);
+  return onesIn(bytes) - onesOf(before) - onesOf(after);
 }
 
 function bitcount({ database }: CommandContext, args: Args): Reply {
@@ -145,7 +134,7 @@ function findBitIn(bytes: Uint8Array, bit: number, { start, end }: BitRange): nu
   const others = bit === 1 ? 0 : 0xff;
   for (let offset = start; offset < end; ) {
     if (offset % 8 === 0 && bytes[offset / 8] === others) {
-      offset += 8;
+      offset = 8 * endOfRun(bytes, offset / 8, others);
     } else if (bitAt(bytes, offset) === bit) {
       return offset;
     } else {
@@ -175,20 +164,16 @@ function bitpos({ database }: CommandContext, args: Args): Reply {
   return found === -1 && bit === 0 && args.length < 4 ? end : found;
 }
 
-const operators: Readonly<Record<string, (a: number, b: number) => number>> = {
-  AND: (a, b) => a & b,
-  OR: (a, b) => a | b,
-  XOR: (a, b) => a ^ b,
-};
+const operators: readonly BitOperator[] = ["AND", "OR", "XOR", "NOT"];
 
-function bitop({ database, notify }: CommandContext, args: Args): Reply {
+function bitop({ database, notify, work }: CommandContext, args: Args): Reply {
   const [operation, target, ...keys] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
   const name = optionOf(operation);
-  const operator = operators[name];
-  if (operator === undefined && name !== "NOT") {
+  const operator = operators.find((each) => each === name);
+  if (operator === undefined) {
     throw new ErrorReply(syntaxError);
   }
-  if (operator === undefined && keys.length > 1) {
+  if (operator === "NOT" && keys.length > 1) {
     throw new ErrorReply("ERR BITOP NOT must be called with a single source key.");
   }
   const sources = keys.map((key) => database.string(key) ?? emptyBytes);
@@ -201,16 +186,9 @@ function bitop({ database, notify }: CommandContext, args: Args): Reply {
   }
   const result = new Uint8Array(length);
   result.set(sources[0] as Uint8Array);
-  if (operator === undefined) {
-    result.forEach((byte, at) => {
-      result[at] = ~byte;
-    });
-  } else {
-    for (const source of sources.slice(1)) {
-      for (let at = 0; at < length; at++) {
-        result[at] = operator(result[at] as number, source[at] ?? 0);
-      }
-    }
+  for (const source of sources.slice(operator === "NOT" ? 0 : 1)) {
+    work.read(0, length - source.length);
+    combine(result, operator, source);
   }
   database.setString(target, result, 0);
   notify("$", "set", target);

@@ -101,6 +101,47 @@ function denseValue(bytes: Uint8Array, index: number): number {
   return (((bytes[at] as number) | ((bytes[at + 1] ?? 0) << 8)) >>> (bit & 7)) & valueMask;
 }
 
+/** Three bytes of a dense one hold four registers. */
+function fourAt(bytes: Uint8Array, at: number): number {
+  return (
+    (bytes[at] as number) | ((bytes[at + 1] as number) << 8) | ((bytes[at + 2] as number) << 16)
+  );
+}
+
+/** `values` has a byte for each register. Raises those that have less than in a dense one. */
+function raiseByDense(values: Uint8Array, bytes: Uint8Array): void {
+  for (let at = headBytes, index = 0; at < denseBytes; at += 3) {
+    const four = fourAt(bytes, at);
+    for (let shift = 0; shift < 24; shift += valueBits, index++) {
+      values[index] = Math.max(values[index] as number, (four >>> shift) & valueMask);
+    }
+  }
+}
+
+function writeDense(values: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(denseBytes);
+  for (let at = headBytes, index = 0; at < denseBytes; at += 3) {
+    let four = 0;
+    for (let shift = 0; shift < 24; shift += valueBits, index++) {
+      four |= (values[index] as number) << shift;
+    }
+    bytes[at] = four;
+    bytes[at + 1] = four >>> 8;
+    bytes[at + 2] = four >>> 16;
+  }
+  return withHead(bytes, dense);
+}
+
+function registersOf(values: Uint8Array): Register[] {
+  const registers: Register[] = [];
+  for (let index = 0; index < registersMax; index++) {
+    if (values[index] !== 0) {
+      registers.push((index << valueBits) | (values[index] as number));
+    }
+  }
+  return registers;
+}
+
 /** Raises the registers that have less. */
 function raiseDense(bytes: Uint8Array, registers: readonly Register[]): Uint8Array {
   for (const register of registers) {
@@ -145,15 +186,20 @@ export class HyperLogLog {
   /** The one of all their elements. It is dense if one of them is. */
   static unionOf(counters: readonly HyperLogLog[]): HyperLogLog {
     const values = new Uint8Array(registersMax);
+    let isDense = false;
     for (const counter of counters) {
-      counter.#forEach((index, value) => {
-        values[index] = Math.max(values[index] as number, value);
-      });
+      const content = counter.#content;
+      if (content instanceof Uint8Array) {
+        isDense = true;
+        raiseByDense(values, content);
+      } else {
+        for (const register of content) {
+          const index = register >>> valueBits;
+          values[index] = Math.max(values[index] as number, register & valueMask);
+        }
+      }
     }
-    const registers: Register[] = [];
-    values.forEach((value, index) => value > 0 && registers.push((index << valueBits) | value));
-    const isDense = counters.some((counter) => counter.#content instanceof Uint8Array);
-    return new HyperLogLog(isDense ? raiseDense(new Uint8Array(denseBytes), registers) : registers);
+    return new HyperLogLog(isDense ? writeDense(values) : registersOf(values));
   }
 
   get bytes(): Uint8Array {
@@ -191,11 +237,18 @@ export class HyperLogLog {
   /** How many different elements were taken in. */
   get estimate(): number {
     const counts = new Int32Array(valueMask + 1);
-    counts[0] = registersMax;
-    this.#forEach((_, value) => {
-      counts[0] = (counts[0] as number) - 1;
-      counts[value] = (counts[value] as number) + 1;
-    });
+    const content = this.#content;
+    if (content instanceof Uint8Array) {
+      for (let at = headBytes; at < denseBytes; at += 3) {
+        const four = fourAt(content, at);
+        for (let shift = 0; shift < 24; shift += valueBits) {
+          (counts[(four >>> shift) & valueMask] as number)++;
+        }
+      }
+    } else {
+      counts[0] = registersMax - content.length;
+      content.forEach((register) => (counts[register & valueMask] as number)++);
+    }
     return estimateOf(counts);
   }
 
@@ -206,18 +259,6 @@ export class HyperLogLog {
     }
     const register = content[placeOf(content, index)] ?? 0;
     return register >>> valueBits === index ? register & valueMask : 0;
-  }
-
-  /** May leave out registers that are 0. */
-  #forEach(take: (index: number, value: number) => void): void {
-    const content = this.#content;
-    if (content instanceof Uint8Array) {
-      for (let index = 0; index < registersMax; index++) {
-        take(index, denseValue(content, index));
-      }
-    } else {
-      content.forEach((register) => take(register >>> valueBits, register & valueMask));
-    }
   }
 }
 
