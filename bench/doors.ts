@@ -23,6 +23,12 @@ const run = promisify(execFile);
 const warmUpRequests = 10_000;
 const warmUpRuns = 3;
 
+/** It syncs each write, and has its defaults where the tests change them. */
+const redisFlags = [
+  ...["--appendonly", "yes", "--appendfsync", "always"],
+  ...["--notify-keyspace-events", "", "--stream-node-max-bytes", "4096"],
+];
+
 /** Requests or jobs a second in one row. */
 export interface DoorFigures {
   readonly row: string;
@@ -122,10 +128,7 @@ export async function measureDoors(
   };
 
   if (isRedisInstalled()) {
-    await using redis = await RedisServer.start(
-      ...["--appendonly", "yes", "--appendfsync", "always", "--notify-keyspace-events", ""],
-      ...["--stream-node-max-bytes", "4096"],
-    );
+    await using redis = await RedisServer.start(...redisFlags);
     const peer = { name: "redis-server", port: redis.port } as const;
     for (const load of loads) {
       const row = redisRow(load.command, load.clients, load.pipeline);
