@@ -15,9 +15,17 @@ const partEventsMax = 4;
 
 export type BlockName = number | string;
 
-/** A block's name: cheap for the usual block, which begins with a revision. */
+/** A double holds a revision below the first together with a place below the second. */
+const namedRevisionsMax = 2 ** 37;
+const namedSubsMax = 2 ** 16;
+
+/** A block's name: nearly always a number, since a text would be made and hashed for each read. */
 export function blockName(revision: number, sub: number): BlockName {
-  return sub === 0 ? revision : `${revision}.${sub}`;
+  if (sub === 0) {
+    return revision;
+  }
+  const isExact = revision < namedRevisionsMax && sub < namedSubsMax;
+  return isExact ? revision + sub / namedSubsMax : `${revision}:${sub}`;
 }
 
 interface Cached {
