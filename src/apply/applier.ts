@@ -12,7 +12,7 @@ import type { CommandResult, CommitSink } from "./command.ts";
 import { CommandTable } from "./command-table.ts";
 import type { CommandDefinition, Execution, Position, ReplicatedParts } from "./definition.ts";
 import type { AnyOperation } from "./operation.ts";
-import { RecordingTransaction } from "./recording-transaction.ts";
+import { dataTrialLimits, RecordingTransaction } from "./recording-transaction.ts";
 import { UnknownCommandError } from "./unknown-command.ts";
 
 /** What the applier takes of a log entry. */
@@ -76,7 +76,9 @@ interface ReadCommand {
   readonly request: unknown;
 }
 
-/** `part` is that with which a state goes on whose first parts were executed elsewhere, or before. */
+/**
+ * `part` is that with which a state goes on whose first parts were executed elsewhere, or before.
+ */
 function commandIn(data: Uint8Array, part: number | undefined): RawCommand {
   const command = decodeRawCommand(data);
   // Whoever waits for it was not told of the first parts, and would take others for them.
@@ -258,8 +260,10 @@ export class Applier {
     try {
       const command = decodeRawCommand(data);
       const definition = this.#table.definitionOf(command);
-      const used = definition.isOnData === true ? dataStore : store;
-      const trial = new RecordingTransaction(used, dataStore);
+      const trial =
+        definition.isOnData === true
+          ? new RecordingTransaction(dataStore, dataStore, dataTrialLimits)
+          : new RecordingTransaction(store, dataStore);
       definition.touch(trial, definition.message.decode(command.body), this.#partOf(index));
       return trial.missing;
     } catch (error) {

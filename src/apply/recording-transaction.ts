@@ -21,11 +21,28 @@ import type { TrialTransaction } from "./definition.ts";
 
 const noPairs: RangeResult = { kvs: [], more: false, count: 0 };
 
+/** Beyond these a trial ends by an error, so it must run in `tryOut`. */
+export interface TrialLimits {
+  readonly missesMax: number;
+  readonly missingBytesMax: number;
+}
+
+const noLimits: TrialLimits = {
+  missesMax: Number.POSITIVE_INFINITY,
+  missingBytesMax: Number.POSITIVE_INFINITY,
+};
+
 /**
- * Misses in one trial of a read. It ends there, also where the read waits for a key to appear. What
- * is loaded then takes the next trial further.
+ * For commands on the data store. Values that a trial misses do not count as work, so it would go
+ * on where the command itself is refused, and have all of them loaded.
  */
-const readMissesMax = 4096;
+export const dataTrialLimits: TrialLimits = { ...noLimits, missingBytesMax: 128 * 1024 * 1024 };
+
+/**
+ * The trial of a read ends there, also where the read waits for a key to appear. What is loaded
+ * then takes the next trial further.
+ */
+const readTrialLimits: TrialLimits = { ...dataTrialLimits, missesMax: 4096 };
 
 /** Writes in one trial run. An operation that waits to see its own writes would never end. */
 const writesMax = 10_000;
@@ -35,20 +52,18 @@ export class RecordingTransaction implements TrialTransaction {
   readonly #store: StoreReader;
   readonly #values: ValueReader;
   readonly #missing = new Map<string, Uint8Array>();
-  readonly #missesMax: number;
+  readonly #limits: TrialLimits;
   #misses = 0;
+  #missingBytes = 0;
   #writes = 0;
   /** Rows and keys listed so far. */
   #listed = 0;
 
-  /**
-   * `values` is the data store, which `store` may be too. After `missesMax` misses the trial ends by
-   * an error.
-   */
-  constructor(store: StoreReader, values: ValueReader, missesMax = Number.POSITIVE_INFINITY) {
+  /** `values` is the data store, which `store` may be too. */
+  constructor(store: StoreReader, values: ValueReader, limits: TrialLimits = noLimits) {
     this.#store = store;
     this.#values = values;
-    this.#missesMax = missesMax;
+    this.#limits = limits;
   }
 
   /** Each of them once. */
@@ -167,8 +182,12 @@ export class RecordingTransaction implements TrialTransaction {
       if (!(error instanceof MissingRecords)) {
         throw error;
       }
+      const { size } = this.#missing;
       error.keys.forEach((key) => this.#missing.set(String.fromCharCode(...key), key));
-      assert(++this.#misses <= this.#missesMax, "a trial run that misses too much");
+      this.#missingBytes += this.#missing.size > size ? error.sizeBytes : 0;
+      const { missesMax, missingBytesMax } = this.#limits;
+      const goesOn = ++this.#misses <= missesMax && this.#missingBytes <= missingBytesMax;
+      assert(goesOn, "a trial run that misses too much");
       return otherwise;
     }
   }
@@ -178,8 +197,8 @@ export class RecordingTransaction implements TrialTransaction {
 const namedTogetherMin = 256;
 
 /**
- * Runs `read` on the data store. What it misses, it throws together: reads that look up many keys one
- * by one are not repeated for each of them.
+ * Runs `read` on the data store. What it misses, it throws together: reads that look up many keys
+ * one by one are not repeated for each of them.
  */
 export function readTogether<T>(
   data: StoreReader & ValueReader,
@@ -191,7 +210,7 @@ export function readTogether<T>(
     if (!(error instanceof MissingRecords) || error.keys.length >= namedTogetherMin) {
       throw error;
     }
-    const trial = new RecordingTransaction(data, data, readMissesMax);
+    const trial = new RecordingTransaction(data, data, readTrialLimits);
     tryOut(() => read(trial));
     throw new MissingRecords([...error.keys, ...trial.missing], error.isRepeated);
   }

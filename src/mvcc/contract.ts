@@ -20,8 +20,10 @@ export class MissingRecords extends Error {
   readonly keys: readonly Uint8Array[];
   /** Some were loaded before, and were another version than the one wanted. */
   readonly isRepeated: boolean;
+  /** What they take at least, as far as that is known. */
+  readonly sizeBytes: number;
 
-  constructor(keys: readonly Uint8Array[], isRepeated = false) {
+  constructor(keys: readonly Uint8Array[], isRepeated = false, sizeBytes = 0) {
     // It says what to do next, on every cold read; a stack would cost more than all the rest.
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
@@ -29,6 +31,7 @@ export class MissingRecords extends Error {
     Error.stackTraceLimit = stackTraceLimit;
     this.keys = keys;
     this.isRepeated = isRepeated;
+    this.sizeBytes = sizeBytes;
   }
 }
 

@@ -245,7 +245,7 @@ export class History {
           `${describeRecord(this.pager.records.blockKey(revision, sub))} is indexed out of its place`,
         );
       }
-      this.pager.wantBlock(`b${name}`, this.pager.records.blockKey(revision, sub));
+      this.pager.wantBlock(`b${name}`, this.pager.records.blockKey(revision, sub), sizeBytes);
     }
     return block;
   }

@@ -87,6 +87,8 @@ export class Pager {
   #hand = 0;
   #groups = new Map<number, Group>();
   #wanted = new Map<number | string, Uint8Array>();
+  /** Of the blocks among them. */
+  #wantedBytes = 0;
   /** Loads in a row that brought another version of a record than the one wanted. */
   readonly #mismatches = new Map<number | string, number>();
   readonly #wantedPages = new Map<number, WantedPage>();
@@ -130,7 +132,8 @@ export class Pager {
     this.#wantedPages.set(ref.id, { ref, patch });
   }
 
-  wantBlock(name: string, key: Uint8Array): void {
+  wantBlock(name: string, key: Uint8Array, sizeBytes: number): void {
+    this.#wantedBytes += this.#wanted.has(name) ? 0 : sizeBytes;
     this.#wanted.set(name, key);
   }
 
@@ -142,8 +145,9 @@ export class Pager {
     const isRepeated =
       this.#mismatches.size > 0 &&
       [...this.#wanted.keys()].some((name) => this.#mismatches.has(name));
-    const missing = new MissingRecords([...this.#wanted.values()], isRepeated);
+    const missing = new MissingRecords([...this.#wanted.values()], isRepeated, this.#wantedBytes);
     this.#wanted.clear();
+    this.#wantedBytes = 0;
     return missing;
   }
 

@@ -29,7 +29,7 @@ const firstWalkedRows = 8;
 export interface CollectionStore {
   readonly reader: DataReader;
   readonly writer: DataWriter;
-  /** Whether nothing will be written, so that whoever asks for a key wants its value. */
+  /** Whether nothing will be written, so that whoever asks for a key mostly wants its value. */
   readonly isReadOnly: boolean;
   readonly work: Work;
   /** An id for a collection that becomes large. */

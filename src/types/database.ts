@@ -66,15 +66,15 @@ export class Database {
     this.#expiredMs = expiredMs;
   }
 
-  #entry(key: Uint8Array): KeyEntry {
+  #entry(key: Uint8Array, wantsValue = this.#store.isReadOnly): KeyEntry {
     if (key !== this.#lastKey || this.#last === undefined) {
-      this.#last = this.#find(key);
+      this.#last = this.#find(key, wantsValue);
       this.#lastKey = key;
     }
     return this.#last;
   }
 
-  #find(key: Uint8Array): KeyEntry {
+  #find(key: Uint8Array, wantsValue: boolean): KeyEntry {
     this.#store.work.read(0, key.length);
     const hash = hashOf(key);
     this.#entries ??= new Map();
@@ -85,11 +85,17 @@ export class Database {
       }
     }
     this.#store.work.keep(1, key.length);
-    const made = new KeyEntry(this.#store, headKey(this.space, hash, key), this.#expiredMs);
+    const head = headKey(this.space, hash, key);
+    const made = new KeyEntry(this.#store, head, this.#expiredMs, wantsValue);
     this.#onUse?.(hash, made.type !== undefined);
     made.next = first;
     this.#entries.set(hash, made);
     return made;
+  }
+
+  /** For who will not ask for the value: that of a string then stays on the disk. */
+  typeAlone(key: Uint8Array): DataType | undefined {
+    return this.#entry(key, false).type;
   }
 
   typeOf(key: Uint8Array): DataType | undefined {
@@ -305,7 +311,7 @@ export class Database {
 
   #alive(head: Uint8Array): Uint8Array | undefined {
     const key = nameOfHead(head);
-    return this.has(key) ? key : undefined;
+    return this.typeAlone(key) && key;
   }
 
   /**
@@ -328,7 +334,7 @@ export class Database {
     const isEnd = heads.length < limit || next === hashEnd;
     const expired = this.#expiredHashes();
     const keys = [...heads, ...others]
-      .filter((head) => expired?.has(hashOfHead(head)) === false || this.has(nameOfHead(head)))
+      .filter((head) => expired?.has(hashOfHead(head)) === false || this.#alive(head) !== undefined)
       .map(nameOfHead);
     return { cursor: isEnd ? 0 : next, keys };
   }

@@ -67,6 +67,7 @@ export class KeyEntry {
   #isInPieces = false;
   #longString: LongString | undefined;
   #isChanged = false;
+  #isCounted = false;
   readonly #store: CollectionStore;
   /** What its record says now, beside the value. */
   #storedDeadlineMs = 0;
@@ -76,11 +77,14 @@ export class KeyEntry {
   /** Whether there was such a key when `hasAppeared` was asked last. */
   #wasThere = false;
 
-  /** A key whose deadline is up to `expiredMs` is gone, though its record is still there. */
-  constructor(store: CollectionStore, head: Uint8Array, expiredMs: number) {
+  /**
+   * A key whose deadline is up to `expiredMs` is gone, though its record is still there. Who
+   * `wantsValue` for sure saves a search.
+   */
+  constructor(store: CollectionStore, head: Uint8Array, expiredMs: number, wantsValue = false) {
     this.#store = store;
     this.head = head;
-    const record = store.isReadOnly ? store.reader.value(head) : store.reader.presence(head);
+    const record = wantsValue ? store.reader.value(head) : store.reader.presence(head);
     if (record === "zero") {
       this.#type = "string";
       this.#isStored = true;
@@ -181,6 +185,14 @@ export class KeyEntry {
     return this.#text;
   }
 
+  /** As `#whole`, for who uses a part. All of it is in memory from then on, which counts once. */
+  #loaded(): Uint8Array {
+    const text = this.#whole ?? emptyBytes;
+    this.#store.work.read(0, this.#isCounted ? 0 : text.length);
+    this.#isCounted = true;
+    return text;
+  }
+
   #setText(text: Uint8Array): void {
     if (this.type === undefined) {
       this.#deadlineMs = 0;
@@ -194,7 +206,7 @@ export class KeyEntry {
 
   /** Only for a string: how long it is. */
   get textBytes(): number {
-    return this.#isInPieces ? this.#pieces().length : (this.#whole ?? emptyBytes).length;
+    return this.#isInPieces ? this.#pieces().length : this.#loaded().length;
   }
 
   /** The bytes of a string from `start` up to `end`, as far as it has them. */
@@ -202,7 +214,7 @@ export class KeyEntry {
     if (this.#isInPieces) {
       return this.#pieces().read(start, Math.max(start, Math.min(end, this.#pieces().length)));
     }
-    const part = (this.#whole ?? emptyBytes).subarray(start, end);
+    const part = this.#loaded().subarray(start, end);
     this.#store.work.read(0, part.length);
     return part;
   }

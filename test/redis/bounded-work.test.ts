@@ -128,14 +128,14 @@ describe("the work of commands", () => {
     expect(world.run("MGET mine other")).toEqual([null, "1"]);
   });
 
-  it("is bounded for values that are only written again", () => {
+  it("is bounded for values that are only loaded, or written again", () => {
     const world = new CommandWorld();
     const value = new Uint8Array(30_000_000);
-    for (let number = 1; number <= 7; number++) {
+    for (let number = 1; number <= 14; number++) {
       world.run("SET", number, value);
     }
-    for (const call of ["'expire', i, 100", "'rename', i, -i"]) {
-      const commands = [evalOf(`for i = 1, 7 do redis.call(${call}) end`)];
+    for (const call of ["'strlen', i", "'expire', i, 100", "'rename', i, -i"]) {
+      const commands = [evalOf(`for i = 1, 14 do redis.call(${call}) end`)];
       expect(apply(world, { commands }).replies).toEqual([tooLarge]);
     }
   });

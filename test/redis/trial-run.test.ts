@@ -4,9 +4,15 @@
 import { expect, it } from "vitest";
 import { tryOnData } from "../../src/apply/data-operation.ts";
 import type { DataTransaction } from "../../src/apply/operation.ts";
+import {
+  dataTrialLimits,
+  RecordingTransaction,
+  tryOut,
+} from "../../src/apply/recording-transaction.ts";
+import { MissingRecords } from "../../src/mvcc/index.ts";
 import { redisTransaction } from "../../src/redis/operation.ts";
 import { RedisTransaction } from "../../src/wire/index.ts";
-import { utf8 } from "../../src/base/index.ts";
+import { copyBytes, utf8 } from "../../src/base/index.ts";
 import { CommandWorld } from "./command-world.ts";
 
 const members = 200;
@@ -35,4 +41,22 @@ it("tries out what a command stores from large collections", () => {
   });
   // Each member has two records.
   expect(writes).toBeGreaterThanOrEqual(2 * members);
+});
+
+it("does not have gigabytes loaded for a script that will be refused", () => {
+  const { store } = new CommandWorld();
+  const sizeBytes = 1024 * 1024;
+  const onDisk = {
+    value: () => undefined,
+    presence(key: Uint8Array) {
+      throw new MissingRecords([copyBytes(key)], false, sizeBytes);
+    },
+  };
+  const trial = new RecordingTransaction(store, onDisk as never, dataTrialLimits);
+  const args = ["for i = 1, 5000 do redis.call('get', i) end", "0"].map(utf8);
+  const request = RedisTransaction.create({
+    commands: [{ databaseIndex: 0, name: "eval_ro", args }],
+  });
+  tryOut(() => tryOnData(redisTransaction, trial, request));
+  expect(trial.missing.length).toBe(dataTrialLimits.missingBytesMax / sizeBytes + 1);
 });

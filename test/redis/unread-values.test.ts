@@ -1,7 +1,7 @@
 // Strings with a deadline that are overwritten without reading them. Earlier versions read them,
 // and every member must refuse the same commands as too much work.
 
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
 import { GuardedTransaction, readRecordsMax } from "../../src/apply/guarded-transaction.ts";
 import type { DataTransaction } from "../../src/apply/operation.ts";
@@ -110,4 +110,21 @@ it("knows when they expire", () => {
   world.pass(2_100);
   expect(world.run("SET key 4 XX")).toBe(null);
   expect(world.run("EXISTS key")).toBe(0);
+});
+
+it.each([
+  ["EXISTS key lasting none", 2],
+  ["TYPE key", "string"],
+  ["TTL key", 100],
+  ["TTL lasting", -1],
+  ["SCAN 0 TYPE hash", ["0", []]],
+  ["RANDOMKEY", expect.stringMatching(/^(key|lasting)$/)],
+])("reads no value for %s outside of the log either", (line, reply) => {
+  const world = new CommandWorld();
+  world.run("SET key value EX 100");
+  world.run("SET lasting value");
+  const { store } = world;
+  const value = vi.spyOn(store, "value");
+  expect(world.run(line)).toEqual(reply);
+  expect(value.mock.calls.filter(([key]) => key[0] === headPrefix)).toEqual([]);
 });

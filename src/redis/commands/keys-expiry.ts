@@ -77,7 +77,7 @@ function deadline(name: string, format: (deadlineMs: number, nowMs: number) => n
     flags: ["readonly", "fast"],
     keys: [1, 1, 1],
     execute({ database, nowMs }, [key]) {
-      if (!database.has(key as Uint8Array)) {
+      if (database.typeAlone(key as Uint8Array) === undefined) {
         return -2;
       }
       const deadlineMs = database.deadlineOf(key as Uint8Array);

@@ -19,7 +19,7 @@ function scan({ database, work }: CommandContext, args: Args): Reply {
   const { limit, matches, type } = parseScanOptions(args.slice(1), work, true);
   const scanned = database.scan(Number(cursor), limit);
   const keys = scanned.keys.filter(
-    (key) => matches(key) && (type === undefined || database.typeOf(key) === type),
+    (key) => matches(key) && (type === undefined || database.typeAlone(key) === type),
   );
   return [utf8(String(scanned.cursor)), keys];
 }

@@ -26,7 +26,7 @@ function del({ database, notify }: CommandContext, args: Args): Reply {
 }
 
 function exists({ database }: CommandContext, args: Args): Reply {
-  return args.reduce((count, key) => count + (database.has(key) ? 1 : 0), 0);
+  return args.reduce((count, key) => count + (database.typeAlone(key) === undefined ? 0 : 1), 0);
 }
 
 /** Returns whether the key now has its new name. */
@@ -153,7 +153,7 @@ export const keyCommands: readonly Command[] = [
     group,
     flags: ["readonly", "fast"],
     keys: one,
-    execute: ({ database }, [key]) => database.typeOf(key as Uint8Array) ?? "none",
+    execute: ({ database }, [key]) => database.typeAlone(key as Uint8Array) ?? "none",
   },
   {
     name: "rename",
