@@ -74,8 +74,8 @@ export class Database {
     return this.#last;
   }
 
+  /** Counts no work for a key in use: whether it is searched for depends on which array it is. */
   #find(key: Uint8Array, wantsValue: boolean): KeyEntry {
-    this.#store.work.read(0, key.length);
     const hash = hashOf(key);
     this.#entries ??= new Map();
     const first = this.#entries.get(hash);

@@ -199,6 +199,18 @@ describe("the work of commands", () => {
     expect(count()).toBe(count());
   });
 
+  it("is the same whether or not a key comes as the array that it was before", () => {
+    const { store, nowMs } = new CommandWorld();
+    const key = utf8("a key that is long enough to count");
+    const count = (second: Uint8Array): number => {
+      const keySpace = new KeySpace(store);
+      const execution = new Execution(keySpace, nowMs, 1, luaEngine);
+      [key, second].forEach((each) => execution.run(0, "llen", [each]));
+      return keySpace.work.steps;
+    };
+    expect(count(key.slice())).toBe(count(key));
+  });
+
   it("leaves a cluster serving, also after a restart", async () => {
     const redis = await RedisCluster.start(3);
     const { leader, follower, world } = redis.cluster;

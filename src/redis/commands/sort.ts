@@ -72,6 +72,7 @@ function lookUp(
     return isElement ? element : undefined;
   }
   const key = concatBytes([parts[0], element, parts[1]]);
+  work.read(0, key.length);
   const type = database.typeOf(key);
   if (field === undefined) {
     return type === "string" ? database.string(key) : undefined;
