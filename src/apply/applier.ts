@@ -169,8 +169,10 @@ export class Applier {
       return this.#outcome({ ...command, ...unasked }, definition, result);
     }
     const request = read?.request ?? definition.message.decode(command.body);
-    const code = this.#refusal(definition, request, command);
-    const position = { index, term, part, clockAgeMs: Math.max(0, (command.taken ?? 0) - 1) };
+    const rights = this.#rightsOf(command);
+    const code = this.#refusal(definition, request, rights);
+    const clockAgeMs = Math.max(0, (command.taken ?? 0) - 1);
+    const position = { index, term, part, clockAgeMs, rights };
     const execution: Execution =
       code === undefined
         ? definition.execute(this.#parts, request, this.#commits, position)
@@ -209,16 +211,19 @@ export class Applier {
   #refusal(
     definition: CommandDefinition<unknown>,
     request: unknown,
-    command: RawCommand,
+    rights: CallerRights | undefined,
   ): ErrorCode | undefined {
-    const { alarms, auth, store } = this.#parts;
+    const { alarms, features } = this.#parts;
     const stopping = alarms.areRaised
       ? alarms.raised().find((alarm) => definition.stoppedBy(alarm, request))
       : undefined;
-    if (stopping !== undefined || !auth.enabled || isSystem(command)) {
-      return stopping;
-    }
-    return definition.rights(new CallerRights(auth, store, command), request);
+    return stopping ?? (rights && definition.rights(rights, request, features));
+  }
+
+  /** Undefined where everything is permitted. */
+  #rightsOf(command: RawCommand): CallerRights | undefined {
+    const { auth, store } = this.#parts;
+    return auth.enabled && !isSystem(command) ? new CallerRights(auth, store, command) : undefined;
   }
 
   #outcome(

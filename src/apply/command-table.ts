@@ -9,7 +9,7 @@ import type { CommandKind } from "./command.ts";
 import { commands } from "./commands.ts";
 import { transactInParts, tryOnData } from "./data-operation.ts";
 import type { CommandDefinition } from "./definition.ts";
-import { boundedWorkLevel, checkLevelIsKnown } from "./feature-level.ts";
+import { boundedWorkLevel, checkLevelIsKnown, exactRightsLevel } from "./feature-level.ts";
 import type { AnyOperation, DataOperation, Operation } from "./operation.ts";
 import { tryOut } from "./recording-transaction.ts";
 import { UnknownCommandError } from "./unknown-command.ts";
@@ -83,12 +83,15 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
   return {
     isOnData: true,
     touch: (trial, request, part) => tryOut(() => tryOnData(operation, trial, request, part)),
-    execute({ data, features }, request, sink, { part = 0, clockAgeMs }) {
-      const isWorkBounded = features.value >= boundedWorkLevel;
+    execute({ data, features }, request, sink, { part = 0, clockAgeMs, rights }) {
+      const context = {
+        clockAgeMs,
+        isWorkBounded: features.value >= boundedWorkLevel,
+        rights: features.value >= exactRightsLevel ? rights : undefined,
+      };
       const { value, next } = transactInParts(
         data,
-        (transaction, parts) =>
-          operation.execute(transaction, request, parts, clockAgeMs, isWorkBounded),
+        (transaction, parts) => operation.execute(transaction, request, parts, context),
         (failure) => operation.failed(request, failure, part),
         sink,
         part,
@@ -106,7 +109,8 @@ function definitionWithout(operation: AnyOperation): Omit<CommandDefinition<unkn
       decode: (body) => operation.request.decode(OperationCall.decode(body).request),
     },
     stoppedBy: (alarm, request) => operation.stoppedBy(alarm, request),
-    rights: (caller, request) => operation.rights(caller, request),
+    rights: (caller, request, features) =>
+      operation.rights(caller, request, features.value >= exactRightsLevel),
   };
 }
 

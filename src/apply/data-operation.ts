@@ -147,5 +147,6 @@ export function tryOnData(
   first = 0,
 ): void {
   const guard = new GuardedTransaction(trial);
-  operation.execute(guard, request, new Parts(guard, noFailures, first), 0, true);
+  const parts = new Parts(guard, noFailures, first);
+  operation.execute(guard, request, parts, { clockAgeMs: 0, isWorkBounded: true });
 }

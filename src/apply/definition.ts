@@ -23,7 +23,7 @@ export interface ReplicatedParts {
   readonly features: FeatureLevel;
 }
 
-/** Where in the log a command stands, and when. */
+/** Where in the log a command stands, when it was taken, and from whom. */
 export interface Position {
   readonly index: LogIndex;
   readonly term: Term;
@@ -31,6 +31,8 @@ export interface Position {
   readonly part?: number | undefined;
   /** The leader took it so long after what the clock of the data store tells. */
   readonly clockAgeMs: number;
+  /** Of its caller; undefined where everything is permitted. */
+  readonly rights?: CallerRights | undefined;
 }
 
 /** The result of a command, or the steps to it where it may take long. */
@@ -52,7 +54,7 @@ export interface CommandDefinition<Request> {
   /** Whether it is refused while any member has raised `alarm`. */
   stoppedBy(alarm: AlarmKind, request: Request): boolean;
   /** The first right that the caller lacks; not asked while authentication is off. */
-  rights(caller: CallerRights, request: Request): Refusal;
+  rights(caller: CallerRights, request: Request, features: FeatureLevel): Refusal;
   /** Whether it uses the data store and not etcd's keys. */
   readonly isOnData?: boolean;
   /**

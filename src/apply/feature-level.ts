@@ -7,7 +7,8 @@
 //      else, so that a leader may read without asking them (raft/vote-promise.ts); a command may be
 //      valid up to a term only, so that it can be proposed again (node/loop/command-proposer.ts)
 //   2  a Redis command is bounded by the bytes and elements that it uses, too (types/work.ts), and
-//      a script by what Lua does within its instructions (redis/scripts/loop-counter.ts)
+//      a script by what Lua does within its instructions (redis/scripts/loop-counter.ts);
+//      rights are checked for each call of a script, and for the target of MOVE and COPY
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -20,6 +21,7 @@ export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
 export const repeatedCommandsLevel = 1;
 export const boundedWorkLevel = 2;
+export const exactRightsLevel = 2;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 2;
 

@@ -42,6 +42,7 @@ export {
   FeatureLevel,
   featureLevelKey,
   boundedWorkLevel,
+  exactRightsLevel,
   leaseReadsLevel,
   newestFeatureLevel,
   operationsLevel,

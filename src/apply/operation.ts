@@ -40,8 +40,11 @@ interface OperationBase<Request> {
   };
   /** Whether it is refused while any member has raised `alarm`. */
   stoppedBy(alarm: AlarmKind, request: Request): boolean;
-  /** The first right that the caller lacks; not asked while authentication is off. */
-  rights(caller: Rights, request: Request): Refusal;
+  /**
+   * The first right that the caller lacks; not asked while authentication is off. `areExact` says
+   * that `exactRightsLevel` is in force.
+   */
+  rights(caller: Rights, request: Request, areExact: boolean): Refusal;
 }
 
 /** An operation on etcd's keys. */
@@ -86,21 +89,31 @@ export interface OperationParts {
   end(): void;
 }
 
+/** What an operation on the data store needs to know beside its request. */
+export interface OperationContext {
+  /** It is so much later than the clock of the store tells. */
+  readonly clockAgeMs: number;
+  /** All members end a command whose steps are too many (types/work.ts). */
+  readonly isWorkBounded: boolean;
+  /**
+   * Of the caller, for keys that the request does not name. Undefined while authentication is off,
+   * and below `exactRightsLevel`.
+   */
+  readonly rights?: Rights | undefined;
+}
+
 /** An operation on the data store, which etcd's clients do not see. */
 export interface DataOperation<Request, Value> extends OperationBase<Request> {
   readonly isOnData: true;
   /**
    * As that of `Operation`. After an error that nobody expected, the operation is executed anew
-   * without the part that has thrown it, or has failed as a whole (data-operation.ts). It is
-   * `clockAgeMs` later than the clock of the store tells. `isWorkBounded` says that all members end
-   * a command whose steps are too many (types/work.ts).
+   * without the part that has thrown it, or has failed as a whole (data-operation.ts).
    */
   execute(
     transaction: DataTransaction,
     request: Request,
     parts: OperationParts,
-    clockAgeMs: number,
-    isWorkBounded: boolean,
+    context: OperationContext,
   ): Value;
   /** The value when nothing was done, for the parts from `first` on. */
   failed(request: Request, failure: Failure, first: number): Value;

@@ -186,6 +186,8 @@ export interface DataHandle {
    * the log. Returns what ends it.
    */
   follow(listener: (result: DataResult) => void): () => void;
+  /** Whether members check each key that a command uses, named or not (apply/feature-level.ts). */
+  readonly areRightsExact: boolean;
   /** Of the last change that listeners were told of. */
   readonly revision: Revision;
   /** Whether that much more stays within the limits of this data. */

@@ -19,10 +19,10 @@ import { LeftPlaces } from "./blocking/left-places.ts";
 import type { Command } from "./commands/command.ts";
 import { type Execution, tooLarge } from "./commands/execution.ts";
 import { commands as known } from "./commands/index.ts";
-import { isWrite, rangeOfKey, rangesOf } from "./commands/rights.ts";
+import { isWrite, rangeOfKey, rangesOf, refusalOf, rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
 import { noFollowers, outOfMemory } from "./commands/script-runner.ts";
-import { areUnchanged, type RedisOutcome, refusalOf } from "./commands/transaction.ts";
+import { areUnchanged, type RedisOutcome } from "./commands/transaction.ts";
 import type {
   DataAccess,
   DataCommand,
@@ -302,7 +302,10 @@ export class MemberData implements DataAccess {
     commands: readonly DataCommand[],
     read: (execution: Execution, keySpace: KeySpace) => T,
   ): T | Promise<T> {
-    const ranges = this.#handle.auth.enabled ? commands.flatMap(rangesOfCommand) : noRanges;
+    const { auth, data } = this.#handle;
+    const rangesOfCommand = ({ databaseIndex, name, args }: DataCommand): readonly KeyRange[] =>
+      rangesOf(known.get(name) as Command, databaseIndex, args, data.areRightsExact);
+    const ranges = auth.enabled ? commands.flatMap(rangesOfCommand) : noRanges;
     return this.#reads.run(caller, ranges, read);
   }
 
@@ -406,7 +409,11 @@ export class MemberData implements DataAccess {
   #refusalOf(caller: Caller, { databaseIndex, name, args }: DataCommand): ErrorReply | undefined {
     const command = known.get(name) as Command;
     const { auth, data } = this.#handle;
-    if (auth.enabled && !isPermitted(auth, caller, command, databaseIndex, args)) {
+    if (
+      auth.enabled &&
+      refusalOf(rightsOf(auth, caller), command, databaseIndex, args, data.areRightsExact) !==
+        undefined
+    ) {
       return noPermission;
     }
     if (this.#lacksFollowers && command.group !== "scripting" && isWrite(command, args)) {
@@ -418,20 +425,6 @@ export class MemberData implements DataAccess {
       ? outOfMemory
       : undefined;
   }
-}
-
-function isPermitted(
-  auth: NodeHandle["auth"],
-  caller: Caller,
-  command: Command,
-  databaseIndex: number,
-  args: readonly Uint8Array[],
-): boolean {
-  const rights = {
-    read: (key: Uint8Array, end: Uint8Array) => auth.checkRead(caller, key, end),
-    write: (key: Uint8Array, end: Uint8Array) => auth.checkWrite(caller, key, end),
-  };
-  return refusalOf(rights, command, databaseIndex, args) === undefined;
 }
 
 function runAll(
@@ -469,10 +462,6 @@ function changesData({ name, args }: DataCommand): boolean {
 /** What it writes is refused while there is no room. */
 function isScript({ name }: DataCommand): boolean {
   return known.get(name)?.group === "scripting";
-}
-
-function rangesOfCommand({ databaseIndex, name, args }: DataCommand): readonly KeyRange[] {
-  return rangesOf(known.get(name) as Command, databaseIndex, args);
 }
 
 function outcomeOf(result: OperationResult<RedisOutcome> | ErrorResult): RedisOutcome {

@@ -3,7 +3,8 @@
 import type { Caller, Rng } from "../base/index.ts";
 import type { KeyRange, NodeHandle } from "../node/handle.ts";
 import { KeySpace, KnownPlaces, notPlain } from "../types/index.ts";
-import { Execution } from "./commands/execution.ts";
+import { Execution, usualSender } from "./commands/execution.ts";
+import { rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
 import type { Lookups } from "./data-access.ts";
 
@@ -66,7 +67,13 @@ export class MemberReads {
       misses = 0;
       const keySpace = new KeySpace(data, undefined, onUse, this.#places.at(data, handle.revision));
       const clockMs = Math.max(nowMs, keySpace.clockMs);
-      return read(new Execution(keySpace, clockMs, seed, this.#scripts), keySpace);
+      const { auth } = this.#handle;
+      const limits = {
+        isWorkBounded: true,
+        rights: auth.enabled ? rightsOf(auth, caller) : undefined,
+      };
+      const execution = new Execution(keySpace, clockMs, seed, this.#scripts, usualSender, limits);
+      return read(execution, keySpace);
     });
     const count = (value: T): T => {
       this.lookups.hits += hits;

@@ -81,6 +81,7 @@ export const noData: DataHandle = {
   revision: toRevision(1),
   hasRoomFor: () => true,
   isMakingRoom: false,
+  areRightsExact: true,
   roomFor: () => undefined,
   sizeInUseBytes: 0,
   limits: { evictionPolicy: "noeviction", settings: { maxBytes: 0 }, bytesMax: 0 },

@@ -25,7 +25,8 @@ function apply(world: CommandWorld, given: Partial<RedisTransaction>, isWorkBoun
   const operation = redisTransactionWith(luaEngine);
   const { value, next } = transactInParts(
     world.store,
-    (transaction, parts) => operation.execute(transaction, request, parts, 0, isWorkBounded),
+    (transaction, parts) =>
+      operation.execute(transaction, request, parts, { clockAgeMs: 0, isWorkBounded }),
     (failure) => operation.failed(request, failure, 0),
     { fault: (error) => expect.unreachable(String(error)) },
   );
@@ -37,7 +38,14 @@ describe("what Lua does within one instruction", () => {
   function run(engine: LuaEngine, script: string, isBounded = true): [unknown, number] {
     const work = new Work();
     work.allow(isBounded ? 1e9 : Number.POSITIVE_INFINITY);
-    const host = { random: () => 0, knows: () => true, call: () => 0, took: () => undefined, work };
+    const host = {
+      random: () => 0,
+      knows: () => true,
+      permits: () => true,
+      call: () => 0,
+      took: () => undefined,
+      work,
+    };
     const text = utf8(script);
     try {
       return [plain(engine.run({ sha1: engine.sha1Of(text), text }, [], [], host)), work.steps];

@@ -11,6 +11,7 @@ it("runs a kept script that needs more memory than a new state of Lua has", () =
   const host = {
     random: () => 0,
     knows: () => true,
+    permits: () => true,
     call: () => "OK",
     took: () => undefined,
     work: new Work(),

@@ -24,6 +24,7 @@ function run(engine: LuaEngine, script: string, call: () => Reply = () => "OK"):
   const host = {
     random: () => 0.25,
     knows: () => true,
+    permits: () => true,
     call,
     took: () => undefined,
     work: new Work(),
@@ -372,7 +373,10 @@ it("runs a script as it is after a trial run that missed its text", () => {
   const execute = (engine: LuaEngine, on: DataTransaction, name: string, text: string) => {
     const commands = [{ databaseIndex: 0, name, args: [utf8(text), utf8("0")] }];
     const request = RedisTransaction.create({ commands });
-    return redisTransactionWith(engine).execute(on, request, parts, 0, true).replies;
+    return redisTransactionWith(engine).execute(on, request, parts, {
+      clockAgeMs: 0,
+      isWorkBounded: true,
+    }).replies;
   };
   const engine = new LuaEngine();
   store.transact((transaction) => execute(engine, transaction, "eval", "return 7"));

@@ -1,9 +1,10 @@
 // Quorate's users as those of Redis clients: logins, and what roles open to them.
 
 import { once } from "node:events";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
 import { RawClient, talk } from "./door-world.ts";
+import { Resp3Client } from "./resp3-client.ts";
 
 let node: EmbeddedNode;
 let token = "";
@@ -67,6 +68,71 @@ test("strangers may log in and nothing else", async () => {
   ]);
   const large = "-ERR Protocol error: unauthenticated multibulk length\r\n<closed>";
   expect(await client.send("*11\r\n").reads(large)).toBe(large);
+});
+
+async function loggedIn(user: string): Promise<Resp3Client> {
+  const client = await Resp3Client.connect(Number(new URL(node.clientUrl).port));
+  onTestFinished(() => client.close());
+  expect(await client.send(`AUTH ${user} ${user}pass`)).toBe("OK");
+  await client.send("HELLO 3");
+  return client;
+}
+
+test("a key goes to another database only with the right to it there", async () => {
+  const [app, root] = [await loggedIn("app"), await loggedIn("root")];
+  await app.send("SET app:moved 1");
+  for (const line of ["MOVE app:moved 1", "COPY app:moved app:b DB 0 REPLACE DB 1"]) {
+    expect(await app.send(line), line).toMatch(/^NOPERM/);
+  }
+  expect(await app.send("MOVE app:moved 99")).toMatch(/^ERR DB index/);
+  expect(await app.send("COPY app:moved app:copy DB 1 DB 0")).toBe(1);
+  expect(await root.send("MOVE app:moved 2")).toBe(1);
+});
+
+test("a script has the rights of its caller", async () => {
+  const [app, root] = [await loggedIn("app"), await loggedIn("root")];
+  await root.send("SET secret 1");
+  const run = (script: string, name = "EVAL") => app.send([name, script, "1", "app:n"]);
+  expect(await run("redis.call('set', 'app:unnamed', 5) return redis.call('incr', KEYS[1])")).toBe(
+    1,
+  );
+  expect(await run("return redis.call('get', 'app:unnamed')", "EVAL_RO")).toBe("5");
+  expect(await run("return redis.call('publish', 'app1', 'x')")).toBe(0);
+  const noKey = /^ERR ACL failure in script: No permissions to access a key/;
+  for (const name of ["EVAL", "EVAL_RO"]) {
+    for (const words of ["'get', 'secret'", "'keys', '*'", "'sort_ro', KEYS[1], 'by', '*'"]) {
+      expect(await run(`return redis.call(${words})`, name), words).toMatch(noKey);
+    }
+    expect(await run("redis.call('select', 1) redis.call('get', KEYS[1])", name)).toMatch(noKey);
+  }
+  for (const words of [
+    "'del', 'secret'",
+    "'flushall'",
+    "'move', KEYS[1], 1",
+    "'rename', KEYS[1], 'b'",
+  ]) {
+    expect(await run(`return redis.call(${words})`), words).toMatch(noKey);
+  }
+  expect(await run("return redis.call('publish', 'other', 'x')")).toMatch(/access a channel/);
+  const asks = "{redis.acl_check_cmd('set', 'secret', 1), redis.acl_check_cmd('get', KEYS[1])}";
+  expect(await run(`return ${asks}`)).toEqual([null, 1]);
+  expect(await app.send(["EVAL", "return 1", "1", "secret"])).toMatch(/^NOPERM/);
+  expect(await app.send(["EVAL", "return 1", "0"])).toMatch(/^NOPERM/);
+  expect(await root.send("GET secret")).toBe("1");
+});
+
+test("users load scripts and call functions, but remove or replace none", async () => {
+  const [app, root] = [await loggedIn("app"), await loggedIn("root")];
+  const sha1 = String(await app.send(["SCRIPT", "LOAD", "return 7"]));
+  expect(await app.send(`SCRIPT EXISTS ${sha1}`)).toEqual([1]);
+  expect(await app.send(`EVALSHA ${sha1} 1 app:a`)).toBe(7);
+  const body = "function(_, args) return redis.call('exists', args[1]) end";
+  const load = ["FUNCTION", "LOAD", `#!lua name=l\nredis.register_function('f', ${body})`];
+  expect(await app.send(load)).toMatch(/^NOPERM/);
+  expect(await app.send("SCRIPT FLUSH")).toMatch(/^NOPERM/);
+  await root.send(load);
+  expect(await app.send("FCALL f 1 app:a app:none")).toBe(0);
+  expect(await app.send("FCALL f 1 app:a secret")).toMatch(/ACL failure/);
 });
 
 test("roles say which keys and channels a user has, and root alone sees other clients", async () => {

@@ -30,7 +30,7 @@ export const memcachedTransaction: DataOperation<MemcachedTransaction, readonly 
     }
     return undefined;
   },
-  execute(transaction, { commands }, parts, clockAgeMs) {
+  execute(transaction, { commands }, parts, { clockAgeMs }) {
     const keySpace = new KeySpace(transaction, transaction);
     const nowMs = keySpace.clockMs + clockAgeMs;
     const results = commands.map((command) =>

@@ -5,6 +5,7 @@ import {
   type DataMaintenanceResult,
   type DataStoreSettings,
   encodeSettings,
+  exactRightsLevel,
   isOfThisMember,
   readSettings,
   readTogether,
@@ -124,6 +125,10 @@ export class DataService implements DataHandle {
   follow(listener: (result: DataResult) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
+  }
+
+  get areRightsExact(): boolean {
+    return this.#core.machine.state.features.value >= exactRightsLevel;
   }
 
   get revision(): Revision {

@@ -1,6 +1,7 @@
 // A command on data: what it is, and what it means. Every member executes a write on the same state
 // and must come to the same, so `execute` is a pure function of its arguments.
 
+import type { KeyRange } from "../../mvcc/contract.ts";
 import type { Database, KeySpace, Work } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
 import type { ScriptSurroundings } from "./script-runner.ts";
@@ -120,6 +121,11 @@ export interface Command {
    * ErrorReply.
    */
   readonly waits?: (args: readonly Uint8Array[]) => Wait | undefined;
+  /**
+   * What its caller needs the rights to, where that is not just its keys in the selected database.
+   * Takes effect with exact rights only (apply/feature-level.ts). Must not throw.
+   */
+  readonly rangesOf?: (databaseIndex: number, args: readonly Uint8Array[]) => readonly KeyRange[];
   /** Whether it reads keys that its arguments do not name. */
   readonly readsOthers?: (args: readonly Uint8Array[]) => boolean;
   /**

@@ -6,6 +6,7 @@ import { ErrorReply, type Reply } from "../reply.ts";
 import { CalledCommands } from "./called-commands.ts";
 import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
 import { commands } from "./index.ts";
+import type { KeyRights } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
 import type { ScriptSurroundings } from "./script-runner.ts";
 import { seededRandom } from "./seeded-random.ts";
@@ -37,7 +38,13 @@ export interface KeyEvent {
 
 /** What the member says that has sent the commands. */
 export type Sender = Pick<RedisTransaction, "isFull" | "streamNodeEntries" | "lacksFollowers">;
-const usualSender: Sender = { isFull: false, streamNodeEntries: 0, lacksFollowers: false };
+export const usualSender: Sender = { isFull: false, streamNodeEntries: 0, lacksFollowers: false };
+
+/** As in `OperationContext`. */
+interface Limits {
+  readonly isWorkBounded: boolean;
+  readonly rights?: KeyRights | undefined;
+}
 
 export class Execution implements ScriptSurroundings {
   readonly events: KeyEvent[] = [];
@@ -46,6 +53,7 @@ export class Execution implements ScriptSurroundings {
   readonly commands: ReadonlyMap<string, Command> = commands;
   readonly nowMs: number;
   readonly engine: ScriptEngine;
+  readonly rights: KeyRights | undefined;
   readonly #sender: Sender;
   readonly #keySpace: KeySpace;
   /** Of the last command; the next one mostly finds the same. */
@@ -66,8 +74,9 @@ export class Execution implements ScriptSurroundings {
     seed: number,
     engine: ScriptEngine,
     sender: Sender = usualSender,
-    isWorkBounded = true,
+    { isWorkBounded, rights }: Limits = { isWorkBounded: true },
   ) {
+    this.rights = rights;
     this.#isWorkBounded = isWorkBounded;
     this.#keySpace = keySpace;
     this.nowMs = nowMs;

@@ -12,9 +12,14 @@ import { ErrorReply, MapReply, type Reply, SetReply } from "../reply.ts";
 import { latin1, optionOf } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { FunctionLibraries, loadLibrary } from "./functions-libraries.ts";
-import { numberedKeysAt } from "./numbered-keys.ts";
 import { libraryHeaderOf } from "./script-header.ts";
-import { hostFor, outOfMemory, parseScriptArguments, scriptModeOf } from "./script-runner.ts";
+import {
+  hostFor,
+  outOfMemory,
+  parseScriptArguments,
+  runsScript,
+  scriptModeOf,
+} from "./script-runner.ts";
 import { commandOf, subcommandSyntaxError } from "./subcommands.ts";
 
 type Args = readonly Uint8Array[];
@@ -244,25 +249,16 @@ const functionCommand: Command = {
   flags: ["write", "noscript"],
 };
 
-/** What both have in common. Functions may use keys that the arguments do not name. */
-const calling = {
-  arity: -3,
-  group: "scripting",
-  keys: [0, 0, 0],
-  keysOf: numberedKeysAt(1),
-  readsOthers: () => true,
-} as const;
-
 export const functionCommands: readonly Command[] = [
   functionCommand,
   {
-    ...calling,
+    ...runsScript,
     name: "fcall",
     flags: ["write", "noscript", "movablekeys"],
     execute: call(false),
   },
   {
-    ...calling,
+    ...runsScript,
     name: "fcall_ro",
     flags: ["readonly", "noscript", "movablekeys"],
     execute: call(true),

@@ -1,10 +1,12 @@
 // Commands that treat keys of all types alike: delete, rename, copy, and whole databases.
 
 import { emptyBytes, equalBytes } from "../../base/index.ts";
+import type { KeyRange } from "../../mvcc/contract.ts";
 import { databasesMax } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
-import { noSuchKey, optionOf, parseCount, syntaxError } from "./arguments.ts";
+import { integerOf, noSuchKey, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { rangeOfKey } from "./rights.ts";
 import { expiryCommands } from "./keys-expiry.ts";
 import { objectCommand } from "./keys-object.ts";
 import { listingCommands } from "./keys-listing.ts";
@@ -100,6 +102,25 @@ function copy(context: CommandContext, args: Args): Reply {
   return 1;
 }
 
+/** A key in the database that an argument names; nothing if the command fails for that argument. */
+function rangeIn(database: Uint8Array | undefined, key: Uint8Array): KeyRange[] {
+  const index = Number(integerOf(database ?? emptyBytes) ?? -1);
+  return index < 0 || index >= databasesMax ? [] : [rangeOfKey(index, key)];
+}
+
+function rangesOfMove(databaseIndex: number, [key = emptyBytes, target]: Args): KeyRange[] {
+  return [rangeOfKey(databaseIndex, key), ...rangeIn(target, key)];
+}
+
+function rangesOfCopy(
+  databaseIndex: number,
+  [from = emptyBytes, to = emptyBytes, ...options]: Args,
+): KeyRange[] {
+  const at = options.findLastIndex((option) => optionOf(option) === "DB");
+  const target = at < 0 ? [rangeOfKey(databaseIndex, to)] : rangeIn(options[at + 1], to);
+  return [rangeOfKey(databaseIndex, from), ...target];
+}
+
 /** How much is deleted does not matter for the time it takes: ASYNC and SYNC are the same. */
 function checkFlushOption(args: Args): void {
   const option = optionOf(args[0]);
@@ -174,8 +195,24 @@ export const keyCommands: readonly Command[] = [
     keys: two,
     execute: (context, args) => (renameTo(context, args, false) ? 1 : 0),
   },
-  { name: "copy", arity: -3, group, flags: ["write", "denyoom"], keys: two, execute: copy },
-  { name: "move", arity: 3, group, flags: ["write", "fast"], keys: one, execute: move },
+  {
+    name: "copy",
+    arity: -3,
+    group,
+    flags: ["write", "denyoom"],
+    keys: two,
+    rangesOf: rangesOfCopy,
+    execute: copy,
+  },
+  {
+    name: "move",
+    arity: 3,
+    group,
+    flags: ["write", "fast"],
+    keys: one,
+    rangesOf: rangesOfMove,
+    execute: move,
+  },
   { name: "flushdb", arity: -1, group, flags: ["write"], keys: none, execute: flushdb },
   { name: "flushall", arity: -1, group, flags: ["write"], keys: none, execute: flushall },
   { name: "swapdb", arity: 3, group, flags: ["write", "fast"], keys: none, execute: swapdb },

@@ -2,11 +2,12 @@
 // clients has names there: the key `k` of database 0 is "redis/0/k", and the channel `c` of a
 // message is "redis-channel/c".
 
-import { concatBytes, emptyBytes, utf8 } from "../../base/index.ts";
+import { type Caller, concatBytes, emptyBytes, utf8 } from "../../base/index.ts";
 import type { KeyRange } from "../../mvcc/contract.ts";
+import type { AuthReader, Rights } from "../../node/handle.ts";
 import type { Command } from "./command.ts";
 
-const everything: KeyRange = { key: utf8("redis/"), rangeEnd: utf8("redis0") };
+export const everything: KeyRange = { key: utf8("redis/"), rangeEnd: utf8("redis0") };
 
 export function rangeOfKey(databaseIndex: number, key: Uint8Array): KeyRange {
   return { key: concatBytes([utf8(`redis/${databaseIndex}/`), key]), rangeEnd: emptyBytes };
@@ -37,12 +38,52 @@ export function isWrite(command: Command, args: readonly Uint8Array[]): boolean 
   return command.flags.includes("write") && command.writes?.(args) !== false;
 }
 
-/** What the command reads or writes; a command that names no keys may reach all of them. */
+/** Some keys of a database; a command that names none may reach all of them. */
+export function rangesOfKeys(
+  databaseIndex: number,
+  keys: readonly Uint8Array[],
+): readonly KeyRange[] {
+  return keys.length === 0 ? [everything] : keys.map((key) => rangeOfKey(databaseIndex, key));
+}
+
+/** What the command reads or writes. `areExact` as for `Operation.rights`. */
 export function rangesOf(
   command: Command,
   databaseIndex: number,
   args: readonly Uint8Array[],
+  areExact: boolean,
 ): readonly KeyRange[] {
-  const keys = command.readsOthers?.(args) === true ? [] : keysOf(command, args);
-  return keys.length === 0 ? [everything] : keys.map((key) => rangeOfKey(databaseIndex, key));
+  if (areExact && command.rangesOf !== undefined) {
+    return command.rangesOf(databaseIndex, args);
+  }
+  return rangesOfKeys(databaseIndex, command.readsOthers?.(args) ? [] : keysOf(command, args));
+}
+
+export type KeyRights = Pick<Rights, "read" | "write">;
+
+export function rightsOf(auth: AuthReader, caller: Caller): KeyRights {
+  return {
+    read: (key, rangeEnd) => auth.checkRead(caller, key, rangeEnd),
+    write: (key, rangeEnd) => auth.checkWrite(caller, key, rangeEnd),
+  };
+}
+
+/** The first right that the caller lacks for a command. */
+export function refusalOf(
+  caller: KeyRights,
+  command: Command,
+  databaseIndex: number,
+  args: readonly Uint8Array[],
+  areExact: boolean,
+): ReturnType<Rights["read"]> {
+  const changesData = isWrite(command, args);
+  for (const { key, rangeEnd } of rangesOf(command, databaseIndex, args, areExact)) {
+    // What writes mostly tells what was there.
+    const refusal =
+      caller.read(key, rangeEnd) ?? (changesData ? caller.write(key, rangeEnd) : undefined);
+    if (refusal !== undefined) {
+      return refusal;
+    }
+  }
+  return undefined;
 }

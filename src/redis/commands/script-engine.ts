@@ -39,6 +39,8 @@ export interface ScriptHost {
   readonly work: Work;
   /** Whether there is a command of that name that scripts may call. */
   knows(name: Uint8Array): boolean;
+  /** Whether the caller of the script has the rights for a command that is known. */
+  permits(name: Uint8Array, args: readonly Uint8Array[]): boolean;
   /** Executes a command. Its name is in lower case. */
   call(name: string, args: readonly Uint8Array[]): Reply;
   /** Hears in the end how many steps the script has taken. */

@@ -1,12 +1,14 @@
 // Runs scripts inside of an execution: what they call are commands of the same transaction.
 
-import { totalLength, utf8 } from "../../base/index.ts";
+import { emptyBytes, totalLength, utf8 } from "../../base/index.ts";
 import type { Work } from "../../types/index.ts";
 import type { RedisMessage } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { integerOf, latin1, notAnInteger, parseInteger } from "./arguments.ts";
 import type { CalledCommands } from "./called-commands.ts";
 import type { Command } from "./command.ts";
+import { numberedKeysAt } from "./numbered-keys.ts";
+import { type KeyRights, rangeOfChannel, rangesOfKeys, refusalOf } from "./rights.ts";
 import type { ScriptEngine, ScriptHost } from "./script-engine.ts";
 
 const notAllowed = new ErrorReply("ERR This Redis command is not allowed from script");
@@ -20,6 +22,24 @@ export const outOfMemory: ErrorReply = new ErrorReply(
 export const noFollowers: ErrorReply = new ErrorReply(
   "NOREPLICAS Not enough good replicas to write.",
 );
+
+const noKeyRight = new ErrorReply("ERR ACL failure in script: No permissions to access a key");
+const noChannelRight = new ErrorReply(
+  "ERR ACL failure in script: No permissions to access a channel",
+);
+
+/**
+ * What all commands have in common that run a script or a function. It may use keys that they do
+ * not name: with exact rights each of its calls is checked, before that its caller needs all keys.
+ */
+export const runsScript: Omit<Command, "name" | "flags" | "execute"> = {
+  arity: -3,
+  group: "scripting",
+  keys: [0, 0, 0],
+  keysOf: numberedKeysAt(1),
+  rangesOf: (databaseIndex, args) => rangesOfKeys(databaseIndex, numberedKeysAt(1)(args)),
+  readsOthers: () => true,
+};
 
 /** Commands that are not on data, and which scripts may not call. */
 const others = new Set(
@@ -37,6 +57,8 @@ export interface ScriptSurroundings {
   readonly nowMs: number;
   readonly random: () => number;
   readonly work: Work;
+  /** Of the caller; undefined where everything is permitted. */
+  readonly rights: KeyRights | undefined;
   readonly messages: RedisMessage[];
   readonly commands: ReadonlyMap<string, Command>;
   /** The quota is reached: scripts do not add to the data, unless their flags allow it. */
@@ -175,7 +197,7 @@ class ScriptCalls implements ScriptHost {
       return this.#callOwn(name, args);
     }
     const { command, writes } = callee;
-    const refusal = this.#refusalOf(callee, args.length + 1);
+    const refusal = this.#refusalOf(callee, args);
     if (refusal !== undefined) {
       return this.#reject(name, refusal);
     }
@@ -185,13 +207,39 @@ class ScriptCalls implements ScriptHost {
     return surroundings.runInScript(databaseIndex, command, args);
   }
 
-  #refusalOf(callee: Callee, wordCount: number): ErrorReply | undefined {
+  permits(name: Uint8Array, args: readonly Uint8Array[]): boolean {
+    this.work.read(args.length, totalLength(args));
+    return this.#lackingRight(latin1(name).toLowerCase(), args) === undefined;
+  }
+
+  #lackingRight(name: string, args: readonly Uint8Array[]): ErrorReply | undefined {
+    const { rights, commands } = this.surroundings;
+    if (rights === undefined) {
+      return undefined;
+    }
+    const command = commands.get(name);
+    if (command !== undefined) {
+      return refusalOf(rights, command, this.databaseIndex, args, true) && noKeyRight;
+    }
+    if (name !== "publish" && name !== "spublish") {
+      return undefined;
+    }
+    const { key, rangeEnd } = rangeOfChannel(args[0] ?? emptyBytes);
+    return rights.write(key, rangeEnd) && noChannelRight;
+  }
+
+  #refusalOf(callee: Callee, args: readonly Uint8Array[]): ErrorReply | undefined {
+    const wordCount = args.length + 1;
     const { arity } = callee.command;
     if (arity < 0 ? wordCount < -arity : wordCount !== arity) {
       return wrongArity;
     }
     if (!callee.isAllowed) {
       return notAllowed;
+    }
+    const lacking = this.#lackingRight(callee.command.name, args);
+    if (lacking !== undefined) {
+      return lacking;
     }
     if (this.isReadOnly && callee.writes) {
       return isReadOnly;
@@ -220,6 +268,10 @@ class ScriptCalls implements ScriptHost {
     const missing = own.parameters - args.length;
     if (missing < 0 || missing > (own.optional ?? 0)) {
       return this.#reject(name, wrongArity);
+    }
+    const lacking = this.#lackingRight(name, args);
+    if (lacking !== undefined) {
+      return this.#reject(name, lacking);
     }
     const { called } = this.surroundings;
     called.add({ name, flags: [] }, this.databaseIndex, args);

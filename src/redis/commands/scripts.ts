@@ -8,13 +8,14 @@ import { type Database, noMarks, scriptDatabase } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { latin1, optionOf } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
-import { numberedKeysAt } from "./numbered-keys.ts";
+import { everything } from "./rights.ts";
 import type { Script } from "./script-engine.ts";
 import { scriptHeaderOf } from "./script-header.ts";
 import {
   hostFor,
   outOfMemory,
   parseScriptArguments,
+  runsScript,
   type ScriptArguments,
   scriptModeOf,
 } from "./script-runner.ts";
@@ -157,39 +158,32 @@ const scriptCommand: Command = {
   }),
   group: "scripting",
   flags: ["write", "noscript"],
+  // Clients load a script before they run it, whichever keys it is for.
+  rangesOf: (_, [name]) => (["LOAD", "EXISTS"].includes(optionOf(name)) ? [] : [everything]),
 };
-
-/** What all that run a script have in common. Scripts may use keys that they do not name. */
-const running = {
-  arity: -3,
-  group: "scripting",
-  keys: [0, 0, 0],
-  keysOf: numberedKeysAt(1),
-  readsOthers: () => true,
-} as const;
 
 export const scriptCommands: readonly Command[] = [
   {
-    ...running,
+    ...runsScript,
     name: "eval",
     flags: ["write", "noscript", "movablekeys"],
     writes: ([text = new Uint8Array()]) => !readsOnly(text),
     execute: evaluate(false),
   },
   {
-    ...running,
+    ...runsScript,
     name: "evalsha",
     flags: ["write", "noscript", "movablekeys"],
     execute: evaluateStored(false),
   },
   {
-    ...running,
+    ...runsScript,
     name: "eval_ro",
     flags: ["readonly", "noscript", "movablekeys"],
     execute: evaluate(true),
   },
   {
-    ...running,
+    ...runsScript,
     name: "evalsha_ro",
     flags: ["readonly", "noscript", "movablekeys"],
     execute: evaluateStored(true),

@@ -5,7 +5,7 @@
 // know by a new feature level: each member executes the commands by itself.
 
 import { DecodeError } from "../../base/index.ts";
-import type { DataOperation, Failure, Rights } from "../../node/handle.ts";
+import type { DataOperation, Failure } from "../../node/handle.ts";
 import { databasesMax, KeySpace } from "../../types/index.ts";
 import {
   type RedisCommand,
@@ -19,7 +19,7 @@ import type { Command } from "./command.ts";
 import type { CalledCommands } from "./called-commands.ts";
 import { Execution, type KeyEvent, tooLarge } from "./execution.ts";
 import { commands } from "./index.ts";
-import { isWrite, rangeOfChannel, rangesOf } from "./rights.ts";
+import { rangeOfChannel, refusalOf } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
 import { Turns } from "./turns.ts";
 import type { LineNews } from "./waiting-lines.ts";
@@ -85,20 +85,20 @@ export const redisTransactionWith = (
   isOnData: true,
   request: { encode, decode },
   stoppedBy: (alarm) => alarm === "corrupt",
-  rights(caller, request) {
+  rights(caller, request, areExact) {
     for (const { databaseIndex, name, args } of request.commands) {
       const command = commands.get(name) as Command;
-      const refusal = refusalOf(caller, command, databaseIndex, args);
+      const refusal = refusalOf(caller, command, databaseIndex, args, areExact);
       if (refusal !== undefined) {
         return refusal;
       }
     }
     const channels = request.messages.map(({ channel }) => rangeOfChannel(channel));
-    return channels
-      .map(({ key, rangeEnd }) => caller.write(key, rangeEnd))
-      .find((refusal) => refusal !== undefined);
+    const refusals = channels.map(({ key, rangeEnd }) => caller.write(key, rangeEnd));
+    // Some commands need no right to any key.
+    return refusals.find((each) => each !== undefined) ?? (areExact ? caller.login() : undefined);
   },
-  execute(transaction, request, parts, clockAgeMs, isWorkBounded) {
+  execute(transaction, request, parts, context) {
     const { commands: sent, watched, messages, isPipeline, mayEndEarly } = request;
     const { first } = parts;
     const seed = (request.seed + first) >>> 0;
@@ -106,8 +106,8 @@ export const redisTransactionWith = (
     if (!areUnchanged(keySpace, watched)) {
       return new RedisOutcome(undefined, [], [], []);
     }
-    const nowMs = keySpace.clockMs + clockAgeMs;
-    const execution = new Execution(keySpace, nowMs, seed, engine, request, isWorkBounded);
+    const nowMs = keySpace.clockMs + context.clockAgeMs;
+    const execution = new Execution(keySpace, nowMs, seed, engine, request, context);
     const turns = Turns.of(request, keySpace, execution, first);
     const eventEnds: number[] = [];
     const replies: Reply[] = [];
@@ -150,25 +150,6 @@ export function areUnchanged(keySpace: KeySpace, watched: readonly RedisWatchedK
       ? database.isStillMissing(key, missingUntil)
       : database.revisionOf(key) === revision;
   });
-}
-
-/** The first right that the caller lacks for a command. */
-export function refusalOf(
-  caller: Pick<Rights, "read" | "write">,
-  command: Command,
-  databaseIndex: number,
-  args: readonly Uint8Array[],
-): ReturnType<Rights["read"]> {
-  const changesData = isWrite(command, args);
-  for (const { key, rangeEnd } of rangesOf(command, databaseIndex, args)) {
-    // What writes mostly tells what was there.
-    const refusal =
-      caller.read(key, rangeEnd) ?? (changesData ? caller.write(key, rangeEnd) : undefined);
-    if (refusal !== undefined) {
-      return refusal;
-    }
-  }
-  return undefined;
 }
 
 function encode(request: RedisTransaction): Uint8Array {

@@ -67,6 +67,7 @@ const noHost: ScriptHost = {
   random: () => 0,
   work: new Work(),
   knows: () => false,
+  permits: () => false,
   call: () => new ErrorReply("ERR redis.call/pcall can only be called inside a script invocation"),
   took: () => undefined,
 };
@@ -138,6 +139,7 @@ export class LuaEngine implements ScriptEngine {
       random,
       work,
       knows: (name) => host.knows(name),
+      permits: (name, args) => host.permits(name, args),
       call: (name, args) => {
         this.#count(stepsPerCommand);
         return host.call(name, args);

@@ -154,14 +154,14 @@ function setReplication(lua: LuaState): number {
 
 function checkCommand(lua: LuaState, { host }: Run): number {
   const words = lua.wordsFrom(1, numberWord);
-  const [name] = words ?? [];
+  const [name, ...args] = words ?? [];
   if (name === undefined) {
     return raise(lua, words === undefined ? wrongWords : noWords);
   }
   if (!host.knows(name)) {
     return raise(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
   }
-  lua.pushBoolean(true);
+  lua.pushBoolean(host.permits(name, args));
   return 1;
 }
 
