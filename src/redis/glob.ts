@@ -20,6 +20,8 @@ const hyphen = 0x2d;
 
 /** For each byte of a pattern: its place is asked about all 256 values. */
 const stepsPerPatternByte = 128;
+/** Of `#reached`, for a byte of the text. */
+const wordsPerStep = 4;
 
 const anyByte: Place = () => true;
 
@@ -73,7 +75,7 @@ export class Glob {
     if (text.length < places) {
       return false;
     }
-    this.#work?.spend(text.length * this.#reached.length);
+    this.#work?.spend(Math.floor((text.length * this.#reached.length) / wordsPerStep));
     const reached = this.#reached.fill(0);
     reached[0] = 1;
     for (let at = 0; at < text.length; at++) {
