@@ -59,6 +59,9 @@ const server = await build({
   banner: { js: "(function (exports, require, module, __filename) {" },
   footer: { js: "})" },
 });
+if (server.outputFiles.some(({ text }) => text.includes("__esm("))) {
+  throw new Error("the server must not use import(): see docs/decisions/bundled-commands.md");
+}
 const outputFiles = [...client.outputFiles, ...server.outputFiles];
 const texts = new Map(outputFiles.map(({ path, text }) => [path, text]));
 const callers: Record<string, string> = {};

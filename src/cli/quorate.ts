@@ -1,14 +1,17 @@
 // The server's main module. quorate.cts loads it after it has set the size of the thread pool.
 
 import { buildConfig } from "./build-config.ts";
+import { runCheckData } from "./check-data.ts";
 import type { ServerConfig } from "./config.ts";
 import { ConfigError } from "./config-error.ts";
 import { lookUpFlag } from "./flags/index.ts";
 import { letHeapGrow } from "./heap-growth.ts";
 import { helpText } from "./help.ts";
-import { runServer, type Serve } from "./lifecycle.ts";
+import { runServer } from "./lifecycle.ts";
 import { createLogger } from "./logger.ts";
+import { serve } from "./serve.ts";
 import { collectSettings, type Notice, parseArguments } from "./settings.ts";
+import { runGateway } from "./tcp-gateway.ts";
 import { versionText } from "./version.ts";
 
 /** What the arguments ask for. */
@@ -38,9 +41,8 @@ const creationMask = 0o077;
 
 const progressIntervalMs = 500;
 
-/** Reads a data directory and ends; loads storage only when asked to. */
+/** Reads a data directory and ends. */
 async function check(args: readonly string[]): Promise<void> {
-  const { runCheckData } = await import("./check-data.ts");
   let drawnMs = performance.now();
   const isDue = (): boolean => performance.now() - drawnMs > progressIntervalMs;
   process.exitCode = await runCheckData(args, {
@@ -56,7 +58,6 @@ async function check(args: readonly string[]): Promise<void> {
 
 /** Runs a gateway until it is told to stop. */
 async function pass(args: readonly string[]): Promise<void> {
-  const { runGateway } = await import("./tcp-gateway.ts");
   try {
     process.exitCode = await runGateway(args);
   } catch (error) {
@@ -87,14 +88,8 @@ function main(): void {
     logger[notice.level](notice.fields, notice.message);
   }
   letHeapGrow();
-  runServer(startServing, config, logger);
+  runServer(serve, config, logger);
 }
-
-/** Loads the server only now, so that --version and a mistyped flag are answered at once. */
-const startServing: Serve = async (config, logger, signal) => {
-  const { serve } = await import("./serve.ts");
-  return serve(config, logger, signal);
-};
 
 function fail(error: unknown): void {
   if (!(error instanceof ConfigError)) {

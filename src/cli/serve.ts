@@ -6,6 +6,7 @@ import type { InitialMember } from "../server/index.ts";
 import { startServer } from "../server/index.ts";
 import type { ServerConfig } from "./config.ts";
 import type { Serve } from "./lifecycle.ts";
+import { joinByDiscovery } from "./service-discovery.ts";
 import { notifyReady } from "./service-notify.ts";
 import { discoverMembers, systemSrvResolver } from "./srv-discovery.ts";
 
@@ -24,10 +25,7 @@ function finderOf(
 ): (() => Promise<readonly InitialMember[]>) | undefined {
   const { discoveryService, discoverySrv, name, advertisePeerUrls: peerUrls } = config;
   if (discoveryService !== undefined) {
-    return async () => {
-      const { joinByDiscovery } = await import("./service-discovery.ts");
-      return joinByDiscovery(discoveryService, { name, peerUrls }, logger);
-    };
+    return () => joinByDiscovery(discoveryService, { name, peerUrls }, logger);
   }
   return discoverySrv && (() => discoverMembers(discoverySrv, name, peerUrls, systemSrvResolver));
 }

@@ -8,9 +8,10 @@
 // repeated without a limit, as in etcd. Only the first start of a member uses discovery.
 
 import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fromUtf8, type Logger, utf8 } from "../base/index.ts";
-import { type Client, ClientError, connect, keyBytes, prefixRange } from "../client/index.ts";
+import type * as Clients from "../client/index.ts";
 import { deriveMemberId } from "../node/index.ts";
 import { type InitialMember, parseInitialCluster } from "../server/index.ts";
 import { ConfigError } from "./config-error.ts";
@@ -32,6 +33,11 @@ interface Registered {
   readonly value: string;
 }
 
+/** Loaded when it is needed, since grpc-js would delay every start. */
+function clients(): typeof Clients {
+  return createRequire(import.meta.url)("quorate/client") as typeof Clients;
+}
+
 /** Registers this member and waits until all are there. Throws ConfigError. */
 export async function joinByDiscovery(
   service: ServiceDiscovery,
@@ -47,13 +53,13 @@ export async function joinByDiscovery(
 }
 
 class Registry {
-  readonly #client: Client;
+  readonly #client: Clients.Client;
   readonly #prefix: string;
   readonly #self: DiscoveredSelf;
   readonly #ownKey: string;
   readonly #logger: Logger;
 
-  constructor(client: Client, token: string, self: DiscoveredSelf, logger: Logger) {
+  constructor(client: Clients.Client, token: string, self: DiscoveredSelf, logger: Logger) {
     this.#client = client;
     this.#prefix = `${registry}/${token}`;
     this.#self = self;
@@ -66,7 +72,7 @@ class Registry {
     this.#checkPlace(await this.#trying("read the members", () => this.#members()), size);
     const value = this.#self.peerUrls.map((url) => `${this.#self.name}=${url}`).join(",");
     await this.#trying("register this member", () =>
-      this.#client.put({ key: keyBytes(this.#ownKey), value: utf8(value) }),
+      this.#client.put({ key: utf8(this.#ownKey), value: utf8(value) }),
     );
     const members = await this.#awaitMembers(size);
     this.#logger.info({ members }, "discovery has found all members");
@@ -90,7 +96,7 @@ class Registry {
   }
 
   async #size(): Promise<number> {
-    const { kvs } = await this.#client.range({ key: keyBytes(`${this.#prefix}/_config/size`) });
+    const { kvs } = await this.#client.range({ key: utf8(`${this.#prefix}/_config/size`) });
     const text = kvs[0] === undefined ? undefined : fromUtf8(kvs[0].value);
     if (text === undefined) {
       throw new ConfigError("discovery: size key not found");
@@ -103,7 +109,7 @@ class Registry {
 
   /** In the order of their creation; what does not say who it is does not count. */
   async #members(): Promise<Registered[]> {
-    const range = prefixRange(`${this.#prefix}/members/`);
+    const range = clients().prefixRange(`${this.#prefix}/members/`);
     const { kvs } = await this.#client.range(range);
     return kvs
       .toSorted((a, b) => a.createRevision - b.createRevision)
@@ -139,7 +145,7 @@ class Registry {
       try {
         return await attempt();
       } catch (error) {
-        if (!(error instanceof ClientError)) {
+        if (!(error instanceof clients().ClientError)) {
           throw error;
         }
         this.#logger.warn({ reason: error.message, retryMs }, `discovery could not ${what}`);
@@ -150,9 +156,9 @@ class Registry {
 }
 
 /** A refusal of certificates names the flag. */
-function connectOrRefuse(service: ServiceDiscovery): Client {
+function connectOrRefuse(service: ServiceDiscovery): Clients.Client {
   try {
-    return connect(clientOptions(service));
+    return clients().connect(clientOptions(service));
   } catch (error) {
     if (error instanceof TypeError) {
       const flags = { ca: "cacert", certificate: "cert", privateKey: "key" } as const;
@@ -166,7 +172,7 @@ function connectOrRefuse(service: ServiceDiscovery): Client {
   }
 }
 
-function clientOptions(service: ServiceDiscovery): Parameters<typeof connect>[0] {
+function clientOptions(service: ServiceDiscovery): Parameters<typeof Clients.connect>[0] {
   const { caFile, certFile, keyFile, insecureTransport, insecureSkipVerify } = service;
   const isSecure = !insecureTransport || insecureSkipVerify || `${caFile}${certFile}` !== "";
   const read = (path: string): Uint8Array | undefined => {

@@ -9,7 +9,6 @@
 // - Nothing here ends the process, handles signals, reads the environment or sets the umask; the
 //   command line does. A node that stops by itself resolves `failed`.
 // - Nothing is written before all settings have been found valid.
-// - This file loads little. The rest is loaded when the first server starts (start-server.ts).
 //
 // Limits: log writes, LevelDB and gzip share libuv's thread pool, whose size belongs to the
 // process. The `quorate` command sets 16 threads. An embedding program sets UV_THREADPOOL_SIZE
@@ -34,12 +33,12 @@ export { featureGates } from "./feature-gates.ts";
 export type { FeatureGate } from "./feature-gates.ts";
 export { defaultMemoryBudgetBytes } from "./memory-budget.ts";
 export { checkInitialCluster, parseInitialCluster } from "./initial-cluster.ts";
+export { startServer } from "./member-server.ts";
 export type { MemberServer, ServerParts } from "./member-server.ts";
 export { configOf } from "./node-options.ts";
 export type { NodeOptions } from "./node-options.ts";
 export { EmbeddedNode, startNode } from "./start-node.ts";
 export type { NodeStatus } from "./start-node.ts";
-export { startServer } from "./start-server.ts";
 export { checkAdvertisedUrls, isUnixSocket, parseUrls, toListenUrls } from "./urls.ts";
 export type { ServerUrl } from "./urls.ts";
 export { quorateVersion } from "./version.ts";

@@ -54,7 +54,7 @@ export interface ServerParts {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Opens the member, listens, and resolves once it serves clients. */
+/** Resolves once it serves clients. Rejects with ConfigError, StorageError or ListenError. */
 export async function startServer(
   given: ServerConfig,
   logger: Logger,

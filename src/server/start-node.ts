@@ -10,9 +10,8 @@
 
 import { type Logger, silentLogger } from "../base/index.ts";
 import type { NodeStatus } from "../node/handle.ts";
-import type { MemberServer } from "./member-server.ts";
+import { type MemberServer, startServer } from "./member-server.ts";
 import { configOf, inEmbeddersWords, type NodeOptions } from "./node-options.ts";
-import { startServer } from "./start-server.ts";
 
 export { ConfigError } from "../base/index.ts";
 export type { ClusterOptions, NodeOptions, TlsFiles } from "./node-options.ts";

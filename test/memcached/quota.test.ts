@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { silentLogger } from "../../src/base/index.ts";
 import { configOf } from "../../src/server/node-options.ts";
-import { startServer } from "../../src/server/start-server.ts";
+import { startServer } from "../../src/server/member-server.ts";
 import { RawClient } from "../redis/door-world.ts";
 
 const full = "SERVER_ERROR out of memory storing object";

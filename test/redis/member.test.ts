@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { silentLogger } from "../../src/base/index.ts";
 import { configOf } from "../../src/server/node-options.ts";
-import { startServer } from "../../src/server/start-server.ts";
+import { startServer } from "../../src/server/member-server.ts";
 import { Resp3Client, type Value } from "./resp3-client.ts";
 
 let server: Awaited<ReturnType<typeof startServer>>;
