@@ -96,7 +96,7 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
         sink,
         part,
       );
-      return { kind: "operation", revision: data.revision, value, next };
+      return { kind: "operation", revision: data.revision, value, next, clockAgeMs };
     },
   };
 }

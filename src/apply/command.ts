@@ -77,6 +77,8 @@ export interface OperationResult<Value> {
   readonly value: Value;
   /** Where the operation goes on in the next turn; undefined at its end. */
   readonly next?: number | undefined;
+  /** On the data store: it was executed so much later than the clock of the store tells. */
+  readonly clockAgeMs?: number | undefined;
 }
 
 /** A piece of maintenance of the data store; nothing was done when `clockMs` is 0. */

@@ -11,6 +11,7 @@ import {
 } from "../../src/redis/index.ts";
 import { RedisTransaction } from "../../src/wire/index.ts";
 import type { SimMember } from "../sim/member.ts";
+import { healthyLink } from "../sim/network.ts";
 import type { SimProcess } from "../sim/process.ts";
 import { type Plain, plain } from "./command-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
@@ -221,6 +222,26 @@ it("counts deadlines from when a command came, on whichever member, and is on ti
     while ((await redis.run(leader, "GET a"))[0] === "1") {}
     expect(scheduler.nowMs).toBeGreaterThan(beganMs + 100);
     expect(scheduler.nowMs).toBeLessThan(setMs + 115);
+  }
+});
+
+it("never reads at an earlier time than that of a write before it, on a follower either", async () => {
+  const redis = await RedisCluster.start(3);
+  const { cluster } = redis;
+  const { leader, follower } = cluster;
+  const delayBy = (delayMs: number): void =>
+    cluster.world.network.setFault(leader.id, follower.id, { ...healthyLink, delayMs });
+  await redis.run(follower, "XGROUP CREATE jobs workers $ MKSTREAM");
+  for (let round = 1; round <= 20; round++) {
+    // The time comes to the follower as late as the entry that tells it.
+    await cluster.run(110);
+    delayBy(30);
+    await redis.run(follower, `XADD jobs ${round}-0 a b`);
+    delayBy(0);
+    await redis.run(follower, "SET a 1 PX 5000", "XREADGROUP GROUP workers me STREAMS jobs >");
+    const [leftMs, pending] = await redis.run(follower, "PTTL a", "XPENDING jobs workers - + 99");
+    expect(leftMs).toBeLessThanOrEqual(5_000);
+    expect(pending).toHaveLength(round);
   }
 });
 

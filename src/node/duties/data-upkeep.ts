@@ -89,6 +89,9 @@ export class DataUpkeep {
   #toldTerm: Term | undefined;
   /** What the clock in the log is. */
   #toldMs = 0;
+  /** The last time that was applied here, and the latest at which a command was executed. */
+  #appliedMs = 0;
+  #executedMs = 0;
   /** When the next key expires, as of the last look; a command behind that finds it gone. */
   #expiryMs = Number.POSITIVE_INFINITY;
   #timer: Timer | undefined;
@@ -116,6 +119,14 @@ export class DataUpkeep {
     return Math.floor(this.time.nowMs);
   }
 
+  /**
+   * A follower hears the time late. Its reads must not come before a write that they see: a key
+   * would have more time left than it was given, and a delivery would not have happened yet.
+   */
+  get readMs(): number {
+    return Math.max(this.nowMs, this.#executedMs);
+  }
+
   /** To be called before the leader appends commands to its log. */
   beforeCommands(commands: readonly Uint8Array[]): void {
     const operations = commands.filter(isOperation);
@@ -133,12 +144,16 @@ export class DataUpkeep {
 
   /** Looks at every result that concerns the data store, in the order of the log. */
   applied(result: CommandResult): void {
+    if (result.kind === "operation") {
+      this.#executedMs = Math.max(this.#executedMs, this.#appliedMs + (result.clockAgeMs ?? 0));
+    }
     if (result.kind !== "dataMaintenance") {
       this.#lookAfter(lookAfterMs);
       return;
     }
     const { clockMs, expired, chosen, swept, isComplete } = result;
     if (clockMs > 0) {
+      this.#appliedMs = clockMs;
       this.#followTime(clockMs);
     }
     if (chosen > 0) {

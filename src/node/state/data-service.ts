@@ -102,7 +102,7 @@ export class DataService implements DataHandle {
         ranges.forEach(({ key, rangeEnd }) => permit(auth.checkRead(caller, key, rangeEnd)));
       }
       try {
-        return readTogether(data, (reader) => read(reader, this.upkeep.nowMs));
+        return readTogether(data, (reader) => read(reader, this.upkeep.readMs));
       } catch (error) {
         if (isOfThisMember(error)) {
           throw error;
