@@ -135,25 +135,25 @@ export class KeyEntry {
     }
   }
 
-  /** Writes the image of an entry whose newest event is known here; its length is `imageLength(keyPayloadBytes, image[0])`. */
-  write(image: Uint8Array): void {
+  /** Writes the image of an entry whose newest event is known here; `imageLength` tells its end. */
+  write(b: Uint8Array, at = 0): void {
     const first = this.beginsWithZero ? beginsWithZeroFlag : beginsOtherwiseFlag;
-    image[0] = (this.anchors << 4) | (this.deleted ? hiddenFlag : first);
-    setU48(image, modAt, this.mod);
-    setU32(image, subAt, this.sub);
-    setU48(image, createAt, this.create);
-    setU48(image, versionAt, this.version);
-    setU32(image, depthAt, this.depth);
+    b[at] = (this.anchors << 4) | (this.deleted ? hiddenFlag : first);
+    setU48(b, at + modAt, this.mod);
+    setU32(b, at + subAt, this.sub);
+    setU48(b, at + createAt, this.create);
+    setU48(b, at + versionAt, this.version);
+    setU32(b, at + depthAt, this.depth);
     if (this.#isOfData) {
-      setU48(image, leaseAt, this.number);
+      setU48(b, at + leaseAt, this.number);
     } else {
-      setLease(image, leaseAt, this.lease);
+      setLease(b, at + leaseAt, this.lease);
     }
-    setU32(image, sizeAt, this.size);
-    let anchor = anchorsAt;
+    setU32(b, at + sizeAt, this.size);
+    let anchor = at + anchorsAt;
     for (let k = 1; k <= this.anchors; k++) {
-      setU48(image, anchor, this.anchorRevision[k] as number);
-      setU32(image, anchor + 6, this.anchorSub[k] as number);
+      setU48(b, anchor, this.anchorRevision[k] as number);
+      setU32(b, anchor + 6, this.anchorSub[k] as number);
       anchor += extraBytes;
     }
   }

@@ -85,3 +85,16 @@ function isBelow(
   }
   return lowEnd - low < highEnd - high;
 }
+
+/** A loop copies a few bytes faster than a call. */
+export function copyShort(
+  from: Uint8Array,
+  start: number,
+  to: Uint8Array,
+  at: number,
+  length: number,
+): void {
+  for (let i = 0; i < length; i++) {
+    to[at + i] = from[start + i] as number;
+  }
+}

@@ -8,7 +8,7 @@
 
 import { compareBytes } from "../base/index.ts";
 import { FirstKeys, Group, PageRef, separator } from "./directory.ts";
-import { Page } from "./page.ts";
+import { type ImageWriter, Page } from "./page.ts";
 import { appendPage } from "./page-parts.ts";
 import type { Pager } from "./pager.ts";
 import type { TreeLayout } from "./tree-layout.ts";
@@ -64,17 +64,6 @@ export class PageTree {
     return this.page.find(key);
   }
 
-  /**
-   * `locate` for a key that probably follows the one found last, at `slot`. What was written there
-   * since may have split its page: then it had `count` entries before.
-   */
-  locateNext(slot: number, count: number, key: Uint8Array): number {
-    const { page } = this;
-    const next = slot + 1;
-    const isThere = page.count === count && next < count && page.isAt(next, key);
-    return isThere ? next : this.locate(key);
-  }
-
   /** Whether `locate` would succeed; if not, what it misses is wanted. */
   isLoaded(key: Uint8Array): boolean {
     return this.#descend(key);
@@ -96,9 +85,8 @@ export class PageTree {
       page.insert(at, key, image);
       this.#add(page.visible - oldVisible, 1, layout.weigh(page, at));
     }
-    if (page.visible !== oldVisible && revision > ref.newest) {
-      ref.newest = revision;
-      group.newest = Math.max(group.newest, revision);
+    if (page.visible !== oldVisible) {
+      this.#noteChange(revision);
     }
     if (page.bytes.length !== oldBytes) {
       this.pager.resized(page, oldBytes);
@@ -110,20 +98,32 @@ export class PageTree {
     }
   }
 
-  /**
-   * Writes an image of the same length over that of an entry whose page is in memory. Nothing
-   * moves, so the slots of other entries stay good.
-   */
+  /** `set` for an entry that exists and keeps its length: it writes itself into the page. */
+  rewrite(slot: number, entry: ImageWriter, revision: number): void {
+    const { group, page, layout } = this;
+    const oldWeight = layout.weigh(page, slot);
+    this.pager.markDirty(group, page);
+    const visible = page.rewrite(slot, entry);
+    this.#add(visible, 0, layout.weigh(page, slot) - oldWeight);
+    if (visible !== 0) {
+      this.#noteChange(revision);
+    }
+  }
+
+  /** A key has come or gone in the page that `locate` found. */
+  #noteChange(revision: number): void {
+    if (revision > this.ref.newest) {
+      this.ref.newest = revision;
+      this.group.newest = Math.max(this.group.newest, revision);
+    }
+  }
+
+  /** `rewrite` in any page that is in memory. Nothing moves, so slots of other entries stay good. */
   overwrite(ref: PageRef, slot: number, image: Uint8Array): void {
-    const page = ref.page as Page;
-    this.page = page;
+    this.page = ref.page as Page;
     this.ref = ref;
     this.group = ref.group;
-    const oldVisible = page.visible;
-    const oldWeight = this.layout.weigh(page, slot);
-    this.pager.markDirty(ref.group, page);
-    page.replace(slot, image);
-    this.#add(page.visible - oldVisible, 0, this.layout.weigh(page, slot) - oldWeight);
+    this.rewrite(slot, { write: (bytes, at) => bytes.set(image, at) }, 0);
   }
 
   /** Removes the entry that `locate` found. */

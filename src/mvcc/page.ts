@@ -18,6 +18,7 @@ import { commonLength, CorruptionError } from "../base/index.ts";
 import type { JoinedPairs } from "./joined-pairs.ts";
 import { getU24, getU32, getU48, headOf, setU24, setU32, setU48 } from "./numbers.ts";
 import {
+  copyShort,
   entriesAddUp,
   entryHeadBytes,
   extraBytes,
@@ -33,6 +34,10 @@ export const extrasMax = 7;
 /** Bytes of an image whose first byte is `flags`. */
 export function imageLength(payloadBytes: number, flags: number): number {
   return 1 + payloadBytes + ((flags >> 4) & 7) * extraBytes;
+}
+
+export interface ImageWriter {
+  write(bytes: Uint8Array, at: number): void;
 }
 
 export class Page {
@@ -205,6 +210,17 @@ export class Page {
     for (let i = 0, at = entry + 3; i < length; i++) {
       b[at++] = image[i] as number;
     }
+  }
+
+  /** Has an image overwritten by one of the same length. Returns by how much `visible` changes. */
+  rewrite(slot: number, writer: ImageWriter): number {
+    const b = this.bytes;
+    const at = this.imageAt(slot);
+    const wasHidden = (b[at] as number) & hiddenFlag;
+    writer.write(b, at);
+    const change = wasHidden - ((b[at] as number) & hiddenFlag);
+    this.visible += change;
+    return change;
   }
 
   /** Gets `bytes` free for entries to come, where there is less. */
@@ -472,18 +488,5 @@ export class Page {
       length = Math.min(length, commonLength(first, key));
     }
     return first.subarray(0, length);
-  }
-}
-
-/** A loop copies a few bytes faster than a call. */
-function copyShort(
-  from: Uint8Array,
-  start: number,
-  to: Uint8Array,
-  at: number,
-  length: number,
-): void {
-  for (let i = 0; i < length; i++) {
-    to[at + i] = from[start + i] as number;
   }
 }

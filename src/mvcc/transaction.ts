@@ -6,24 +6,18 @@
 // keys. Until the transaction ends nobody else can use the store, so what it has found stays
 // valid.
 
-import { noLease, successor } from "../base/index.ts";
+import { compareBytes, noLease, successor } from "../base/index.ts";
 import type { LeaseId, Revision, Steps } from "../base/index.ts";
 import type { Deletion, KeyMeta, KeyRange, StoredEvent, StoredKeyValue } from "./contract.ts";
 import { HistoryEvent, readEvent } from "./event.ts";
 import { type EventDraft, EventHead } from "./history-block.ts";
-import {
-  hasLeaseAt,
-  isDeletedAt,
-  keyImageBytesMax,
-  keyPayloadBytes,
-  levelOf,
-} from "./key-entry.ts";
+import { hasLeaseAt, isDeletedAt, keyImageBytesMax, levelOf } from "./key-entry.ts";
 import { isSingleKey, toBounds } from "./key-range.ts";
 import { type PairNumbers, PairView } from "./key-value-codec.ts";
 import { visitEntries } from "./page-walk.ts";
-import { imageLength } from "./page.ts";
 import type { Page } from "./page.ts";
 import { dataRecords } from "./record-keys.ts";
+import { ReplacedImages } from "./replaced-images.ts";
 import { attachmentKey } from "./state.ts";
 import type { StoreState } from "./state.ts";
 
@@ -34,10 +28,6 @@ const nothing: Deletion = { deleted: 0, previous: [] };
 const deletedOne: Deletion = { deleted: 1, previous: [] };
 /** A transaction with more events leaves them to history: a million objects take 100 MB. */
 const keptEventsMax = 10_000;
-/** Notes that stay allocated between transactions. */
-const notesKept = 1024;
-/** Notes are kept in pieces: to copy those of a million deletions would take too long. */
-const notePieceBytes = 64 * 1024;
 
 export class Writer {
   readonly #state: StoreState;
@@ -45,15 +35,8 @@ export class Writer {
   events: StoredEvent[] = noEvents;
   /** Nobody watches the data store, and of very many events mostly nobody wants the objects. */
   keepsEvents: boolean;
-  /**
-   * Notes: where the image that each event replaced lies in `#notes`, one piece after the other
-   * (-1 = none). The list keeps its length, `#written` says how much of it counts: emptied, it
-   * would be allocated anew for every put.
-   */
-  readonly #imageAt: number[] = [];
+  readonly #replaced = new ReplacedImages();
   #written = 0;
-  readonly #notes = [new Uint8Array(notePieceBytes)];
-  #notesEnd = 0;
   /** Keys looked at or deleted since the last pause. */
   #sincePause = 0;
   readonly #isWatched: boolean;
@@ -161,7 +144,8 @@ export class Writer {
     const size = history.append(draft);
     const { bytes, end } = history.block;
     newKeys.add(bytes, end - history.bodyBytes, draft, size);
-    this.#imageAt[this.#written++] = -1;
+    this.#replaced.push(this.#state.keys.page, -1);
+    this.#written++;
     this.#state.putBytes += key.length + value.length;
     this.#state.visibleRevision = draft.revision;
   }
@@ -204,26 +188,44 @@ export class Writer {
       return this.delete(range.key, wantPrevious);
     }
     this.settle();
-    const { keys } = this.#state;
     const { start, end, empty } = toBounds(range);
-    let deleted = 0;
     const previous = empty ? [] : yield* this.#prepare(start, end, wantPrevious);
+    const before = this.#written;
     for (let from = empty ? undefined : start; from !== undefined; ) {
-      const doomed: Uint8Array[] = [];
-      from = this.#visit(from, end, (page, slot) => doomed.push(page.keyAt(slot)));
-      let slot = -1;
-      let count = 0;
-      for (const key of doomed) {
-        slot = keys.locateNext(slot, count, key);
-        count = keys.page.count;
-        this.#deleteAt(slot, key);
-      }
-      deleted += doomed.length;
+      from = this.#deleteInPage(from, end);
       if (this.#mayPause()) {
         yield;
       }
     }
-    return { deleted, previous };
+    return { deleted: this.#written - before, previous };
+  }
+
+  /** Deletes keys of the page that has `from`. Returns where to go on; undefined at the end. */
+  #deleteInPage(from: Uint8Array, end: Uint8Array | undefined): Uint8Array | undefined {
+    const { keys } = this.#state;
+    const found = keys.locate(from);
+    const { page, ref } = keys;
+    const { count } = page;
+    const first = found < 0 ? -1 - found : found;
+    const beyond = end === undefined ? count : page.lowerBound(end);
+    this.#sincePause += beyond - first;
+    let key = noBytes;
+    for (let slot = first; slot < beyond; slot++) {
+      if (!isDeletedAt(page, slot)) {
+        const keyBytes = page.keyLengthAt(slot);
+        key = key.length === keyBytes ? key : new Uint8Array(keyBytes);
+        page.copyKey(slot, key);
+        this.#deleteAt(slot, key);
+        if (page.count !== count) {
+          // The entry has grown and split its page.
+          return key;
+        }
+      }
+    }
+    const above = keys.firstKeyAbove(ref);
+    return above !== undefined && (end === undefined || compareBytes(above, end) < 0)
+      ? above
+      : undefined;
   }
 
   /** Takes everything back that was written since `begin`. */
@@ -231,16 +233,15 @@ export class Writer {
     this.settle();
     const { keys, history } = this.#state;
     for (let i = this.#written - 1; i >= 0; i--) {
-      const at = this.#imageAt[i] as number;
+      const image = this.#replaced.pop();
       const event = this.#eventOf(i);
       const { key } = event;
       this.#attach(key, event.lease, event.previousLease);
       const slot = keys.locate(key);
-      if (at < 0) {
+      if (image === undefined) {
         keys.remove(slot);
       } else {
-        const piece = this.#notes[Math.floor(at / notePieceBytes)] as Uint8Array;
-        keys.set(slot, key, piece.subarray(at % notePieceBytes), 0);
+        keys.set(slot, key, image, 0);
       }
     }
     history.rollback();
@@ -250,11 +251,7 @@ export class Writer {
   #forget(): void {
     this.#state.located.forget();
     this.#written = 0;
-    this.#notesEnd = 0;
-    if (this.#imageAt.length > notesKept) {
-      this.#imageAt.length = 0;
-    }
-    this.#notes.length = 1;
+    this.#replaced.clear();
     this.#state.visibleRevision = this.#state.revision;
   }
 
@@ -276,16 +273,19 @@ export class Writer {
     end: Uint8Array | undefined,
     wantPrevious: boolean,
   ): Steps<StoredKeyValue[]> {
-    const { entry, pager } = this.#state;
+    const { entry, leases, pager } = this.#state;
     const previous: StoredKeyValue[] = [];
     const pairs = wantPrevious ? previous : undefined;
-    for (let from: Uint8Array | undefined = start; from !== undefined; ) {
-      from = this.#visit(from, end, (page, slot) => {
-        if (wantPrevious || hasLeaseAt(page, slot)) {
+    const needMore = (page: Page, first: number, beyond: number): void => {
+      for (let slot = first; slot < beyond && (wantPrevious || leases.total > 0); slot++) {
+        if (!isDeletedAt(page, slot) && (wantPrevious || hasLeaseAt(page, slot))) {
           entry.read(page, slot);
           this.#need(page.keyAt(slot), pairs);
         }
-      });
+      }
+    };
+    for (let from: Uint8Array | undefined = start; from !== undefined; ) {
+      from = this.#visit(from, end, needMore);
       if (!pager.wantsAny && this.#mayPause()) {
         yield;
       }
@@ -311,13 +311,13 @@ export class Writer {
   }
 
   /**
-   * Calls `see` for the keys that exist from `from` on, until it is time to pause. Returns where to
-   * go on; undefined at the end. Pages not in memory are wanted.
+   * Calls `see` for the slots from `from` on, page by page, until it is time to pause. Returns where
+   * to go on; undefined at the end. Pages not in memory are wanted.
    */
   #visit(
     from: Uint8Array,
     end: Uint8Array | undefined,
-    see: (page: Page, slot: number) => void,
+    see: (page: Page, first: number, beyond: number) => void,
   ): Uint8Array | undefined {
     const { keys, config } = this.#state;
     let next: Uint8Array | undefined;
@@ -326,11 +326,7 @@ export class Writer {
       from,
       end,
       (page, first, beyond) => {
-        for (let slot = first; slot < beyond; slot++) {
-          if (!isDeletedAt(page, slot)) {
-            see(page, slot);
-          }
-        }
+        see(page, first, beyond);
         this.#sincePause += beyond - first;
         if (this.#sincePause >= config.stepKeysMax) {
           next = successor(page.keyAt(beyond - 1));
@@ -372,15 +368,21 @@ export class Writer {
     if (this.keepsEvents) {
       this.#keepEvent();
     }
-    this.#note(keys.page, slot);
+    this.#replaced.push(keys.page, slot);
+    this.#written++;
+    const keepsLength = slot >= 0 && draft.level <= entry.anchors;
     entry.deleted = draft.deleted;
     entry.create = draft.create;
     entry.version = draft.version;
     entry.lease = draft.lease;
     entry.noteValue(draft.value);
     entry.advance(draft.depth, draft.level, revision, draft.sub, size);
-    entry.write(this.#image);
-    keys.set(slot, key, this.#image, revision);
+    if (keepsLength) {
+      keys.rewrite(slot, entry, revision);
+    } else {
+      entry.write(this.#image);
+      keys.set(slot, key, this.#image, revision);
+    }
     this.#state.visibleRevision = revision;
   }
 
@@ -422,28 +424,6 @@ export class Writer {
     }
     history.seek(revision + 1, sub);
     return readEvent(new EventHead(), history.block, history.index);
-  }
-
-  #note(page: Page, slot: number): void {
-    const written = this.#written++;
-    if (slot < 0) {
-      this.#imageAt[written] = -1;
-      return;
-    }
-    const at = page.imageAt(slot);
-    const length = imageLength(keyPayloadBytes, page.bytes[at] as number);
-    if (this.#notesEnd + length > notePieceBytes) {
-      this.#notes.push(new Uint8Array(notePieceBytes));
-      this.#notesEnd = 0;
-    }
-    const last = this.#notes.length - 1;
-    const piece = this.#notes[last] as Uint8Array;
-    const end = this.#notesEnd;
-    for (let i = 0; i < length; i++) {
-      piece[end + i] = page.bytes[at + i] as number;
-    }
-    this.#imageAt[written] = last * notePieceBytes + end;
-    this.#notesEnd = end + length;
   }
 
   #needAttachments(key: Uint8Array, from: LeaseId, to: LeaseId): void {
