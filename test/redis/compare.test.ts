@@ -1,10 +1,13 @@
 // Random commands have the same answers here and on Debian's redis-server. `npm run compare:redis`
 // goes on for longer.
 
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
+import { startTestCluster } from "../../src/testing/index.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { compareSequence, describeDifference } from "./compare/compare.ts";
+import { Connection } from "./compare/connection.ts";
 import { compareDumps } from "./compare/dumps.ts";
+import { compareOnMembers } from "./compare/on-members.ts";
 import { isRedisInstalled, RedisServer } from "./compare/redis-server.ts";
 
 const durationMs = 8000;
@@ -24,6 +27,22 @@ it.skipIf(!isInstalled)("answers as redis-server does", async () => {
   }
   process.stdout.write(`compared ${sequences} sequences of commands, from seed ${seed} on\n`);
   expect(sequences).toBeGreaterThan(0);
+});
+
+it.skipIf(!isInstalled)("answers so on any member, in transactions and in scripts", async () => {
+  await using server = await RedisServer.start();
+  await using cluster = await startTestCluster(3, { electionTimeoutMs: 3_000 });
+  const members = await Promise.all(
+    cluster.clientUrls.map((url) => Connection.open(Number(new URL(url).port))),
+  );
+  onTestFinished(() => members.forEach((member) => member[Symbol.dispose]()));
+  const untilMs = performance.now() + durationMs;
+  let seed = chosenSeed();
+  process.stdout.write(`comparing on members from seed ${seed} on\n`);
+  do {
+    expect(await compareOnMembers(server, members, seed), `seed ${seed}`).toBe(undefined);
+    seed++;
+  } while (performance.now() < untilMs);
 });
 
 it.skipIf(!isInstalled)("reads what redis-server dumps, and the other way round", async () => {

@@ -136,6 +136,14 @@ test("transactions are executed in one step, unless something has changed", asyn
       "MULTI;SET t;EXEC",
       "+OK;-ERR wrong number of arguments for 'set' command;-EXECABORT Transaction discarded because of previous errors.;",
     ],
+    ...[
+      ["XGROUP SETID t g", "-ERR wrong number of arguments for 'xgroup|setid' command"],
+      ["OBJECT x t", "-ERR unknown subcommand 'x'. Try OBJECT HELP."],
+      ["CLIENT SETNAME", "-ERR wrong number of arguments for 'client|setname' command"],
+    ].map(([line, refusal]): [string, string] => [
+      `MULTI;SET t 9;${line};EXEC;GET t`,
+      `+OK;+QUEUED;${refusal};-EXECABORT Transaction discarded because of previous errors.;$1;7;`,
+    ]),
     [
       "MULTI;MULTI;WATCH t;DISCARD;DISCARD",
       "+OK;-ERR MULTI calls can not be nested;-ERR WATCH inside MULTI is not allowed;+OK;-ERR DISCARD without MULTI;",

@@ -108,8 +108,8 @@ export interface Command {
   readonly keys: readonly [first: number, last: number, step: number];
   /** `args` as for `execute`. Must not throw for too few of them. */
   readonly keysOf?: (args: readonly Uint8Array[]) => readonly Uint8Array[];
-  /** In lower case, for COMMAND. */
-  readonly subcommands?: readonly string[];
+  /** Their arities, by their names in upper case. */
+  readonly subcommands?: Readonly<Record<string, number>>;
   /**
    * For a command with the flag "write" that changes something only with some options. Without them
    * it is executed as a read, and costs no entry of the log.

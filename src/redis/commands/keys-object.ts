@@ -11,7 +11,7 @@ import {
 import { ErrorReply, type Reply } from "../reply.ts";
 import { integerOf } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
-import { parseSubcommand, subcommandNames } from "./subcommands.ts";
+import { parseSubcommand } from "./subcommands.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -122,6 +122,6 @@ export const objectCommand: Command = {
   group: "generic",
   flags: ["readonly"],
   keys: [2, 2, 1],
-  subcommands: subcommandNames(arities),
+  subcommands: arities,
   execute: object,
 };

@@ -6,7 +6,7 @@ import { ErrorReply, type Reply } from "../reply.ts";
 import { latin1, optionOf, parseCount } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { parseStreamBound, parseStreamId, type Stream, streamOf } from "./streams-access.ts";
-import { parseSubcommand, subcommandNames, subcommandSyntaxError } from "./subcommands.ts";
+import { parseSubcommand, subcommandSyntaxError } from "./subcommands.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -150,7 +150,7 @@ export const groupCommands: readonly Command[] = [
     group: "stream",
     flags: ["write", "denyoom"],
     keys: [2, 2, 1],
-    subcommands: subcommandNames(arities),
+    subcommands: arities,
     writes: ([subcommand]) => optionOf(subcommand) !== "HELP",
     execute: xgroup,
   },

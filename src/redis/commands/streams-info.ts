@@ -7,7 +7,7 @@ import { noSuchKey, optionOf, parseCount } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { entryReply, idReply, type Stream, streamOf } from "./streams-access.ts";
 import { ReadCounter } from "./streams-reads.ts";
-import { parseSubcommand, subcommandNames, subcommandSyntaxError } from "./subcommands.ts";
+import { parseSubcommand, subcommandSyntaxError } from "./subcommands.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -174,6 +174,6 @@ export const infoCommand: Command = {
   group: "stream",
   flags: ["readonly"],
   keys: [2, 2, 1],
-  subcommands: subcommandNames(arities),
+  subcommands: arities,
   execute: xinfo,
 };

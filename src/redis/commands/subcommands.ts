@@ -34,11 +34,6 @@ export function parseSubcommand(
   return name;
 }
 
-/** As COMMAND tells them. */
-export function subcommandNames(subcommands: Readonly<Record<string, unknown>>): readonly string[] {
-  return Object.keys(subcommands).map((name) => name.toLowerCase());
-}
-
 /** For arguments that the subcommand does not have. */
 export function subcommandSyntaxError(command: string, typed: Uint8Array): ErrorReply {
   return new ErrorReply(
@@ -65,7 +60,7 @@ export function commandOf(
     name,
     arity: -2,
     keys: [0, 0, 0],
-    subcommands: subcommandNames(subcommands),
+    subcommands: arities,
     writes: ([given]) => subcommands[optionOf(given)]?.writes === true,
     execute(context, args) {
       const chosen = parseSubcommand(name.toUpperCase(), args, arities);

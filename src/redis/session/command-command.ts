@@ -67,9 +67,8 @@ function describeSubcommand(
 }
 
 /** Of the command and its subcommands, as "client|list". */
-function namesOf({ name, onData, onSession }: CommandEntry): readonly string[] {
-  const own = onData?.subcommands ?? onSession?.subcommands?.map((each) => each.name) ?? [];
-  return [name, ...own.map((each) => `${name}|${each}`)];
+function namesOf({ name, subcommands = {} }: CommandEntry): readonly string[] {
+  return [name, ...Object.keys(subcommands).map((each) => `${name}|${each.toLowerCase()}`)];
 }
 
 /** The keys among the arguments of a command, which begin with its name. Throws ErrorReply. */

@@ -7,6 +7,7 @@ import type { SessionCommand } from "./command.ts";
 export interface CommandEntry {
   readonly name: string;
   readonly arity: number;
+  readonly subcommands: Command["subcommands"];
   /** Undefined for a command on data, which `onData` is then. */
   readonly onSession: SessionCommand | undefined;
   readonly onData: Command | undefined;
@@ -62,7 +63,9 @@ function entryOf(
   onSession: SessionCommand | undefined,
   onData: Command | undefined,
 ): CommandEntry {
-  return { name, arity, onSession, onData };
+  const own = onSession?.subcommands?.map((each) => [each.name.toUpperCase(), each.arity] as const);
+  const subcommands = onData?.subcommands ?? (own && Object.fromEntries(own));
+  return { name, arity, subcommands, onSession, onData };
 }
 
 function lower(byte: number): number {

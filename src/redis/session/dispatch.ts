@@ -3,6 +3,7 @@
 
 import { fromUtf8 } from "../../base/index.ts";
 import type { Command } from "../commands/command.ts";
+import { parseSubcommand } from "../commands/subcommands.ts";
 import type { DataCommand } from "../data-access.ts";
 import { errorReplyOf, notLoggedIn } from "../errors.ts";
 import {
@@ -150,13 +151,21 @@ function refusalOf(
   entry: CommandEntry,
   request: Request,
 ): ErrorReply | undefined {
-  const { name, arity, onSession } = entry;
+  const { name, arity, subcommands, onSession } = entry;
   const { member, link } = session;
   if (!fitsArity(arity, request.args.length + 1) && !request.isTooLarge) {
     return wrongArity(name);
   }
   if (request.isTooLarge) {
     return new ErrorReply("ERR request is too large");
+  }
+  // Outside of a transaction the command itself finds it.
+  if (session.transaction !== undefined && subcommands !== undefined && request.args.length > 0) {
+    try {
+      parseSubcommand(name.toUpperCase(), request.args, subcommands);
+    } catch (error) {
+      return errorReplyOf(error);
+    }
   }
   if (onSession?.flags.includes("no_auth") !== true && !session.isLoggedIn) {
     return new ErrorReply(notLoggedIn);

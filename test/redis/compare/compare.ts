@@ -8,9 +8,10 @@ import { type ProtocolVersion, ReplyWriter } from "../../../src/redis/protocol/r
 import type { Reply } from "../../../src/redis/reply.ts";
 import { CommandWorld } from "../command-world.ts";
 import { type Answer, type Answers, parseAnswers } from "./answers.ts";
+import type { CommandLine } from "./connection.ts";
 import { isComparedEvent, judge } from "./differences.ts";
 import { families, keyNames, readers, values } from "./families.ts";
-import type { CommandLine, RedisServer } from "./redis-server.ts";
+import type { RedisServer } from "./redis-server.ts";
 import { Template } from "./templates.ts";
 
 /** How a sequence is executed. */
@@ -125,7 +126,7 @@ function eventsThere(pushed: readonly Answer[]): string[] {
 }
 
 /** Commands that change a string in ways that a HyperLogLog does not survive. */
-const bytewise: ReadonlySet<string> = new Set([
+export const bytewise: ReadonlySet<string> = new Set([
   "append",
   "bitfield",
   "bitop",
@@ -226,6 +227,6 @@ export function describeDifference({ lines, way, expected, actual }: Difference)
   ].join("\n");
 }
 
-function quoted(arg: string): string {
+export function quoted(arg: string): string {
   return /^[\w.:*-]+$/.test(arg) ? arg : JSON.stringify(arg);
 }

@@ -1,7 +1,7 @@
 // Where an answer may differ from that of redis-server 7.0, and why.
 
 import type { Answer } from "./answers.ts";
-import type { CommandLine } from "./redis-server.ts";
+import type { CommandLine } from "./connection.ts";
 
 /** Makes answers the same that mean the same. */
 type Normalize = (answer: Answer, line: CommandLine) => Answer;
@@ -166,7 +166,14 @@ const times: Readonly<Record<string, number>> = {
 };
 
 /** Commands that take more arguments since 7.2. */
-const extended: ReadonlySet<string> = new Set(["zrank", "zrevrank"]);
+export function isExtended([name = ""]: CommandLine): boolean {
+  return /^z(?:rev)?rank$/i.test(name);
+}
+
+/** A script's call of a wrong subcommand is refused in other words. */
+const wrongCall = /^-ERR (?:Unknown Redis command called|Wrong number of args calling)/;
+const wrongSubcommand =
+  /^-ERR (?:unknown subcommand|wrong number of .*\||.* not allowed from script)/;
 
 /** Where redis-server finds an infinite score, for which C defines no position. */
 const endlessLongitude = "$-179.99999731779098511";
@@ -176,7 +183,8 @@ function isKnown(name: string, expected: Answer, actual: Answer): boolean {
   return (
     Math.abs((there as number) - (here as number)) <= (times[name] ?? -1) ||
     (name === "geopos" && JSON.stringify(expected).includes(endlessLongitude)) ||
-    (extended.has(name) && String(expected).startsWith("-ERR wrong number of arguments"))
+    (wrongCall.test(String(expected)) && wrongSubcommand.test(String(actual))) ||
+    (isExtended([name]) && String(expected).startsWith("-ERR wrong number of arguments"))
   );
 }
 

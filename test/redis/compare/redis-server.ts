@@ -3,14 +3,12 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePorts } from "../../support/ports.ts";
-import { type Answers, parseAnswers } from "./answers.ts";
-
-export type CommandLine = readonly string[];
+import type { Answers } from "./answers.ts";
+import { type CommandLine, Connection } from "./connection.ts";
 
 export function isRedisInstalled(): boolean {
   const isInstalled = spawnSync("redis-server", ["--version"]).status === 0;
@@ -20,18 +18,22 @@ export function isRedisInstalled(): boolean {
   return isInstalled;
 }
 
-/** One character for each byte, in commands and answers. */
 export class RedisServer {
   readonly port: number;
   readonly #child: ChildProcess;
   readonly #directory: string;
-  readonly #socket: Socket;
+  readonly #connection: Connection;
 
-  private constructor(port: number, child: ChildProcess, directory: string, socket: Socket) {
+  private constructor(
+    port: number,
+    child: ChildProcess,
+    directory: string,
+    connection: Connection,
+  ) {
     this.port = port;
     this.#child = child;
     this.#directory = directory;
-    this.#socket = socket;
+    this.#connection = connection;
   }
 
   /** `more` are further arguments. */
@@ -45,10 +47,8 @@ export class RedisServer {
     const args = [...flags.split(" "), "--save", "", ...more];
     const child = spawn("redis-server", args, { stdio: "ignore" });
     while (child.exitCode === null) {
-      const socket = connect(port, "127.0.0.1");
       try {
-        await once(socket, "connect");
-        return new RedisServer(port, child, directory, socket);
+        return new RedisServer(port, child, directory, await Connection.open(port));
       } catch {
         await sleep(20);
       }
@@ -56,25 +56,12 @@ export class RedisServer {
     throw new Error(`redis-server ended with exit code ${child.exitCode}`);
   }
 
-  /** Sends all commands at once, and waits for that many answers. */
-  async run(lines: readonly CommandLine[], count: number): Promise<Answers> {
-    const request = lines.map((line) =>
-      [`*${line.length}`, ...line.flatMap((arg) => [`$${arg.length}`, arg]), ""].join("\r\n"),
-    );
-    this.#socket.write(request.join(""), "latin1");
-    const chunks: Buffer[] = [];
-    for (;;) {
-      const [chunk] = (await once(this.#socket, "data")) as [Buffer];
-      chunks.push(chunk);
-      const answers = parseAnswers(Buffer.concat(chunks).toString("latin1"), count);
-      if (answers !== undefined) {
-        return answers;
-      }
-    }
+  run(lines: readonly CommandLine[], count?: number): Promise<Answers> {
+    return this.#connection.run(lines, count);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#socket.destroy();
+    this.#connection[Symbol.dispose]();
     if (this.#child.exitCode === null) {
       const ended = once(this.#child, "exit");
       this.#child.kill("SIGKILL");
