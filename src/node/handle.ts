@@ -217,6 +217,17 @@ export interface DataHandle {
   /** How many keys of each database were evicted, and have expired, since this member started. */
   readonly evictedKeys: readonly number[];
   readonly expiredKeys: readonly number[];
+  readonly peers: DoorPeers;
+}
+
+/** The other members, for news about clients that the log need not keep. */
+export interface DoorPeers {
+  readonly own: MemberId;
+  /** Hears what the others tell, and returns whether it could take that. */
+  listener: ((news: Uint8Array) => boolean) | undefined;
+  connected(): readonly MemberId[];
+  /** Resolves with what the listener there returns. Rejects without one, or without an answer. */
+  tell(to: MemberId, news: Uint8Array): Promise<boolean>;
 }
 
 /** How much clients may store, and what happens when that is reached. */

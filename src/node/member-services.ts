@@ -10,6 +10,7 @@ import { DataLimits } from "./state/data-limits.ts";
 import { EvictedRoom } from "./state/evicted-room.ts";
 import { DataService, type DataServiceParts } from "./state/data-service.ts";
 import { KeyReads } from "./state/key-reads.ts";
+import { DoorExchange } from "./peers/door-peers.ts";
 import { Introductions } from "./peers/introductions.ts";
 import { FeatureAgreement } from "./duties/feature-agreement.ts";
 import { newestFeatureLevel } from "../apply/index.ts";
@@ -184,7 +185,9 @@ export function makeDataService(
   const eviction = new Eviction(limits, reads, devices, () => room.giveUp());
   const upkeep = new DataUpkeep(node, eviction, devices.clock);
   const { clock, network } = devices;
-  return new DataService({ core, upkeep, limits, reads, room, metrics, clock, network, proposer });
+  const peers = new DoorExchange(config.memberId, network);
+  const parts = { core, upkeep, limits, reads, room, metrics, clock, network, peers, proposer };
+  return new DataService(parts);
 }
 
 export function makeLeadership(

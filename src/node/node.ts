@@ -424,6 +424,8 @@ export class QuorateNode implements NodeHandle {
         return this.#membership.answer(body);
       case forwardedCall.keysRead:
         return this.data.hearReads(body);
+      case forwardedCall.doorNews:
+        return this.data.peers.answer(body);
       default: {
         const compared = this.#compared.find(({ call }) => call === kind);
         return compared?.hashes.answer(body) ?? this.#leases.answer(kind, body);

@@ -52,6 +52,7 @@ export class RedisDoor implements ProtocolDoor {
     for (const connection of this.#connections) {
       connection.end();
     }
+    this.#member.subscriptions.stop();
     if (this.#connections.size > 0) {
       await new Promise<void>((resolve) => {
         this.#onEmpty = resolve;

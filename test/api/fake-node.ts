@@ -90,6 +90,12 @@ export const noData: DataHandle = {
   expectCommands: () => undefined,
   evictedKeys: [],
   expiredKeys: [],
+  peers: {
+    own: memberId,
+    listener: undefined,
+    connected: () => [],
+    tell: () => Promise.reject(new QuorateError("stopped")),
+  },
 };
 
 export class FakeNode implements NodeHandle {

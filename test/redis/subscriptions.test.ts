@@ -1,8 +1,10 @@
 import { expect, it, vi } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
+import { realClock } from "../../src/node/index.ts";
 import type { DataAccess, Happened } from "../../src/redis/data-access.ts";
 import { Subscriptions } from "../../src/redis/pubsub/subscriptions.ts";
 import type { Session } from "../../src/redis/session/session.ts";
+import { noData } from "../api/fake-node.ts";
 
 it("looks at no pattern for a write unless it is one for changes of keys", () => {
   const compared = vi.spyOn(Object.getPrototypeOf(Uint8Array.prototype), "every");
@@ -14,7 +16,12 @@ it("looks at no pattern for a write unless it is one for changes of keys", () =>
     },
   } as Partial<DataAccess> as DataAccess;
   const auth = { enabled: false, revision: 0 } as never;
-  const subscriptions = new Subscriptions(data, { auth }, { eventClasses: undefined });
+  const subscriptions = new Subscriptions(
+    data,
+    { auth, data: noData },
+    { eventClasses: undefined },
+    realClock,
+  );
   const send = vi.fn<(bytes: Uint8Array) => void>();
   const session = {
     channels: new Set(),
@@ -43,4 +50,5 @@ it("looks at no pattern for a write unless it is one for changes of keys", () =>
   tell(change);
   expect(send).toHaveBeenCalledTimes(1);
   compared.mockRestore();
+  subscriptions.stop();
 });

@@ -13,6 +13,7 @@ export const forwardedCall = {
   hashKv: 4,
   keysRead: 5,
   hashData: 6,
+  doorNews: 7,
 } as const;
 
 export function encodeLeaseCall(id: LeaseId, wantKeys: boolean): Uint8Array {

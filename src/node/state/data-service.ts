@@ -22,6 +22,7 @@ import type { KeyRange } from "../../mvcc/contract.ts";
 import { commonDatabase, type DataReader } from "../../types/index.ts";
 import { reserveBytesOf } from "../duties/eviction.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
+import type { DoorExchange } from "../peers/door-peers.ts";
 import { forwardedCall } from "../peers/forwarding.ts";
 import type { DataUpkeep } from "../duties/data-upkeep.ts";
 import type { CommandKind, CommandResult, DataHandle, DataResult } from "../handle.ts";
@@ -41,6 +42,7 @@ function noCounts(): number[] {
 
 export interface DataServiceParts {
   readonly core: MemberCore;
+  readonly peers: DoorExchange;
   readonly upkeep: DataUpkeep;
   readonly limits: DataLimits;
   readonly reads: KeyReads;
@@ -58,6 +60,7 @@ export class DataService implements DataHandle {
   readonly #core: MemberCore;
   readonly upkeep: DataUpkeep;
   readonly limits: DataLimits;
+  readonly peers: DoorExchange;
   readonly noteRead: (hash: number) => void;
   readonly evictedKeys: number[] = noCounts();
   readonly expiredKeys: number[] = noCounts();
@@ -68,6 +71,7 @@ export class DataService implements DataHandle {
     this.#core = parts.core;
     this.upkeep = parts.upkeep;
     this.limits = parts.limits;
+    this.peers = parts.peers;
     this.noteRead = parts.reads.note;
     this.#readSettings();
   }

@@ -4,7 +4,7 @@
 import { prefixEnd } from "../../base/index.ts";
 import { rangeOfChannel } from "../commands/rights.ts";
 import type { KeyRange } from "../../node/handle.ts";
-import type { SubscriptionKind } from "./subscriptions.ts";
+import type { SubscriptionKind } from "./subscription-kinds.ts";
 
 /** Where a pattern stops to be the text itself: at a star, `?`, `[` or a backslash. */
 const wildcards = new Set([0x2a, 0x3f, 0x5b, 0x5c]);

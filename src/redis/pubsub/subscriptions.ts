@@ -3,7 +3,7 @@
 // reach whoever asks for such channels by name, since a setting of one member would not count on
 // the others.
 
-import { utf8 } from "../../base/index.ts";
+import { type Clock, utf8 } from "../../base/index.ts";
 import type { NodeHandle } from "../../node/handle.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { DataAccess, Happened, Message } from "../data-access.ts";
@@ -12,8 +12,9 @@ import { encodePush, type ProtocolVersion } from "../protocol/reply-writer.ts";
 import type { Reply } from "../reply.ts";
 import type { Session } from "../session/session.ts";
 import { isKeyspaceChannel, type KeyspaceEvents, keyspaceMessages } from "./keyspace-events.ts";
-
-export type SubscriptionKind = "channels" | "patterns" | "shardChannels";
+import { RemoteSubscribers } from "./remote-subscribers.ts";
+import { SubscriberNews } from "./subscriber-news.ts";
+import { type SubscriptionKind, subscriptionKinds } from "./subscription-kinds.ts";
 
 interface Audience {
   readonly name: Uint8Array;
@@ -23,8 +24,11 @@ interface Audience {
 }
 
 export class Subscriptions {
+  /** Those of the other members. */
+  readonly remote: RemoteSubscribers;
+  readonly #news: SubscriberNews;
   readonly #data: DataAccess;
-  readonly #handle: Pick<NodeHandle, "auth">;
+  readonly #handle: Pick<NodeHandle, "auth" | "data">;
   readonly #keyspaceEvents: KeyspaceEvents;
   /** By name, with a character for each byte. */
   readonly #audiences = {
@@ -38,10 +42,24 @@ export class Subscriptions {
   /** Of users and roles, when subscribers were last checked; 0 while there are none. */
   #checkedRevision = 0;
 
-  constructor(data: DataAccess, handle: Pick<NodeHandle, "auth">, keyspaceEvents: KeyspaceEvents) {
+  constructor(
+    data: DataAccess,
+    handle: Pick<NodeHandle, "auth" | "data">,
+    keyspaceEvents: KeyspaceEvents,
+    clock: Pick<Clock, "after" | "soon">,
+  ) {
     this.#data = data;
     this.#handle = handle;
     this.#keyspaceEvents = keyspaceEvents;
+    this.remote = new RemoteSubscribers(clock);
+    this.#news = new SubscriberNews(this.#audiences, handle.data.peers, clock);
+    handle.data.peers.listener = (news) => this.remote.hear(news);
+  }
+
+  stop(): void {
+    this.#handle.data.peers.listener = undefined;
+    this.remote.stop();
+    this.#news.stop();
   }
 
   add(session: Session, kind: SubscriptionKind, name: Uint8Array): void {
@@ -59,6 +77,7 @@ export class Subscriptions {
     }
     audience.sessions.add(session);
     session[kind].add(text);
+    this.#news.changed(kind, text);
     this.#stopFollowing ??= this.#data.follow((happened) => this.#deliver(happened));
   }
 
@@ -69,7 +88,7 @@ export class Subscriptions {
 
   /** Of a connection that is closed or reset. */
   forget(session: Session): void {
-    for (const kind of ["channels", "patterns", "shardChannels"] as const) {
+    for (const kind of subscriptionKinds) {
       for (const text of session[kind]) {
         this.#remove(session, kind, text);
       }
@@ -77,13 +96,20 @@ export class Subscriptions {
     this.#restIfIdle();
   }
 
-  /** Those that have subscribers, and match `pattern` if there is one. */
+  /** Those that have subscribers on any member, and match `pattern` if there is one. */
   names(kind: SubscriptionKind, pattern?: Uint8Array): Uint8Array[] {
     const glob = pattern === undefined ? undefined : new Glob(pattern);
-    const all = [...this.#audiences[kind].values()].map(({ name }) => name);
+    const texts = new Set([...this.#audiences[kind].keys(), ...this.remote.names(kind)]);
+    const all = [...texts].map((text) => Buffer.from(text, "latin1"));
     return glob === undefined ? all : all.filter((name) => glob.matches(name));
   }
 
+  /** How many have subscribers on this member. */
+  nameCount(kind: SubscriptionKind): number {
+    return this.#audiences[kind].size;
+  }
+
+  /** Of subscribers on this member. */
   count(kind: SubscriptionKind, name: Uint8Array): number {
     return this.#audiences[kind].get(latin1(name))?.sessions.size ?? 0;
   }
@@ -103,7 +129,9 @@ export class Subscriptions {
   #remove(session: Session, kind: SubscriptionKind, text: string): void {
     const audience = this.#audiences[kind].get(text);
     session[kind].delete(text);
-    audience?.sessions.delete(session);
+    if (audience?.sessions.delete(session) === true) {
+      this.#news.changed(kind, text);
+    }
     if (audience?.sessions.size === 0) {
       this.#audiences[kind].delete(text);
       this.#askers.delete(audience);
@@ -126,7 +154,7 @@ export class Subscriptions {
       return;
     }
     this.#checkedRevision = current;
-    for (const kind of ["channels", "patterns", "shardChannels"] as const) {
+    for (const kind of subscriptionKinds) {
       for (const { name, sessions } of this.#audiences[kind].values()) {
         for (const session of sessions) {
           if (!session.mayHear(kind, name)) {

@@ -162,14 +162,20 @@ function role({ self, leader, followers, offset }: ClusterView): Reply {
   return [utf8("master"), offset, rows];
 }
 
-/** Reads are linearizable on every member, so these change nothing. */
+/** Reads are linearizable on every member, so these change none of them. */
 const modes = ["readonly", "readwrite", "asking"].map(
   (name): SessionCommand => ({
     name,
     arity: 1,
     group: "cluster",
     flags: ["loading", "stale", "fast"],
-    execute: () => "OK",
+    execute: (session) => {
+      if (name !== "asking") {
+        session.seesReplica =
+          name === "readonly" && !session.member.requests.handle.status().isLeader;
+      }
+      return "OK";
+    },
   }),
 );
 

@@ -91,7 +91,7 @@ export class RedisMember {
     this.blocked = new BlockedClients(data, clock, () => this.pause.forWrites());
     this.tracking = new Tracking(data, this.settings, clock);
     this.missingKeys = new MissingKeys(data);
-    this.subscriptions = new Subscriptions(data, requests.handle, this.settings);
+    this.subscriptions = new Subscriptions(data, requests.handle, this.settings, clock);
   }
 
   /** To be called when settings have changed. */

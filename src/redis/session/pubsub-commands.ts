@@ -1,7 +1,7 @@
 // SUBSCRIBE, PUBLISH and PUBSUB.
 
 import { utf8 } from "../../base/index.ts";
-import type { SubscriptionKind } from "../pubsub/subscriptions.ts";
+import type { SubscriptionKind } from "../pubsub/subscription-kinds.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { type Answer, container, Pushes, type SessionCommand } from "./command.ts";
 import type { Session } from "./session.ts";
@@ -67,13 +67,20 @@ function publish(name: string, isSharded: boolean): SessionCommand {
       const message = { channel, text, isSharded };
       const receivers = member.subscriptions.receivers(message);
       await member.data.publish(caller, message);
-      return receivers;
+      // By now the others have told of those who subscribed before the message was sent.
+      return receivers + member.subscriptions.remote.receivers(message);
     },
   };
 }
 
-function counts({ member }: Session, kind: SubscriptionKind, names: readonly Uint8Array[]): Reply {
-  return names.flatMap((name) => [name, member.subscriptions.count(kind, name)]);
+function counts(session: Session, kind: SubscriptionKind, names: readonly Uint8Array[]): Reply {
+  const { subscriptions } = session.member;
+  // Cluster clients add up what the master and its replicas answer.
+  const countOn = (name: Uint8Array): number =>
+    session.seesReplica
+      ? 0
+      : subscriptions.count(kind, name) + subscriptions.remote.count(kind, name);
+  return names.flatMap((name) => [name, countOn(name)]);
 }
 
 export const pubsubCommands: readonly SessionCommand[] = [
@@ -94,34 +101,34 @@ export const pubsubCommands: readonly SessionCommand[] = [
         name: "channels",
         arity: -2,
         usage: "[<pattern>]",
-        doc: "Return the channels that have subscribers on this member.",
+        doc: "Return the channels that have subscribers.",
         execute: ({ member }, [pattern]) => member.subscriptions.names("channels", pattern),
       },
       {
         name: "numsub",
         arity: -2,
         usage: "[<channel> ...]",
-        doc: "Return how many subscribers each channel has on this member, patterns aside.",
+        doc: "Return how many subscribers each channel has, patterns aside.",
         execute: (session, names) => counts(session, "channels", names),
       },
       {
         name: "numpat",
         arity: 2,
-        doc: "Return how many patterns have subscribers on this member.",
+        doc: "Return how many patterns have subscribers.",
         execute: ({ member }) => member.subscriptions.names("patterns").length,
       },
       {
         name: "shardchannels",
         arity: -2,
         usage: "[<pattern>]",
-        doc: "Return the shard channels that have subscribers on this member.",
+        doc: "Return the shard channels that have subscribers.",
         execute: ({ member }, [pattern]) => member.subscriptions.names("shardChannels", pattern),
       },
       {
         name: "shardnumsub",
         arity: -2,
         usage: "[<channel> ...]",
-        doc: "Return how many subscribers each shard channel has on this member.",
+        doc: "Return how many subscribers each shard channel has.",
         execute: (session, names) => counts(session, "shardChannels", names),
       },
     ],

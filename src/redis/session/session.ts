@@ -5,7 +5,7 @@ import type { Client, PasswordLogin } from "../../requests/index.ts";
 import { rangeOfKey } from "../commands/rights.ts";
 import type { ProtocolVersion } from "../protocol/reply-writer.ts";
 import { rangeOfSubscription } from "../pubsub/channel-rights.ts";
-import type { SubscriptionKind } from "../pubsub/subscriptions.ts";
+import type { SubscriptionKind } from "../pubsub/subscription-kinds.ts";
 import type { TrackedClient } from "../tracking/tracked-client.ts";
 import type { RedisMember } from "./member.ts";
 import type { QueuedCommands } from "./transaction.ts";
@@ -47,6 +47,8 @@ export class Session {
   libraryName = "";
   libraryVersion = "";
   replyMode: ReplyMode = "on";
+  /** It has sent READONLY to a follower, as cluster clients do to what they take for a replica. */
+  seesReplica = false;
   /** Since MULTI. */
   transaction: QueuedCommands | undefined;
   readonly watched: WatchedKeys;
@@ -147,6 +149,7 @@ export class Session {
     this.databaseIndex = 0;
     this.name = "";
     this.replyMode = "on";
+    this.seesReplica = false;
     this.transaction = undefined;
     this.watched.clear();
   }

@@ -918,6 +918,23 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 5, name: "ticket", jsonName: "ticket", property: "ticket", type: "uint64", repeated: false, asNumber: true },
     ],
   },
+  "quoratepb.RedisSubscribers": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "member", jsonName: "member", property: "member", type: "fixed64", repeated: false },
+      { number: 2, name: "sequence", jsonName: "sequence", property: "sequence", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "previous", jsonName: "previous", property: "previous", type: "uint64", repeated: false, asNumber: true },
+      { number: 4, name: "counts", jsonName: "counts", property: "counts", type: "quoratepb.RedisSubscriberCount", repeated: true },
+    ],
+  },
+  "quoratepb.RedisSubscriberCount": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "kind", jsonName: "kind", property: "kind", type: "uint32", repeated: false },
+      { number: 2, name: "name", jsonName: "name", property: "name", type: "bytes", repeated: false },
+      { number: 3, name: "count", jsonName: "count", property: "count", type: "uint32", repeated: false },
+    ],
+  },
   "quoratepb.RedisWatchedKey": {
     module: "storage",
     fields: [

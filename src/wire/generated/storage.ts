@@ -1098,6 +1098,164 @@ export const RedisPlace = {
   },
 };
 
+/** quoratepb.RedisSubscribers */
+export interface RedisSubscribers {
+  readonly member: bigint;
+  readonly sequence: number;
+  readonly previous: number;
+  readonly counts: readonly RedisSubscriberCount[];
+}
+
+const redisSubscribersFields: KnownFields = {
+  message: "RedisSubscribers",
+  names: {
+    1: "Member",
+    2: "Sequence",
+    3: "Previous",
+    4: "Counts",
+  },
+};
+
+export const RedisSubscribers = {
+  create(partial: Partial<RedisSubscribers> = {}): RedisSubscribers {
+    return {
+      member: partial.member ?? 0n,
+      sequence: partial.sequence ?? 0,
+      previous: partial.previous ?? 0,
+      counts: partial.counts ?? [],
+    };
+  },
+  encode(message: RedisSubscribers): Uint8Array {
+    sharedWriter.begin();
+    RedisSubscribers.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: RedisSubscribers, writer: Writer): void {
+    for (let i = message.counts.length - 1; i >= 0; i--) {
+      const mark = writer.mark();
+      RedisSubscriberCount.encodeTo(message.counts[i] as RedisSubscriberCount, writer);
+      writer.lengthSince(mark);
+      writer.tag(34);
+    }
+    if (message.previous !== 0) {
+      writer.uint64(message.previous);
+      writer.tag(24);
+    }
+    if (message.sequence !== 0) {
+      writer.uint64(message.sequence);
+      writer.tag(16);
+    }
+    if (message.member !== 0n) {
+      writer.fixed64(message.member);
+      writer.tag(9);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): RedisSubscribers {
+    return RedisSubscribers.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): RedisSubscribers {
+    let member: RedisSubscribers["member"] = 0n;
+    let sequence: RedisSubscribers["sequence"] = 0;
+    let previous: RedisSubscribers["previous"] = 0;
+    const counts: RedisSubscriberCount[] = [];
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 9:
+          member = reader.fixed64Big();
+          break;
+        case 16:
+          sequence = reader.uint64();
+          break;
+        case 24:
+          previous = reader.uint64();
+          break;
+        case 34: {
+          const outer = reader.enter();
+          counts.push(RedisSubscriberCount.decodeFrom(reader));
+          reader.leave(outer);
+          break;
+        }
+        default:
+          reader.unknown(tag, redisSubscribersFields);
+      }
+    }
+    return { member, sequence, previous, counts };
+  },
+};
+
+/** quoratepb.RedisSubscriberCount */
+export interface RedisSubscriberCount {
+  readonly kind: number;
+  readonly name: Uint8Array;
+  readonly count: number;
+}
+
+const redisSubscriberCountFields: KnownFields = {
+  message: "RedisSubscriberCount",
+  names: {
+    1: "Kind",
+    2: "Name",
+    3: "Count",
+  },
+};
+
+export const RedisSubscriberCount = {
+  create(partial: Partial<RedisSubscriberCount> = {}): RedisSubscriberCount {
+    return {
+      kind: partial.kind ?? 0,
+      name: partial.name ?? emptyBytes,
+      count: partial.count ?? 0,
+    };
+  },
+  encode(message: RedisSubscriberCount): Uint8Array {
+    sharedWriter.begin();
+    RedisSubscriberCount.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: RedisSubscriberCount, writer: Writer): void {
+    if (message.count !== 0) {
+      writer.uint64(message.count);
+      writer.tag(24);
+    }
+    if (message.name.length > 0) {
+      writer.bytes(message.name);
+      writer.tag(18);
+    }
+    if (message.kind !== 0) {
+      writer.uint64(message.kind);
+      writer.tag(8);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): RedisSubscriberCount {
+    return RedisSubscriberCount.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): RedisSubscriberCount {
+    let kind: RedisSubscriberCount["kind"] = 0;
+    let name: RedisSubscriberCount["name"] = emptyBytes;
+    let count: RedisSubscriberCount["count"] = 0;
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 8:
+          kind = reader.uint32();
+          break;
+        case 18:
+          name = reader.bytes();
+          break;
+        case 24:
+          count = reader.uint32();
+          break;
+        default:
+          reader.unknown(tag, redisSubscriberCountFields);
+      }
+    }
+    return { kind, name, count };
+  },
+};
+
 /** quoratepb.RedisWatchedKey */
 export interface RedisWatchedKey {
   readonly databaseIndex: number;

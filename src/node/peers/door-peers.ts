@@ -1,0 +1,37 @@
+// News between the front doors of members, about what is not in the log.
+
+import type { MemberId } from "../../base/index.ts";
+import type { PeerNetwork } from "../../peer/contract.ts";
+import type { DoorPeers } from "../handle.ts";
+import { forwardedCall } from "./forwarding.ts";
+
+const timeoutMs = 2_000;
+const taken = Uint8Array.of(1);
+const notTaken = Uint8Array.of(0);
+
+export class DoorExchange implements DoorPeers {
+  readonly own: MemberId;
+  listener: DoorPeers["listener"];
+  readonly #network: Pick<PeerNetwork, "links" | "request">;
+
+  constructor(own: MemberId, network: Pick<PeerNetwork, "links" | "request">) {
+    this.own = own;
+    this.#network = network;
+  }
+
+  connected(): MemberId[] {
+    return this.#network.links().flatMap(({ id, connected }) => (connected ? [id] : []));
+  }
+
+  async tell(to: MemberId, news: Uint8Array): Promise<boolean> {
+    const [answer] = await this.#network.request(to, forwardedCall.doorNews, news, timeoutMs);
+    return answer === taken[0];
+  }
+
+  answer(news: Uint8Array): Uint8Array {
+    if (this.listener === undefined) {
+      throw new Error("this member serves no Redis clients");
+    }
+    return this.listener(news) ? taken : notTaken;
+  }
+}

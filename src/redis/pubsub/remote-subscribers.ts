@@ -1,0 +1,102 @@
+// How many subscribers the other members have, as they tell it (subscriber-news.ts).
+
+import type { Clock, Timer } from "../../base/index.ts";
+import { RedisSubscribers } from "../../wire/index.ts";
+import { latin1 } from "../commands/arguments.ts";
+import type { Message } from "../data-access.ts";
+import { Glob } from "../glob.ts";
+import { newsIntervalMs } from "./subscriber-news.ts";
+import { type SubscriptionKind, subscriptionKinds } from "./subscription-kinds.ts";
+
+/** The subscribers of a member that is silent for so long are taken to be gone, milliseconds. */
+const silenceMsMax = 3 * newsIntervalMs;
+
+class MemberCounts {
+  sequence = 0;
+  timer: Timer | undefined;
+  /** By name, with a character for each byte. */
+  readonly counts = {
+    channels: new Map<string, number>(),
+    patterns: new Map<string, number>(),
+    shardChannels: new Map<string, number>(),
+  } as const satisfies Record<SubscriptionKind, unknown>;
+  readonly globs = new Map<string, Glob>();
+
+  set(kind: SubscriptionKind, name: Uint8Array, count: number): void {
+    const text = latin1(name);
+    if (count === 0) {
+      this.counts[kind].delete(text);
+    } else {
+      this.counts[kind].set(text, count);
+    }
+    if (kind === "patterns" && count === 0) {
+      this.globs.delete(text);
+    } else if (kind === "patterns" && !this.globs.has(text)) {
+      this.globs.set(text, new Glob(name));
+    }
+  }
+}
+
+export class RemoteSubscribers {
+  readonly #clock: Pick<Clock, "after">;
+  readonly #members = new Map<bigint, MemberCounts>();
+
+  constructor(clock: Pick<Clock, "after">) {
+    this.#clock = clock;
+  }
+
+  /** False when it does not follow what was heard last. Throws DecodeError. */
+  hear(bytes: Uint8Array): boolean {
+    const { member, sequence, previous, counts } = RedisSubscribers.decode(bytes);
+    const known = this.#members.get(member);
+    if (previous !== 0 && previous !== known?.sequence) {
+      return false;
+    }
+    known?.timer?.cancel();
+    const heard = previous === 0 || known === undefined ? new MemberCounts() : known;
+    heard.sequence = sequence;
+    heard.timer = this.#clock.after(silenceMsMax, () => this.#members.delete(member));
+    this.#members.set(member, heard);
+    for (const { kind, name, count } of counts) {
+      const named = subscriptionKinds[kind];
+      if (named !== undefined) {
+        heard.set(named, name, count);
+      }
+    }
+    return true;
+  }
+
+  stop(): void {
+    this.#members.forEach(({ timer }) => timer?.cancel());
+    this.#members.clear();
+  }
+
+  /** Some more than once. */
+  *names(kind: SubscriptionKind): Generator<string, void, undefined> {
+    for (const { counts } of this.#members.values()) {
+      yield* counts[kind].keys();
+    }
+  }
+
+  count(kind: SubscriptionKind, name: Uint8Array): number {
+    let count = 0;
+    for (const { counts } of this.#members.values()) {
+      count += counts[kind].get(latin1(name)) ?? 0;
+    }
+    return count;
+  }
+
+  /** How many of them a message would reach now. */
+  receivers({ channel, isSharded }: Message): number {
+    if (isSharded) {
+      return this.count("shardChannels", channel);
+    }
+    let count = this.count("channels", channel);
+    for (const { counts, globs } of this.#members.values()) {
+      for (const [text, glob] of globs) {
+        count += glob.matches(channel) ? (counts.patterns.get(text) as number) : 0;
+      }
+    }
+    return count;
+  }
+}

@@ -1,0 +1,139 @@
+// PUBLISH and PUBSUB count the subscribers of all members.
+
+import { Cluster } from "ioredis";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { SeededRng, toMemberId, utf8 } from "../../src/base/index.ts";
+import { RemoteSubscribers } from "../../src/redis/pubsub/remote-subscribers.ts";
+import { SubscriberNews } from "../../src/redis/pubsub/subscriber-news.ts";
+import { startTestCluster, type TestMember } from "../../src/testing/index.ts";
+import { chosenSeed } from "../support/seed.ts";
+import { Resp3Client } from "./resp3-client.ts";
+
+const portOf = ({ clientUrl }: TestMember): number => Number(new URL(clientUrl).port);
+
+async function clientOf(member: TestMember, ...subscriptions: string[]): Promise<Resp3Client> {
+  let confirm = (): void => undefined;
+  const client = await Resp3Client.connect(portOf(member), () => confirm());
+  onTestFinished(() => client.close());
+  for (const line of subscriptions) {
+    await new Promise<void>((resolve) => {
+      confirm = resolve;
+      client.ask(line, () => undefined);
+    });
+  }
+  return client;
+}
+
+describe("on three members", () => {
+  it("counts who comes and goes, also with a member that is killed or starts again", async () => {
+    await using cluster = await startTestCluster(3);
+    const [one, two, three] = cluster.members as [TestMember, TestMember, TestMember];
+    await clientOf(one, "SUBSCRIBE news");
+    const leaving = await clientOf(two, "SUBSCRIBE news", "PSUBSCRIBE n*", "SSUBSCRIBE part");
+    await clientOf(three, "SUBSCRIBE news", "SUBSCRIBE sports", "PSUBSCRIBE n*");
+    const asking = await clientOf(one);
+    const countOn = (client: Resp3Client) => expect.poll(() => client.send("PUBSUB NUMSUB news"));
+
+    await expect.poll(() => asking.send("PUBLISH news hello")).toBe(5);
+    await expect.poll(() => asking.send("SPUBLISH part hello")).toBe(1);
+    await countOn(asking).toEqual(["news", 3]);
+    expect(await asking.send("PUBSUB CHANNELS")).toEqual(["news", "sports"]);
+    expect(await asking.send("PUBSUB CHANNELS s*")).toEqual(["sports"]);
+    expect(await asking.send("PUBSUB NUMPAT")).toBe(1);
+    expect(await asking.send("PUBSUB SHARDCHANNELS")).toEqual(["part"]);
+    expect(await asking.send("INFO stats")).toContain("pubsub_channels:1\r\n");
+
+    leaving.close();
+    await countOn(asking).toEqual(["news", 2]);
+    expect(await asking.send("PUBSUB SHARDNUMSUB part")).toEqual(["part", 0]);
+    await three.kill();
+    await countOn(asking).toEqual(["news", 1]);
+    await three.start();
+    await countOn(await clientOf(three)).toEqual(["news", 1]);
+  });
+
+  it("counts each once for a cluster client, which adds up the answers of all", async () => {
+    await using cluster = await startTestCluster(3, { electionTimeoutMs: 3_000 });
+    const leader = await cluster.leader();
+    await Promise.all(cluster.members.map((member) => clientOf(member, "SUBSCRIBE news")));
+    for (const member of cluster.members) {
+      const asking = await clientOf(member);
+      await expect.poll(() => asking.send("PUBSUB NUMSUB news")).toEqual(["news", 3]);
+    }
+    const client = new Cluster([{ host: "127.0.0.1", port: portOf(leader) }]);
+    onTestFinished(() => client.disconnect());
+    await client.ping();
+    const answers = await Promise.all(client.nodes().map((node) => node.pubsub("NUMSUB", "news")));
+    expect(answers.map(([, count]) => Number(count)).toSorted((a, b) => a - b)).toEqual([0, 0, 3]);
+  });
+});
+
+const seed = chosenSeed();
+
+it(`comes to the right counts after lost and late calls, and restarts (SEED=${seed})`, async () => {
+  const rng = new SeededRng(seed);
+  let nowMs = 0;
+  const due = new Set<{ readonly atMs: number; readonly callback: () => void }>();
+  const after = (delayMs: number, callback: () => void) => {
+    const timer = { atMs: nowMs + delayMs, callback };
+    due.add(timer);
+    return { cancel: () => void due.delete(timer) };
+  };
+  const clock = { after, soon: (callback: () => void) => void after(0, callback) };
+  const pass = async (forMs: number): Promise<void> => {
+    for (const endMs = nowMs + forMs; nowMs < endMs; nowMs += 10) {
+      for (const timer of [...due].filter(({ atMs }) => atMs <= nowMs)) {
+        if (due.delete(timer)) {
+          timer.callback();
+        }
+      }
+      await Promise.resolve();
+    }
+  };
+  let remote = new RemoteSubscribers(clock);
+  let isFaulty = true;
+  let callBytesMax = 0;
+  const tell = (_to: unknown, bytes: Uint8Array): Promise<boolean> =>
+    new Promise((resolve, reject) => {
+      callBytesMax = Math.max(callBytesMax, bytes.length);
+      if (isFaulty && rng.below(10) === 0) {
+        after(50, () => reject(new Error("no answer")));
+        after(rng.below(2_000), () => rng.below(2) === 0 && remote.hear(bytes));
+      } else {
+        after(rng.below(30), () => resolve(remote.hear(bytes)));
+      }
+    });
+  const peers = {
+    own: toMemberId(1n),
+    listener: undefined,
+    connected: () => [toMemberId(2n)],
+    tell,
+  };
+  const channels = new Map<string, { sessions: { size: number } }>();
+  const audiences = { channels, patterns: new Map(), shardChannels: new Map() };
+  const news = new SubscriberNews(audiences, peers, clock);
+
+  for (let round = 0; round < 10; round++) {
+    isFaulty = true;
+    for (let step = 0; step < 20; step++) {
+      for (let left = rng.below(2) === 0 ? 5 : 3_000; left > 0; left--) {
+        const [name, size] = [`c${rng.below(8_000)}`, rng.below(4)];
+        if (size === 0) {
+          channels.delete(name);
+        } else {
+          channels.set(name, { sessions: { size } });
+        }
+        news.changed("channels", name);
+      }
+      remote = rng.below(15) === 0 ? new RemoteSubscribers(clock) : remote;
+      await pass(rng.below(200));
+    }
+    isFaulty = false;
+    await pass(5_000);
+    const counted = [...remote.names("channels")].map(
+      (name) => [name, { sessions: { size: remote.count("channels", utf8(name)) } }] as const,
+    );
+    expect(Object.fromEntries(counted)).toEqual(Object.fromEntries(channels));
+  }
+  expect(callBytesMax).toBeLessThan(32 * 1024);
+});
