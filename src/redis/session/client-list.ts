@@ -3,6 +3,7 @@
 import { fromUtf8 } from "../../base/index.ts";
 import { optionOf } from "../commands/arguments.ts";
 import { ErrorReply } from "../reply.ts";
+import { idsPerPrefix } from "./member.ts";
 import type { Session } from "./session.ts";
 
 const types = ["NORMAL", "MASTER", "REPLICA", "SLAVE", "PUBSUB"] as const;
@@ -43,7 +44,7 @@ export function describeClient(session: Session): string {
     ["id", session.id],
     ["addr", link.address],
     ["laddr", link.localAddress],
-    ["fd", session.id],
+    ["fd", session.id % idsPerPrefix],
     ["name", session.name],
     ["age", secondsSince(session.sinceMs)],
     ["idle", secondsSince(session.lastMs)],

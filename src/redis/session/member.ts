@@ -27,6 +27,13 @@ export interface RedisMemberParts {
   readonly registry: MetricsRegistry;
 }
 
+/**
+ * The ids of clients begin with digits of their member's id. Behind one address a client may name
+ * an id to another member than that which gave it, where it must not be somebody else's.
+ */
+const idPrefixes = 1_000_000n;
+export const idsPerPrefix = 1_000_000_000;
+
 /** Counted since the start, or since CONFIG RESETSTAT. */
 export class Statistics {
   connections = 0;
@@ -74,7 +81,7 @@ export class RedisMember {
   readonly slowLog: SlowLog;
   readonly latency = new LatencyMonitor();
   statistics = new Statistics();
-  #lastId = 0;
+  #lastId: number;
 
   constructor(
     { data, requests, clock, registry }: RedisMemberParts,
@@ -83,6 +90,7 @@ export class RedisMember {
     this.data = data;
     this.requests = requests;
     this.clock = clock;
+    this.#lastId = Number(requests.handle.status().memberId % idPrefixes) * idsPerPrefix;
     this.slowLog = new SlowLog(clock);
     this.settings = new Settings(requests.handle.data.limits);
     this.metrics = new CommandMetrics(registry, requests.slow);

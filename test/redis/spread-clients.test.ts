@@ -1,4 +1,4 @@
-// PUBLISH and PUBSUB count the subscribers of all members.
+// Clients that are spread over the members see one server: its subscribers, and its ids.
 
 import { Cluster } from "ioredis";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -50,6 +50,16 @@ describe("on three members", () => {
     await countOn(asking).toEqual(["news", 1]);
     await three.start();
     await countOn(await clientOf(three)).toEqual(["news", 1]);
+  });
+
+  it("takes the id of a client on another member for none of its own", async () => {
+    await using cluster = await startTestCluster(3);
+    const [one, two] = cluster.members as [TestMember, TestMember];
+    const id = String(await (await clientOf(one)).send("CLIENT ID"));
+    await clientOf(two);
+    const asking = await clientOf(two);
+    expect(await asking.send(`CLIENT TRACKING ON REDIRECT ${id}`)).toMatch(/does not exist/);
+    expect(await asking.send(`CLIENT KILL ID ${id}`)).toBe(0);
   });
 
   it("counts each once for a cluster client, which adds up the answers of all", async () => {
