@@ -65,7 +65,17 @@ export function drawSequence(rng: SeededRng): CommandLine[] {
     const line = template?.draw(rng, drawn) ?? ["PING"];
     lines.push(rng.below(30) === 0 ? spoiled(line, rng) : line);
   }
-  return [...lines, ...questionsOn(names)];
+  return [...withDefinedPositions(lines), ...questionsOn(names)];
+}
+
+/** C does not define which position a negative or infinite score is. */
+function withDefinedPositions(lines: readonly CommandLine[]): CommandLine[] {
+  const first = lines.findIndex(
+    ([name = "", ...args]) =>
+      /^Z(?:ADD|INCRBY|UNIONSTORE|INTERSTORE)$/.test(name) &&
+      args.some((arg) => /^-\d|inf$/.test(arg)),
+  );
+  return lines.filter(([name = ""], at) => first < 0 || at < first || !name.startsWith("GEO"));
 }
 
 /** One argument more or less. */
@@ -125,13 +135,20 @@ function eventsThere(pushed: readonly Answer[]): string[] {
   });
 }
 
-/** Commands that change a string in ways that a HyperLogLog does not survive. */
+/** Commands that change a HyperLogLog so that it does not survive, or see the estimate in it. */
 export const bytewise: ReadonlySet<string> = new Set([
   "append",
+  "bitcount",
   "bitfield",
+  "bitfield_ro",
   "bitop",
+  "bitpos",
+  "getbit",
+  "getrange",
+  "lcs",
   "setbit",
   "setrange",
+  "substr",
 ]);
 
 /** Redis notices a damaged HyperLogLog later, or believes the estimate that stands in it. */

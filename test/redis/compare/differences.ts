@@ -175,14 +175,10 @@ const wrongCall = /^-ERR (?:Unknown Redis command called|Wrong number of args ca
 const wrongSubcommand =
   /^-ERR (?:unknown subcommand|wrong number of .*\||.* not allowed from script)/;
 
-/** Where redis-server finds an infinite score, for which C defines no position. */
-const endlessLongitude = "$-179.99999731779098511";
-
 function isKnown(name: string, expected: Answer, actual: Answer): boolean {
   const [there, here] = [expected, actual].map((answer) => Number(String(answer).slice(1)));
   return (
     Math.abs((there as number) - (here as number)) <= (times[name] ?? -1) ||
-    (name === "geopos" && JSON.stringify(expected).includes(endlessLongitude)) ||
     (wrongCall.test(String(expected)) && wrongSubcommand.test(String(actual))) ||
     (isExtended([name]) && String(expected).startsWith("-ERR wrong number of arguments"))
   );
