@@ -9,7 +9,12 @@ import type { CommandKind } from "./command.ts";
 import { commands } from "./commands.ts";
 import { transactInParts, tryOnData } from "./data-operation.ts";
 import type { CommandDefinition } from "./definition.ts";
-import { boundedWorkLevel, checkLevelIsKnown, exactRightsLevel } from "./feature-level.ts";
+import {
+  boundedWorkLevel,
+  checkLevelIsKnown,
+  exactRightsLevel,
+  exactScriptsLevel,
+} from "./feature-level.ts";
 import type { AnyOperation, DataOperation, Operation } from "./operation.ts";
 import { tryOut } from "./recording-transaction.ts";
 import { UnknownCommandError } from "./unknown-command.ts";
@@ -87,6 +92,7 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
       const context = {
         clockAgeMs,
         isWorkBounded: features.value >= boundedWorkLevel,
+        areScriptsExact: features.value >= exactScriptsLevel,
         rights: features.value >= exactRightsLevel ? rights : undefined,
       };
       const { value, next } = transactInParts(

@@ -148,5 +148,6 @@ export function tryOnData(
 ): void {
   const guard = new GuardedTransaction(trial);
   const parts = new Parts(guard, noFailures, first);
-  operation.execute(guard, request, parts, { clockAgeMs: 0, isWorkBounded: true });
+  const context = { clockAgeMs: 0, isWorkBounded: true, areScriptsExact: true };
+  operation.execute(guard, request, parts, context);
 }

@@ -9,6 +9,8 @@
 //   2  a Redis command is bounded by the bytes and elements that it uses, too (types/work.ts), and
 //      a script by what Lua does within its instructions (redis/scripts/loop-counter.ts);
 //      rights are checked for each call of a script, and for the target of MOVE and COPY
+//   3  the libraries of Lua have integers of 64 bits (redis/scripts/long-integers.ts), and take
+//      their arguments as in Redis
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -22,8 +24,9 @@ export const leaseReadsLevel = 1;
 export const repeatedCommandsLevel = 1;
 export const boundedWorkLevel = 2;
 export const exactRightsLevel = 2;
+export const exactScriptsLevel = 3;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 2;
+export const newestFeatureLevel = 3;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

@@ -41,7 +41,6 @@ export type { ReplicatedParts } from "./definition.ts";
 export {
   FeatureLevel,
   featureLevelKey,
-  boundedWorkLevel,
   exactRightsLevel,
   leaseReadsLevel,
   newestFeatureLevel,

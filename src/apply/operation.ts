@@ -95,6 +95,8 @@ export interface OperationContext {
   readonly clockAgeMs: number;
   /** All members end a command whose steps are too many (types/work.ts). */
   readonly isWorkBounded: boolean;
+  /** `exactScriptsLevel` is in force. */
+  readonly areScriptsExact: boolean;
   /**
    * Of the caller, for keys that the request does not name. Undefined while authentication is off,
    * and below `exactRightsLevel`.

@@ -12,7 +12,7 @@ import {
   system,
 } from "../base/index.ts";
 import type { Caller, LeaseId, MemberId, MetricsRegistry, Revision, Timer } from "../base/index.ts";
-import { boundedWorkLevel, encodeOperation, operationsLevel } from "../apply/index.ts";
+import { encodeOperation, newestFeatureLevel, operationsLevel } from "../apply/index.ts";
 import type { RaftStatus } from "../raft/index.ts";
 import { makeBackup } from "./state/backup.ts";
 import { CatchUp } from "./loop/catch-up.ts";
@@ -279,7 +279,7 @@ export class QuorateNode implements NodeHandle {
     onPart?: OnPart,
   ): Promise<CommandResult> {
     const propose = (): Promise<CommandResult> => this.propose(kind, encoded, caller, onPart);
-    return this.#peers.features.use(operationsLevel, propose, boundedWorkLevel);
+    return this.#peers.features.use(operationsLevel, propose, newestFeatureLevel);
   }
 
   read<T>(caller: Caller, linearizable: boolean, read: (state: StateReader) => T): T | Promise<T> {

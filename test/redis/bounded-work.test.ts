@@ -26,7 +26,11 @@ function apply(world: CommandWorld, given: Partial<RedisTransaction>, isWorkBoun
   const { value, next } = transactInParts(
     world.store,
     (transaction, parts) =>
-      operation.execute(transaction, request, parts, { clockAgeMs: 0, isWorkBounded }),
+      operation.execute(transaction, request, parts, {
+        clockAgeMs: 0,
+        isWorkBounded,
+        areScriptsExact: isWorkBounded,
+      }),
     (failure) => operation.failed(request, failure, 0),
     { fault: (error) => expect.unreachable(String(error)) },
   );

@@ -2,11 +2,15 @@
 // goes on for longer.
 
 import { expect, it, onTestFinished } from "vitest";
+import { SeededRng } from "../../src/base/index.ts";
 import { startTestCluster } from "../../src/testing/index.ts";
 import { chosenSeed } from "../support/seed.ts";
-import { compareSequence, describeDifference } from "./compare/compare.ts";
+import { CommandWorld } from "./command-world.ts";
+import type { Answer } from "./compare/answers.ts";
+import { answerHere, compareSequence, describeDifference } from "./compare/compare.ts";
 import { Connection } from "./compare/connection.ts";
 import { compareDumps } from "./compare/dumps.ts";
+import { drawLuaCall, scriptOf } from "./compare/lua-calls.ts";
 import { compareOnMembers } from "./compare/on-members.ts";
 import { isRedisInstalled, RedisServer } from "./compare/redis-server.ts";
 
@@ -43,6 +47,21 @@ it.skipIf(!isInstalled)("answers so on any member, in transactions and in script
     expect(await compareOnMembers(server, members, seed), `seed ${seed}`).toBe(undefined);
     seed++;
   } while (performance.now() < untilMs);
+});
+
+it.skipIf(!isInstalled)("has the libraries for scripts that redis-server has", async () => {
+  await using server = await RedisServer.start();
+  const seed = chosenSeed();
+  const rng = new SeededRng(seed);
+  const world = new CommandWorld();
+  for (let round = 0; round < 100; round++) {
+    const calls = Array.from({ length: 200 }, () => drawLuaCall(rng));
+    const line = ["EVAL_RO", scriptOf(calls), "0"];
+    const [expected] = (await server.run([line])).answers as [Answer];
+    expect(expected).toHaveLength(calls.length);
+    const named = (answer: Answer) => calls.map((call, at) => `${call}: ${String(answer[at])}`);
+    expect(named(answerHere(world, line, 2)), `seed ${seed}`).toEqual(named(expected));
+  }
 });
 
 it.skipIf(!isInstalled)("reads what redis-server dumps, and the other way round", async () => {

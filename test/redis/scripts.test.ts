@@ -376,6 +376,7 @@ it("runs a script as it is after a trial run that missed its text", () => {
     return redisTransactionWith(engine).execute(on, request, parts, {
       clockAgeMs: 0,
       isWorkBounded: true,
+      areScriptsExact: true,
     }).replies;
   };
   const engine = new LuaEngine();

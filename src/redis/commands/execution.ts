@@ -43,6 +43,7 @@ export const usualSender: Sender = { isFull: false, streamNodeEntries: 0, lacksF
 /** As in `OperationContext`. */
 interface Limits {
   readonly isWorkBounded: boolean;
+  readonly areScriptsExact?: boolean;
   readonly rights?: KeyRights | undefined;
 }
 
@@ -74,13 +75,13 @@ export class Execution implements ScriptSurroundings {
     seed: number,
     engine: ScriptEngine,
     sender: Sender = usualSender,
-    { isWorkBounded, rights }: Limits = { isWorkBounded: true },
+    { isWorkBounded, areScriptsExact = true, rights }: Limits = { isWorkBounded: true },
   ) {
     this.rights = rights;
     this.#isWorkBounded = isWorkBounded;
     this.#keySpace = keySpace;
     this.nowMs = nowMs;
-    this.engine = engine;
+    this.engine = areScriptsExact ? engine : engine.earlier;
     this.#sender = sender;
     this.random = seededRandom(seed);
   }

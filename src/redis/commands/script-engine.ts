@@ -48,6 +48,8 @@ export interface ScriptHost {
 }
 
 export interface ScriptEngine {
+  /** Computes what members do that do not know feature level 3. */
+  readonly earlier: ScriptEngine;
   sha1Of(text: Uint8Array): string;
   /** Throws ErrorReply for a text that does not compile. */
   check(script: Script): void;

@@ -1,12 +1,13 @@
 // bit: operations on integers of 32 bits.
 
+import { numberArgument } from "./lua-arguments.ts";
 import { LuaError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { HostFunction, LuaState } from "./lua-state.ts";
 
 function operand(lua: LuaState, index: number): number {
   const type = lua.typeAt(index);
-  const value = lua.numberAt(index);
+  const value = numberArgument(lua, index, "bit");
   if (type !== luaTypes.number && (type !== luaTypes.string || Number.isNaN(value))) {
     throw new LuaError(`bad argument #${index} (number expected)`);
   }

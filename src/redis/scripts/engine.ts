@@ -81,9 +81,18 @@ export class LuaEngine implements ScriptEngine {
   #copiesBytes = 0;
   #run: Run | undefined;
   readonly #stepsMax: number;
+  readonly #isExact: boolean;
+  #earlier: ScriptEngine | undefined;
 
-  constructor(stepsMax: number = commonStepsMax) {
+  constructor(stepsMax: number = commonStepsMax, isExact = true) {
     this.#stepsMax = stepsMax;
+    this.#isExact = isExact;
+  }
+
+  /** An engine of its own, since what a library has computed while it was loaded is kept. */
+  get earlier(): ScriptEngine {
+    this.#earlier ??= new LuaEngine(this.#stepsMax, false);
+    return this.#earlier;
   }
 
   sha1Of(text: Uint8Array): string {
@@ -247,6 +256,7 @@ export class LuaEngine implements ScriptEngine {
 
   #open(): LuaState {
     const lua = new LuaState({
+      isExact: this.#isExact,
       stepsPerCall,
       onSteps: () => this.#count(stepsPerCall),
       onWork: (steps) => this.#count(steps),

@@ -1,5 +1,6 @@
 // All that scripts find beside the libraries of Lua itself.
 
+import { integerArgument, optionalInteger } from "./lua-arguments.ts";
 import { createHash } from "node:crypto";
 import { redisVersion } from "../session/version.ts";
 import { bitLibrary } from "./bit-library.ts";
@@ -132,15 +133,17 @@ function jsonLibrary(settingsOf: () => JsonSettings): Readonly<Record<string, Ho
   };
 }
 
-function optionalNumber(lua: LuaState, index: number, otherwise: number): number {
-  return lua.top < index ? otherwise : Math.trunc(lua.numberAt(index));
-}
-
 const packLibrary: Readonly<Record<string, HostFunction>> = {
   pack,
   unpack,
-  unpack_one: (lua) => unpackSome(lua, 1, optionalNumber(lua, 2, 0)),
-  unpack_limit: (lua) => unpackSome(lua, optionalNumber(lua, 2, 0), optionalNumber(lua, 3, 0)),
+  unpack_one: (lua) => unpackSome(lua, 1, optionalInteger(lua, 2, "unpack_one", 0)),
+  unpack_limit: (lua) => {
+    const limit = lua.isExact || lua.top >= 2 ? integerArgument(lua, 2, "unpack_limit") : 0;
+    const offset = optionalInteger(lua, 3, "unpack_limit", 0);
+    return lua.isExact && limit === 0 && offset === 0
+      ? unpack(lua)
+      : unpackSome(lua, limit, offset);
+  },
 };
 
 /**

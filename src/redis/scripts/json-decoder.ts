@@ -221,7 +221,8 @@ export class JsonDecoder {
     let from = start;
     for (;;) {
       const byte = bytes[this.#at];
-      if (byte === undefined || byte < 0x20) {
+      // cjson takes control characters as they are, though JSON forbids them.
+      if (byte === undefined || byte < (this.#lua.isExact ? 1 : 0x20)) {
         this.#at = start - 1;
         this.#fail("value", byte === undefined ? "unexpected end of string" : "invalid token");
       } else if (byte === quote) {

@@ -2,6 +2,7 @@
 // may do much is replaced by one that charges for it and then calls it. A step stands for some 10
 // nanoseconds.
 
+import { withLongIntegers } from "./long-integers.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { HostFunction, LuaState } from "./lua-state.ts";
 
@@ -80,11 +81,14 @@ export function countLibraries(lua: LuaState, onSteps: OnSteps, runOf: () => unk
   for (const [library, functions] of Object.entries(costs)) {
     lua.pushGlobal(library);
     for (const [name, [before, after]] of Object.entries(functions)) {
-      replace(lua, name, (body) => (state) => {
-        onSteps(before(state));
-        const results = body(state);
-        onSteps(after(state));
-        return results;
+      replace(lua, name, (own) => {
+        const body = (lua.isExact ? withLongIntegers[name]?.(own) : undefined) ?? own;
+        return (state) => {
+          onSteps(before(state));
+          const results = body(state);
+          onSteps(after(state));
+          return results;
+        };
       });
     }
     lua.pop();

@@ -19,7 +19,7 @@ const longJump = Number.POSITIVE_INFINITY;
 type LuaFunction =
   | `luaopen_${"base" | "debug" | "math" | "string" | "table"}`
   | `lua_${"call" | "checkstack" | "concat" | "createtable" | "error" | "gettable"}`
-  | `lua_${"insert" | "newstate"}`
+  | `lua_${"insert" | "isnumber" | "newstate"}`
   | `lua_${"next" | "pcall" | "pushcclosure"}`
   | `lua_${"pushlstring" | "pushvalue" | "rawget" | "rawgeti"}`
   | `lua_${"objlen" | "rawset" | "rawseti" | "remove" | "replace" | "sethook" | "settop"}`

@@ -15,6 +15,7 @@ import { LuaError } from "./lua-error.ts";
 import { type HeapCopy, LuaHeap } from "./lua-heap.ts";
 import * as layout from "./lua-layout.ts";
 import { copyValue, elementAt, hasFields, isMarked } from "./lua-tables.ts";
+import type { StateOptions } from "./state-options.ts";
 import { asWasmFunction } from "./web-assembly.ts";
 
 const { luaTypes } = layout;
@@ -43,16 +44,8 @@ export interface StateCopy {
   readonly otherHeap: Uint8Array;
 }
 
-export interface StateHooks {
-  /** Called after each `stepsPerCall` instructions. May throw, as may `onFull`. */
-  readonly onSteps: () => void;
-  readonly stepsPerCall: number;
-  readonly onFull: () => never;
-  /** Told of work that is no instruction, as so many of them. May throw. */
-  readonly onWork: (steps: number) => void;
-}
-
 export class LuaState {
+  readonly isExact: boolean;
   readonly loops: LoopCounter;
   readonly #code: LuaCode;
   readonly #heap: LuaHeap;
@@ -67,7 +60,8 @@ export class LuaState {
   /** The thread that runs: coroutines have their own. */
   #thread: number;
 
-  constructor({ onSteps, stepsPerCall, onFull, onWork }: StateHooks) {
+  constructor({ isExact, onSteps, stepsPerCall, onFull, onWork }: StateOptions) {
+    this.isExact = isExact;
     const code = instantiateLua(
       () => onWork(stepsPerError),
       (to, from, length) => {
@@ -217,6 +211,11 @@ export class LuaState {
     const at = this.#at(index);
     const isValue = at < (words[(this.#thread + layout.topAt) >> 2] as number);
     return isValue ? (words[(at + layout.typeOffset) >> 2] as number) : -1;
+  }
+
+  /** Also for a string that reads as one. */
+  isNumberAt(index: number): boolean {
+    return this.#code.lua_isnumber(this.#thread, index) !== 0;
   }
 
   numberAt(index: number): number {

@@ -1,5 +1,6 @@
 // redis: what scripts call to execute commands, and what belongs to it.
 
+import { numberArgument } from "./lua-arguments.ts";
 import { doubleBytes, floatOf, latin1 } from "../commands/arguments.ts";
 import type { LibraryFunction, ScriptHost } from "../commands/script-engine.ts";
 import { seededRandom } from "../commands/seeded-random.ts";
@@ -189,7 +190,8 @@ export const redisLibrary: Readonly<Record<string, RunFunction>> = {
 /** math.random: a fraction, or an integer from 1 or the first argument to the last one. */
 function random(lua: LuaState, run: Run): number {
   const count = lua.top;
-  const [low, high] = count < 2 ? [1, lua.numberAt(1)] : [lua.numberAt(1), lua.numberAt(2)];
+  const bound = (index: number): number => numberArgument(lua, index, "random");
+  const [low, high] = count === 0 ? [0, 0] : count === 1 ? [1, bound(1)] : [bound(1), bound(2)];
   const fraction = run.random();
   if (count === 0) {
     lua.pushNumber(fraction);

@@ -1,5 +1,6 @@
 // string.find, match, gmatch, gsub and rep: those whose work may grow without bound.
 
+import { integerArgument, isLeftOut, numberArgument, optionalInteger } from "./lua-arguments.ts";
 import { utf8 } from "../../base/index.ts";
 import { ByteOutput } from "./byte-output.ts";
 import { LuaError } from "./lua-error.ts";
@@ -29,8 +30,8 @@ function stringArgument(lua: LuaState, index: number, name: string): Uint8Array 
 }
 
 /** Where to begin, counted from 0. */
-function startOf(lua: LuaState, index: number, length: number): number {
-  const given = lua.top < index ? 1 : Math.trunc(lua.numberAt(index));
+function startOf(lua: LuaState, callee: string, length: number): number {
+  const given = optionalInteger(lua, 3, callee, 1);
   const start = given < 0 ? given + length : given - 1;
   return Math.min(Math.max(start, 0), length);
 }
@@ -84,7 +85,7 @@ function search(name: "find" | "match", onSteps: OnSteps): HostFunction {
   return (lua) => {
     const text = stringArgument(lua, 1, name);
     const pattern = stringArgument(lua, 2, name);
-    const start = startOf(lua, 3, text.length);
+    const start = startOf(lua, name, text.length);
     const isPlain =
       name === "find" &&
       ((lua.top >= 4 && lua.booleanAt(4)) || !pattern.some((byte) => specials.has(byte)));
@@ -200,7 +201,8 @@ function substitute(onSteps: OnSteps): HostFunction {
     const text = stringArgument(lua, 1, "gsub");
     const pattern = stringArgument(lua, 2, "gsub");
     const isAnchored = pattern[0] === caret;
-    const limit = lua.top < 4 ? Number.POSITIVE_INFINITY : lua.numberAt(4);
+    const given = isLeftOut(lua, 4) ? Number.POSITIVE_INFINITY : numberArgument(lua, 4, "gsub");
+    const limit = lua.isExact ? Math.trunc(given) : given;
     if (lua.top < 3 || [luaTypes.nil, luaTypes.boolean].some((type) => type === lua.typeAt(3))) {
       throw new LuaError("bad argument #3 to 'gsub' (string/function/table expected)");
     }
@@ -238,7 +240,7 @@ function substitute(onSteps: OnSteps): HostFunction {
 function repeat(lengthMax: number, onSteps: OnSteps): HostFunction {
   return (lua) => {
     const text = stringArgument(lua, 1, "rep");
-    const count = Math.max(0, Math.trunc(lua.numberAt(2)) || 0);
+    const count = Math.max(0, integerArgument(lua, 2, "rep") || 0);
     const length = text.length * count;
     if (length > lengthMax) {
       throw new LuaError("resulting string too large");

@@ -1,5 +1,6 @@
 // struct: numbers and strings in fixed layouts, as C has them on 64-bit machines.
 
+import { isLeftOut } from "./lua-arguments.ts";
 import { latin1 } from "../commands/arguments.ts";
 import { ByteOutput } from "./byte-output.ts";
 import { LuaError } from "./lua-error.ts";
@@ -68,11 +69,20 @@ function paddingOf({ kind, size, alignment }: Item, at: number): number {
   return size === 0 || kind === "c" ? 0 : (multiple - (at & (multiple - 1))) & (multiple - 1);
 }
 
+function isNumber(lua: LuaState, index: number): boolean {
+  return lua.isExact ? lua.isNumberAt(index) : lua.typeAt(index) === luaTypes.number;
+}
+
 function numberOf(lua: LuaState, index: number): number {
-  if (lua.typeAt(index) !== luaTypes.number) {
+  if (!isNumber(lua, index)) {
     throw new LuaError(`bad argument #${index} (number expected)`);
   }
   return lua.numberAt(index);
+}
+
+/** A position or a length. */
+function countOf(lua: LuaState, index: number): number {
+  return lua.isExact ? Math.trunc(numberOf(lua, index)) : numberOf(lua, index);
 }
 
 function bytesOf(lua: LuaState, index: number): Uint8Array {
@@ -124,7 +134,7 @@ function unpack(lua: LuaState): number {
   const items = itemsOf(latin1(bytesOf(lua, 1)));
   const bytes = bytesOf(lua, 2);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  let at = (lua.top < 3 ? 1 : numberOf(lua, 3)) - 1;
+  let at = (isLeftOut(lua, 3) ? 1 : countOf(lua, 3)) - 1;
   if (!(at >= 0)) {
     throw new LuaError("bad argument #3 to 'unpack' (offset must be 1 or greater)");
   }
@@ -132,7 +142,7 @@ function unpack(lua: LuaState): number {
   const take = (size: number): number => {
     const start = at;
     at += size;
-    if (at > bytes.length) {
+    if (at > bytes.length || (lua.isExact && !(size >= 0))) {
       throw new LuaError("bad argument #2 to 'unpack' (data string too short)");
     }
     return start;
@@ -145,10 +155,10 @@ function unpack(lua: LuaState): number {
       throw new LuaError("too many results");
     }
     if (kind === "c" && size === 0) {
-      if (count === 0 || lua.typeAt(-1) !== luaTypes.number) {
+      if (count === 0 || !isNumber(lua, -1)) {
         throw new LuaError("format 'c0' needs a previous size");
       }
-      size = lua.numberAt(-1);
+      size = countOf(lua, -1);
       lua.pop();
       count--;
     } else if (kind === "s") {

@@ -1,0 +1,12 @@
+// What a state of Lua is made with.
+
+export interface StateOptions {
+  /** False for the libraries as they are below feature level 3, faults included. */
+  readonly isExact: boolean;
+  /** Called after each `stepsPerCall` instructions. May throw, as may `onFull`. */
+  readonly onSteps: () => void;
+  readonly stepsPerCall: number;
+  readonly onFull: () => never;
+  /** Told of work that is no instruction, as so many of them. May throw. */
+  readonly onWork: (steps: number) => void;
+}
