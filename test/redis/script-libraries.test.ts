@@ -46,6 +46,13 @@ it.each([
   ["(string.gsub('aa', 'a', 'b', nil))", "bb", "aa"],
   ["cjson.decode('\"a\\tb\"')", "a\tb", "failed"],
   ["bit.bor('x', 1)", "failed", 1],
+  [
+    "redis.call('RPUSH', 'l', 1) and redis.call('MEMORY', 'USAGE', 'l', 'SAMPLES', 0)",
+    113,
+    "failed",
+  ],
+  ["redis.call('MEMORY', 'USAGE', 'nothing')", null, "failed"],
+  ["redis.call('MEMORY', 'PURGE')", "failed", "failed"],
 ])("%s", (call, exact, earlier) => {
   const script = `local ok, value = pcall(function() return ${call} end) if ok then return value end return 'failed'`;
   const world = new CommandWorld();

@@ -54,6 +54,7 @@ export class Execution implements ScriptSurroundings {
   readonly commands: ReadonlyMap<string, Command> = commands;
   readonly nowMs: number;
   readonly engine: ScriptEngine;
+  readonly areScriptsExact: boolean;
   readonly rights: KeyRights | undefined;
   readonly #sender: Sender;
   readonly #keySpace: KeySpace;
@@ -81,6 +82,7 @@ export class Execution implements ScriptSurroundings {
     this.#isWorkBounded = isWorkBounded;
     this.#keySpace = keySpace;
     this.nowMs = nowMs;
+    this.areScriptsExact = areScriptsExact;
     this.engine = areScriptsExact ? engine : engine.earlier;
     this.#sender = sender;
     this.random = seededRandom(seed);

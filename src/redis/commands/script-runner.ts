@@ -4,9 +4,17 @@ import { emptyBytes, totalLength, utf8 } from "../../base/index.ts";
 import type { Work } from "../../types/index.ts";
 import type { RedisMessage } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
-import { integerOf, latin1, notAnInteger, parseInteger } from "./arguments.ts";
+import {
+  integerOf,
+  latin1,
+  notAnInteger,
+  optionOf,
+  parseInteger,
+  syntaxError,
+} from "./arguments.ts";
 import type { CalledCommands } from "./called-commands.ts";
 import type { Command } from "./command.ts";
+import { estimateOf } from "./memory-usage.ts";
 import { numberedKeysAt } from "./numbered-keys.ts";
 import { type KeyRights, rangeOfChannel, rangesOfKeys, refusalOf } from "./rights.ts";
 import type { ScriptEngine, ScriptHost } from "./script-engine.ts";
@@ -54,6 +62,8 @@ const others = new Set(
 /** What scripts share with the commands before and after them. */
 export interface ScriptSurroundings {
   readonly engine: ScriptEngine;
+  /** Whether all members know feature level 3. */
+  readonly areScriptsExact: boolean;
   readonly nowMs: number;
   readonly random: () => number;
   readonly work: Work;
@@ -134,6 +144,8 @@ interface OwnEntry {
   readonly parameters: number;
   /** Those that may be left out. */
   readonly optional?: number;
+  /** For one of `others`, of which scripts may call a part. */
+  readonly isAllowed?: (surroundings: ScriptSurroundings, args: readonly Uint8Array[]) => boolean;
   readonly execute: OwnCommand;
 }
 
@@ -262,7 +274,7 @@ class ScriptCalls implements ScriptHost {
 
   #callOwn(name: string, args: readonly Uint8Array[]): Reply {
     const own = ownCommands.get(name);
-    if (own === undefined) {
+    if (own === undefined || own.isAllowed?.(this.surroundings, args) === false) {
       return others.has(name) ? this.#reject(name, notAllowed) : this.#reject(undefined, unknown);
     }
     const missing = own.parameters - args.length;
@@ -304,8 +316,23 @@ function publish(isSharded: boolean): OwnCommand {
   };
 }
 
+const memoryUsage: OwnEntry = {
+  parameters: 4,
+  optional: 2,
+  isAllowed: ({ areScriptsExact }, [name]) => areScriptsExact && optionOf(name) === "USAGE",
+  execute(calls, [, key = emptyBytes, ...options]) {
+    const type = options.length === 1 ? new ErrorReply(syntaxError) : calls.call("type", [key]);
+    if (type instanceof ErrorReply) {
+      return type;
+    }
+    const estimate = estimateOf(key, type);
+    return estimate === undefined ? null : estimate.bytesOf(calls.call(estimate.counter, [key]));
+  },
+};
+
 const ownCommands: ReadonlyMap<string, OwnEntry> = new Map<string, OwnEntry>([
   ["echo", { parameters: 1, execute: (_, [text]) => text as Uint8Array }],
+  ["memory", memoryUsage],
   ["ping", { parameters: 1, optional: 1, execute: (_, [text]) => text ?? "PONG" }],
   ["publish", { parameters: 2, execute: publish(false) }],
   ["spublish", { parameters: 2, execute: publish(true) }],

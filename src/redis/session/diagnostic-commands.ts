@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { fromUtf8, utf8 } from "../../base/index.ts";
 import { parseDouble, syntaxError } from "../commands/arguments.ts";
+import { estimateOf } from "../commands/memory-usage.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../reply.ts";
 import { type Answer, container, type SessionCommand, type Subcommand } from "./command.ts";
 import type { Session } from "./session.ts";
@@ -12,18 +13,6 @@ function nothing(name: string, answer: Reply, arity = -2): Subcommand {
   return { name, arity, doc: "Accepted, with nothing to do or tell.", execute: () => answer };
 }
 
-/** For how many elements a type has, and what each takes about, bytes. */
-const sizeOfType: Readonly<Record<string, readonly [counter: string, bytesEach: number]>> = {
-  string: ["strlen", 1],
-  list: ["llen", 64],
-  set: ["scard", 64],
-  hash: ["hlen", 128],
-  zset: ["zcard", 80],
-  stream: ["xlen", 128],
-};
-const keyOverheadBytes = 48;
-
-/** An estimate: elements are counted, not read. */
 async function usage(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
   const { databaseIndex, member, caller } = session;
   const [key = new Uint8Array(0)] = args;
@@ -32,12 +21,8 @@ async function usage(session: Session, args: readonly Uint8Array[]): Promise<Ans
   }
   const ask = async (name: string): Promise<Reply> =>
     (await member.data.run(caller, [{ databaseIndex, name, args: [key] }]))[0] ?? null;
-  const type = await ask("type");
-  const [counter, bytesEach] = (typeof type === "string" && sizeOfType[type]) || ["", 0];
-  if (counter === "") {
-    return null;
-  }
-  return keyOverheadBytes + key.length + bytesEach * Number(await ask(counter));
+  const estimate = estimateOf(key, await ask("type"));
+  return estimate === undefined ? null : estimate.bytesOf(await ask(estimate.counter));
 }
 
 async function pauseConnection([seconds = new Uint8Array(0)]: readonly Uint8Array[]) {

@@ -52,6 +52,7 @@ const memory: Section = async ({ member, caller }) => {
     ["used_memory_rss_human", human(rssBytes)],
     ["used_memory_peak", sizeInUseBytes],
     ["used_memory_peak_human", human(sizeInUseBytes)],
+    ["used_memory_peak_perc", "100.00%"],
     ["used_memory_dataset", sizeInUseBytes],
     ["number_of_cached_scripts", typeof scripts === "number" ? scripts : 0],
     ["maxmemory", limits.bytesMax],
