@@ -10,7 +10,8 @@
 //      a script by what Lua does within its instructions (redis/scripts/loop-counter.ts);
 //      rights are checked for each call of a script, and for the target of MOVE and COPY
 //   3  the libraries of Lua have integers of 64 bits (redis/scripts/long-integers.ts), and take
-//      their arguments as in Redis; scripts may call MEMORY USAGE
+//      their arguments as in Redis; scripts may call MEMORY USAGE, and get a small hash from
+//      HSCAN in its order
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 

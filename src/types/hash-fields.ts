@@ -176,9 +176,14 @@ export class HashFields {
     this.#collection.visit(show, wantsValues, Number.MAX_SAFE_INTEGER, fieldStart, fieldEnd);
   }
 
-  /** About `limit` fields from a cursor on, 0 for the first; see `scanScattered`. */
-  scan(cursor: number, limit: number): ScannedFields {
-    const { cursor: next, rows } = scanScattered(this.#collection, fieldTag, cursor, limit);
+  /**
+   * About `limit` fields from a cursor on, 0 for the first; see `scanScattered`. If these are all,
+   * `keepsOrder` has them in the order in which they came.
+   */
+  scan(cursor: number, limit: number, keepsOrder: boolean): ScannedFields {
+    const { cursor: next, rows: found } = scanScattered(this.#collection, fieldTag, cursor, limit);
+    const isOrdered = keepsOrder && cursor === 0 && next === 0 && found.length <= orderedMax;
+    const rows = isOrdered ? found.toSorted((a, b) => orderIn(a.value) - orderIn(b.value)) : found;
     const fields = rows.map(({ key, value }) => this.#living(scatteredName(key), decode(value)));
     return { cursor: next, fields: fields.filter((field) => field !== undefined) };
   }

@@ -8,6 +8,7 @@ it("sets, reads and deletes fields, and keeps their order in a small hash", () =
   expect(world.run("HSET user age 26 city x")).toBe(1);
   expect(world.reply("HGETALL user")).toBeInstanceOf(MapReply);
   expect(world.run("HKEYS user")).toEqual(["name", "email", "age", "city"]);
+  expect(world.run("HSCAN user 0 NOVALUES")).toEqual(["0", ["name", "email", "age", "city"]]);
   expect(world.run("HVALS user")).toEqual(["Manish", "m@example.com", "26", "x"]);
   expect(world.run("HMGET user name none")).toEqual(["Manish", null]);
   expect([world.run("HSETNX user name y"), world.run("HSETNX user new y")]).toEqual([0, 1]);

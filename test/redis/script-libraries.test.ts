@@ -52,6 +52,11 @@ it.each([
     "failed",
   ],
   ["redis.call('MEMORY', 'USAGE', 'nothing')", null, "failed"],
+  [
+    "redis.call('HSET', 'h', 'a', 1, 'b', 2, 'c', 3) and redis.call('HSCAN', 'h', 0)[2][1]",
+    "a",
+    "c",
+  ],
   ["redis.call('MEMORY', 'PURGE')", "failed", "failed"],
 ])("%s", (call, exact, earlier) => {
   const script = `local ok, value = pcall(function() return ${call} end) if ok then return value end return 'failed'`;

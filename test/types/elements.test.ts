@@ -101,12 +101,12 @@ it("returns what stays during a scan exactly once, whatever else is changed mean
     });
   const scanSet = (cursor: number) =>
     world.read((database) => {
-      const scanned = new SetMembers(database.collection(key, "set")).scan(cursor, 20);
+      const scanned = new SetMembers(database.collection(key, "set")).scan(cursor, 20, true);
       return { cursor: scanned.cursor, names: scanned.members };
     });
   const scanHash = (cursor: number) =>
     world.read((database) => {
-      const scanned = database.hash(other).scan(cursor, 20);
+      const scanned = database.hash(other).scan(cursor, 20, true);
       return { cursor: scanned.cursor, names: scanned.fields.map(({ field }) => field) };
     });
   add(staying);

@@ -25,7 +25,9 @@ function hscan(context: CommandContext, args: Args): Reply {
   }
   const { options, hasFlag: isNamesOnly } = takeFlag(rest, "NOVALUES");
   const { limit, matches } = parseScanOptions(options, context.work);
-  const { cursor: next, fields } = hash.scan(Number(cursor), limit);
+  // What a script does may depend on the order.
+  const keepsOrder = !context.isInScript || context.scripts.areScriptsExact;
+  const { cursor: next, fields } = hash.scan(Number(cursor), limit, keepsOrder);
   const found = fields.filter(({ field }) => matches(field));
   return [
     utf8(String(next)),
