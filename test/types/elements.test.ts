@@ -101,7 +101,7 @@ it("returns what stays during a scan exactly once, whatever else is changed mean
     });
   const scanSet = (cursor: number) =>
     world.read((database) => {
-      const scanned = new SetMembers(database.collection(key, "set")).scan(cursor, 20, true);
+      const scanned = new SetMembers(database.collection(key, "set")).scan(cursor, 20);
       return { cursor: scanned.cursor, names: scanned.members };
     });
   const scanHash = (cursor: number) =>
