@@ -1,7 +1,7 @@
 // When a member answers linearizable reads without asking anybody.
 
 import { expect, it } from "vitest";
-import { type FeatureLevel, leaseReadsLevel } from "../../src/apply/index.ts";
+import { type FeatureLevel, leaseReadsLevel, newestFeatureLevel } from "../../src/apply/index.ts";
 import { type LogIndex, system } from "../../src/base/index.ts";
 import { CurrentReads, type CurrentReadsNode } from "../../src/node/loop/current-reads.ts";
 import { doNothing, type SimMember } from "../sim/member.ts";
@@ -28,7 +28,7 @@ it("does not while others vote and leases are off", async () => {
   const cluster = await VirtualCluster.start(3);
   cluster.leader.process?.run(() => void cluster.leader.node?.execute(doNothing, undefined));
   await cluster.run(2_000);
-  expect(cluster.leader.featureLevel).toBe(2);
+  expect(cluster.leader.featureLevel).toBe(newestFeatureLevel);
   expect(answersAtOnce(cluster.leader)).toBe(false);
 });
 
