@@ -10,7 +10,7 @@ import { DataLimits } from "./state/data-limits.ts";
 import { EvictedRoom } from "./state/evicted-room.ts";
 import { DataService, type DataServiceParts } from "./state/data-service.ts";
 import { KeyReads } from "./state/key-reads.ts";
-import { DoorExchange } from "./peers/door-peers.ts";
+import { DoorExchange } from "./peers/door-exchange.ts";
 import { Introductions } from "./peers/introductions.ts";
 import { FeatureAgreement } from "./duties/feature-agreement.ts";
 import { newestFeatureLevel } from "../apply/index.ts";

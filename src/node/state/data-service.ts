@@ -22,7 +22,7 @@ import type { KeyRange } from "../../mvcc/contract.ts";
 import { commonDatabase, type DataReader } from "../../types/index.ts";
 import { reserveBytesOf } from "../duties/eviction.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
-import type { DoorExchange } from "../peers/door-peers.ts";
+import type { DoorExchange } from "../peers/door-exchange.ts";
 import { forwardedCall } from "../peers/forwarding.ts";
 import type { DataUpkeep } from "../duties/data-upkeep.ts";
 import type { CommandKind, CommandResult, DataHandle, DataResult } from "../handle.ts";

@@ -62,7 +62,7 @@ const others = new Set(
 /** What scripts share with the commands before and after them. */
 export interface ScriptSurroundings {
   readonly engine: ScriptEngine;
-  /** Whether all members know feature level 3. */
+  /** Whether feature level 3 is in force. */
   readonly areScriptsExact: boolean;
   readonly nowMs: number;
   readonly random: () => number;

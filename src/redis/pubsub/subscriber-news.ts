@@ -39,7 +39,7 @@ export class SubscriberNews {
   readonly #peers: DoorPeers;
   readonly #clock: Pick<Clock, "after" | "soon">;
   readonly #receivers = new Map<MemberId, Receiver>();
-  /** No number is used twice, so that a call that comes late fits nowhere. */
+  /** No number is used twice, so the call after one that came late is refused, and all is sent. */
   #sequence = 0;
   #isDue = false;
   #timer: Timer | undefined;

@@ -1,6 +1,5 @@
 // All that scripts find beside the libraries of Lua itself.
 
-import { integerArgument, optionalInteger } from "./lua-arguments.ts";
 import { createHash } from "node:crypto";
 import { redisVersion } from "../session/version.ts";
 import { bitLibrary } from "./bit-library.ts";
@@ -8,6 +7,7 @@ import { register } from "./function-registration.ts";
 import { JsonDecoder } from "./json-decoder.ts";
 import { JsonEncoder, type JsonSettings, jsonSettings } from "./json-encoder.ts";
 import { charged } from "./library-costs.ts";
+import { integerArgument, optionalInteger } from "./lua-arguments.ts";
 import { heapBytesMax } from "./lua-heap.ts";
 import { LuaError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";

@@ -1,10 +1,10 @@
 // redis: what scripts call to execute commands, and what belongs to it.
 
-import { numberArgument } from "./lua-arguments.ts";
 import { doubleBytes, floatOf, latin1 } from "../commands/arguments.ts";
 import type { LibraryFunction, ScriptHost } from "../commands/script-engine.ts";
 import { seededRandom } from "../commands/seeded-random.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
+import { numberArgument } from "./lua-arguments.ts";
 import { LuaError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { HostFunction, LuaState } from "./lua-state.ts";

@@ -1,8 +1,8 @@
 // string.find, match, gmatch, gsub and rep: those whose work may grow without bound.
 
-import { integerArgument, isLeftOut, numberArgument, optionalInteger } from "./lua-arguments.ts";
 import { utf8 } from "../../base/index.ts";
 import { ByteOutput } from "./byte-output.ts";
+import { integerArgument, isLeftOut, numberArgument, optionalInteger } from "./lua-arguments.ts";
 import { LuaError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { HostFunction, LuaState } from "./lua-state.ts";

@@ -1,8 +1,8 @@
 // struct: numbers and strings in fixed layouts, as C has them on 64-bit machines.
 
-import { isLeftOut } from "./lua-arguments.ts";
 import { latin1 } from "../commands/arguments.ts";
 import { ByteOutput } from "./byte-output.ts";
+import { isLeftOut } from "./lua-arguments.ts";
 import { LuaError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { HostFunction, LuaState } from "./lua-state.ts";
