@@ -3,7 +3,7 @@
 import { type Caller, type Clock, greatestOf, system } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
 import { GatheredWrites } from "../requests/index.ts";
-import { commonDatabase, KeySpace, KnownPlaces } from "../types/index.ts";
+import { commonDatabase, hashOf, KeySpace, KnownPlaces } from "../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../wire/index.ts";
 import { makeCasSeparation } from "./cas-separation.ts";
 import { isRead, needsWrite, read } from "./commands/execution.ts";
@@ -13,7 +13,7 @@ import { memcachedTransaction } from "./commands/transaction.ts";
 import type { DataAccess, StoredItem } from "./data-access.ts";
 import { notPermitted, outOfMemory, refusalOf, refusalOfCode } from "./refusals.ts";
 
-const { SET, ADD, REPLACE, APPEND, PREPEND } = MemcachedCommandAction;
+const { GET, SET, ADD, REPLACE, APPEND, PREPEND } = MemcachedCommandAction;
 const storing: ReadonlySet<number> = new Set([SET, ADD, REPLACE, APPEND, PREPEND]);
 
 export class MemberData implements DataAccess {
@@ -159,6 +159,12 @@ export class MemberData implements DataAccess {
       for (const result of results) {
         if (result instanceof Item && result.cas === 0) {
           result.cas = revision;
+        }
+      }
+      // What is read between writes must not be evicted either.
+      for (const { action, key } of commands) {
+        if (action === GET) {
+          this.#handle.data.noteRead(hashOf(key));
         }
       }
       return results;

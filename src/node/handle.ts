@@ -209,6 +209,10 @@ export interface DataHandle {
   ): Promise<CommandResult | ErrorResult>;
   /** To be told of the hash of each key that a client reads: what is read is not evicted. */
   readonly noteRead: (hash: number) => void;
+  /** And of each key that a client's write uses. */
+  noteWrite(hash: number): void;
+  /** Since a client of this member has used the key of that hash, or less. */
+  idleSeconds(hash: number): number;
   /**
    * The caller has just asked its clock for a call when the current events are handled, and will
    * execute commands then. They get to the disk in the same turn, not in the next.
@@ -220,12 +224,15 @@ export interface DataHandle {
   readonly peers: DoorPeers;
 }
 
-/** The other members, for news about clients that the log need not keep. */
+/** The other members, for news and questions about clients that the log need not keep. */
 export interface DoorPeers {
   readonly own: MemberId;
   /** Hears what the others tell, and returns whether it could take that. */
   listener: ((news: Uint8Array) => boolean) | undefined;
+  answerer: ((question: Uint8Array) => Promise<Uint8Array>) | undefined;
   connected(): readonly MemberId[];
+  /** Resolves with what the answerer there says. Rejects without one, or without an answer. */
+  ask(to: MemberId, question: Uint8Array): Promise<Uint8Array>;
   /** Resolves with what the listener there returns. Rejects without one, or without an answer. */
   tell(to: MemberId, news: Uint8Array): Promise<boolean>;
 }

@@ -425,7 +425,8 @@ export class QuorateNode implements NodeHandle {
       case forwardedCall.keysRead:
         return this.data.hearReads(body);
       case forwardedCall.doorNews:
-        return this.data.peers.answer(body);
+      case forwardedCall.doorQuestion:
+        return this.data.peers.answer(kind, body);
       default: {
         const compared = this.#compared.find(({ call }) => call === kind);
         return compared?.hashes.answer(body) ?? this.#leases.answer(kind, body);
@@ -456,7 +457,7 @@ export class QuorateNode implements NodeHandle {
     this.#leases.tick();
     this.#core.pursueCompaction();
     this.#space.tick(nowMs);
-    this.data.tellReads();
+    this.data.tick(nowMs);
     this.#corruption.forEach((check) => check.tick(nowMs));
     this.#promotion.tick(nowMs);
     this.#peers.features.tick(this.#core.status.role === "leader");

@@ -18,6 +18,8 @@ export interface DataCommand {
   readonly args: readonly Uint8Array[];
   /** As the client wrote it, for SLOWLOG. */
   readonly typedName?: Uint8Array;
+  /** False if keys shall not count as used. Has no effect in an entry of the log. */
+  readonly touches?: boolean;
   /**
    * For a client that waits if it finds nothing: its ticket, 0 for none yet. The reply is a
    * `TurnReply` then, or an error.

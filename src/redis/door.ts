@@ -6,7 +6,10 @@ import type { Socket } from "node:net";
 import type { BufferedTotal, ProtocolDoor } from "../port/index.ts";
 import { Connection } from "./connection.ts";
 import { sessionCommands } from "./session/commands.ts";
+import { idleQuestion } from "./session/idle-time.ts";
 import { RedisMember, type RedisMemberParts } from "./session/member.ts";
+import { clientQuestions } from "./session/other-clients.ts";
+import { answererOf } from "./session/other-members.ts";
 
 export interface RedisDoorOptions extends RedisMemberParts {
   /** What clients make the member hold, of all protocols. */
@@ -25,6 +28,8 @@ export class RedisDoor implements ProtocolDoor {
   constructor({ buffered, ...parts }: RedisDoorOptions) {
     this.#buffered = buffered;
     this.#member = new RedisMember(parts, sessionCommands);
+    const questions = [...clientQuestions, idleQuestion];
+    parts.requests.handle.data.peers.answerer = answererOf(this.#member, questions);
   }
 
   speaks([first]: Uint8Array): boolean {

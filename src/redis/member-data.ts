@@ -144,8 +144,9 @@ export class MemberData implements DataAccess {
     this.#execute(system, request).catch(errorReplyOf);
   }
 
-  replyAtOnce({ databaseIndex, name, args }: DataCommand): Reply | undefined {
-    return name === "get" ? this.#reads.string(databaseIndex, args[0] as Uint8Array) : undefined;
+  replyAtOnce({ databaseIndex, name, args, touches }: DataCommand): Reply | undefined {
+    const isPlain = name === "get" && touches !== false;
+    return isPlain ? this.#reads.string(databaseIndex, args[0] as Uint8Array) : undefined;
   }
 
   run(
@@ -320,8 +321,13 @@ export class MemberData implements DataAccess {
     const { streamNodeEntries } = this;
     const own = { seed, isFull, streamNodeEntries, lacksFollowers: this.#lacksFollowers };
     const transaction = { ...noTransaction, ...request, ...own };
-    const tell = onPart && (({ value }: OperationResult<RedisOutcome>) => onPart(value));
-    return outcomeOf(await this.#handle.execute(redisTransaction, transaction, caller, tell));
+    const noted = (outcome: RedisOutcome): RedisOutcome => {
+      this.#reads.note(outcome.uses);
+      return outcome;
+    };
+    const tell = onPart && (({ value }: OperationResult<RedisOutcome>) => onPart(noted(value)));
+    const result = await this.#handle.execute(redisTransaction, transaction, caller, tell);
+    return noted(outcomeOf(result));
   }
 
   async transact(
@@ -434,10 +440,11 @@ function runAll(
   isOver: () => boolean = () => false,
 ): readonly Reply[] {
   const replies: Reply[] = [];
-  for (const [at, { databaseIndex, name, args }] of commands.entries()) {
+  for (const [at, { databaseIndex, name, args, touches }] of commands.entries()) {
     if (at > 0 && isOver()) {
       break;
     }
+    execution.uses.touches = touches !== false;
     replies.push(execution.run(databaseIndex, name, args));
     onExecuted?.(at, undefined, 0, execution.calledByScripts);
   }

@@ -4,6 +4,7 @@ import type { Caller, Rng } from "../base/index.ts";
 import type { KeyRange, NodeHandle } from "../node/handle.ts";
 import { KeySpace, KnownPlaces, notPlain } from "../types/index.ts";
 import { Execution, usualSender } from "./commands/execution.ts";
+import { KeyUses } from "./commands/key-uses.ts";
 import { rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
 import type { Lookups } from "./data-access.ts";
@@ -54,32 +55,42 @@ export class MemberReads {
   ): T | Promise<T> {
     const { data: handle } = this.#handle;
     const seed = this.#rng.below(0x1_0000_0000);
-    let hits = 0;
-    let misses = 0;
-    const onUse = (hash: number, exists: boolean): void => {
-      handle.noteRead(hash);
-      hits += exists ? 1 : 0;
-      misses += exists ? 0 : 1;
-    };
+    let uses: KeyUses | undefined;
     const result = handle.read(caller, ranges, true, (data, nowMs) => {
       // Where it has been called before, something was not in memory.
-      hits = 0;
-      misses = 0;
-      const keySpace = new KeySpace(data, undefined, onUse, this.#places.at(data, handle.revision));
+      uses = new KeyUses();
+      const places = this.#places.at(data, handle.revision);
+      const keySpace = new KeySpace(data, undefined, uses.add, places);
       const clockMs = Math.max(nowMs, keySpace.clockMs);
       const { auth } = this.#handle;
       const limits = {
         isWorkBounded: true,
         rights: auth.enabled ? rightsOf(auth, caller) : undefined,
       };
-      const execution = new Execution(keySpace, clockMs, seed, this.#scripts, usualSender, limits);
+      const scripts = this.#scripts;
+      const execution = new Execution(keySpace, clockMs, seed, scripts, usualSender, limits, uses);
       return read(execution, keySpace);
     });
     const count = (value: T): T => {
-      this.lookups.hits += hits;
-      this.lookups.misses += misses;
+      this.note(uses);
       return value;
     };
     return result instanceof Promise ? result.then(count) : count(result);
+  }
+
+  /** Also for what the clients of this member have done in the log. */
+  note(uses: KeyUses | undefined): void {
+    if (uses === undefined) {
+      return;
+    }
+    const { data } = this.#handle;
+    this.lookups.hits += uses.hits;
+    this.lookups.misses += uses.misses;
+    for (const hash of uses.read) {
+      data.noteRead(hash);
+    }
+    for (const hash of uses.written) {
+      data.noteWrite(hash);
+    }
   }
 }

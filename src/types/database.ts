@@ -81,13 +81,14 @@ export class Database {
     const first = this.#entries.get(hash);
     for (let entry = first; entry !== undefined; entry = entry.next) {
       if (entry.isOf(key)) {
+        this.#onUse?.(hash, entry.mayExist);
         return entry;
       }
     }
     this.#store.work.keep(1, key.length);
     const head = headKey(this.space, hash, key);
     const made = new KeyEntry(this.#store, head, this.#expiredMs, wantsValue);
-    this.#onUse?.(hash, made.type !== undefined);
+    this.#onUse?.(hash, made.mayExist);
     made.next = first;
     this.#entries.set(hash, made);
     return made;

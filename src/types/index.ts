@@ -17,7 +17,7 @@
 
 export type { Collection } from "./collection.ts";
 export { Database, type ScannedKeys, WrongTypeError } from "./database.ts";
-export { settingsKey } from "./records.ts";
+export { hashOf, settingsKey } from "./records.ts";
 export * from "./eviction.ts";
 export * from "./expiring-keys.ts";
 export type { DataReader, DataWriter, TakePart } from "./data-store.ts";

@@ -136,6 +136,11 @@ export class KeyEntry {
       : this.#type;
   }
 
+  /** Unlike `type` it reads nothing, and so does not see a collection that was just emptied. */
+  get mayExist(): boolean {
+    return this.#type !== undefined;
+  }
+
   hasAppeared(): boolean {
     const wasThere = this.#wasThere;
     this.#wasThere = this.type !== undefined;

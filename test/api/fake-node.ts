@@ -87,13 +87,17 @@ export const noData: DataHandle = {
   limits: { evictionPolicy: "noeviction", settings: { maxBytes: 0 }, bytesMax: 0 },
   changeSettings: () => Promise.reject(new QuorateError("stopped")),
   noteRead: () => undefined,
+  noteWrite: () => undefined,
+  idleSeconds: () => 0,
   expectCommands: () => undefined,
   evictedKeys: [],
   expiredKeys: [],
   peers: {
     own: memberId,
     listener: undefined,
+    answerer: undefined,
     connected: () => [],
+    ask: () => Promise.reject(new QuorateError("stopped")),
     tell: () => Promise.reject(new QuorateError("stopped")),
   },
 };

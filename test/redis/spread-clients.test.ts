@@ -59,7 +59,36 @@ describe("on three members", () => {
     await clientOf(two);
     const asking = await clientOf(two);
     expect(await asking.send(`CLIENT TRACKING ON REDIRECT ${id}`)).toMatch(/does not exist/);
-    expect(await asking.send(`CLIENT KILL ID ${id}`)).toBe(0);
+  });
+
+  it("lists, unblocks and closes the clients of all members", async () => {
+    await using cluster = await startTestCluster(3);
+    const [one, two, three] = cluster.members as [TestMember, TestMember, TestMember];
+    const [asking, waiting, idle] = [
+      await clientOf(one),
+      await clientOf(two),
+      await clientOf(three),
+    ];
+    await waiting.send("CLIENT SETNAME waiting");
+    await idle.send("CLIENT SETNAME idle");
+    const names = async (options = ""): Promise<string[]> => {
+      const lines = String(await asking.send(`CLIENT LIST${options}`));
+      return [...lines.matchAll(/ name=(\w*)/g)].map(([, name = ""]) => name).toSorted();
+    };
+    await expect.poll(names).toEqual(["", "idle", "waiting"]);
+
+    const id = String(await waiting.send("CLIENT ID"));
+    expect(await names(` ID ${id}`)).toEqual(["waiting"]);
+    const popped = waiting.send("BLPOP jobs 0");
+    await expect.poll(() => asking.send(`CLIENT UNBLOCK ${id} ERROR`)).toBe(1);
+    expect(await popped).toMatch(/^UNBLOCKED/);
+
+    expect(await asking.send(`CLIENT KILL LADDR 127.0.0.1:${portOf(two)}`)).toBe(1);
+    expect(await asking.send("CLIENT KILL 127.0.0.1:1")).toBe("ERR No such client");
+    await expect.poll(names).toEqual(["", "idle"]);
+    await two.kill();
+    expect(await asking.send("CLIENT KILL TYPE NORMAL")).toBe(1);
+    await expect.poll(names).toEqual([""]);
   });
 
   it("counts each once for a cluster client, which adds up the answers of all", async () => {
@@ -113,12 +142,7 @@ it(`comes to the right counts after lost and late calls, and restarts (SEED=${se
         after(rng.below(30), () => resolve(remote.hear(bytes)));
       }
     });
-  const peers = {
-    own: toMemberId(1n),
-    listener: undefined,
-    connected: () => [toMemberId(2n)],
-    tell,
-  };
+  const peers = { own: toMemberId(1n), connected: () => [toMemberId(2n)], tell };
   const channels = new Map<string, { sessions: { size: number } }>();
   const audiences = { channels, patterns: new Map(), shardChannels: new Map() };
   const news = new SubscriberNews(audiences, peers, clock);

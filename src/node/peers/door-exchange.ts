@@ -1,4 +1,4 @@
-// News between the front doors of members, about what is not in the log.
+// News and questions between the front doors of members, about what is not in the log.
 
 import type { MemberId } from "../../base/index.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
@@ -6,12 +6,15 @@ import type { DoorPeers } from "../handle.ts";
 import { forwardedCall } from "./forwarding.ts";
 
 const timeoutMs = 2_000;
+/** A client waits for the answers. */
+const questionTimeoutMs = 1_000;
 const taken = Uint8Array.of(1);
 const notTaken = Uint8Array.of(0);
 
 export class DoorExchange implements DoorPeers {
   readonly own: MemberId;
   listener: DoorPeers["listener"];
+  answerer: DoorPeers["answerer"];
   readonly #network: Pick<PeerNetwork, "links" | "request">;
 
   constructor(own: MemberId, network: Pick<PeerNetwork, "links" | "request">) {
@@ -28,10 +31,16 @@ export class DoorExchange implements DoorPeers {
     return answer === taken[0];
   }
 
-  answer(news: Uint8Array): Uint8Array {
-    if (this.listener === undefined) {
+  ask(to: MemberId, question: Uint8Array): Promise<Uint8Array> {
+    return this.#network.request(to, forwardedCall.doorQuestion, question, questionTimeoutMs);
+  }
+
+  /** `call` is one of the two above. */
+  answer(call: number, body: Uint8Array): Uint8Array | Promise<Uint8Array> {
+    const { listener, answerer } = this;
+    if (listener === undefined || answerer === undefined) {
       throw new Error("this member serves no Redis clients");
     }
-    return this.listener(news) ? taken : notTaken;
+    return call === forwardedCall.doorQuestion ? answerer(body) : listener(body) ? taken : notTaken;
   }
 }

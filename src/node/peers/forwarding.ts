@@ -14,6 +14,7 @@ export const forwardedCall = {
   keysRead: 5,
   hashData: 6,
   doorNews: 7,
+  doorQuestion: 8,
 } as const;
 
 export function encodeLeaseCall(id: LeaseId, wantKeys: boolean): Uint8Array {

@@ -30,6 +30,7 @@ import type { MemberCore } from "../loop/member-core.ts";
 import type { NodeMetrics } from "../node-metrics.ts";
 import type { DataLimits } from "./data-limits.ts";
 import type { EvictedRoom } from "./evicted-room.ts";
+import { IdleTimes } from "./idle-times.ts";
 import type { KeyReads } from "./key-reads.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
 
@@ -61,7 +62,11 @@ export class DataService implements DataHandle {
   readonly upkeep: DataUpkeep;
   readonly limits: DataLimits;
   readonly peers: DoorExchange;
-  readonly noteRead: (hash: number) => void;
+  readonly noteRead = (hash: number): void => {
+    this.#idleTimes.note(hash);
+    this.#parts.reads.note(hash);
+  };
+  readonly #idleTimes: IdleTimes;
   readonly evictedKeys: number[] = noCounts();
   readonly expiredKeys: number[] = noCounts();
   readonly #listeners = new Set<(result: DataResult) => void>();
@@ -72,7 +77,7 @@ export class DataService implements DataHandle {
     this.upkeep = parts.upkeep;
     this.limits = parts.limits;
     this.peers = parts.peers;
-    this.noteRead = parts.reads.note;
+    this.#idleTimes = new IdleTimes(parts.clock.monotonicMs());
     this.#readSettings();
   }
 
@@ -167,8 +172,21 @@ export class DataService implements DataHandle {
     return this.#parts.proposer.proposeOnData("dataSettings", encodeSettings(settings), caller);
   }
 
+  noteWrite(hash: number): void {
+    this.#idleTimes.note(hash);
+  }
+
+  idleSeconds(hash: number): number {
+    return this.#idleTimes.secondsOf(hash);
+  }
+
+  tick(nowMs: number): void {
+    this.#idleTimes.tick(nowMs);
+    this.#tellReads();
+  }
+
   /** What clients read here must not be evicted by another member. Lost news do no harm. */
-  tellReads(): void {
+  #tellReads(): void {
     const { reads, network } = this.#parts;
     const news = reads.isOn ? reads.takeNews() : undefined;
     if (news !== undefined) {

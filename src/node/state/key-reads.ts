@@ -45,13 +45,13 @@ export class KeyReads {
   }
 
   /** Of a key, by its hash of 48 bits. */
-  readonly note = (hash: number): void => {
+  note(hash: number): void {
     if (this.#first !== undefined && this.#mark(hash) < this.#toldAt) {
       if (this.#untold.length < toldMax) {
         this.#untold.push(hash);
       }
     }
-  };
+  }
 
   /** Returns the mark that it had. */
   #mark(hash: number): number {

@@ -6,6 +6,7 @@ import { ErrorReply, type Reply } from "../reply.ts";
 import { CalledCommands } from "./called-commands.ts";
 import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
 import { commands } from "./index.ts";
+import { KeyUses, useKindOf } from "./key-uses.ts";
 import type { KeyRights } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
 import type { ScriptSurroundings } from "./script-runner.ts";
@@ -56,6 +57,8 @@ export class Execution implements ScriptSurroundings {
   readonly engine: ScriptEngine;
   readonly areScriptsExact: boolean;
   readonly rights: KeyRights | undefined;
+  /** Is told of keys by the key space, and here of the commands that use them. */
+  readonly uses: KeyUses;
   readonly #sender: Sender;
   readonly #keySpace: KeySpace;
   /** Of the last command; the next one mostly finds the same. */
@@ -77,7 +80,9 @@ export class Execution implements ScriptSurroundings {
     engine: ScriptEngine,
     sender: Sender = usualSender,
     { isWorkBounded, areScriptsExact = true, rights }: Limits = { isWorkBounded: true },
+    uses: KeyUses = new KeyUses(),
   ) {
+    this.uses = uses;
     this.rights = rights;
     this.#isWorkBounded = isWorkBounded;
     this.#keySpace = keySpace;
@@ -170,6 +175,7 @@ export class Execution implements ScriptSurroundings {
     args: readonly Uint8Array[],
     isInScript: boolean,
   ): Reply {
+    this.uses.kind = useKindOf(command, args);
     try {
       return command.execute(this.#contextOf(databaseIndex, isInScript), args);
     } catch (error) {
@@ -181,6 +187,8 @@ export class Execution implements ScriptSurroundings {
         this.called.fail(command.name, reply);
       }
       return reply;
+    } finally {
+      this.uses.kind = "none";
     }
   }
 

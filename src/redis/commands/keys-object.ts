@@ -26,7 +26,7 @@ const help = [
   "FREQ <key>",
   "    Return how often <key> is used. Not tracked: always an error.",
   "IDLETIME <key>",
-  "    Return the seconds since the last use of <key>. Not tracked: always 0.",
+  "    Return the seconds since the last use of <key>; 0 in transactions and scripts.",
   "REFCOUNT <key>",
   "    Return the number of references to the value of <key>: always 1.",
   "HELP",
@@ -113,6 +113,7 @@ function object({ database }: CommandContext, args: Args): Reply {
   if (name === "FREQ") {
     throw new ErrorReply(noFrequency);
   }
+  // Members know different times (../session/idle-time.ts), and must all answer the same here.
   return name === "ENCODING" ? utf8(encodingOf(database, key)) : name === "REFCOUNT" ? 1 : 0;
 }
 

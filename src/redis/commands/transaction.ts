@@ -19,6 +19,7 @@ import type { Command } from "./command.ts";
 import type { CalledCommands } from "./called-commands.ts";
 import { Execution, type KeyEvent, tooLarge } from "./execution.ts";
 import { commands } from "./index.ts";
+import { KeyUses } from "./key-uses.ts";
 import { rangeOfChannel, refusalOf } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
 import { Turns } from "./turns.ts";
@@ -56,6 +57,7 @@ export class RedisOutcome {
   readonly called: CalledCommands | undefined;
   /** What has changed for clients that wait. */
   readonly lines: LineNews | undefined;
+  readonly uses: KeyUses | undefined;
 
   constructor(
     replies: readonly Reply[] | undefined,
@@ -64,6 +66,7 @@ export class RedisOutcome {
     eventEnds: readonly number[],
     called?: CalledCommands,
     lines?: LineNews,
+    uses?: KeyUses,
   ) {
     this.replies = replies;
     this.events = events;
@@ -71,6 +74,7 @@ export class RedisOutcome {
     this.eventEnds = eventEnds;
     this.called = called;
     this.lines = lines;
+    this.uses = uses;
   }
 }
 
@@ -102,12 +106,13 @@ export const redisTransactionWith = (
     const { commands: sent, watched, messages, isPipeline, mayEndEarly } = request;
     const { first } = parts;
     const seed = (request.seed + first) >>> 0;
-    const keySpace = new KeySpace(transaction, transaction);
+    const uses = new KeyUses();
+    const keySpace = new KeySpace(transaction, transaction, uses.add);
     if (!areUnchanged(keySpace, watched)) {
       return new RedisOutcome(undefined, [], [], []);
     }
     const nowMs = keySpace.clockMs + context.clockAgeMs;
-    const execution = new Execution(keySpace, nowMs, seed, engine, request, context);
+    const execution = new Execution(keySpace, nowMs, seed, engine, request, context, uses);
     const turns = Turns.of(request, keySpace, execution, first);
     const eventEnds: number[] = [];
     const replies: Reply[] = [];
@@ -133,7 +138,7 @@ export const redisTransactionWith = (
     keySpace.flush();
     const { events, calledByScripts } = execution;
     const published = first === 0 ? [...messages, ...execution.messages] : execution.messages;
-    return new RedisOutcome(replies, events, published, eventEnds, calledByScripts, news);
+    return new RedisOutcome(replies, events, published, eventEnds, calledByScripts, news, uses);
   },
   failed({ commands: sent }, failure, first) {
     const left = sent.slice(first);

@@ -20,6 +20,8 @@ export type Audiences = Readonly<
   Record<SubscriptionKind, ReadonlyMap<string, { readonly sessions: { readonly size: number } }>>
 >;
 
+type Peers = Pick<DoorPeers, "own" | "connected" | "tell">;
+
 interface Receiver {
   /** Of the last call; 0 before the first. */
   sequence: number;
@@ -36,7 +38,7 @@ function keyOf(kind: SubscriptionKind, name: string): string {
 
 export class SubscriberNews {
   readonly #audiences: Audiences;
-  readonly #peers: DoorPeers;
+  readonly #peers: Peers;
   readonly #clock: Pick<Clock, "after" | "soon">;
   readonly #receivers = new Map<MemberId, Receiver>();
   /** No number is used twice, so the call after one that came late is refused, and all is sent. */
@@ -45,7 +47,7 @@ export class SubscriberNews {
   #timer: Timer | undefined;
   #isStopped = false;
 
-  constructor(audiences: Audiences, peers: DoorPeers, clock: Pick<Clock, "after" | "soon">) {
+  constructor(audiences: Audiences, peers: Peers, clock: Pick<Clock, "after" | "soon">) {
     this.#audiences = audiences;
     this.#peers = peers;
     this.#clock = clock;

@@ -1,124 +1,14 @@
 // CLIENT: what connections there are, and how the member treats them.
 
 import { fromUtf8, utf8 } from "../../base/index.ts";
-import { integerOf, optionOf, parseCount, syntaxError } from "../commands/arguments.ts";
-import { ErrorReply, nullArray, VerbatimReply } from "../reply.ts";
-import { describeClient, isOfType, parseClientType } from "./client-list.ts";
+import { optionOf, parseCount, syntaxError } from "../commands/arguments.ts";
+import { ErrorReply, VerbatimReply } from "../reply.ts";
+import { describeClient } from "./client-list.ts";
 import { parseClientName } from "./client-name.ts";
 import { type Answer, container, type Subcommand } from "./command.ts";
-import type { RedisMember } from "./member.ts";
+import { killClients, listClients, unblockClient } from "./other-clients.ts";
 import type { Session } from "./session.ts";
 import { trackingSubcommands } from "./tracking-commands.ts";
-
-type Test = (session: Session) => boolean;
-
-const noSuchClient = "ERR No such client";
-const unblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
-const invalidClientId = "ERR Invalid client ID";
-
-function list(session: Session, [option, ...values]: readonly Uint8Array[]): Answer {
-  let test: Test = () => true;
-  const [first] = values;
-  if (optionOf(option) === "TYPE" && first !== undefined && values.length === 1) {
-    const type = parseClientType(first);
-    test = (client) => isOfType(client, type);
-  } else if (optionOf(option) === "ID" && first !== undefined) {
-    const ids = new Set(values.map((value) => parseCount(value, invalidClientId)));
-    test = ({ id }) => ids.has(id);
-  } else if (option !== undefined) {
-    throw new ErrorReply(syntaxError);
-  }
-  const chosen = [...session.member.sessions.values()].filter(test);
-  return new VerbatimReply(chosen.map((client) => `${describeClient(client)}\n`).join(""));
-}
-
-/** The older form: one address. */
-function killAddress(session: Session, address: string): Answer {
-  const found = [...session.member.sessions.values()].find(({ link }) => link.address === address);
-  if (found === undefined) {
-    throw new ErrorReply(noSuchClient);
-  }
-  kill(session, found);
-  return "OK";
-}
-
-/** Itself only after the answer. */
-function kill(session: Session, victim: Session): void {
-  if (victim === session) {
-    victim.link.end();
-  } else {
-    victim.link.drop();
-  }
-}
-
-function parseKillOption(member: RedisMember, option: string, value: Uint8Array): Test {
-  const text = fromUtf8(value);
-  switch (option) {
-    case "ID": {
-      const id = integerOf(value);
-      if (id === undefined || id < 1n) {
-        throw new ErrorReply("ERR client-id should be greater than 0");
-      }
-      return (client) => BigInt(client.id) === id;
-    }
-    case "ADDR":
-      return ({ link }) => link.address === text;
-    case "LADDR":
-      return ({ link }) => link.localAddress === text;
-    case "TYPE": {
-      const type = parseClientType(value);
-      return (client) => isOfType(client, type);
-    }
-    case "USER":
-      if (!isUser(member, text)) {
-        throw new ErrorReply(`ERR No such user '${text}'`);
-      }
-      return (client) => client.user === text;
-    case "MAXAGE": {
-      const ageSeconds = parseCount(value);
-      return ({ sinceMs }) => performance.now() - sinceMs >= ageSeconds * 1_000;
-    }
-    default:
-      throw new ErrorReply(syntaxError);
-  }
-}
-
-function isUser({ requests }: RedisMember, name: string): boolean {
-  const { auth } = requests.handle;
-  return auth.enabled ? auth.user(name) !== undefined : name === "default";
-}
-
-function killMany(session: Session, args: readonly Uint8Array[]): Answer {
-  const [only] = args;
-  if (only !== undefined && args.length === 1) {
-    return killAddress(session, fromUtf8(only));
-  }
-  const tests: Test[] = [];
-  let skipsItself = true;
-  for (let at = 0; at < args.length; at += 2) {
-    const value = args[at + 1];
-    const option = optionOf(args[at]);
-    if (value === undefined) {
-      throw new ErrorReply(syntaxError);
-    }
-    if (option === "SKIPME") {
-      const answer = optionOf(value);
-      if (answer !== "YES" && answer !== "NO") {
-        throw new ErrorReply(syntaxError);
-      }
-      skipsItself = answer === "YES";
-    } else {
-      tests.push(parseKillOption(session.member, option, value));
-    }
-  }
-  const victims = [...session.member.sessions.values()].filter(
-    (client) => !(skipsItself && client === session) && tests.every((test) => test(client)),
-  );
-  for (const victim of victims) {
-    kill(session, victim);
-  }
-  return victims.length;
-}
 
 function pause(session: Session, [time, mode]: readonly Uint8Array[]): Answer {
   const durationMs = parseCount(
@@ -134,17 +24,6 @@ function pause(session: Session, [time, mode]: readonly Uint8Array[]): Answer {
   }
   session.member.pause.begin(durationMs, chosen === "ALL");
   return "OK";
-}
-
-async function unblock({ member }: Session, args: readonly Uint8Array[]): Promise<Answer> {
-  const [id, reason] = args as [Uint8Array, Uint8Array?];
-  const isTimeout = reason === undefined || optionOf(reason) === "TIMEOUT";
-  if (!isTimeout && optionOf(reason) !== "ERROR") {
-    throw new ErrorReply("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
-  }
-  const client = member.sessions.get(parseCount(id));
-  const reply = isTimeout ? nullArray : new ErrorReply(unblocked);
-  return client !== undefined && (await member.blocked.unblock(client, reply)) ? 1 : 0;
 }
 
 function setReplies(session: Session, [mode]: readonly Uint8Array[]): Answer {
@@ -178,11 +57,11 @@ function setInformation(session: Session, [name, value]: readonly Uint8Array[]):
   return "OK";
 }
 
-function onOrOff(_session: Session, [choice]: readonly Uint8Array[]): Answer {
+function isOn(choice: Uint8Array | undefined): boolean {
   if (!["ON", "OFF"].includes(optionOf(choice))) {
     throw new ErrorReply(syntaxError);
   }
-  return "OK";
+  return optionOf(choice) === "ON";
 }
 
 const subcommands: readonly Subcommand[] = [
@@ -226,16 +105,16 @@ const subcommands: readonly Subcommand[] = [
     isForRoot: true,
     arity: -2,
     usage: "[TYPE (NORMAL|MASTER|REPLICA|PUBSUB)] [ID <id> ...]",
-    doc: "Return information about the connections of this member.",
-    execute: list,
+    doc: "Return information about the connections of all members.",
+    execute: listClients,
   },
   {
     name: "kill",
     isForRoot: true,
     arity: -3,
     usage: "<ip:port> | [ID|ADDR|LADDR|TYPE|USER|MAXAGE|SKIPME <value>] ...",
-    doc: "Close connections of this member.",
-    execute: killMany,
+    doc: "Close connections, on whichever member.",
+    execute: killClients,
   },
   {
     name: "pause",
@@ -268,21 +147,27 @@ const subcommands: readonly Subcommand[] = [
     arity: -3,
     usage: "<clientid> [TIMEOUT|ERROR]",
     doc: "Unblock a client that waits in a blocking command.",
-    execute: unblock,
+    execute: unblockClient,
   },
   {
     name: "no-evict",
     arity: 3,
     usage: "(ON|OFF)",
     doc: "Accepted: connections are closed only if they do not read.",
-    execute: onOrOff,
+    execute: (_session, [choice]) => {
+      isOn(choice);
+      return "OK";
+    },
   },
   {
     name: "no-touch",
     arity: 3,
     usage: "(ON|OFF)",
-    doc: "Accepted: reads never change what is evicted.",
-    execute: onOrOff,
+    doc: "Let the reads of this connection leave keys as old as they are.",
+    execute: (session, [choice]) => {
+      session.touches = !isOn(choice);
+      return "OK";
+    },
   },
   ...trackingSubcommands,
 ];

@@ -32,6 +32,7 @@ function flagsOf(session: Session): string {
     session.tracked === undefined ? "" : "t",
     session.tracked?.isRedirectBroken === true ? "R" : "",
     session.tracked?.options.isBroadcast === true ? "B" : "",
+    session.touches ? "" : "T",
   ].join("");
   return flags === "" ? "N" : flags;
 }

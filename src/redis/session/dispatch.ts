@@ -15,6 +15,7 @@ import { ErrorReply } from "../reply.ts";
 import type { SentCommand } from "./answered.ts";
 import { type Answer, fitsArity, notPermitted, wrongArity } from "./command.ts";
 import type { CommandEntry } from "./command-table.ts";
+import { asksIdleTime, idleTime } from "./idle-time.ts";
 import type { Session } from "./session.ts";
 
 /** What is to be done for a request that is no command on data. */
@@ -98,7 +99,11 @@ export function dispatch(session: Session, request: Request): DataCommand | Turn
       name: entry.name,
       args: request.args,
       typedName: request.name,
+      touches: session.touches,
     };
+    if (asksIdleTime(command)) {
+      return new Turn(entry.name, () => idleTime(session, command), command);
+    }
     return onData?.waits === undefined ? command : turnOfWaiting(session, command, onData.waits);
   }
   const Kind = isPublishing(entry.name) ? Publishing : Turn;

@@ -49,6 +49,8 @@ export class Session {
   replyMode: ReplyMode = "on";
   /** It has sent READONLY to a follower, as cluster clients do to what they take for a replica. */
   seesReplica = false;
+  /** False after CLIENT NO-TOUCH. */
+  touches = true;
   /** Since MULTI. */
   transaction: QueuedCommands | undefined;
   readonly watched: WatchedKeys;
@@ -150,6 +152,7 @@ export class Session {
     this.name = "";
     this.replyMode = "on";
     this.seesReplica = false;
+    this.touches = true;
     this.transaction = undefined;
     this.watched.clear();
   }

@@ -40,7 +40,7 @@ async function execute(session: Session): Promise<Answer> {
   const chosen = new Map<object, Answer>();
   for (const queued of transaction.commands) {
     if (!("command" in queued)) {
-      onData.push({ ...queued, databaseIndex: session.databaseIndex });
+      onData.push({ ...queued, databaseIndex: session.databaseIndex, touches: session.touches });
     } else if (queued.command.name === "select") {
       chosen.set(queued, await run(session, queued));
     }

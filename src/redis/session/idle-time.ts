@@ -1,0 +1,34 @@
+// OBJECT IDLETIME outside of transactions and scripts, where members may know different things.
+
+import { fromUtf8, utf8 } from "../../base/index.ts";
+import { hashOf } from "../../types/index.ts";
+import { optionOf } from "../commands/arguments.ts";
+import type { DataCommand } from "../data-access.ts";
+import type { Answer } from "./command.ts";
+import { askOthers, type Question } from "./other-members.ts";
+import type { Session } from "./session.ts";
+
+/** About the hash of a key, which may be long. */
+export const idleQuestion: Question = {
+  name: "idle time",
+  answer: ({ requests }, [hash]) =>
+    String(requests.handle.data.idleSeconds(Number(fromUtf8(hash as Uint8Array)))),
+};
+
+export function asksIdleTime({ name, args }: DataCommand): boolean {
+  return name === "object" && optionOf(args[0]) === "IDLETIME";
+}
+
+export async function idleTime({ member, caller }: Session, command: DataCommand): Promise<Answer> {
+  // The command on data finds errors, and whether there is such a key.
+  const [reply] = await member.data.run(caller, [command]);
+  if (typeof reply !== "number") {
+    return reply;
+  }
+  const hash = hashOf(command.args[1] as Uint8Array);
+  const others = await askOthers(member, idleQuestion, [utf8(String(hash))]);
+  const { handle } = member.requests;
+  // Keys are deleted for being idle, so what is not known counts as used.
+  const isKnown = others.length >= handle.status().otherMemberCount;
+  return isKnown ? Math.min(handle.data.idleSeconds(hash), ...others.map(Number)) : 0;
+}
