@@ -6,9 +6,12 @@
 // text.
 
 import type { Work } from "../types/index.ts";
+import { ErrorReply } from "./reply.ts";
 
-/** Which bytes may stand at one place of the text. */
-type Place = (byte: number) => boolean;
+type Range = readonly [first: number, last: number];
+
+/** What may stand at one place of the text: one byte, or some. */
+type Place = number | { readonly ranges: readonly Range[]; readonly isNegated: boolean };
 
 const star = 0x2a;
 const questionMark = 0x3f;
@@ -18,17 +21,31 @@ const bracketClose = 0x5d;
 const caret = 0x5e;
 const hyphen = 0x2d;
 
-/** For each byte of a pattern: its place is asked about all 256 values. */
+/** For each byte of a pattern: its place is noted for up to 256 values. */
 const stepsPerPatternByte = 128;
 /** Of `#reached`, for a byte of the text. */
 const wordsPerStep = 4;
 
-const anyByte: Place = () => true;
+const anyByte: Place = { ranges: [], isNegated: true };
+
+/** Of a pattern whose work nobody counts: it takes 32 times as much memory, on every member. */
+const patternBytesMax = 4_096;
+
+/** For commands that are not on data. Throws ErrorReply. */
+export function checkPatternLength({ length }: Uint8Array): void {
+  if (length > patternBytesMax) {
+    throw new ErrorReply(`ERR pattern is longer than ${patternBytesMax} bytes`);
+  }
+}
 
 export class Glob {
   /** What the pattern matches when that is one text only. */
   readonly literal: Uint8Array | undefined;
   readonly #places: Place[] = [];
+  /** How many places at the beginning have one byte each, with no star before them. */
+  readonly #prefixLength: number;
+  /** Nothing but stars stand behind those, as in most patterns. */
+  readonly #isPrefix: boolean;
   /** Bit n: a star stands before place n. */
   readonly #stars: Int32Array;
   /** Bit n: the places before n match what was read of the text. */
@@ -42,7 +59,6 @@ export class Glob {
     this.#work = work;
     work?.spend(pattern.length * stepsPerPatternByte);
     const stars = new Set<number>();
-    const literal: number[] = [];
     for (let at = 0; at < pattern.length; at++) {
       const byte = pattern[at] as number;
       if (byte === star) {
@@ -55,19 +71,18 @@ export class Glob {
         at = end;
       } else {
         at += byte === backslash && at + 1 < pattern.length ? 1 : 0;
-        const same = pattern[at] as number;
-        literal.push(same);
-        this.#places.push((candidate) => candidate === same);
+        this.#places.push(pattern[at] as number);
       }
     }
     const words = (this.#places.length >>> 5) + 1;
     this.#stars = new Int32Array(words);
     stars.forEach((place) => setBit(this.#stars, place));
     this.#reached = new Int32Array(words);
+    const open = this.#places.findIndex((place, at) => typeof place !== "number" || stars.has(at));
+    this.#prefixLength = open < 0 ? this.#places.length : open;
+    this.#isPrefix = open < 0 && stars.size > 0;
     this.literal =
-      stars.size === 0 && literal.length === this.#places.length
-        ? Uint8Array.from(literal)
-        : undefined;
+      open < 0 && stars.size === 0 ? Uint8Array.from(this.#places as number[]) : undefined;
   }
 
   matches(text: Uint8Array): boolean {
@@ -76,9 +91,17 @@ export class Glob {
       return false;
     }
     this.#work?.spend(Math.floor((text.length * this.#reached.length) / wordsPerStep));
+    for (let at = 0; at < this.#prefixLength; at++) {
+      if (text[at] !== this.#places[at]) {
+        return false;
+      }
+    }
+    if (this.#prefixLength === places) {
+      return this.#isPrefix || text.length === places;
+    }
     const reached = this.#reached.fill(0);
-    reached[0] = 1;
-    for (let at = 0; at < text.length; at++) {
+    setBit(reached, this.#prefixLength);
+    for (let at = this.#prefixLength; at < text.length; at++) {
       if (hasBit(this.#stars, places) && hasBit(reached, places)) {
         return true;
       }
@@ -110,7 +133,7 @@ export class Glob {
 /** The class whose first character stands at `from`; `end` is where its bracket closes. */
 function parseClass(pattern: Uint8Array, from: number): { place: Place; end: number } {
   const isNegated = pattern[from] === caret;
-  const ranges: [number, number][] = [];
+  const ranges: Range[] = [];
   let at = isNegated ? from + 1 : from;
   for (; at < pattern.length && pattern[at] !== bracketClose; at++) {
     const first = pattern[at] as number;
@@ -125,17 +148,25 @@ function parseClass(pattern: Uint8Array, from: number): { place: Place; end: num
       ranges.push([first, first]);
     }
   }
-  const place = (byte: number) =>
-    ranges.some(([first, last]) => byte >= first && byte <= last) !== isNegated;
-  return { place, end: at };
+  return { place: { ranges, isNegated }, end: at };
 }
 
 function acceptedBytes(places: readonly Place[], words: number): Int32Array {
   const accepted = new Int32Array(256 * words);
-  for (let byte = 0; byte < 256; byte++) {
-    const ofByte = accepted.subarray(byte * words, (byte + 1) * words);
-    places.forEach((accepts, place) => accepts(byte) && setBit(ofByte, place));
-  }
+  const isInClass = new Uint8Array(256);
+  places.forEach((place, at) => {
+    if (typeof place === "number") {
+      setBit(accepted, place * words * 32 + at);
+      return;
+    }
+    isInClass.fill(0);
+    place.ranges.forEach(([first, last]) => isInClass.fill(1, first, last + 1));
+    for (let byte = 0; byte < 256; byte++) {
+      if ((isInClass[byte] === 1) !== place.isNegated) {
+        setBit(accepted, byte * words * 32 + at);
+      }
+    }
+  });
   return accepted;
 }
 

@@ -344,3 +344,24 @@ test("others have their turn between commands that take many elements each", asy
   expect(await sizesOf("LPOP none 1", 200)).toEqual([200]);
   expect(Math.max(...(await sizesOf("LPOP none 1000", 200)))).toBeLessThan(10);
 });
+
+test("an EXEC that is refused ends its transaction", async () => {
+  const reason = "wrong number of arguments for 'exec' command";
+  await talk(world.connect(), [
+    ["MULTI;SET refused 1", "+OK;+QUEUED;"],
+    ["EXEC now", `-EXECABORT Transaction discarded because of: ${reason};`],
+    ["GET refused", "$-1;"],
+  ]);
+});
+
+test("patterns that would fill the memory are refused", async () => {
+  const long = "a".repeat(4_097);
+  const refused = "-ERR pattern is longer than 4096 bytes;";
+  await talk(world.connect(), [
+    [`PSUBSCRIBE a* ${long};PING`, `${refused}+PONG;`],
+    [`PUBSUB CHANNELS ${long};PUBSUB SHARDCHANNELS ${long}`, refused.repeat(2)],
+    [`CONFIG GET ${long};COMMAND LIST FILTERBY PATTERN ${long}`, refused.repeat(2)],
+    [`CONFIG GET${" *a".repeat(1_001)}`, "-ERR more than 1000 patterns;"],
+    [`CONFIG GET ${long.slice(1)}`, "*0;"],
+  ]);
+});

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
-import { utf8 } from "../../src/base/index.ts";
+import { SeededRng, utf8 } from "../../src/base/index.ts";
 import { Glob } from "../../src/redis/glob.ts";
+import { chosenSeed } from "../support/seed.ts";
 
 function matches(pattern: string, text: string): boolean {
   return new Glob(utf8(pattern)).matches(utf8(text));
@@ -56,4 +57,32 @@ it("knows patterns that match one text only", () => {
     undefined,
     undefined,
   ]);
+});
+
+const seed = chosenSeed();
+
+it(`matches random texts as a regular expression does (SEED=${seed})`, () => {
+  const parts = [
+    ["a", "a"],
+    ["b", "b"],
+    ["*", ".*"],
+    ["?", "."],
+    ["\\*", "\\*"],
+    ["[^a]", "[^a]"],
+    ["[b-a]", "[ab]"],
+    ["a".repeat(30), "a{30}"],
+  ] as const;
+  const letters = ["a", "b", "*", "a".repeat(30)];
+  const rng = new SeededRng(seed);
+  const some = <T>(all: readonly T[]): T[] =>
+    Array.from({ length: rng.below(5) }, () => all[rng.below(all.length)] as T);
+  for (let round = 0; round < 2_000; round++) {
+    const chosen = some<(typeof parts)[number]>(parts);
+    const pattern = chosen.map(([part]) => part).join("");
+    const glob = new Glob(utf8(pattern));
+    const expression = new RegExp(`^${chosen.map(([, part]) => part).join("")}$`);
+    const texts = Array.from({ length: 30 }, () => some(letters).join(""));
+    const wrong = texts.filter((text) => glob.matches(utf8(text)) !== expression.test(text));
+    expect(wrong, pattern).toEqual([]);
+  }
 });

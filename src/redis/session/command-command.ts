@@ -3,7 +3,7 @@
 import { utf8 } from "../../base/index.ts";
 import { latin1, optionOf, syntaxError } from "../commands/arguments.ts";
 import { keysOf } from "../commands/rights.ts";
-import { Glob } from "../glob.ts";
+import { checkPatternLength, Glob } from "../glob.ts";
 import { ErrorReply, MapReply, nullArray, type Reply, SetReply } from "../reply.ts";
 import {
   type Answer,
@@ -119,6 +119,7 @@ type Filter = (entry: CommandEntry, name: string) => boolean;
 function filterOf(kind: string, value: Uint8Array): Filter {
   switch (kind) {
     case "PATTERN": {
+      checkPatternLength(value);
       const glob = new Glob(value);
       return (_entry, name) => glob.matches(utf8(name));
     }

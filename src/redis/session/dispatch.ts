@@ -140,6 +140,13 @@ function refuse(
   refusal: ErrorReply | undefined,
 ): Turn {
   return new Refusal(known, () => {
+    if (known === "exec" && refusal !== undefined) {
+      // Its client takes the transaction for ended, whatever the error.
+      session.transaction = undefined;
+      session.watched.clear();
+      const reason = refusal.message.replace(/^ERR /, "");
+      return new ErrorReply(`EXECABORT Transaction discarded because of: ${reason}`);
+    }
     if (session.transaction !== undefined) {
       session.transaction.isBroken = true;
     }

@@ -1,6 +1,7 @@
 // SUBSCRIBE, PUBLISH and PUBSUB.
 
 import { utf8 } from "../../base/index.ts";
+import { checkPatternLength } from "../glob.ts";
 import type { SubscriptionKind } from "../pubsub/subscription-kinds.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { type Answer, container, Pushes, type SessionCommand } from "./command.ts";
@@ -21,6 +22,9 @@ function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
     group: "pubsub",
     flags: ["pubsub", "noscript", "loading", "stale"],
     execute: (session, names) => {
+      if (kind === "patterns") {
+        names.forEach(checkPatternLength);
+      }
       if (!names.every((each) => session.mayHear(kind, each))) {
         throw new ErrorReply(channelRefused);
       }
@@ -36,8 +40,8 @@ function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
 
 function unsubscribe(name: string, kind: SubscriptionKind): SessionCommand {
   const execute = (session: Session, given: readonly Uint8Array[]): Answer => {
-    const own = [...session[kind]].map((text) => Buffer.from(text, "latin1"));
-    const names = given.length === 0 ? own : given;
+    const names =
+      given.length === 0 ? [...session[kind]].map((text) => Buffer.from(text, "latin1")) : given;
     if (names.length === 0) {
       return new Pushes([[utf8(name), null, countOf(session, kind)]]);
     }
@@ -83,6 +87,18 @@ function counts(session: Session, kind: SubscriptionKind, names: readonly Uint8A
   return names.flatMap((name) => [name, countOn(name)]);
 }
 
+function listing(kind: SubscriptionKind, name: string): SessionCommand["execute"] {
+  return ({ member }, patterns) => {
+    if (patterns.length > 1) {
+      throw new ErrorReply(
+        `ERR unknown subcommand or wrong number of arguments for '${name}'. Try PUBSUB HELP.`,
+      );
+    }
+    patterns.forEach(checkPatternLength);
+    return member.subscriptions.names(kind, patterns[0]);
+  };
+}
+
 export const pubsubCommands: readonly SessionCommand[] = [
   subscribe("subscribe", "channels"),
   subscribe("psubscribe", "patterns"),
@@ -102,7 +118,7 @@ export const pubsubCommands: readonly SessionCommand[] = [
         arity: -2,
         usage: "[<pattern>]",
         doc: "Return the channels that have subscribers.",
-        execute: ({ member }, [pattern]) => member.subscriptions.names("channels", pattern),
+        execute: listing("channels", "CHANNELS"),
       },
       {
         name: "numsub",
@@ -122,7 +138,7 @@ export const pubsubCommands: readonly SessionCommand[] = [
         arity: -2,
         usage: "[<pattern>]",
         doc: "Return the shard channels that have subscribers.",
-        execute: ({ member }, [pattern]) => member.subscriptions.names("shardChannels", pattern),
+        execute: listing("shardChannels", "SHARDCHANNELS"),
       },
       {
         name: "shardnumsub",

@@ -143,7 +143,12 @@ export const serverCommands: readonly SessionCommand[] = [
     arity: -1,
     group: "server",
     flags: ["admin", "noscript"],
-    execute: saved("Background saving started"),
+    execute: (_session, args) => {
+      if (args.length > 1 || args.some((arg) => optionOf(arg) !== "SCHEDULE")) {
+        throw new ErrorReply(syntaxError);
+      }
+      return "Background saving started";
+    },
   },
   {
     name: "bgrewriteaof",
@@ -189,16 +194,20 @@ export const serverCommands: readonly SessionCommand[] = [
       throw new ErrorReply(noMigration);
     },
   },
-  {
-    name: "module",
-    arity: -2,
-    group: "server",
-    flags: ["admin", "noscript"],
-    execute: (_session, [subcommand]) => {
-      if (optionOf(subcommand) !== "LIST") {
-        throw new ErrorReply("ERR there are no modules here");
-      }
-      return [];
-    },
-  },
+  container(
+    "module",
+    "server",
+    ["admin", "noscript"],
+    [
+      { name: "list", arity: 2, doc: "Return the modules: there are none.", execute: () => [] },
+      ...["load", "loadex", "unload"].map((name) => ({
+        name,
+        arity: -3,
+        doc: "Refused.",
+        execute: () => {
+          throw new ErrorReply("ERR there are no modules here");
+        },
+      })),
+    ],
+  ),
 ];

@@ -5,9 +5,13 @@
 import { utf8 } from "../../base/index.ts";
 import type { DataLimitsReader, DataStoreSettings } from "../../node/handle.ts";
 import type { EvictionPolicy } from "../../types/index.ts";
-import { Glob } from "../glob.ts";
+import { checkPatternLength, Glob } from "../glob.ts";
+import { ErrorReply } from "../reply.ts";
 import { SettingError } from "./setting-kinds.ts";
 import { type Setting, settingNames, settingTable } from "./setting-table.ts";
+
+/** In one CONFIG GET: several times as many as there are settings. */
+const patternsMax = 1_000;
 
 export class Settings {
   readonly #limits: DataLimitsReader;
@@ -36,11 +40,15 @@ export class Settings {
     }
   }
 
-  /** Names and values in turn. */
+  /** Names and values in turn. Throws ErrorReply. */
   matching(patterns: readonly Uint8Array[]): string[] {
+    if (patterns.length > patternsMax) {
+      throw new ErrorReply(`ERR more than ${patternsMax} patterns`);
+    }
+    patterns.forEach(checkPatternLength);
     const globs = patterns.map((pattern) => new Glob(lowerCase(pattern)));
     return [...settingNames.keys()]
-      .filter((name) => globs.some((glob) => glob.matches(utf8(name))))
+      .filter((name) => matchesAny(globs, utf8(name)))
       .flatMap((name) => [name, this.get(name)]);
   }
 
@@ -86,6 +94,10 @@ export function sharedSettings(
         ...(policy === undefined ? {} : { evictionPolicy: policy as EvictionPolicy }),
         ...(maxBytes === undefined ? {} : { maxBytes: Number(maxBytes) }),
       };
+}
+
+function matchesAny(globs: readonly Glob[], name: Uint8Array): boolean {
+  return globs.some((glob) => glob.matches(name));
 }
 
 function valueOf(name: string, { kind }: Setting, given: string): string {
