@@ -18,12 +18,15 @@ import { MissingRecords } from "../../mvcc/index.ts";
 import { makeLatch } from "../loop/latch.ts";
 import type { Latch } from "../loop/latch.ts";
 import { type ReplicatedState, takeCheckpoint } from "./replicated-state.ts";
+import { WorkingSet, WorkingSets } from "./working-sets.ts";
 
 /** Applying yields to the event loop after this long, milliseconds. */
 const runBudgetMs = 8;
 /** How many queued entries are looked at when records must be loaded, and for how many records. */
 const prefetchEntries = 512;
 const prefetchRecords = 2_048;
+/** A read that misses more records at once waits for its turn. */
+const narrowRecordsMax = 32;
 
 export interface StateMachineHooks {
   /** Called for each command, or part, right after it ran: how long it took and when it ended. */
@@ -56,6 +59,9 @@ export class StateMachine {
   #generation = 0;
   #stopped = false;
   readonly #loads = new Set<Promise<unknown>>();
+  readonly #workingSets = new WorkingSets();
+  /** Of the entry that is applied next, once it has missed something. */
+  #entrySet: WorkingSet | undefined;
   #replacing: Latch | undefined;
   /** A command has paused: since when it runs, and who waits for its end. */
   #paused: { readonly startedMs: number; readonly over: Latch } | undefined;
@@ -128,6 +134,7 @@ export class StateMachine {
     this.#queue = [];
     this.#next = 0;
     this.#loading = false;
+    this.#endEntrySet();
     this.#replacing?.open();
     this.#replacing = undefined;
     this.#endPause();
@@ -160,7 +167,7 @@ export class StateMachine {
    * Loads what `missing` names into the state in use. If that was replaced meanwhile nothing is
    * loaded: the caller runs again and misses what the new one misses.
    */
-  async load(missing: MissingRecords): Promise<void> {
+  async load(missing: MissingRecords, workingSet?: WorkingSet): Promise<void> {
     if (this.#replacing !== undefined) {
       await this.#replacing.opened;
       return;
@@ -180,7 +187,9 @@ export class StateMachine {
         await this.paused;
       }
       if (generation === this.#generation) {
-        pending.install(missing.keys.map((key, i) => ({ key, value: values[i] })));
+        const records = missing.keys.map((key, i) => ({ key, value: values[i] }));
+        pending.install(records);
+        workingSet?.note(records);
       }
     } finally {
       pending.end();
@@ -210,26 +219,48 @@ export class StateMachine {
     read: (state: ReplicatedState) => T,
     first: MissingRecords,
   ): Promise<T> {
+    const workingSet = new WorkingSet(this.#workingSets);
+    let isWide = false;
     let missing = first;
-    for (;;) {
-      try {
-        await this.load(missing);
-      } catch (error) {
-        this.#hooks.onFatal(error);
-        throw error;
-      }
-      try {
-        const value = read(this.#state);
-        // Nothing may be applied for long; reading alone must not outgrow the budget.
-        this.#trim();
-        return value;
-      } catch (error) {
-        if (!(error instanceof MissingRecords)) {
-          this.#stopIfDamaged(error);
-          throw error;
+    try {
+      for (;;) {
+        let turn: Promise<void> | undefined;
+        if (!isWide && missing.keys.length > narrowRecordsMax) {
+          isWide = true;
+          turn = this.#workingSets.beginWideRead();
         }
-        missing = error;
+        // After a wait it may miss other records.
+        await (turn ?? this.#loadOrStop(missing, workingSet));
+        try {
+          return read(this.#state);
+        } catch (error) {
+          if (!(error instanceof MissingRecords)) {
+            this.#stopIfDamaged(error);
+            throw error;
+          }
+          missing = error;
+        }
+        if (isWide) {
+          // Of evicted blocks, what it has found stays (mvcc/block-cache.ts).
+          this.#trim();
+        }
       }
+    } finally {
+      workingSet.clear();
+      if (isWide) {
+        this.#workingSets.endWideRead();
+      }
+      // Nothing may be applied for long; reading alone must not outgrow the budget.
+      this.#trim();
+    }
+  }
+
+  async #loadOrStop(missing: MissingRecords, workingSet: WorkingSet): Promise<void> {
+    try {
+      await this.load(missing, workingSet);
+    } catch (error) {
+      this.#hooks.onFatal(error);
+      throw error;
     }
   }
 
@@ -260,6 +291,7 @@ export class StateMachine {
         if (generation !== this.#generation) {
           return;
         }
+        this.#endEntrySet();
         if (endedMs === undefined) {
           this.#runLater();
           this.#trim();
@@ -291,8 +323,13 @@ export class StateMachine {
   /** What a paused command has found must stay. */
   #trim(): void {
     if (this.#paused === undefined) {
-      this.#state.stores.trim();
+      this.#state.stores.trim(this.#workingSets.extraBytes);
     }
+  }
+
+  #endEntrySet(): void {
+    this.#entrySet?.clear();
+    this.#entrySet = undefined;
   }
 
   #endPause(): void {
@@ -366,7 +403,8 @@ export class StateMachine {
   #loadThenRun(missing: MissingRecords): void {
     const generation = this.#generation;
     this.#loading = true;
-    this.load(missing).then(
+    this.#entrySet ??= new WorkingSet(this.#workingSets);
+    this.load(missing, this.#entrySet).then(
       () => {
         if (generation === this.#generation) {
           this.#loading = false;

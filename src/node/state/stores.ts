@@ -75,8 +75,8 @@ export class Stores {
   }
 
   /** Each store may use what the other one leaves, and has half of the budget for itself. */
-  trim(): void {
-    const total = this.#memoryBudgetBytes;
+  trim(extraBytes = 0): void {
+    const total = this.#memoryBudgetBytes + extraBytes;
     this.#main.trim(Math.max(total / 2, total - this.#data.memoryBytes));
     this.#data.trim(Math.max(total / 2, total - this.#main.memoryBytes));
   }

@@ -1,0 +1,71 @@
+// The memory of reads and commands that wait for records.
+//
+// One that misses a record runs again from its beginning, so it needs all of its records at once.
+// If the caches have no room for them, the first ones are evicted while the last ones are loaded,
+// without end. So the caches grow by what had to be loaded again, until that work is done.
+
+/** Reads that load many records at a time. More would fill the memory, and be no faster. */
+const wideReadsMax = 4;
+/** Growing by more than was missed saves rounds. */
+const growthFactor = 2;
+
+export class WorkingSets {
+  /** What the caches may have beyond the budget now. */
+  extraBytes = 0;
+  #wideReads = 0;
+  readonly #waiting = new Set<() => void>();
+
+  /** Undefined when a read that loads many records may go on now. `endWideRead` must follow. */
+  beginWideRead(): Promise<void> | undefined {
+    if (this.#wideReads < wideReadsMax) {
+      this.#wideReads++;
+      return undefined;
+    }
+    return new Promise((resolve) => this.#waiting.add(resolve));
+  }
+
+  endWideRead(): void {
+    const [next] = this.#waiting;
+    if (next === undefined) {
+      this.#wideReads--;
+    } else {
+      this.#waiting.delete(next);
+      next();
+    }
+  }
+}
+
+/** Of one read or command. */
+export class WorkingSet {
+  readonly #all: WorkingSets;
+  /** The keys of its records, with a character for each byte. */
+  readonly #loaded = new Set<string>();
+  #extraBytes = 0;
+
+  constructor(all: WorkingSets) {
+    this.#all = all;
+  }
+
+  /** The records of one round; a key may stand there several times. */
+  note(
+    records: readonly { readonly key: Uint8Array; readonly value?: Uint8Array | undefined }[],
+  ): void {
+    const sizes = new Map(
+      records.map(({ key, value }) => [String.fromCharCode(...key), value?.length ?? 0]),
+    );
+    for (const [name, sizeBytes] of sizes) {
+      if (this.#loaded.has(name)) {
+        this.#extraBytes += sizeBytes * growthFactor;
+        this.#all.extraBytes += sizeBytes * growthFactor;
+      }
+      this.#loaded.add(name);
+    }
+  }
+
+  /** Its work is done. */
+  clear(): void {
+    this.#all.extraBytes -= this.#extraBytes;
+    this.#extraBytes = 0;
+    this.#loaded.clear();
+  }
+}
