@@ -285,12 +285,19 @@ it("puts back what was taken for a client that is gone", async () => {
     ["RPUSH k 1 2 3", "BLMPOP 0 1 k RIGHT COUNT 2", "LRANGE k 0 -1"],
     ["RPUSH k 1 2 3", "BLMOVE k l RIGHT LEFT 0", "LRANGE k 0 -1"],
     ["RPUSH k 1 2 3", "BRPOPLPUSH k l 0", "LRANGE k 0 -1"],
+    ["ZADD k 1 a 2.5 b 3 c", "BZPOPMIN k 0", "ZRANGE k 0 -1 WITHSCORES"],
     ["ZADD k 1 a 2.5 b 3 c", "BZPOPMAX k 0", "ZRANGE k 0 -1 WITHSCORES"],
     ["ZADD k 1 a 2.5 b 3 c", "BZMPOP 0 1 k MIN COUNT 2", "ZRANGE k 0 -1 WITHSCORES"],
+    ["XADD k 1 f v", "XREAD BLOCK 0 STREAMS k 0", "XLEN k"],
+    ["XADD k 1 f v;XGROUP CREATE k g 0", "XREADGROUP GROUP g c BLOCK 0 STREAMS k >", "XLEN k"],
   ] as const;
+  const waiting = [...commands.values()].filter(({ waits }) => waits !== undefined);
+  expect(new Set(lines.map(([, line]) => commandOf(line).name))).toEqual(
+    new Set(waiting.map(({ name }) => name)),
+  );
   const blocked = world.blockedOn(follower);
   for (const [fill, taking, list] of lines) {
-    const [, before] = await world.run(leader, fill, list);
+    const before = (await world.run(leader, ...fill.split(";"), list)).at(-1);
     const client = { caller: nobody };
     const command = commandOf(taking);
     let taken: Plain | undefined;

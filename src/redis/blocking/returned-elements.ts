@@ -7,6 +7,8 @@ import { isLeftEnd } from "../commands/lists.ts";
 import type { DataAccess, DataCommand } from "../data-access.ts";
 import type { DoubleReply, Reply } from "../reply.ts";
 
+type Scored = readonly [member: Uint8Array, score: DoubleReply];
+
 /** Tries to move an element back while others change the list in which it is. */
 const movesMax = 10;
 
@@ -27,29 +29,36 @@ function push(
 function add(
   { databaseIndex }: DataCommand,
   key: Uint8Array,
-  popped: readonly (readonly [Uint8Array, DoubleReply])[],
+  popped: readonly Scored[],
 ): DataCommand {
   const pairs = popped.flatMap(([member, { value }]) => [doubleBytes(value), member]);
   return { databaseIndex, name: "zadd", args: [key, utf8("NX"), ...pairs] };
 }
 
 /** Undefined for what takes nothing away, and for what is kept for its consumer. */
-function commandToReturn(command: DataCommand, reply: Reply): DataCommand | undefined {
+function commandToReturn(command: DataCommand, reply: unknown): DataCommand | undefined {
   const { name, args } = command;
-  const [key, ...popped] = reply as unknown as readonly [Uint8Array, ...Uint8Array[]];
-  if (name === "blpop" || name === "brpop") {
-    return push(command, key, popped, name === "blpop");
+  switch (name) {
+    case "blpop":
+    case "brpop": {
+      const [key, element] = reply as readonly [Uint8Array, Uint8Array];
+      return push(command, key, [element], name === "blpop");
+    }
+    case "blmpop": {
+      const [key, elements] = reply as readonly [Uint8Array, readonly Uint8Array[]];
+      const end = args[2 + Number(latin1(args[1] as Uint8Array))];
+      return push(command, key, elements, isLeftEnd(end));
+    }
+    case "bzpopmin":
+    case "bzpopmax": {
+      const [key, ...member] = reply as readonly [Uint8Array, ...Scored];
+      return add(command, key, [member]);
+    }
+    case "bzmpop":
+      return add(command, ...(reply as readonly [Uint8Array, readonly Scored[]]));
+    default:
+      return undefined;
   }
-  if (name === "blmpop") {
-    const end = args[2 + Number(latin1(args[1] as Uint8Array))];
-    return push(command, key, popped[0] as unknown as readonly Uint8Array[], isLeftEnd(end));
-  }
-  if (name === "bzpopmin" || name === "bzpopmax") {
-    return add(command, key, [popped as unknown as readonly [Uint8Array, DoubleReply]]);
-  }
-  return name === "bzmpop"
-    ? add(command, key, popped[0] as unknown as readonly (readonly [Uint8Array, DoubleReply])[])
-    : undefined;
 }
 
 /**
