@@ -7,7 +7,8 @@ export const realClock: Clock = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
   after(delayMs: number, callback: () => void): Timer {
-    const timer = setTimeout(callback, delayMs);
+    // Of a time that has passed Node.js would warn, in the middle of the log.
+    const timer = setTimeout(callback, Math.max(0, delayMs));
     return { cancel: () => clearTimeout(timer) };
   },
   soon(callback: () => void): void {

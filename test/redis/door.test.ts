@@ -365,3 +365,11 @@ test("patterns that would fill the memory are refused", async () => {
     [`CONFIG GET ${long.slice(1)}`, "*0;"],
   ]);
 });
+
+test("a pause that is longer than a timer can be does not end at once", async () => {
+  const [pausing, writing] = [world.connect(), world.connect()];
+  await talk(pausing, [["CLIENT PAUSE 9999999999 WRITE", "+OK;"]]);
+  writing.send("SET long-pause 1\r\n");
+  await talk(pausing, [["DEBUG SLEEP 0.02;GET long-pause;CLIENT UNPAUSE", "+OK;$-1;+OK;"]]);
+  expect(await writing.line()).toBe("+OK");
+});

@@ -26,7 +26,7 @@ async function usage(session: Session, args: readonly Uint8Array[]): Promise<Ans
 }
 
 async function pauseConnection([seconds = new Uint8Array(0)]: readonly Uint8Array[]) {
-  await sleep(Math.min(60, parseDouble(seconds)) * 1_000);
+  await sleep(Math.max(0, Math.min(60, parseDouble(seconds))) * 1_000);
   return "OK";
 }
 

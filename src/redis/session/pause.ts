@@ -2,6 +2,9 @@
 
 import type { Session } from "./session.ts";
 
+/** Some 25 days. A longer timer would fire at once. */
+const pauseMsMax = 2 ** 31 - 1;
+
 export class Pause {
   /** Those that wait for its end. */
   readonly clients = new Set<Session>();
@@ -16,7 +19,7 @@ export class Pause {
     this.#isForAll = isForAll || (this.#isForAll && this.#timer !== undefined);
     this.#untilMs = Math.max(this.#untilMs, nowMs + durationMs);
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.end(), this.#untilMs - nowMs).unref();
+    this.#timer = setTimeout(() => this.end(), Math.min(this.#untilMs - nowMs, pauseMsMax)).unref();
   }
 
   end(): void {
