@@ -8,6 +8,8 @@ import { forwardedCall } from "./forwarding.ts";
 const timeoutMs = 2_000;
 /** A client waits for the answers. */
 const questionTimeoutMs = 1_000;
+/** Of a question, and of an answer: a frame that is too large would end the link. */
+const bytesMax = 16 * 1024 * 1024;
 const taken = Uint8Array.of(1);
 const notTaken = Uint8Array.of(0);
 
@@ -31,8 +33,9 @@ export class DoorExchange implements DoorPeers {
     return answer === taken[0];
   }
 
-  ask(to: MemberId, question: Uint8Array): Promise<Uint8Array> {
-    return this.#network.request(to, forwardedCall.doorQuestion, question, questionTimeoutMs);
+  async ask(to: MemberId, question: Uint8Array): Promise<Uint8Array> {
+    const { doorQuestion } = forwardedCall;
+    return this.#network.request(to, doorQuestion, checked(question), questionTimeoutMs);
   }
 
   /** `call` is one of the two above. */
@@ -41,6 +44,16 @@ export class DoorExchange implements DoorPeers {
     if (listener === undefined || answerer === undefined) {
       throw new Error("this member serves no Redis clients");
     }
-    return call === forwardedCall.doorQuestion ? answerer(body) : listener(body) ? taken : notTaken;
+    if (call === forwardedCall.doorQuestion) {
+      return answerer(body).then(checked);
+    }
+    return listener(body) ? taken : notTaken;
   }
+}
+
+function checked(bytes: Uint8Array): Uint8Array {
+  if (bytes.length > bytesMax) {
+    throw new Error(`${bytes.length} bytes are too many for another member`);
+  }
+  return bytes;
 }
