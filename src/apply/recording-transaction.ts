@@ -71,6 +71,11 @@ export class RecordingTransaction implements TrialTransaction {
     return [...this.#missing.values()];
   }
 
+  /** What they take at least. */
+  get missingBytes(): number {
+    return this.#missingBytes;
+  }
+
   get revision(): Revision {
     return this.#store.revision;
   }
@@ -212,7 +217,8 @@ export function readTogether<T>(
     }
     const trial = new RecordingTransaction(data, data, readTrialLimits);
     tryOut(() => read(trial));
-    throw new MissingRecords([...error.keys, ...trial.missing], error.isRepeated);
+    const sizeBytes = Math.max(error.sizeBytes, trial.missingBytes);
+    throw new MissingRecords([...error.keys, ...trial.missing], error.isRepeated, sizeBytes);
   }
 }
 

@@ -26,6 +26,23 @@ async function send(data: MemberData, line: string): Promise<unknown> {
   return (await data.run(nobody, [commandOf(line)])).map(plain)[0];
 }
 
+/** Returns what tells how many records were on their way at the same time, at most. */
+function watchLoads(): () => number {
+  const getMany: VirtualEngine["getMany"] = Reflect.get(VirtualEngine.prototype, "getMany");
+  let loading = 0;
+  let loadingMax = 0;
+  const spy = vi.spyOn(VirtualEngine.prototype, "getMany");
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(async function (this: VirtualEngine, wanted) {
+    loading += wanted.length;
+    loadingMax = Math.max(loadingMax, loading);
+    return getMany.call(this, wanted).finally(() => {
+      loading -= wanted.length;
+    });
+  });
+  return () => loadingMax;
+}
+
 it("ends a read of all keys while others read and write", async () => {
   const redis = await startFilled();
   const rng = new SeededRng(1);
@@ -48,23 +65,30 @@ it("ends a read of all keys while others read and write", async () => {
 it("loads for a few of many wide reads at a time", async () => {
   const redis = await startFilled();
   const { leader } = redis.cluster;
-  const getMany: VirtualEngine["getMany"] = Reflect.get(VirtualEngine.prototype, "getMany");
-  let loading = 0;
-  let loadingMax = 0;
-  const spy = vi.spyOn(VirtualEngine.prototype, "getMany");
-  onTestFinished(() => spy.mockRestore());
-  spy.mockImplementation(async function (this: VirtualEngine, wanted) {
-    loading += wanted.length;
-    loadingMax = Math.max(loadingMax, loading);
-    return getMany.call(this, wanted).finally(() => {
-      loading -= wanted.length;
-    });
-  });
+  const loadingMax = watchLoads();
   const parts = Array.from({ length: 60 }, (_, at) => keys.slice(at * 200, at * 200 + 200));
   const values = await redis.on(leader, (data) =>
     Promise.all(parts.map((part) => send(data, `MGET ${part.join(" ")}`))),
   );
   expect(values.flat()).toEqual(keys.map(() => value));
-  expect(loadingMax).toBeGreaterThan(200);
-  expect(loadingMax).toBeLessThan(2_000);
+  expect(loadingMax()).toBeGreaterThan(200);
+  expect(loadingMax()).toBeLessThan(2_000);
+});
+
+it("loads a few of many large values at a time", async () => {
+  const redis = await RedisCluster.start(1, { memoryBudgetBytes: 100_000 });
+  const { leader } = redis.cluster;
+  const large = "x".repeat(600_000);
+  const names = keys.slice(0, 30);
+  for (const name of names) {
+    await redis.run(leader, `SET ${name} ${large}`);
+  }
+  await redis.cluster.run(5_000);
+  const loadingMax = watchLoads();
+  const values = await redis.on(leader, (data) =>
+    Promise.all(names.map((name) => send(data, `GET ${name}`))),
+  );
+  expect(values.every((each) => each === large)).toBe(true);
+  expect(loadingMax()).toBeGreaterThan(1);
+  expect(loadingMax()).toBeLessThan(15);
 });

@@ -18,15 +18,13 @@ import { MissingRecords } from "../../mvcc/index.ts";
 import { makeLatch } from "../loop/latch.ts";
 import type { Latch } from "../loop/latch.ts";
 import { type ReplicatedState, takeCheckpoint } from "./replicated-state.ts";
-import { WorkingSet, WorkingSets } from "./working-sets.ts";
+import { isWideLoad, WorkingSet, WorkingSets } from "./working-sets.ts";
 
 /** Applying yields to the event loop after this long, milliseconds. */
 const runBudgetMs = 8;
 /** How many queued entries are looked at when records must be loaded, and for how many records. */
 const prefetchEntries = 512;
 const prefetchRecords = 2_048;
-/** A read that misses more records at once waits for its turn. */
-const narrowRecordsMax = 32;
 
 export interface StateMachineHooks {
   /** Called for each command, or part, right after it ran: how long it took and when it ended. */
@@ -225,7 +223,7 @@ export class StateMachine {
     try {
       for (;;) {
         let turn: Promise<void> | undefined;
-        if (!isWide && missing.keys.length > narrowRecordsMax) {
+        if (!isWide && isWideLoad(missing)) {
           isWide = true;
           turn = this.#workingSets.beginWideRead();
         }

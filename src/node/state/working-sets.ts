@@ -4,10 +4,19 @@
 // If the caches have no room for them, the first ones are evicted while the last ones are loaded,
 // without end. So the caches grow by what had to be loaded again, until that work is done.
 
-/** Reads that load many records at a time. More would fill the memory, and be no faster. */
+import type { MissingRecords } from "../../mvcc/index.ts";
+
+/** A read is wide if it loads more at once. */
+const narrowRecordsMax = 32;
+const narrowBytesMax = 512 * 1024;
+/** Wide reads at a time. More would fill the memory, and be no faster. */
 const wideReadsMax = 4;
 /** Growing by more than was missed saves rounds. */
 const growthFactor = 2;
+
+export function isWideLoad({ keys, sizeBytes }: MissingRecords): boolean {
+  return keys.length > narrowRecordsMax || sizeBytes > narrowBytesMax;
+}
 
 export class WorkingSets {
   /** What the caches may have beyond the budget now. */
@@ -15,7 +24,7 @@ export class WorkingSets {
   #wideReads = 0;
   readonly #waiting = new Set<() => void>();
 
-  /** Undefined when a read that loads many records may go on now. `endWideRead` must follow. */
+  /** Undefined when a wide read may go on now. `endWideRead` must follow. */
   beginWideRead(): Promise<void> | undefined {
     if (this.#wideReads < wideReadsMax) {
       this.#wideReads++;
