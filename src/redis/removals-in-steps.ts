@@ -1,40 +1,81 @@
 // Removes more elements than one entry of the log may: in several entries, each of which removes
 // some of those that are meant. Others may see what is left between them. In a transaction, a
 // script or a pipeline a command is one step, and is refused instead.
+//
+// Others write between the steps, and may trim the same key. So where a command says how many
+// elements stay, each step says so too: one that counted what is too much would remove it twice.
 
 import { utf8 } from "../base/index.ts";
 import { doubleBytes, latin1 } from "./commands/arguments.ts";
 import type { DataCommand } from "./data-access.ts";
 import { DoubleReply, ErrorReply, PairsReply, type Reply } from "./reply.ts";
 
+/** Larger ones mean the same, and would not be written exactly. */
+const boundMax = 2 ** 52;
+
 export type Run = (name: string, ...args: readonly (Uint8Array | number)[]) => Promise<Reply>;
 
-/** `stepMax`: elements that one entry removes. */
+/** `stepMax`: elements that one entry removes. Undefined for what cannot be done in steps. */
 type Removal = (
   run: Run,
   stepMax: number,
   key: Uint8Array,
   args: readonly Uint8Array[],
-) => Promise<Reply>;
+) => Promise<Reply | undefined>;
 
-/** Throws what is no number, so that the client sees it. */
+/** Throws an error, so that the client sees it. 0 for "OK". */
 function numberOf(reply: Reply): number {
   if (reply instanceof ErrorReply) {
     throw reply;
   }
-  return Number(reply);
+  return typeof reply === "number" ? reply : 0;
+}
+
+function boundsOf(args: readonly Uint8Array[]): readonly [first: number, last: number] {
+  const exact = (bound: number): number => Math.max(-boundMax, Math.min(boundMax, bound));
+  return args.map((arg) => exact(Number(latin1(arg)))) as [number, number];
+}
+
+/** Gives the reply of a command that removes so many elements, or all but so many. */
+type Step = (count: number) => Promise<Reply>;
+
+/** Returns the sum of the replies, as does `leaveOnly`. */
+async function removeSome(count: number, stepMax: number, remove: Step): Promise<number> {
+  let removed = 0;
+  for (let left = count; left > 0; left -= stepMax) {
+    removed += numberOf(await remove(Math.min(left, stepMax)));
+  }
+  return removed;
+}
+
+async function leaveOnly(
+  count: number,
+  stepMax: number,
+  sizeOf: () => Promise<Reply>,
+  leave: Step,
+): Promise<number> {
+  let removed = 0;
+  for (let left = Number.POSITIVE_INFINITY; left > count; ) {
+    left = Math.max(count, numberOf(await sizeOf()) - stepMax);
+    removed += numberOf(await leave(left));
+  }
+  return removed;
 }
 
 /** Ranks, or places in a list, from the first to behind the last one. */
 function partOf(args: readonly Uint8Array[], size: number): readonly [from: number, to: number] {
-  const [first, last] = args.map((arg) => Number(latin1(arg))) as [number, number];
+  const [first, last] = boundsOf(args);
   const from = Math.max(0, first < 0 ? size + first : first);
   return [from, Math.max(from, Math.min(size, (last < 0 ? size + last : last) + 1))];
 }
 
-/** Up to the element behind the first ones, again and again; `next` gives it as a bound. */
+/**
+ * Up to the element behind the first ones, again and again; `next` gives it as a bound. `included`
+ * stands before a bound that belongs to the range.
+ */
 function removeUpTo(
   name: string,
+  included: string,
   next: (run: Run, ...args: readonly Uint8Array[]) => Promise<string>,
 ): Removal {
   return async (run, stepMax, key, args) => {
@@ -50,7 +91,7 @@ function removeUpTo(
       }
       if (count === 0) {
         // More than one step can remove have the same score.
-        const equal = Buffer.from(bound, "latin1");
+        const equal = Buffer.from(included + bound, "latin1");
         removed += numberOf(await run(name, key, equal, equal));
       }
     }
@@ -58,37 +99,54 @@ function removeUpTo(
 }
 
 const removals: Readonly<Record<string, Removal>> = {
-  zremrangebyscore: removeUpTo("zremrangebyscore", async (run, ...args) => {
+  zremrangebyscore: removeUpTo("zremrangebyscore", "", async (run, ...args) => {
     const reply = await run("zrangebyscore", ...args, utf8("WITHSCORES"));
     const [, score] = reply instanceof PairsReply ? reply.items : [];
     return score instanceof DoubleReply ? latin1(doubleBytes(score.value)) : "";
   }),
-  zremrangebylex: removeUpTo("zremrangebylex", async (run, ...args) => {
+  zremrangebylex: removeUpTo("zremrangebylex", "[", async (run, ...args) => {
     const reply = await run("zrangebylex", ...args);
     const [name] = Array.isArray(reply) ? (reply as readonly Reply[]) : [];
     return name instanceof Uint8Array ? latin1(name) : "";
   }),
   async zremrangebyrank(run, stepMax, key, args) {
-    const size = numberOf(await run("zcard", key));
+    const sizeOf = (): Promise<Reply> => run("zcard", key);
+    const remove = (...ends: (Uint8Array | number)[]) => run("zremrangebyrank", key, ...ends);
+    const size = numberOf(await sizeOf());
+    const [first, last] = boundsOf(args);
+    const [start, stop] = args as [Uint8Array, Uint8Array];
     const [from, to] = partOf(args, size);
-    let removed = 0;
-    for (let left = to - from; left > 0; left -= stepMax) {
-      // From the end at which the part lies: ranks there do not depend on what stays.
-      const count = Math.min(left, stepMax);
-      const ends = from === 0 ? [0, count - 1] : [-count, -1];
-      removed += numberOf(await run("zremrangebyrank", key, ...ends));
+    if (from === 0) {
+      return last < 0
+        ? leaveOnly(-1 - last, stepMax, sizeOf, (count) => remove(start, -1 - count))
+        : removeSome(to, stepMax, (count) => remove(0, count - 1));
     }
-    return removed;
+    if (to < size) {
+      // Ranks in the middle move with each step.
+      return undefined;
+    }
+    return first < 0
+      ? removeSome(to - from, stepMax, (count) => remove(-count, -1))
+      : leaveOnly(first, stepMax, sizeOf, (count) => remove(count, stop));
   },
   async ltrim(run, stepMax, key, args) {
-    const size = numberOf(await run("llen", key));
-    const [from, to] = partOf(args, size);
-    for (let left = from; left > 0; left -= stepMax) {
-      await run("ltrim", key, Math.min(left, stepMax), -1);
+    const sizeOf = (): Promise<Reply> => run("llen", key);
+    const trim = (start: number, stop: number) => run("ltrim", key, start, stop);
+    const size = numberOf(await sizeOf());
+    const [first, last] = boundsOf(args);
+    const limited = (count: number): number => Math.min(count, size);
+    if (first < 0 && last >= 0 && last < size - 1) {
+      // Each bound is counted from the end that the other one cuts.
+      return undefined;
     }
-    for (let left = size - to; left > 0; left -= stepMax) {
-      await run("ltrim", key, 0, -1 - Math.min(left, stepMax));
+    // A bound that is counted from the other end comes first, while that is still whole.
+    if (first < 0) {
+      await leaveOnly(-first, stepMax, sizeOf, (count) => trim(-count, -1));
+    } else if (last >= 0) {
+      await leaveOnly(last + 1, stepMax, sizeOf, (count) => trim(0, count - 1));
     }
+    await removeSome(limited(first), stepMax, (count) => trim(count, -1));
+    await removeSome(limited(-1 - last), stepMax, (count) => trim(0, -1 - count));
     return "OK";
   },
 };
@@ -106,14 +164,7 @@ export async function removeInSteps(
 ): Promise<Reply> {
   const [key, ...rest] = args as [Uint8Array, ...Uint8Array[]];
   try {
-    if (name === "zremrangebyrank") {
-      const size = numberOf(await run("zcard", key));
-      const [from, to] = partOf(rest, size);
-      if (from > 0 && to < size) {
-        return refusal;
-      }
-    }
-    return await (removals[name] as Removal)(run, stepMax, key, rest);
+    return (await (removals[name] as Removal)(run, stepMax, key, rest)) ?? refusal;
   } catch (error) {
     if (error instanceof ErrorReply) {
       return error;
