@@ -3,7 +3,14 @@
 
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -238,6 +245,40 @@ describe.skipIf(!isInstalled)("import --redis", () => {
     expect(await target.keys("large*")).toEqual(["large"]);
     expect(await target.llen(key)).toBe(200);
     connection[Symbol.dispose]();
+  });
+
+  it("stores no rest of a large value that was evicted on its way", async () => {
+    const { connection, dumped } = await largeList();
+    const runAll = connection.runAll.bind(connection);
+    let pushes = 0;
+    connection.runAll = async (commands) => {
+      if (commands[0]?.[0] === "RPUSH" && ++pushes === 2) {
+        await target.del(await target.keys("evicted:*"));
+      }
+      return runAll(commands);
+    };
+    const value = { key: Buffer.from("evicted"), deadlineMs: 0, dumped };
+    const goOn = new AbortController().signal;
+    expect(await writeInParts(connection, value, false, goOn)).toMatch(/evicted or deleted/);
+    expect(await target.keys("evicted*")).toEqual([]);
+    // One that expires meanwhile is no failure.
+    expect(
+      await writeInParts(connection, { ...value, deadlineMs: 1 }, false, goOn),
+    ).toBeUndefined();
+    expect(await target.keys("evicted*")).toEqual([]);
+    connection[Symbol.dispose]();
+  });
+
+  it("fails to export for a user who may not list the keys", async () => {
+    await using own = await ClusterProcesses.start(1, ["--bcrypt-cost=4"]);
+    const run = (line: string) => control([`--endpoints=${own.endpoints[0]}`, ...line.split(" ")]);
+    for (const line of ["user add root:secret", "user add app:secret", "auth enable"]) {
+      expect((await run(line)).exit).toBe(0);
+    }
+    const output = join(directory, "refused.rdb");
+    const { exit, err } = await run(`--user=app:secret export --redis --output=${output} user:`);
+    expect([exit, err]).toEqual([1, expect.stringContaining("NOPERM")]);
+    expect(existsSync(output)).toBe(false);
   });
 
   it("writes nothing from a damaged file", async () => {

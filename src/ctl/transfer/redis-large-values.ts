@@ -59,24 +59,39 @@ export async function writeInParts(
       break;
     }
   }
-  if (refusal === undefined) {
-    const replies = await target.runAll([
-      ["MULTI"],
-      deadlineMs === 0 ? ["PERSIST", name] : ["PEXPIREAT", name, String(deadlineMs)],
-      [skipsExisting ? "RENAMENX" : "RENAME", name, key],
-      ["EXEC"],
-    ]);
-    const results = replies.at(-1);
-    refusal = refusalOf([...replies, ...(Array.isArray(results) ? results : [])]);
-    if (refusal === undefined && Array.isArray(results) && results.at(-1) !== 0) {
-      return undefined;
+  refusal ??= await rename(target, name, { key, deadlineMs }, skipsExisting);
+  if (refusal !== undefined) {
+    await target.run(["UNLINK", name]);
+    if (interruption.aborted) {
+      throw new CommandError(exitCodes.interrupted, "interrupted");
     }
   }
-  await target.run(["UNLINK", name]);
-  if (interruption.aborted) {
-    throw new CommandError(exitCodes.interrupted, "interrupted");
+  return refusal;
+}
+
+/** Gives the key what was written under `name`, if that is whole. Resolves with the refusal. */
+async function rename(
+  target: RedisConnection,
+  name: Uint8Array,
+  { key, deadlineMs }: Omit<LargeValue, "dumped">,
+  skipsExisting: boolean,
+): Promise<string | undefined> {
+  // Parts that come after an eviction make the key anew, and then it has no deadline.
+  const leftMs = await target.run(["PTTL", name]);
+  if (typeof leftMs !== "number" || leftMs < 0) {
+    return refusalOf([leftMs]) ?? "it was evicted or deleted while it was written";
   }
-  return refusal ?? "BUSYKEY";
+  const replies = await target.runAll([
+    ["MULTI"],
+    deadlineMs === 0 ? ["PERSIST", name] : ["PEXPIREAT", name, String(deadlineMs)],
+    [skipsExisting ? "RENAMENX" : "RENAME", name, key],
+    ["EXEC"],
+  ]);
+  const last = replies.at(-1);
+  const results = Array.isArray(last) ? last : [];
+  const refusal = refusalOf([...replies, ...results]);
+  const hasExpired = results[0] === 1 && refusal === "ERR no such key";
+  return hasExpired ? undefined : (refusal ?? (results[1] === 0 ? "BUSYKEY" : undefined));
 }
 
 function refusalOf(replies: readonly RedisReply[]): string | undefined {
@@ -123,9 +138,10 @@ function splitValue(key: Uint8Array, value: RdbValue): Split {
     case "stream":
       return splitStream(key, value);
     case "hash": {
-      // The fields with deadlines go first, since HSET cannot set those.
+      // The fields with deadlines go first, since HSET cannot set those. One more keeps the key
+      // from expiring with them.
       const fields = value.fields.toSorted((a, b) => b.deadlineMs - a.deadlineMs);
-      const count = Math.max(1, fields.filter(({ deadlineMs }) => deadlineMs !== 0).length);
+      const count = 1 + fields.filter(({ deadlineMs }) => deadlineMs !== 0).length;
       const rest = fields.slice(count).map(({ field, value: text }) => [field, text]);
       const first = { ...value, fields: fields.slice(0, count) };
       return { first, rest: additions(["HSET", key], rest) };

@@ -94,6 +94,8 @@ export class RedisServerKeys {
 
   /** How many keys each database has. */
   async databases(): Promise<Map<number, number>> {
+    // INFO hides the keys from who may not list them, as if there were none.
+    this.#check(await this.#server.run(["SCAN", "0", "COUNT", "1"]));
     const text = Buffer.from(this.#bytes(await this.#server.run(["INFO", "keyspace"]))).toString();
     const lines = text.matchAll(/^db(\d+):keys=(\d+)/gm);
     return new Map(Array.from(lines, ([, index, keys]) => [Number(index), Number(keys)]));
@@ -114,6 +116,8 @@ export class RedisServerKeys {
     databaseIndex: number,
     prefix: Uint8Array = new Uint8Array(0),
   ): AsyncGenerator<RedisKey, void> {
+    // Else a cache would take all keys for lately used. Redis before 7.2 refuses it.
+    await this.#server.run(["CLIENT", "NO-TOUCH", "ON"]);
     this.#check(await this.#server.run(["SELECT", String(databaseIndex)]));
     let cursor = "0";
     do {
