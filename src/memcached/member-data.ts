@@ -130,22 +130,18 @@ export class MemberData implements DataAccess {
     }
   }
 
-  /** Those that turn out to change something are executed again, in the log. */
+  /** One that turns out to change something is executed again in the log, as are all behind it. */
   #finishReads(
     caller: Caller,
     commands: readonly MemcachedCommand[],
     results: readonly Result[],
   ): readonly Answer[] | Promise<readonly Answer[]> {
-    const isWrite = (command: MemcachedCommand, at: number): boolean =>
-      needsWrite(command, results[at] as Result);
-    return commands.some(isWrite)
-      ? this.#writes.add(caller, commands.filter(isWrite)).then((written) => {
-          const answers = [...written];
-          return results.map((result, at) =>
-            isWrite(commands[at] as MemcachedCommand, at) ? (answers.shift() as Answer) : result,
-          );
-        })
-      : results;
+    const first = commands.findIndex((command, at) => needsWrite(command, results[at] as Result));
+    return first < 0
+      ? results
+      : this.#writes
+          .add(caller, commands.slice(first))
+          .then((written) => [...results.slice(0, first), ...written]);
   }
 
   async #write(caller: Caller, commands: readonly MemcachedCommand[]): Promise<readonly Answer[]> {

@@ -75,11 +75,14 @@ export async function compareSequence(
   await ask(dialect.flush);
   for (let count = 0; count < sequenceLength; count++) {
     const request = dialect.draw(rng);
-    const found = await ask(request);
+    const counted = dialect.countedKey(request);
+    // A read in the same packet sees what the request has done.
+    const key = dialect.keys[rng.below(2 * dialect.keys.length)];
+    const behind = key === undefined || counted !== undefined ? "" : dialect.get(key);
+    const found = await ask(request + behind);
     if (found !== undefined) {
       return found;
     }
-    const counted = dialect.countedKey(request);
     if (counted !== undefined) {
       // Memcached fills up a number that becomes shorter with blanks.
       await ask(dialect.set(counted, "42"));
