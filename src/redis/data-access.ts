@@ -108,12 +108,14 @@ export interface DataAccess {
   /**
    * All in one step; undefined, and nothing is done, when a watched key has changed. Of keys that
    * were missing the caller knows that none was made up to what was told last (`follow`).
+   * `messages` are published in that step, before those of scripts.
    */
   transact(
     caller: Caller,
     commands: readonly DataCommand[],
     watched: readonly WatchedKey[],
     onExecuted?: OnExecuted,
+    messages?: readonly Message[],
   ): Promise<readonly Reply[] | undefined>;
   watch(
     caller: Caller,

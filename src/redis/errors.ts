@@ -20,6 +20,12 @@ const texts: Partial<Record<ErrorCode, string>> = {
   corrupt: "MISCONF Members of the cluster have different data, so writes are refused",
 };
 
+/** For an EXEC that is refused. */
+export function abortedBy({ message }: ErrorReply): ErrorReply {
+  const reason = message.replace(/^ERR /, "");
+  return new ErrorReply(`EXECABORT Transaction discarded because of: ${reason}`);
+}
+
 /**
  * The answer for anything that a command threw or rejected with. An error that is no answer (a
  * breached assertion, a TypeError) is thrown again from a microtask, so that it is never hidden.

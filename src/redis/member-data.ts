@@ -19,7 +19,14 @@ import { LeftPlaces } from "./blocking/left-places.ts";
 import type { Command } from "./commands/command.ts";
 import { type Execution, tooLarge } from "./commands/execution.ts";
 import { commands as known } from "./commands/index.ts";
-import { isWrite, rangeOfKey, rangesOf, refusalOf, rightsOf } from "./commands/rights.ts";
+import {
+  isWrite,
+  rangeOfKey,
+  rangesOf,
+  refusalOf,
+  refusalOfMessages,
+  rightsOf,
+} from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
 import { noFollowers, outOfMemory } from "./commands/script-runner.ts";
 import { areUnchanged, type RedisOutcome } from "./commands/transaction.ts";
@@ -33,10 +40,10 @@ import type {
   Place,
   WatchedKey,
 } from "./data-access.ts";
-import { errorReplyOf } from "./errors.ts";
+import { abortedBy, errorReplyOf } from "./errors.ts";
 import { GatheredMessages } from "./gathered-messages.ts";
 import { happenedIn } from "./happened.ts";
-import { MemberReads } from "./member-reads.ts";
+import { MemberReads, runAll } from "./member-reads.ts";
 import { redisTransaction } from "./operation.ts";
 import { writeToEnd } from "./postponed-writes.ts";
 import { reachOf } from "./reach.ts";
@@ -335,36 +342,44 @@ export class MemberData implements DataAccess {
     commands: readonly DataCommand[],
     watched: readonly WatchedKey[],
     onExecuted?: OnExecuted,
+    messages: readonly Message[] = [],
   ): Promise<readonly Reply[] | undefined> {
     // What is made and deleted while the transaction waits for room counts as a change.
     const missingUntil = this.#handle.data.revision;
     const seen = watched.map((key) => ({ ...key, missingUntil }));
-    return this.#transact(caller, commands, seen, onExecuted);
+    return this.#transact(caller, commands, { watched: seen, messages }, onExecuted);
   }
 
   async #transact(
     caller: Caller,
     commands: readonly DataCommand[],
-    seen: RedisTransaction["watched"],
+    rest: Pick<RedisTransaction, "watched" | "messages">,
     onExecuted: OnExecuted | undefined,
   ): Promise<readonly Reply[] | undefined> {
     const refusals = commands.map((command) => this.#refusalOf(caller, command));
     const room = this.#roomFor(commands, refusals);
     if (room !== undefined) {
       await room;
-      return this.#transact(caller, commands, seen, onExecuted);
+      return this.#transact(caller, commands, rest, onExecuted);
     }
-    const refusal = refusals.find((each) => each !== undefined);
+    const { auth } = this.#handle;
+    const { watched, messages } = rest;
+    const mayPublish = !auth.enabled || !refusalOfMessages(rightsOf(auth, caller), messages);
+    const refusal = mayPublish ? refusals.find((each) => each !== undefined) : noPermission;
     if (refusal !== undefined) {
-      throw new ErrorReply(`EXECABORT Transaction discarded because of: ${refusal.message}`);
+      throw abortedBy(refusal);
     }
-    if (!commands.some(changesData)) {
+    if (messages.length === 0 && !commands.some(changesData)) {
       // It costs no entry of the log then.
       return this.#readBy(caller, commands, (execution, keySpace) =>
-        areUnchanged(keySpace, seen) ? runAll(execution, commands, onExecuted) : undefined,
+        areUnchanged(keySpace, watched) ? runAll(execution, commands, onExecuted) : undefined,
       );
     }
-    const outcome = await this.#execute(caller, { commands, watched: seen });
+    const outcome = await this.#execute(caller, { commands, ...rest });
+    if (outcome.replies !== undefined && outcome.messages.length < messages.length) {
+      // It has failed as a whole.
+      throw abortedBy(outcome.replies[0] as ErrorReply);
+    }
     if (onExecuted !== undefined) {
       commands.forEach((_, at) => onExecuted(at, outcome, at, outcome.called));
     }
@@ -431,24 +446,6 @@ export class MemberData implements DataAccess {
       ? outOfMemory
       : undefined;
   }
-}
-
-function runAll(
-  execution: Execution,
-  commands: readonly DataCommand[],
-  onExecuted: OnExecuted | undefined,
-  isOver: () => boolean = () => false,
-): readonly Reply[] {
-  const replies: Reply[] = [];
-  for (const [at, { databaseIndex, name, args, touches }] of commands.entries()) {
-    if (at > 0 && isOver()) {
-      break;
-    }
-    execution.uses.touches = touches !== false;
-    replies.push(execution.run(databaseIndex, name, args));
-    onExecuted?.(at, undefined, 0, execution.calledByScripts);
-  }
-  return replies;
 }
 
 const reads = new Set(

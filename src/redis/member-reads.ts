@@ -7,7 +7,8 @@ import { Execution, usualSender } from "./commands/execution.ts";
 import { KeyUses } from "./commands/key-uses.ts";
 import { rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
-import type { Lookups } from "./data-access.ts";
+import type { DataCommand, Lookups, OnExecuted } from "./data-access.ts";
+import type { Reply } from "./reply.ts";
 
 export class MemberReads {
   readonly lookups: Lookups = { hits: 0, misses: 0 };
@@ -93,4 +94,23 @@ export class MemberReads {
       data.noteWrite(hash);
     }
   }
+}
+
+/** One reply at least; no more once the time `isOver`. */
+export function runAll(
+  execution: Execution,
+  commands: readonly DataCommand[],
+  onExecuted: OnExecuted | undefined,
+  isOver: () => boolean = () => false,
+): readonly Reply[] {
+  const replies: Reply[] = [];
+  for (const [at, { databaseIndex, name, args, touches }] of commands.entries()) {
+    if (at > 0 && isOver()) {
+      break;
+    }
+    execution.uses.touches = touches !== false;
+    replies.push(execution.run(databaseIndex, name, args));
+    onExecuted?.(at, undefined, 0, execution.calledByScripts);
+  }
+  return replies;
 }

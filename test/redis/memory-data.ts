@@ -77,11 +77,12 @@ export class MemoryData implements DataAccess {
     batch: readonly DataCommand[],
     watched: readonly WatchedKey[],
     onExecuted?: OnExecuted,
+    messages: readonly Message[] = [],
   ): Promise<readonly Reply[] | undefined> {
     await setImmediate();
     const isSame = ({ databaseIndex, key, revision }: WatchedKey): boolean =>
       this.#revisionOf(databaseIndex, key) === revision;
-    return watched.every(isSame) ? this.#execute(batch, onExecuted) : undefined;
+    return watched.every(isSame) ? this.#execute(batch, onExecuted, messages) : undefined;
   }
 
   async watch(
@@ -123,7 +124,11 @@ export class MemoryData implements DataAccess {
     return () => this.#listeners.delete(listener);
   }
 
-  #execute(batch: readonly DataCommand[], onExecuted?: OnExecuted): readonly Reply[] {
+  #execute(
+    batch: readonly DataCommand[],
+    onExecuted?: OnExecuted,
+    messages: readonly Message[] = [],
+  ): readonly Reply[] {
     const events: KeyEvent[] = [];
     const eventEnds: number[] = [];
     let lines: LineNews | undefined;
@@ -146,7 +151,7 @@ export class MemoryData implements DataAccess {
     for (const { databaseIndex, key } of events) {
       this.#changes.set(nameOf(databaseIndex, key), ++this.#changeCount);
     }
-    const happened = { events, messages: [], eventEnds, lines };
+    const happened = { events, messages, eventEnds, lines };
     this.#tell(happened);
     batch.forEach((_, at) => onExecuted?.(at, happened, at, this.world.called));
     return replies;

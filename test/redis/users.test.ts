@@ -153,6 +153,12 @@ test("roles say which keys and channels a user has, and root alone sees other cl
   const transaction = "SELECT 0\r\nMULTI\r\nSET app:b 1\r\nSET other 1\r\nEXEC\r\n";
   const replies = `+OK\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n${discarded}`;
   expect(await other.send(transaction).reads(replies)).toBe(replies);
+  const publishing =
+    "MULTI\r\nSET app:refused 1\r\nPUBLISH other 1\r\nEXEC\r\nEXISTS app:refused\r\n";
+  await other.line();
+  expect(await other.send(publishing).reads(replies.slice(5))).toBe(replies.slice(5));
+  await other.line();
+  expect(await other.line()).toBe(":0");
   // Who loses the right to a channel is disconnected before the next message.
   await call("role/revoke", {
     role: "app",

@@ -87,3 +87,14 @@ export function refusalOf(
   }
   return undefined;
 }
+
+/** The same for publishing. */
+export function refusalOfMessages(
+  caller: KeyRights,
+  messages: readonly { readonly channel: Uint8Array }[],
+): ReturnType<Rights["write"]> {
+  return messages
+    .map(({ channel }) => rangeOfChannel(channel))
+    .map(({ key, rangeEnd }) => caller.write(key, rangeEnd))
+    .find((refusal) => refusal !== undefined);
+}

@@ -20,7 +20,7 @@ import type { CalledCommands } from "./called-commands.ts";
 import { Execution, type KeyEvent, tooLarge } from "./execution.ts";
 import { commands } from "./index.ts";
 import { KeyUses } from "./key-uses.ts";
-import { rangeOfChannel, refusalOf } from "./rights.ts";
+import { refusalOf, refusalOfMessages } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
 import { Turns } from "./turns.ts";
 import type { LineNews } from "./waiting-lines.ts";
@@ -97,10 +97,8 @@ export const redisTransactionWith = (
         return refusal;
       }
     }
-    const channels = request.messages.map(({ channel }) => rangeOfChannel(channel));
-    const refusals = channels.map(({ key, rangeEnd }) => caller.write(key, rangeEnd));
     // Some commands need no right to any key.
-    return refusals.find((each) => each !== undefined) ?? (areExact ? caller.login() : undefined);
+    return refusalOfMessages(caller, request.messages) ?? (areExact ? caller.login() : undefined);
   },
   execute(transaction, request, parts, context) {
     const { commands: sent, watched, messages, isPipeline, mayEndEarly } = request;

@@ -5,7 +5,7 @@ import { fromUtf8 } from "../../base/index.ts";
 import type { Command } from "../commands/command.ts";
 import { parseSubcommand } from "../commands/subcommands.ts";
 import type { DataCommand } from "../data-access.ts";
-import { errorReplyOf, notLoggedIn } from "../errors.ts";
+import { abortedBy, errorReplyOf, notLoggedIn } from "../errors.ts";
 import {
   argumentOverheadBytes,
   type Request,
@@ -144,8 +144,7 @@ function refuse(
       // Its client takes the transaction for ended, whatever the error.
       session.transaction = undefined;
       session.watched.clear();
-      const reason = refusal.message.replace(/^ERR /, "");
-      return new ErrorReply(`EXECABORT Transaction discarded because of: ${reason}`);
+      return abortedBy(refusal);
     }
     if (session.transaction !== undefined) {
       session.transaction.isBroken = true;

@@ -1,11 +1,13 @@
-// MULTI, EXEC, DISCARD, WATCH and UNWATCH. Commands on data are executed in one step of the log;
-// all others when it is done.
+// MULTI, EXEC, DISCARD, WATCH and UNWATCH. Commands on data are executed in one step of the log,
+// and messages published in it; all others are executed when it is done.
 
-import type { DataCommand } from "../data-access.ts";
+import { commands } from "../commands/index.ts";
+import type { DataCommand, Message } from "../data-access.ts";
 import { ErrorReply, nullArray, type Reply } from "../reply.ts";
 import { errorReplyOf } from "../errors.ts";
 import { recordAnswered, ScriptCalls } from "./answered.ts";
 import { type Answer, Pushes, type SessionCommand } from "./command.ts";
+import { isPublishing } from "./dispatch.ts";
 import type { Session } from "./session.ts";
 
 /** A command on the connection with its arguments. */
@@ -24,6 +26,21 @@ export class QueuedCommands {
 }
 
 const aborted = "EXECABORT Transaction discarded because of previous errors.";
+
+/** Messages behind a script or a change of subscriptions would overtake it: they follow alone. */
+function messagesOf({ commands: all }: QueuedCommands): ReadonlyMap<SessionCall, Message> {
+  const messages = new Map<SessionCall, Message>();
+  for (const queued of all) {
+    const command = "command" in queued ? queued.command : commands.get(queued.name);
+    if ("command" in queued && isPublishing(queued.command.name)) {
+      const [channel, text] = queued.args as [Uint8Array, Uint8Array];
+      messages.set(queued, { channel, text, isSharded: queued.command.name === "spublish" });
+    } else if (command?.group === "scripting" || command?.group === "pubsub") {
+      break;
+    }
+  }
+  return messages;
+}
 
 async function execute(session: Session): Promise<Answer> {
   const { transaction, watched } = session;
@@ -47,15 +64,19 @@ async function execute(session: Session): Promise<Answer> {
   }
   const { all: keys, wasMade } = watched;
   watched.clear();
-  const isEmpty = onData.length === 0 && keys.length === 0;
-  const { blocked, data } = session.member;
+  const published = messagesOf(transaction);
+  const messages = [...published.values()];
+  const isEmpty = onData.length === 0 && keys.length === 0 && messages.length === 0;
+  const { blocked, data, subscriptions } = session.member;
   const calls = new ScriptCalls();
   const onExecuted = calls.observe(session.tracked?.begin(onData, true));
   const sinceMs = performance.now();
   let replies: readonly Reply[] | undefined;
   try {
     if (!wasMade) {
-      const running = isEmpty ? [] : data.transact(session.caller, onData, keys, onExecuted);
+      const running = isEmpty
+        ? []
+        : data.transact(session.caller, onData, keys, onExecuted, messages);
       blocked.supply(onData);
       replies = await running;
     }
@@ -68,6 +89,25 @@ async function execute(session: Session): Promise<Answer> {
   if (replies === undefined) {
     return nullArray;
   }
+  for (const [queued, message] of published) {
+    const count = subscriptions.receivers(message) + subscriptions.remote.receivers(message);
+    session.member.metrics.started(queued.command.name);
+    recordAnswered(session, { name: queued.command.name, args: queued.args }, count, elapsedMs);
+    chosen.set(queued, count);
+  }
+  const all = await repliesOf(session, transaction, replies, chosen, elapsedMs);
+  calls.record(session);
+  return all;
+}
+
+/** `replies` are those on data, `chosen` those that are known of the others. Executes the rest. */
+async function repliesOf(
+  session: Session,
+  transaction: QueuedCommands,
+  replies: readonly Reply[],
+  chosen: ReadonlyMap<object, Answer>,
+  elapsedMs: number,
+): Promise<readonly Reply[]> {
   const all: Reply[] = [];
   let next = 0;
   for (const queued of transaction.commands) {
@@ -83,7 +123,6 @@ async function execute(session: Session): Promise<Answer> {
       all.push(reply);
     }
   }
-  calls.record(session);
   return all;
 }
 
