@@ -345,6 +345,13 @@ test("others have their turn between commands that take many elements each", asy
   expect(Math.max(...(await sizesOf("LPOP none 1000", 200)))).toBeLessThan(10);
 });
 
+test("HELLO takes no longer for each option that came before", async () => {
+  const count = 150_000;
+  const request = `*${2 + 2 * count};$5;HELLO;$1;2;${"$7;SETNAME;$1;a;".repeat(count)}`;
+  const client = world.connect().send(request.replaceAll(";", "\r\n"));
+  expect(await client.line()).toBe("*14");
+});
+
 test("an EXEC that is refused ends its transaction", async () => {
   const reason = "wrong number of arguments for 'exec' command";
   await talk(world.connect(), [

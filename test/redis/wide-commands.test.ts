@@ -21,6 +21,7 @@ const lines = [
   ...["ZINTER # [z]", "ZDIFF # [z]", "ZUNIONSTORE d # [z]", "ZINTERSTORE d # [z]"],
   ...["ZDIFFSTORE d # [z]", "ZINTERCARD # [z]", "GEOPOS z [a]", "XADD x * [a 1]", "XDEL x [1-1]"],
   ...["XACK x g [1-1]", "XCLAIM x g c 0 [1-1]", "EVAL return(1) # [k]"],
+  ...["GEOSEARCHSTORE d z FROMMEMBER a [BYBOX 1 1 km]", "GEORADIUS z 0 0 1 km [ASC] STORE d"],
 ];
 
 it.each(lines)("executes %s", (line) => {

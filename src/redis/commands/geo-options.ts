@@ -8,6 +8,9 @@ import type { Shape } from "./geo-search.ts";
 
 type Args = readonly Uint8Array[];
 
+/** BYBOX has the most. */
+const optionValuesMax = 3;
+
 const unknownUnit = "ERR unsupported unit provided. please use M, KM, FT, MI";
 const notAMember = "ERR could not decode requested zset member";
 const notPositive = "ERR COUNT must be > 0";
@@ -243,7 +246,7 @@ class SearchParser {
 export function parseSearch(args: Args, members: ScoredMembers, form: SearchForm): SearchOptions {
   const parser = new SearchParser(members, form);
   for (let at = parser.parsePlace(args); at < args.length; at++) {
-    at += parser.parseOption(optionOf(args[at]), args.slice(at + 1));
+    at += parser.parseOption(optionOf(args[at]), args.slice(at + 1, at + 1 + optionValuesMax));
   }
   parser.check();
   return parser.options;

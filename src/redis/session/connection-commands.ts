@@ -75,7 +75,7 @@ function parseGreeting([version, ...options]: readonly Uint8Array[]): Greeting {
   }
   for (let at = 0; at < options.length; at++) {
     const option = optionOf(options[at]);
-    const [first, second] = options.slice(at + 1);
+    const [first, second] = options.slice(at + 1, at + 3);
     if (option === "AUTH" && first !== undefined && second !== undefined) {
       greeting.login = [fromUtf8(first), fromUtf8(second)];
       at += 2;
