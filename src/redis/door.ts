@@ -58,6 +58,7 @@ export class RedisDoor implements ProtocolDoor {
       connection.end();
     }
     this.#member.subscriptions.stop();
+    this.#member.failoverNews.stop();
     if (this.#connections.size > 0) {
       await new Promise<void>((resolve) => {
         this.#onEmpty = resolve;

@@ -3,11 +3,12 @@
 import { Cluster } from "ioredis";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { SeededRng, toMemberId, utf8 } from "../../src/base/index.ts";
+import { connect } from "../../src/client/index.ts";
 import { RemoteSubscribers } from "../../src/redis/pubsub/remote-subscribers.ts";
 import { SubscriberNews } from "../../src/redis/pubsub/subscriber-news.ts";
 import { startTestCluster, type TestMember } from "../../src/testing/index.ts";
 import { chosenSeed } from "../support/seed.ts";
-import { Resp3Client } from "./resp3-client.ts";
+import { Resp3Client, type Value } from "./resp3-client.ts";
 
 const portOf = ({ clientUrl }: TestMember): number => Number(new URL(clientUrl).port);
 
@@ -89,6 +90,53 @@ describe("on three members", () => {
     await two.kill();
     expect(await asking.send("CLIENT KILL TYPE NORMAL")).toBe(1);
     await expect.poll(names).toEqual([""]);
+  });
+
+  it("tells sentinel clients of the new master when the old one is gone, and not before", async () => {
+    await using cluster = await startTestCluster(3, { electionTimeoutMs: 1_000 });
+    const first = await cluster.leader();
+    const [second, third] = cluster.members.filter((each) => each !== first) as [
+      TestMember,
+      TestMember,
+    ];
+    const heard: Value[] = [];
+    const listener = await Resp3Client.connect(portOf(third), (items) =>
+      heard.push(items.at(-1) as Value),
+    );
+    onTestFinished(() => listener.close());
+    listener.ask("SUBSCRIBE +switch-master", () => undefined);
+    await expect.poll(() => heard).toEqual([1]);
+
+    const targetId = second.status().memberId;
+    const moving = connect({ endpoints: [first.endpoint] });
+    onTestFinished(() => moving.close());
+    await moving.moveLeader(first.endpoint, targetId);
+    const asking = await clientOf(third);
+    const master = ["127.0.0.1", String(portOf(second))];
+    await expect
+      .poll(() => asking.send("SENTINEL get-master-addr-by-name mymaster"))
+      .toEqual(master);
+    await asking.send("DEBUG SLEEP 0.3");
+    expect(heard).toEqual([1]);
+    await first.kill();
+    await expect
+      .poll(() => heard[1])
+      .toBe(`mymaster 127.0.0.1 ${portOf(first)} ${master.join(" ")}`);
+
+    // Clients that read from replicas must not be sent there.
+    const gone = String(portOf(first));
+    expect(JSON.stringify(await asking.send("CLUSTER SLOTS"))).not.toContain(`,${gone},`);
+    expect(await asking.send("CLUSTER NODES")).toMatch(
+      RegExp(`:${gone}@\\d+ slave,fail .* disconnected`),
+    );
+    expect(
+      String(await asking.send("CLUSTER SHARDS"))
+        .match(/online|fail/g)
+        ?.toSorted(),
+    ).toEqual(["fail", "online", "online"]);
+    expect(String(await asking.send("SENTINEL REPLICAS mymaster")).match(/s_down/g)).toHaveLength(
+      1,
+    );
   });
 
   it("counts each once for a cluster client, which adds up the answers of all", async () => {

@@ -20,11 +20,11 @@ function slots({ leader, followers }: ClusterView): Reply {
     utf8(id),
     new MapReply([]),
   ];
-  return [[0, lastSlot, ...[leader, ...followers].map(node)]];
+  return [[0, lastSlot, ...[leader, ...followers].filter(({ isDown }) => !isDown).map(node)]];
 }
 
 function shards({ leader, followers, offset }: ClusterView): Reply {
-  const node = ({ id, host, port, isLeader }: ClusterMember): Reply =>
+  const node = ({ id, host, port, isLeader, isDown }: ClusterMember): Reply =>
     new MapReply([
       utf8("id"),
       utf8(id),
@@ -39,19 +39,20 @@ function shards({ leader, followers, offset }: ClusterView): Reply {
       utf8("replication-offset"),
       offset,
       utf8("health"),
-      utf8("online"),
+      utf8(isDown ? "fail" : "online"),
     ]);
   const nodes = [leader, ...followers].map(node);
   return [new MapReply([utf8("slots"), [0, lastSlot], utf8("nodes"), nodes])];
 }
 
 function nodes({ leader, followers, term }: ClusterView): Reply {
-  const line = ({ id, host, port, isLeader, isSelf }: ClusterMember): string => {
-    const flags = `${isSelf ? "myself," : ""}${isLeader ? "master" : "slave"}`;
+  const line = ({ id, host, port, isLeader, isSelf, isDown }: ClusterMember): string => {
+    const flags = `${isSelf ? "myself," : ""}${isLeader ? "master" : "slave"}${isDown ? ",fail" : ""}`;
     const master = isLeader ? "-" : leader.id;
     const owned = isLeader ? ` 0-${lastSlot}` : "";
     const place = `${host}:${port}@${port + busPortDistance}`;
-    return `${id} ${place} ${flags} ${master} 0 0 ${term} connected${owned}\n`;
+    const link = isDown ? "disconnected" : "connected";
+    return `${id} ${place} ${flags} ${master} 0 0 ${term} ${link}${owned}\n`;
   };
   return new VerbatimReply([leader, ...followers].map(line).join(""));
 }

@@ -1,11 +1,13 @@
 // The members of the cluster as Redis clients want to see them: the leader as the master of all
 // slots, the others as its replicas. In truth every member takes every command.
 
-import { system } from "../../base/index.ts";
+import { type MemberId, system } from "../../base/index.ts";
 import type { Member } from "../../node/handle.ts";
 import type { Session } from "./session.ts";
 
 export const slotCount = 16_384;
+/** The name that sentinels' own documentation gives to the master. */
+export const masterName = "mymaster";
 
 export interface ClusterMember {
   /** 40 hex digits, as Redis' ids have. */
@@ -15,6 +17,8 @@ export interface ClusterMember {
   readonly isLeader: boolean;
   /** The member that was asked. */
   readonly isSelf: boolean;
+  /** That member has no link to it. Never of the leader, which clients must be told in any case. */
+  readonly isDown: boolean;
 }
 
 export interface ClusterView {
@@ -32,12 +36,21 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
   const members = await handle.read(system, false, (state) => state.members());
   const { memberId, leader: leaderId, term, applied } = handle.status();
   const isLeaderKnown = members.some(({ id }) => id === leaderId);
+  const connected = handle.data.peers.connected();
   const shown = members.map((member): ClusterMember => {
     const isSelf = member.id === memberId;
     const isLeader = isLeaderKnown ? member.id === leaderId : isSelf;
-    return { ...placeOf(member, session), id: hexIdOf(member), isLeader, isSelf };
+    const isDown = !isSelf && !isLeader && !connected.includes(member.id);
+    return { ...placeOf(member, session), id: hexIdOf(member.id), isLeader, isSelf, isDown };
   });
-  const nowhere = { id: "0".repeat(40), host: "", port: 0, isLeader: true, isSelf: true };
+  const nowhere = {
+    id: "0".repeat(40),
+    host: "",
+    port: 0,
+    isLeader: true,
+    isSelf: true,
+    isDown: false,
+  };
   const self = shown.find(({ isSelf }) => isSelf) ?? nowhere;
   return {
     self,
@@ -48,7 +61,7 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
   };
 }
 
-function hexIdOf({ id }: Member): string {
+export function hexIdOf(id: MemberId): string {
   return id.toString(16).padStart(40, "0");
 }
 

@@ -14,6 +14,7 @@ import { Tracking } from "../tracking/tracking.ts";
 import type { SessionCommand } from "./command.ts";
 import { CommandMetrics } from "./command-metrics.ts";
 import { CommandTable } from "./command-table.ts";
+import { FailoverNews } from "./failover-news.ts";
 import { Monitors } from "./monitors.ts";
 import { Pause } from "./pause.ts";
 import type { Session } from "./session.ts";
@@ -72,6 +73,7 @@ export class RedisMember {
   readonly sessions = new Map<number, Session>();
   readonly settings: Settings;
   readonly subscriptions: Subscriptions;
+  readonly failoverNews: FailoverNews;
   readonly monitors = new Monitors();
   readonly pause = new Pause();
   readonly departures = new Departures();
@@ -100,6 +102,7 @@ export class RedisMember {
     this.tracking = new Tracking(data, this.settings, clock);
     this.missingKeys = new MissingKeys(data);
     this.subscriptions = new Subscriptions(data, requests.handle, this.settings, clock);
+    this.failoverNews = new FailoverNews(requests.handle, clock);
   }
 
   /** To be called when settings have changed. */

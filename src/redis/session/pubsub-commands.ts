@@ -28,12 +28,12 @@ function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
       if (!names.every((each) => session.mayHear(kind, each))) {
         throw new ErrorReply(channelRefused);
       }
-      return new Pushes(
-        names.map((each) => {
-          session.member.subscriptions.add(session, kind, each);
-          return [utf8(name), each, countOf(session, kind)];
-        }),
-      );
+      const confirmations = names.map((each) => {
+        session.member.subscriptions.add(session, kind, each);
+        return [utf8(name), each, countOf(session, kind)];
+      });
+      session.member.failoverNews.subscribed(session);
+      return new Pushes(confirmations);
     },
   };
 }

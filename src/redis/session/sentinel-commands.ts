@@ -3,11 +3,8 @@
 import { fromUtf8, utf8 } from "../../base/index.ts";
 import { ErrorReply, MapReply, nullArray, type Reply } from "../reply.ts";
 import { type Answer, container, type SessionCommand } from "./command.ts";
-import { type ClusterMember, type ClusterView, viewCluster } from "./cluster-view.ts";
+import { type ClusterMember, type ClusterView, masterName, viewCluster } from "./cluster-view.ts";
 import type { Session } from "./session.ts";
-
-/** The name that sentinels' own documentation gives to the master. */
-const masterName = "mymaster";
 
 function row(fields: Readonly<Record<string, string | number>>): Reply {
   return new MapReply(
@@ -15,8 +12,14 @@ function row(fields: Readonly<Record<string, string | number>>): Reply {
   );
 }
 
-function common(name: string, flags: string, { host, port, id }: ClusterMember) {
-  return { name, ip: host, port, runid: id, flags };
+function common(name: string, flags: string, { host, port, id, isDown }: ClusterMember) {
+  return {
+    name,
+    ip: host,
+    port,
+    runid: id,
+    flags: isDown ? `s_down,${flags},disconnected` : flags,
+  };
 }
 
 function master({ leader, followers }: ClusterView): Reply {
