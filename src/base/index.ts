@@ -12,6 +12,7 @@ export * from "./crc32c.ts";
 export * from "./duration.ts";
 export * from "./environment.ts";
 export * from "./errors.ts";
+export * from "./fifo.ts";
 export * from "./ids.ts";
 export * from "./limits.ts";
 export * from "./log-entry.ts";

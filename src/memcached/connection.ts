@@ -2,20 +2,21 @@
 // answers in the same order.
 //
 // Requests that came together are executed together, so that a pipeline of writes becomes one entry
-// of the log. While answers are awaited nothing further is executed. What the client sends
-// meanwhile is read up to a bound.
+// of the log. While answers are awaited nothing further is executed.
 
 import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { QuorateError } from "../base/index.ts";
 import {
   BufferedShare,
-  closeSocket,
+  countedBytesMin,
   type Holder,
   onChunk,
   Output,
   peerOf,
+  PipelinedSocket,
   type Sender,
+  type WatchedSocket,
 } from "../port/index.ts";
 import type { MemcachedCommand } from "../wire/index.ts";
 import type { Answer } from "./commands/result.ts";
@@ -31,21 +32,19 @@ import { Session } from "./session/session.ts";
 const batchCommandsMax = 256;
 /** Others have their turn after so long, milliseconds. */
 const turnMsMax = 10;
-/** Read ahead while an answer is awaited, bytes. */
-const waitingBytesMax = 1024 * 1024;
 /** Answers are given to the socket when there are so many, and when all are ready. */
 const writtenBytesMax = 64 * 1024;
-/** Unfinished requests below this size are not worth counting. */
-const countedBytesMin = 64 * 1024;
 
 /** First byte of every binary request. */
 export const binaryMagic = 0x80;
 
 export class Connection implements Holder, Sender {
   readonly share: BufferedShare;
-  /** When the client last sent something. */
+  /** When the client last sent or took something. */
   paceMs: number = performance.now();
   readonly #socket: Socket;
+  readonly #watched: WatchedSocket;
+  readonly #pipeline: PipelinedSocket;
   readonly #member: MemcachedMember;
   readonly #input = new Input();
   readonly #output = new Output();
@@ -62,20 +61,22 @@ export class Connection implements Holder, Sender {
   /** Answers wait for the end of this turn. */
   #isLeaving = false;
 
-  constructor(socket: Socket, member: MemcachedMember) {
+  constructor(socket: Socket, member: MemcachedMember, watched: WatchedSocket) {
     const { address, certificateCommonName: certificateName } = peerOf(socket);
     this.#socket = socket;
+    this.#watched = watched;
+    this.#pipeline = new PipelinedSocket(socket, watched, () => {
+      this.#nowMs = performance.now();
+      this.paceMs = this.#nowMs;
+      this.#work();
+    });
     this.#member = member;
-    this.share = new BufferedShare(member.buffered);
+    this.share = new BufferedShare(watched.share.total);
     this.#session = new Session(member, { address, certificateName }, () => this.end());
     member.sessions.add(this.#session);
     member.statistics.counts.total_connections++;
-    member.buffered.join(this);
+    this.share.total.join(this);
     onChunk(socket, (chunk) => this.#read(chunk));
-    socket.on("drain", () => {
-      this.#nowMs = performance.now();
-      this.#work();
-    });
     // What came before the end is still executed and answered.
     socket.allowHalfOpen = true;
     socket.once("end", () => {
@@ -105,17 +106,14 @@ export class Connection implements Holder, Sender {
     this.#nowMs = performance.now();
     this.paceMs = this.#nowMs;
     this.#input.feed(chunk);
+    this.#watched.heard();
     this.#work();
-    if (this.#isWaiting && this.#input.sizeBytes > waitingBytesMax) {
-      this.#socket.pause();
-    }
-    this.#count();
   }
 
-  /** Keeps the total of what clients make the member hold. */
+  /** Keeps the total of what clients make the member hold. Who is gone has left it for good. */
   #count(): void {
     const { sizeBytes } = this.#input;
-    if (sizeBytes > countedBytesMin || this.share.bytes > 0) {
+    if (!this.#socket.destroyed && (sizeBytes > countedBytesMin || this.share.bytes > 0)) {
       this.share.set(sizeBytes);
     }
   }
@@ -123,8 +121,11 @@ export class Connection implements Holder, Sender {
   /** Executes what has come, until an answer must be waited for, or the client must read. */
   #work(): void {
     const untilMs = this.#nowMs + turnMsMax;
-    while (!this.#isWaiting && !this.#isEnding && !this.#socket.writableNeedDrain) {
-      if (!this.#step()) {
+    const pipeline = this.#pipeline;
+    let needsInput = false;
+    while (!this.#isWaiting && !this.#isEnding && pipeline.mayExecute(this.#input.sizeBytes)) {
+      needsInput = !this.#step();
+      if (needsInput) {
         this.#isEnding = this.#hasLeft;
         break;
       }
@@ -141,17 +142,16 @@ export class Connection implements Holder, Sender {
         this.#member.departures.add(this);
       }
       this.#finish();
-      if (this.#socket.isPaused()) {
-        this.#socket.resume();
-      }
     }
+    pipeline.regulate(needsInput ? 0 : this.#input.sizeBytes);
+    this.#count();
   }
 
   /** Closes the connection when it shall end and nothing is under way. */
   #finish(): void {
-    if (this.#isEnding && !this.#isWaiting && !this.#socket.writableEnded) {
+    if (this.#isEnding && !this.#isWaiting && !this.#pipeline.isClosing) {
       this.flush();
-      closeSocket(this.#socket);
+      this.#pipeline.close();
     }
   }
 
@@ -263,7 +263,6 @@ export class Connection implements Holder, Sender {
         this.#isWaiting = false;
         this.#nowMs = performance.now();
         this.#work();
-        this.#count();
       },
       (error: unknown) => {
         this.#socket.destroy();
@@ -276,9 +275,9 @@ export class Connection implements Holder, Sender {
 
   flush(): void {
     this.#isLeaving = false;
-    if (this.#output.sizeBytes > 0 && this.#socket.writable) {
+    if (this.#output.sizeBytes > 0 && this.#pipeline.isWritable) {
       this.#member.statistics.counts.bytes_written += this.#output.sizeBytes;
-      this.#output.flush(this.#socket);
+      this.#pipeline.flush(this.#output);
     }
   }
 

@@ -3,7 +3,7 @@
 // Methods of HTTP are written in capitals.
 
 import type { Socket } from "node:net";
-import type { ProtocolDoor } from "../port/index.ts";
+import type { ProtocolDoor, UnreadWatch } from "../port/index.ts";
 import { binaryMagic, Connection } from "./connection.ts";
 import { MemcachedMember, type MemcachedMemberParts } from "./session/member.ts";
 
@@ -21,8 +21,8 @@ export class MemcachedDoor implements ProtocolDoor {
     return first === binaryMagic || (first >= 0x61 && first <= 0x7a);
   }
 
-  accept(socket: Socket): void {
-    const connection = new Connection(socket, this.#member);
+  accept(socket: Socket, unread: UnreadWatch): void {
+    const connection = new Connection(socket, this.#member, unread.watch(socket));
     this.#connections.add(connection);
     socket.once("close", () => {
       this.#connections.delete(connection);

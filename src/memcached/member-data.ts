@@ -2,6 +2,7 @@
 
 import { type Caller, type Clock, greatestOf, system } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
+import type { LargeReplies } from "../port/index.ts";
 import { GatheredWrites } from "../requests/index.ts";
 import { commonDatabase, hashOf, KeySpace, KnownPlaces } from "../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../wire/index.ts";
@@ -11,7 +12,7 @@ import { type Answer, Item, type Refusal, type Result } from "./commands/result.
 import { everything, rangeOf, refusalOf as missingRight } from "./commands/rights.ts";
 import { memcachedTransaction } from "./commands/transaction.ts";
 import type { DataAccess, StoredItem } from "./data-access.ts";
-import { notPermitted, outOfMemory, refusalOf, refusalOfCode } from "./refusals.ts";
+import { noRoom, notPermitted, outOfMemory, refusalOf, refusalOfCode } from "./refusals.ts";
 
 const { GET, SET, ADD, REPLACE, APPEND, PREPEND } = MemcachedCommandAction;
 const storing: ReadonlySet<number> = new Set([SET, ADD, REPLACE, APPEND, PREPEND]);
@@ -20,13 +21,16 @@ export class MemberData implements DataAccess {
   readonly #handle: NodeHandle;
   readonly #writes: GatheredWrites<MemcachedCommand, Answer>;
   readonly #places = new KnownPlaces();
+  readonly #large: LargeReplies | undefined;
 
-  /** `requestBytesMax`: larger commands are refused by the node. */
+  /** `requestBytesMax`: larger commands are refused by the node. Without `large` no read waits. */
   constructor(
     handle: NodeHandle,
     clock: Pick<Clock, "soon">,
     requestBytesMax: number = Number.POSITIVE_INFINITY,
+    large?: LargeReplies,
   ) {
+    this.#large = large;
     this.#handle = handle;
     this.#writes = new GatheredWrites(
       {
@@ -85,7 +89,7 @@ export class MemberData implements DataAccess {
       return this.#runPermitted(caller, commands, refusals);
     }
     return commands.every(isRead)
-      ? this.#read(caller, commands)
+      ? this.#read(caller, commands, this.#large)
       : this.#writes.add(caller, commands);
   }
 
@@ -105,9 +109,11 @@ export class MemberData implements DataAccess {
     return refusals.map((refusal) => refusal ?? (answers.shift() as Answer));
   }
 
+  /** Values for which `large` has no memory are read again when it has. */
   #read(
     caller: Caller,
     commands: readonly MemcachedCommand[],
+    large?: LargeReplies,
   ): readonly Answer[] | Promise<readonly Answer[]> {
     const { auth, data: handle } = this.#handle;
     const ranges = auth.enabled ? commands.map(rangeOf) : [];
@@ -115,16 +121,24 @@ export class MemberData implements DataAccess {
       const refusal = refusalOf(error);
       return commands.map(() => refusal);
     };
+    const finish = (found: readonly Result[] | number): ReturnType<DataAccess["run"]> =>
+      typeof found === "number"
+        ? (large as LargeReplies).inTurn(
+            found,
+            () => this.#read(caller, commands),
+            () => commands.map(() => noRoom),
+          )
+        : this.#finishReads(caller, commands, found);
     try {
       const results = handle.read(caller, ranges, true, (data, nowMs) => {
         const places = this.#places.at(data, handle.revision);
         const keySpace = new KeySpace(data, undefined, handle.noteRead, places);
         const laterMs = Math.max(nowMs, keySpace.clockMs);
-        return commands.map((command) => read(keySpace, command, laterMs));
+        const found = commands.map((command) => read(keySpace, command, laterMs));
+        const sizeBytes = data.missingBytes === undefined ? sizeOfValues(found) : 0;
+        return large?.admits(sizeBytes) === false ? sizeBytes : found;
       });
-      return results instanceof Promise
-        ? results.then((later) => this.#finishReads(caller, commands, later), refuse)
-        : this.#finishReads(caller, commands, results);
+      return results instanceof Promise ? results.then(finish, refuse) : finish(results);
     } catch (error) {
       return refuse(error);
     }
@@ -185,4 +199,8 @@ export class MemberData implements DataAccess {
     const isLarger = storing.has(action) || creates;
     return isLarger && !data.hasRoomFor(key.length + value.length) ? outOfMemory : undefined;
   }
+}
+
+function sizeOfValues(results: readonly Result[]): number {
+  return results.reduce((sum, each) => sum + (each instanceof Item ? each.value.length : 0), 0);
 }

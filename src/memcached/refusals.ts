@@ -1,6 +1,7 @@
 // What Memcached clients are told when the member refuses or fails.
 
 import { type ErrorCode, InternalError, QuorateError, StorageError } from "../base/index.ts";
+import { noRoomForReply } from "../port/index.ts";
 import { Refusal } from "./commands/result.ts";
 
 /** Of the binary protocol. */
@@ -25,6 +26,7 @@ export const outOfMemory: Refusal = new Refusal(
   "SERVER_ERROR out of memory storing object",
   statuses.outOfMemory,
 );
+export const noRoom: Refusal = new Refusal(`SERVER_ERROR ${noRoomForReply}`, statuses.outOfMemory);
 export const notPermitted: Refusal = new Refusal(
   "CLIENT_ERROR permission denied",
   statuses.authenticationFailed,

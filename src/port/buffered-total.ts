@@ -3,6 +3,9 @@
 
 import { unreadLimits } from "./unread-limits.ts";
 
+/** What a connection holds of its requests is not worth counting below this size. */
+export const countedBytesMin: number = 64 * 1024;
+
 /** A connection that could be closed to make room. */
 export interface Holder {
   readonly share: BufferedShare;
@@ -23,6 +26,21 @@ export class BufferedTotal {
   /** No further large reply may wait, and clients that do not read are closed. */
   get isFull(): boolean {
     return this.#bytes > this.#bytesMax;
+  }
+
+  /** Negative while it is full. */
+  get freeBytes(): number {
+    return this.#bytesMax - this.#bytes;
+  }
+
+  /** Whether a request of this size is refused. Small ones never are: they are gone in a moment. */
+  refuses(requestBytes: number): boolean {
+    return requestBytes > countedBytesMin && this.isFull;
+  }
+
+  /** Long pipelines may take more. They leave a quarter for the replies of others. */
+  get hasSpare(): boolean {
+    return this.#bytes < this.#bytesMax * 0.75;
   }
 
   add(bytes: number): void {

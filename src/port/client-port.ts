@@ -210,6 +210,6 @@ export class ClientPort {
       this.#unread.watch(socket);
     }
     socket.pause();
-    door.accept(socket);
+    door.accept(socket, this.#unread);
   }
 }

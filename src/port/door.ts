@@ -2,6 +2,7 @@
 // connections that begin so.
 
 import type { Socket } from "node:net";
+import type { UnreadWatch } from "./unread-watch.ts";
 
 /** The server's side of one protocol. It never listens itself. */
 export interface ProtocolDoor {
@@ -13,9 +14,10 @@ export interface ProtocolDoor {
   /**
    * Takes over a connection: a TLSSocket when it came over TLS (`peerOf` tells whose certificate it
    * has). The socket is paused, and what the port has read of it is read again. A door stops
-   * reading while its socket holds answers that the client has not taken (`writableNeedDrain`).
+   * reading while its socket holds answers that the client has not taken (`writableNeedDrain`), or
+   * leaves that to a PipelinedSocket, which reports to `unread`.
    */
-  accept(socket: Socket): void;
+  accept(socket: Socket, unread: UnreadWatch): void;
   /**
    * Ends all connections: what is under way may take `graceMs`, then the port closes the rest.
    * Idempotent.

@@ -15,6 +15,8 @@
 //   chunks.ts           hands on what a connection sends
 //   write-at-once.ts    writes what the system takes at once, without the socket's stream
 //   unread-watch.ts     closes clients that do not read their answers
+//   pipelined-socket.ts reads ahead of clients that write a whole pipeline before they read
+//   large-replies.ts    lets reads with large replies wait for memory
 //   departures.ts       lets answers to several clients leave together
 //   close-socket.ts     ends a connection behind the last answer
 //   buffered-total.ts   memory that clients of all protocols together make a member hold
@@ -30,16 +32,18 @@
 // Limits: on a shared address a client that sends nothing for ten seconds is disconnected, since
 // the server cannot tell which protocol it waits for.
 
-export { BufferedShare, BufferedTotal, type Holder } from "./buffered-total.ts";
+export { BufferedShare, BufferedTotal, countedBytesMin, type Holder } from "./buffered-total.ts";
 export { onChunk } from "./chunks.ts";
 export * from "./client-port.ts";
 export { closeSocket } from "./close-socket.ts";
 export { Departures, type Sender } from "./departures.ts";
 export type { ProtocolDoor } from "./door.ts";
+export { LargeReplies, noRoomForReply } from "./large-replies.ts";
 export { ListenError } from "./listen.ts";
 export { connectionFilesMax, filesLeftFree, leavesFilesFree, openFilesMax } from "./open-files.ts";
 export { Output } from "./output.ts";
 export { type PeerInfo, peerOf } from "./peer.ts";
+export { PipelinedSocket } from "./pipelined-socket.ts";
 export { isStalled, ReadingPace } from "./reading-pace.ts";
 export { clearStaleSocket } from "./stale-socket.ts";
 export type { ClientTls } from "./tls-handshakes.ts";

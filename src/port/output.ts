@@ -54,7 +54,7 @@ export class Output {
       giveBack(slab);
       return;
     }
-    const chunks = this.#taken();
+    const chunks = this.takeChunks();
     if (chunks.length > 1) {
       socket.cork();
     }
@@ -73,9 +73,21 @@ export class Output {
   /** All that was written, as a copy. */
   take(): Uint8Array {
     const slab = this.#slab;
-    const bytes = Buffer.concat(this.#taken());
+    const bytes = Buffer.concat(this.takeChunks());
     giveBack(slab);
     return bytes;
+  }
+
+  /** All that was written, without a copy. */
+  takeChunks(): readonly Uint8Array[] {
+    this.#setAside();
+    const chunks = this.#chunks;
+    this.#slab = undefined;
+    this.#chunksBytes = 0;
+    this.#from = 0;
+    this.#at = 0;
+    this.#chunks = [];
+    return chunks;
   }
 
   /** Characters up to U+007F. */
@@ -159,17 +171,6 @@ export class Output {
     slab[this.#at] = carriageReturn;
     slab[this.#at + 1] = lineFeed;
     this.#at += 2;
-  }
-
-  #taken(): readonly Uint8Array[] {
-    this.#setAside();
-    const chunks = this.#chunks;
-    this.#slab = undefined;
-    this.#chunksBytes = 0;
-    this.#from = 0;
-    this.#at = 0;
-    this.#chunks = [];
-    return chunks;
   }
 
   /** What the slab has goes before what comes now. */

@@ -15,6 +15,7 @@ export class WatchedSocket implements Holder {
   #outsideBytes = 0;
   #takenBytes = 0;
   #movedMs: number;
+  #isSending = false;
 
   constructor(socket: Socket, total: BufferedTotal, nowMs: number) {
     this.#socket = socket;
@@ -33,6 +34,11 @@ export class WatchedSocket implements Holder {
     this.share.add(bytes);
   }
 
+  /** The client has sent more. It may be one that reads only at the end of its pipeline. */
+  heard(): void {
+    this.#isSending = true;
+  }
+
   drop(): void {
     this.share.set(0);
     this.#socket.destroy();
@@ -45,7 +51,8 @@ export class WatchedSocket implements Holder {
     const takenBytes = bytesWritten - writableLength;
     this.share.set(queuedBytes);
     this.#pace.look(nowMs, queuedBytes, takenBytes);
-    if (queuedBytes === 0 || takenBytes !== this.#takenBytes) {
+    if (queuedBytes === 0 || takenBytes !== this.#takenBytes || this.#isSending) {
+      this.#isSending = false;
       this.#takenBytes = takenBytes;
       this.#movedMs = nowMs;
     } else if (isStalled(limits, queuedBytes, nowMs - this.#movedMs)) {
@@ -57,7 +64,7 @@ export class WatchedSocket implements Holder {
 export class UnreadWatch {
   readonly #total: BufferedTotal;
   readonly #limits: UnreadLimits;
-  readonly #watched = new Set<WatchedSocket>();
+  readonly #watched = new Map<Socket, WatchedSocket>();
   #timer: ReturnType<typeof setInterval> | undefined;
 
   constructor(total: BufferedTotal, limits: Partial<UnreadLimits> = {}) {
@@ -65,19 +72,23 @@ export class UnreadWatch {
     this.#limits = { ...unreadLimits, ...limits };
   }
 
-  /** Watches a connection until it is closed. */
+  /** Watches a connection until it is closed, unless it is watched already. */
   watch(socket: Socket): WatchedSocket {
+    return this.#watched.get(socket) ?? this.#begin(socket);
+  }
+
+  #begin(socket: Socket): WatchedSocket {
     const watched = new WatchedSocket(socket, this.#total, performance.now());
-    this.#watched.add(watched);
+    this.#watched.set(socket, watched);
     this.#total.join(watched);
-    socket.once("close", () => this.#closed(watched));
+    socket.once("close", () => this.#closed(socket, watched));
     this.#timer ??= setInterval(() => this.#tick(), tickMs).unref();
     return watched;
   }
 
-  #closed(watched: WatchedSocket): void {
+  #closed(socket: Socket, watched: WatchedSocket): void {
     this.#total.leave(watched);
-    this.#watched.delete(watched);
+    this.#watched.delete(socket);
     if (this.#watched.size === 0) {
       clearInterval(this.#timer);
       this.#timer = undefined;
@@ -86,7 +97,7 @@ export class UnreadWatch {
 
   #tick(): void {
     const nowMs = performance.now();
-    for (const watched of this.#watched) {
+    for (const watched of this.#watched.values()) {
       watched.tick(nowMs, this.#limits);
     }
     this.#total.shed(nowMs, this.#limits.shedStalledMs);

@@ -2,19 +2,19 @@
 // answers in the same order.
 //
 // Commands on data that came together are executed together, so that a pipeline of writes becomes
-// one entry of the log. While the answer to one is awaited, nothing further is executed. What the
-// client sends meanwhile is read up to a bound.
+// one entry of the log. While the answer to one is awaited, nothing further is executed.
 
 import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import {
   BufferedShare,
-  type BufferedTotal,
-  closeSocket,
+  countedBytesMin,
   type Holder,
   onChunk,
   peerOf,
+  PipelinedSocket,
   type Sender,
+  type WatchedSocket,
 } from "../port/index.ts";
 import { BatchAnswers } from "./batch-answers.ts";
 import type { DataCommand } from "./data-access.ts";
@@ -36,12 +36,8 @@ const batchCommandsMax = 256;
 const batchRecordsMax = 4_096;
 /** Others have their turn after so long, milliseconds. */
 const turnMsMax = 10;
-/** Read ahead while an answer is awaited, bytes. */
-const waitingBytesMax = 1024 * 1024;
 /** Answers are given to the socket when there are so many, and when all are ready. */
 const writtenBytesMax = 64 * 1024;
-/** An unfinished request below this size is not worth counting. */
-const countedBytesMin = 64 * 1024;
 /** A subscriber that has so many unread messages is disconnected, as by Redis. */
 const unsentMessagesBytesMax = 32 * 1024 * 1024;
 /** Never added to: a list that is begun with its first command takes a third of the memory. */
@@ -53,9 +49,11 @@ export class Connection implements Link, Holder, Sender {
   readonly isEncrypted: boolean;
   readonly certificateName: string | undefined;
   readonly share: BufferedShare;
-  /** When the client last sent something. */
+  /** When the client last sent or took something. */
   paceMs: number = performance.now();
   readonly #socket: Socket;
+  readonly #watched: WatchedSocket;
+  readonly #pipeline: PipelinedSocket;
   readonly #member: RedisMember;
   readonly #writer = new ReplyWriter();
   readonly #session: Session;
@@ -73,14 +71,19 @@ export class Connection implements Link, Holder, Sender {
   /** Answers wait for the end of this turn. */
   #isLeaving = false;
 
-  constructor(socket: Socket, member: RedisMember, buffered: BufferedTotal) {
+  constructor(socket: Socket, member: RedisMember, watched: WatchedSocket) {
     const { address, certificateCommonName, isEncrypted = false } = peerOf(socket);
     this.address = address;
     this.localAddress = `${socket.localAddress ?? ""}:${socket.localPort ?? 0}`;
     this.isEncrypted = isEncrypted;
     this.certificateName = certificateCommonName;
-    this.share = new BufferedShare(buffered);
+    this.share = new BufferedShare(watched.share.total);
     this.#socket = socket;
+    this.#watched = watched;
+    this.#pipeline = new PipelinedSocket(socket, watched, () => {
+      this.paceMs = performance.now();
+      this.#work();
+    });
     this.#member = member;
     this.#session = new Session(member.nextId(), member, this);
     this.#requests = new IncomingRequests(this.#session, () => {
@@ -88,9 +91,8 @@ export class Connection implements Link, Holder, Sender {
     });
     member.sessions.set(this.#session.id, this.#session);
     member.statistics.connections++;
-    buffered.join(this);
+    this.share.total.join(this);
     onChunk(socket, (chunk) => this.#read(chunk));
-    socket.on("drain", () => this.#work());
     // What came before the end is still executed and answered.
     socket.allowHalfOpen = true;
     socket.once("end", () => this.#left());
@@ -115,7 +117,7 @@ export class Connection implements Link, Holder, Sender {
   }
 
   get unsentBytes(): number {
-    return this.#socket.writableLength;
+    return this.#pipeline.unsentBytes;
   }
 
   send(encoded: Uint8Array): void {
@@ -123,8 +125,8 @@ export class Connection implements Link, Holder, Sender {
       return;
     }
     this.flush();
-    this.#socket.write(encoded);
-    if (this.#socket.writableLength > unsentMessagesBytesMax) {
+    this.#pipeline.write(encoded);
+    if (this.unsentBytes > unsentMessagesBytesMax) {
       this.drop();
     }
   }
@@ -159,11 +161,8 @@ export class Connection implements Link, Holder, Sender {
     this.paceMs = performance.now();
     this.#session.lastMs = this.paceMs;
     this.#requests.feed(chunk);
+    this.#watched.heard();
     this.#work(this.paceMs);
-    if (this.#requests.waitingBytes > waitingBytesMax) {
-      this.#socket.pause();
-    }
-    this.#count();
   }
 
   /** Keeps the total of what clients make the member hold. Who is gone has left it for good. */
@@ -171,7 +170,7 @@ export class Connection implements Link, Holder, Sender {
     const { heldBytes } = this.#requests;
     if (!this.#socket.destroyed && (heldBytes > countedBytesMin || this.share.bytes > 0)) {
       this.share.set(heldBytes);
-      if (this.share.total.isFull && heldBytes > countedBytesMin) {
+      if (this.share.total.refuses(this.#requests.unfinishedBytes)) {
         this.#requests.dropRequest();
       }
     }
@@ -179,17 +178,16 @@ export class Connection implements Link, Holder, Sender {
 
   /** Executes what has come, until an answer must be waited for, or the client must read. */
   #work(sinceMs: number = performance.now()): void {
-    if (this.#isWaiting) {
-      return;
-    }
+    const requests = this.#requests;
+    const pipeline = this.#pipeline;
     let nowMs = sinceMs;
-    while (!this.#isWaiting && !this.#isEnding && !this.#socket.writableNeedDrain) {
+    while (!this.#isWaiting && !this.#isEnding && pipeline.mayExecute(requests.waitingBytes)) {
       if (!this.#step(nowMs)) {
         this.#isEnding = this.#hasLeft;
         break;
       }
       nowMs = performance.now();
-      const isOver = nowMs > sinceMs + turnMsMax || this.#requests.hasEarly;
+      const isOver = nowMs > sinceMs + turnMsMax || requests.hasEarly;
       if (!this.#isWaiting && isOver) {
         this.#settle(() => setImmediate(), ignore, ignore);
       }
@@ -202,16 +200,15 @@ export class Connection implements Link, Holder, Sender {
       this.#member.departures.add(this);
     }
     this.#finish();
-    if (this.#socket.isPaused() && this.#requests.waitingBytes <= waitingBytesMax) {
-      this.#socket.resume();
-    }
+    pipeline.regulate(requests.waitingBytes);
+    this.#count();
   }
 
   /** Closes the connection when it shall end and nothing is under way. */
   #finish(): void {
-    if (this.#isEnding && !this.#isWaiting && !this.#socket.writableEnded) {
+    if (this.#isEnding && !this.#isWaiting && !this.#pipeline.isClosing) {
       this.flush();
-      closeSocket(this.#socket);
+      this.#pipeline.close();
       // The client may take its time to close its side.
       this.#endSession();
     }
@@ -227,7 +224,8 @@ export class Connection implements Link, Holder, Sender {
     while (
       this.#next === undefined &&
       batch.length + readCount < batchCommandsMax &&
-      recordCount < batchRecordsMax
+      recordCount < batchRecordsMax &&
+      (readCount === 0 || this.#writer.sizeBytes <= writtenBytesMax)
     ) {
       const decided = this.#requests.next();
       if (decided === undefined) {
@@ -431,7 +429,6 @@ export class Connection implements Link, Holder, Sender {
       this.#isWaiting = false;
       this.#isHeld = false;
       this.#work();
-      this.#count();
     };
     value.then(
       (later) => {
@@ -466,9 +463,9 @@ export class Connection implements Link, Holder, Sender {
 
   flush(): void {
     this.#isLeaving = false;
-    if (this.#writer.sizeBytes > 0 && this.#socket.writable) {
+    if (this.#writer.sizeBytes > 0 && this.#pipeline.isWritable) {
       this.#member.statistics.outputBytes += this.#writer.sizeBytes;
-      this.#writer.flush(this.#socket);
+      this.#pipeline.flush(this.#writer);
     }
   }
 

@@ -95,8 +95,8 @@ export interface DataAccess {
    * that follow each other become one entry of the log. At once when all are reads of what is in
    * memory. Rejects with QuorateError when the outcome is not known.
    *
-   * Reads end after `readsMsMax`, with fewer replies than commands, but one at least. Of writes that
-   * take long, `onReplies` is told of the first replies before.
+   * With `readsMsMax` reads end after that time or many megabytes, with fewer replies than commands,
+   * but one at least. Of writes that take long, `onReplies` is told of the first replies before.
    */
   run(
     caller: Caller,

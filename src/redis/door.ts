@@ -3,7 +3,7 @@
 // typed by hand work too.
 
 import type { Socket } from "node:net";
-import type { BufferedTotal, ProtocolDoor } from "../port/index.ts";
+import type { ProtocolDoor, UnreadWatch } from "../port/index.ts";
 import { Connection } from "./connection.ts";
 import { sessionCommands } from "./session/commands.ts";
 import { idleQuestion } from "./session/idle-time.ts";
@@ -11,22 +11,15 @@ import { RedisMember, type RedisMemberParts } from "./session/member.ts";
 import { clientQuestions } from "./session/other-clients.ts";
 import { answererOf } from "./session/other-members.ts";
 
-export interface RedisDoorOptions extends RedisMemberParts {
-  /** What clients make the member hold, of all protocols. */
-  readonly buffered: BufferedTotal;
-}
-
 const star = 0x2a;
 
 export class RedisDoor implements ProtocolDoor {
   readonly #member: RedisMember;
-  readonly #buffered: BufferedTotal;
   readonly #connections = new Set<Connection>();
   #onEmpty: (() => void) | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor({ buffered, ...parts }: RedisDoorOptions) {
-    this.#buffered = buffered;
+  constructor(parts: RedisMemberParts) {
     this.#member = new RedisMember(parts, sessionCommands);
     const questions = [...clientQuestions, idleQuestion];
     parts.requests.handle.data.peers.answerer = answererOf(this.#member, questions);
@@ -36,8 +29,8 @@ export class RedisDoor implements ProtocolDoor {
     return first === star;
   }
 
-  accept(socket: Socket): void {
-    const connection = new Connection(socket, this.#member, this.#buffered);
+  accept(socket: Socket, unread: UnreadWatch): void {
+    const connection = new Connection(socket, this.#member, unread.watch(socket));
     this.#connections.add(connection);
     socket.once("close", () => {
       this.#connections.delete(connection);

@@ -30,7 +30,11 @@ export class IncomingRequests {
 
   /** The same with those of a request that is not whole. */
   get heldBytes(): number {
-    return this.#parser.waitingBytes + this.#parser.unfinishedBytes;
+    return this.#parser.heldBytes;
+  }
+
+  get unfinishedBytes(): number {
+    return this.#parser.unfinishedBytes;
   }
 
   /** Forgets the bytes of a request that is not whole; it is refused when it is. */

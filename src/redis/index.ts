@@ -26,7 +26,7 @@
 
 export { commands } from "./commands/index.ts";
 export type * from "./data-access.ts";
-export { RedisDoor, type RedisDoorOptions } from "./door.ts";
+export { RedisDoor } from "./door.ts";
 export { Inspection } from "./inspection.ts";
 export { MemberData } from "./member-data.ts";
 export { redisTransaction } from "./operation.ts";

@@ -12,12 +12,13 @@ import {
   utf8,
 } from "../base/index.ts";
 import type { ErrorResult, KeyRange, NodeHandle, OperationResult } from "../node/handle.ts";
+import type { LargeReplies } from "../port/index.ts";
 import { GatheredWrites, type OnReplies } from "../requests/index.ts";
 import { type ExpiringKeys, expiringKeys, KeySpace } from "../types/index.ts";
 import { type RedisPlace, RedisTransaction, type RedisWaiter } from "../wire/index.ts";
 import { LeftPlaces } from "./blocking/left-places.ts";
 import type { Command } from "./commands/command.ts";
-import { type Execution, tooLarge } from "./commands/execution.ts";
+import { tooLarge } from "./commands/execution.ts";
 import { commands as known } from "./commands/index.ts";
 import {
   isWrite,
@@ -43,7 +44,7 @@ import type {
 import { abortedBy, errorReplyOf } from "./errors.ts";
 import { GatheredMessages } from "./gathered-messages.ts";
 import { happenedIn } from "./happened.ts";
-import { MemberReads, runAll } from "./member-reads.ts";
+import { MemberReads, type Read, runAll } from "./member-reads.ts";
 import { redisTransaction } from "./operation.ts";
 import { writeToEnd } from "./postponed-writes.ts";
 import { reachOf } from "./reach.ts";
@@ -60,6 +61,9 @@ const noPermission = new ErrorReply(
  * their turn between them. What so many need from disk is found in one trial run.
  */
 const removedMax = 4_000;
+
+/** For the reads of a pipeline. What is loaded beyond might be evicted before its turn. */
+const loadedAheadBytesMax = 16 * 1024 * 1024;
 
 const noRanges: readonly KeyRange[] = [];
 
@@ -87,7 +91,7 @@ export class MemberData implements DataAccess {
 
   /**
    * `requestBytesMax`: larger commands are refused by the node. `scripts` runs those that only
-   * read.
+   * read. Without `large` no reply waits for memory.
    */
   constructor(
     handle: NodeHandle,
@@ -95,10 +99,11 @@ export class MemberData implements DataAccess {
     clock: Pick<Clock, "soon" | "monotonicMs">,
     requestBytesMax: number = Number.POSITIVE_INFINITY,
     scripts: ScriptEngine = luaEngine,
+    large?: LargeReplies,
   ) {
     this.#handle = handle;
     this.#rng = rng;
-    this.#reads = new MemberReads(handle, rng, scripts);
+    this.#reads = new MemberReads(handle, rng, scripts, large);
     this.#clock = clock;
     this.#left = new LeftPlaces(clock, (left) => this.#tell({ left }));
     const soon = (callback: () => void): void => {
@@ -298,23 +303,27 @@ export class MemberData implements DataAccess {
     onExecuted: OnExecuted | undefined,
     msMax = Number.POSITIVE_INFINITY,
   ): readonly Reply[] | Promise<readonly Reply[]> {
-    return this.#readBy(caller, commands, (execution) => {
+    return this.#readBy(caller, commands, (execution, _, reader) => {
       const untilMs = this.#clock.monotonicMs() + msMax;
-      const isOver = (): boolean => this.#clock.monotonicMs() > untilMs;
+      const isOver = (): boolean =>
+        Number.isFinite(msMax) &&
+        (execution.isVeryLong ||
+          (reader.missingBytes ?? 0) > loadedAheadBytesMax ||
+          this.#clock.monotonicMs() > untilMs);
       return runAll(execution, commands, onExecuted, isOver);
     });
   }
 
-  #readBy<T>(
+  #readBy<T extends readonly Reply[] | undefined>(
     caller: Caller,
     commands: readonly DataCommand[],
-    read: (execution: Execution, keySpace: KeySpace) => T,
+    read: Read<T>,
   ): T | Promise<T> {
     const { auth, data } = this.#handle;
     const rangesOfCommand = ({ databaseIndex, name, args }: DataCommand): readonly KeyRange[] =>
       rangesOf(known.get(name) as Command, databaseIndex, args, data.areRightsExact);
     const ranges = auth.enabled ? commands.flatMap(rangesOfCommand) : noRanges;
-    return this.#reads.run(caller, ranges, read);
+    return this.#reads.replies(caller, ranges, read);
   }
 
   async #execute(

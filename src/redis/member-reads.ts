@@ -2,13 +2,18 @@
 
 import type { Caller, Rng } from "../base/index.ts";
 import type { KeyRange, NodeHandle } from "../node/handle.ts";
-import { KeySpace, KnownPlaces, notPlain } from "../types/index.ts";
+import { type LargeReplies, noRoomForReply } from "../port/index.ts";
+import { type DataReader, KeySpace, KnownPlaces, notPlain } from "../types/index.ts";
 import { Execution, usualSender } from "./commands/execution.ts";
 import { KeyUses } from "./commands/key-uses.ts";
 import { rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
 import type { DataCommand, Lookups, OnExecuted } from "./data-access.ts";
-import type { Reply } from "./reply.ts";
+import { ErrorReply, type Reply } from "./reply.ts";
+import { sizeOfReply } from "./reply-size.ts";
+
+/** Executes commands, all on one state. It may be called several times. */
+export type Read<T> = (execution: Execution, keySpace: KeySpace, reader: DataReader) => T;
 
 export class MemberReads {
   readonly lookups: Lookups = { hits: 0, misses: 0 };
@@ -16,8 +21,10 @@ export class MemberReads {
   readonly #rng: Rng;
   readonly #scripts: ScriptEngine;
   readonly #places: KnownPlaces;
+  readonly #large: LargeReplies | undefined;
 
-  constructor(handle: NodeHandle, rng: Rng, scripts: ScriptEngine) {
+  constructor(handle: NodeHandle, rng: Rng, scripts: ScriptEngine, large?: LargeReplies) {
+    this.#large = large;
     this.#handle = handle;
     this.#rng = rng;
     this.#scripts = scripts;
@@ -45,15 +52,31 @@ export class MemberReads {
     }
   }
 
-  /**
-   * `read` executes commands, all on one state. It may be called several times. `ranges` is what
-   * the caller must be permitted to read.
-   */
-  run<T>(
+  /** As `run`. Replies for which there is no memory are read again when there is. */
+  replies<T extends readonly Reply[] | undefined>(
     caller: Caller,
     ranges: readonly KeyRange[],
-    read: (execution: Execution, keySpace: KeySpace) => T,
+    read: Read<T>,
   ): T | Promise<T> {
+    const large = this.#large;
+    if (large === undefined) {
+      return this.run(caller, ranges, read);
+    }
+    // Right where they are made: reads that have waited together run one after the other.
+    const result = this.run(caller, ranges, (execution, keySpace, reader): T | number => {
+      const replies = read(execution, keySpace, reader);
+      const sizeBytes = sizeOfReply(replies);
+      return reader.missingBytes !== undefined || large.admits(sizeBytes) ? replies : sizeBytes;
+    });
+    const finish = (value: T | number): T | Promise<T> =>
+      typeof value === "number"
+        ? large.inTurn(value, () => this.run(caller, ranges, read), refuse)
+        : value;
+    return result instanceof Promise ? result.then(finish) : finish(result);
+  }
+
+  /** `ranges` is what the caller must be permitted to read. */
+  run<T>(caller: Caller, ranges: readonly KeyRange[], read: Read<T>): T | Promise<T> {
     const { data: handle } = this.#handle;
     const seed = this.#rng.below(0x1_0000_0000);
     let uses: KeyUses | undefined;
@@ -70,7 +93,7 @@ export class MemberReads {
       };
       const scripts = this.#scripts;
       const execution = new Execution(keySpace, clockMs, seed, scripts, usualSender, limits, uses);
-      return read(execution, keySpace);
+      return read(execution, keySpace, data);
     });
     const count = (value: T): T => {
       this.note(uses);
@@ -94,6 +117,10 @@ export class MemberReads {
       data.noteWrite(hash);
     }
   }
+}
+
+function refuse(): never {
+  throw new ErrorReply(`ERR ${noRoomForReply}`);
 }
 
 /** One reply at least; no more once the time `isOver`. */

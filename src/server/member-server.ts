@@ -21,7 +21,7 @@ import type { NodeConfig, NodeStatus, OpenedMember } from "../node/index.ts";
 import { TcpPeerNetwork } from "../peer/index.ts";
 import type { PeerTransport } from "../peer/index.ts";
 import { MemcachedData, MemcachedDoor } from "../memcached/index.ts";
-import { BufferedTotal } from "../port/index.ts";
+import { BufferedTotal, LargeReplies } from "../port/index.ts";
 import { MemberData, RedisDoor } from "../redis/index.ts";
 import { Requests } from "../requests/index.ts";
 import { diskAt, type MemberDisk, MemoryDisk } from "../storage/index.ts";
@@ -235,8 +235,9 @@ export class MemberServer {
     this.#api.registerOn(this.#grpc);
     const { clientTls: tls } = security;
     const http = this.#http;
-    const redis = this.#makeRedisDoor(rng, registry, buffered);
-    const memcached = this.#makeMemcachedDoor(registry, buffered);
+    const large = new LargeReplies(buffered, this.#clock);
+    const redis = this.#makeRedisDoor(rng, registry, large);
+    const memcached = this.#makeMemcachedDoor(registry, buffered, large);
     const parts = { grpc: this.#grpc, grpcOptions, http, redis, memcached, tls, buffered, logger };
     this.#ports = new ClientPorts(config, parts);
     this.#compaction =
@@ -374,34 +375,30 @@ export class MemberServer {
     });
   }
 
-  #makeRedisDoor(
-    rng: Rng,
-    registry: MetricsRegistry,
-    buffered: BufferedTotal,
-  ): RedisDoor | undefined {
-    const { redisOnClientUrls, listenRedisUrls } = this.#config;
+  #makeRedisDoor(rng: Rng, registry: MetricsRegistry, large: LargeReplies): RedisDoor | undefined {
+    const { redisOnClientUrls, listenRedisUrls, requestSizeBytesMax } = this.#config;
     if (!redisOnClientUrls && listenRedisUrls.length === 0) {
       return undefined;
     }
     return new RedisDoor({
-      data: new MemberData(this.#node, rng, this.#clock, this.#config.requestSizeBytesMax),
+      data: new MemberData(this.#node, rng, this.#clock, requestSizeBytesMax, undefined, large),
       requests: this.#requests,
       clock: this.#clock,
       registry,
-      buffered,
     });
   }
 
   #makeMemcachedDoor(
     registry: MetricsRegistry,
     buffered: BufferedTotal,
+    large: LargeReplies,
   ): MemcachedDoor | undefined {
     const { memcachedOnClientUrls, listenMemcachedUrls } = this.#config;
     if (!memcachedOnClientUrls && listenMemcachedUrls.length === 0) {
       return undefined;
     }
     return new MemcachedDoor({
-      data: new MemcachedData(this.#node, this.#clock, this.#config.requestSizeBytesMax),
+      data: new MemcachedData(this.#node, this.#clock, this.#config.requestSizeBytesMax, large),
       requests: this.#requests,
       clock: this.#clock,
       registry,

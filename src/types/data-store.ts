@@ -8,6 +8,8 @@ export type TakePart = (bytes: Uint8Array, start: number, end: number) => void;
 
 export interface DataReader extends ValueReader {
   meta(key: Uint8Array): KeyMeta | undefined;
+  /** In a trial run: what it has found missing so far, and will have loaded. */
+  readonly missingBytes?: number;
 }
 
 /** The part of a transaction that changes records. */

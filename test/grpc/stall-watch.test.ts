@@ -1,6 +1,7 @@
 // What a connection may take its time for, with a clock of the test's own; and a client that reads
 // none of the answers that no window bounds.
 
+import { BufferedTotal, UnreadWatch } from "../../src/port/index.ts";
 import { Duplex } from "node:stream";
 import type { Socket } from "node:net";
 import { describe, expect, test } from "vitest";
@@ -130,7 +131,7 @@ function servedOn(socket: UnreadSocket): AsyncDisposable & {
       answered++;
     },
   });
-  server.accept(socket as unknown as Socket);
+  server.accept(socket as unknown as Socket, new UnreadWatch(new BufferedTotal()));
   return {
     socket,
     answered: () => answered,

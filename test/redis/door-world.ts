@@ -5,7 +5,12 @@ import { expect } from "vitest";
 import { type Caller, MetricsRegistry, silentLogger } from "../../src/base/index.ts";
 import type { NodeHandle } from "../../src/node/handle.ts";
 import { realClock } from "../../src/node/index.ts";
-import { BufferedTotal, ClientPort, clientPortLimits } from "../../src/port/index.ts";
+import {
+  BufferedTotal,
+  ClientPort,
+  clientPortLimits,
+  type UnreadLimits,
+} from "../../src/port/index.ts";
 import { RedisDoor } from "../../src/redis/index.ts";
 import { Requests } from "../../src/requests/index.ts";
 import { noData } from "../api/fake-node.ts";
@@ -107,7 +112,10 @@ export class DoorWorld implements AsyncDisposable {
   }
 
   /** `buffered` counts what clients make the member hold. */
-  static async open(buffered: BufferedTotal = new BufferedTotal()): Promise<DoorWorld> {
+  static async open(
+    buffered: BufferedTotal = new BufferedTotal(),
+    unreadLimits: Partial<UnreadLimits> = {},
+  ): Promise<DoorWorld> {
     const data = new MemoryData();
     const requests = new Requests({
       handle: member,
@@ -116,8 +124,8 @@ export class DoorWorld implements AsyncDisposable {
       requestBytesMax: 1024 * 1024,
     });
     const registry = new MetricsRegistry();
-    const parts = { data, requests, clock: realClock, registry, buffered };
-    const clientPort = new ClientPort({ ...clientPortLimits, doors: [], buffered });
+    const parts = { data, requests, clock: realClock, registry };
+    const clientPort = new ClientPort({ ...clientPortLimits, doors: [], buffered, unreadLimits });
     const { port } = await clientPort.listen({
       host: "127.0.0.1",
       port: 0,

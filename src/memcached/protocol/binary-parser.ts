@@ -96,7 +96,7 @@ export class BinaryParser implements Parser {
       this.#input.skip(bodyBytes);
       return answerOnly((output) => writeError(output, header, statuses.tooLarge));
     }
-    if (bodyBytes > 0 && session.member.buffered.isFull) {
+    if (session.member.buffered.refuses(bodyBytes)) {
       this.#input.skip(bodyBytes);
       return answerOnly((output) => writeRefusal(output, header, outOfMemory));
     }

@@ -43,7 +43,7 @@ export class PendingValue {
     if (!fitsItem(this.#keyBytes, this.sizeBytes)) {
       return this.#refuse("SERVER_ERROR object too large for cache");
     }
-    return member.buffered.isFull
+    return member.buffered.refuses(this.sizeBytes)
       ? this.#refuse("SERVER_ERROR out of memory storing object")
       : undefined;
   }

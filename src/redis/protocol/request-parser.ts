@@ -4,7 +4,7 @@
 // Arguments are views of the chunks that the socket gave. Only one that came in several chunks is
 // copied, once.
 
-import { emptyBytes } from "../../base/index.ts";
+import { emptyBytes, Fifo } from "../../base/index.ts";
 import { splitInline } from "./inline-request.ts";
 
 /** Why the connection ends, in Redis' words. */
@@ -47,7 +47,7 @@ export class RequestParser {
   /** The client may send requests of every size. */
   isTrusted = true;
   /** Chunks behind the one that is being read. */
-  #chunks: Buffer[] = [];
+  readonly #chunks = new Fifo<Buffer>();
   #chunksBytes = 0;
   #chunk: Buffer = Buffer.alloc(0);
   /** That of the chunk: V8 takes as long to tell it as to make a view of it. */
@@ -77,6 +77,11 @@ export class RequestParser {
   /** Memory that the unfinished request takes. */
   get unfinishedBytes(): number {
     return this.#requestBytes + this.#line.length;
+  }
+
+  /** Memory that both take. A client may send a byte at a time. */
+  get heldBytes(): number {
+    return this.waitingBytes + this.#chunks.length * argumentOverheadBytes + this.unfinishedBytes;
   }
 
   /** The chunk belongs to the parser, and must not change. */

@@ -1,0 +1,27 @@
+// A queue that may grow long. `shift` of an array moves all elements once there are thousands.
+
+export class Fifo<T> {
+  /** The next one is the last. */
+  #front: T[] = [];
+  #back: T[] = [];
+
+  get length(): number {
+    return this.#front.length + this.#back.length;
+  }
+
+  push(item: T): void {
+    this.#back.push(item);
+  }
+
+  /** Puts an item in front of all others. */
+  unshift(item: T): void {
+    this.#front.push(item);
+  }
+
+  shift(): T | undefined {
+    if (this.#front.length === 0 && this.#back.length > 0) {
+      [this.#front, this.#back] = [this.#back.reverse(), this.#front];
+    }
+    return this.#front.pop();
+  }
+}

@@ -1,0 +1,160 @@
+// Flow control for protocols that answer requests in their order.
+//
+// While a client does not take its answers, its further requests wait. But many clients write a
+// whole pipeline before they read, and would wait for the server as the server waits for them. So
+// requests are read ahead until they take more memory than the unread answers, and executed from
+// then on. A pipeline so takes twice the memory of its requests or answers, whichever is less.
+//
+// The socket gets large answers piece by piece. Of one large write nobody could tell whether its
+// client reads slowly or not at all.
+
+import type { Socket } from "node:net";
+import { Fifo } from "../base/index.ts";
+import { closeSocket } from "./close-socket.ts";
+import type { Output } from "./output.ts";
+import type { WatchedSocket } from "./unread-watch.ts";
+
+/** So many bytes of requests are read ahead in any case. */
+const readAheadBytes = 1024 * 1024;
+const pieceBytes = 256 * 1024;
+/** Smaller output is copied when it must wait: it would keep a whole slab. */
+const copiedBytesMax = 32 * 1024;
+/** How often a pipeline that has found no memory looks again. */
+const retryMs = 100;
+
+export class PipelinedSocket {
+  readonly #socket: Socket;
+  readonly #watched: WatchedSocket;
+  readonly #onRoom: () => void;
+  #queue = new Fifo<Uint8Array>();
+  #queuedBytes = 0;
+  #isClosing = false;
+  #retry: ReturnType<typeof setTimeout> | undefined;
+
+  /** `onRoom` is called when requests that had to wait may be executed. */
+  constructor(socket: Socket, watched: WatchedSocket, onRoom: () => void) {
+    this.#socket = socket;
+    this.#watched = watched;
+    this.#onRoom = onRoom;
+    socket.on("drain", () => {
+      this.#pump();
+      onRoom();
+    });
+    socket.once("close", () => {
+      this.#queue = new Fifo();
+      this.#queuedBytes = 0;
+      clearTimeout(this.#retry);
+    });
+  }
+
+  get unsentBytes(): number {
+    return this.#queuedBytes + this.#socket.writableLength;
+  }
+
+  get isWritable(): boolean {
+    return !this.#isClosing && this.#socket.writable;
+  }
+
+  get isClosing(): boolean {
+    return this.#isClosing;
+  }
+
+  /** Whether the next request may be executed; `waitingBytes` are those of all that wait. */
+  mayExecute(waitingBytes: number): boolean {
+    return (
+      !this.#socket.writableNeedDrain ||
+      (waitingBytes > Math.max(readAheadBytes, this.unsentBytes) && this.#hasMemory)
+    );
+  }
+
+  /** Stops or resumes reading, by the bytes of requests that cannot be executed now. */
+  regulate(waitingBytes: number): void {
+    const socket = this.#socket;
+    const isEnough =
+      !this.#isClosing &&
+      waitingBytes > readAheadBytes &&
+      (waitingBytes > this.unsentBytes || !this.#hasMemory);
+    if (!isEnough) {
+      if (socket.isPaused()) {
+        socket.resume();
+      }
+      return;
+    }
+    socket.pause();
+    if (!this.#hasMemory && !socket.destroyed) {
+      this.#retry ??= setTimeout(() => {
+        this.#retry = undefined;
+        this.#onRoom();
+      }, retryMs).unref();
+    }
+  }
+
+  get #hasMemory(): boolean {
+    return this.#watched.share.total.hasSpare;
+  }
+
+  /** Sends all that was written to `output`. */
+  flush(output: Output): void {
+    const { sizeBytes } = output;
+    if (sizeBytes <= pieceBytes && !this.#socket.writableNeedDrain) {
+      output.flush(this.#socket);
+    } else {
+      this.#enqueue(sizeBytes <= copiedBytesMax ? [output.take()] : output.takeChunks());
+    }
+  }
+
+  /** `bytes` must not change until they are sent. */
+  write(bytes: Uint8Array): void {
+    if (!this.isWritable) {
+      return;
+    }
+    if (bytes.length <= pieceBytes && !this.#socket.writableNeedDrain) {
+      this.#socket.write(bytes);
+    } else {
+      this.#enqueue([bytes]);
+    }
+  }
+
+  /** Closes the connection behind what was sent. To be called once. */
+  close(): void {
+    this.#isClosing = true;
+    // Its client may read only when it has sent everything.
+    this.#socket.resume();
+    this.#pump();
+  }
+
+  #enqueue(chunks: readonly Uint8Array[]): void {
+    for (const chunk of chunks) {
+      this.#queue.push(chunk);
+      this.#count(chunk.length);
+    }
+    this.#pump();
+  }
+
+  /** Afterwards the queue is empty, or the socket needs to drain. */
+  #pump(): void {
+    const socket = this.#socket;
+    while (this.#queuedBytes > 0 && socket.writable && !socket.writableNeedDrain) {
+      socket.cork();
+      for (let leftBytes = pieceBytes; leftBytes > 0 && this.#queuedBytes > 0; ) {
+        const chunk = this.#queue.shift() as Uint8Array;
+        const piece = chunk.length > leftBytes ? chunk.subarray(0, leftBytes) : chunk;
+        if (piece !== chunk) {
+          this.#queue.unshift(chunk.subarray(leftBytes));
+        }
+        leftBytes -= piece.length;
+        this.#count(-piece.length);
+        socket.write(piece);
+      }
+      socket.uncork();
+    }
+    if (this.#isClosing && this.#queuedBytes === 0 && !socket.writableEnded) {
+      closeSocket(socket);
+    }
+  }
+
+  #count(bytes: number): void {
+    this.#queuedBytes += bytes;
+    this.#watched.queue(bytes);
+  }
+}
