@@ -1,10 +1,11 @@
 // When a command is proposed again, and that nothing can execute it twice then.
 
 import { beforeEach, expect, test } from "vitest";
-import { system, toTerm } from "../../src/base/index.ts";
-import { CommandProposer } from "../../src/node/loop/command-proposer.ts";
+import { system, toMemberId, toTerm } from "../../src/base/index.ts";
+import { CommandProposer, replicatedBytesMax } from "../../src/node/loop/command-proposer.ts";
 import { Proposals } from "../../src/node/loop/proposals.ts";
-import type { ProposeOutcome, RaftStatus } from "../../src/raft/index.ts";
+import { frameBytesMax } from "../../src/peer/framing.ts";
+import { emptyConf, type ProposeOutcome, type RaftStatus } from "../../src/raft/index.ts";
 import { decodeRawCommand } from "../../src/wire/index.ts";
 
 const forwarded: ProposeOutcome = { kind: "forwarded" };
@@ -12,6 +13,7 @@ const noLeader: ProposeOutcome = { kind: "refused", reason: "noLeader" };
 
 let outcome: ProposeOutcome;
 let status: Pick<RaftStatus, "term" | "role">;
+let memberCount: number;
 let level: number;
 let repeated: number;
 /** Sequence number and last term of each command that the core was given. */
@@ -22,6 +24,7 @@ let proposer: CommandProposer;
 beforeEach(() => {
   outcome = forwarded;
   status = { term: toTerm(3), role: "follower" };
+  memberCount = 3;
   level = 1;
   repeated = 0;
   given = [];
@@ -32,7 +35,7 @@ beforeEach(() => {
       given.push([sequence, lastTerm]);
       return outcome;
     },
-    status: () => status,
+    status: () => ({ ...status, conf: confOf(memberCount) }),
     isBehind: () => false,
     features: () => ({ value: level }),
     onRepeated: (count: number) => {
@@ -41,6 +44,11 @@ beforeEach(() => {
   };
   proposer = new CommandProposer(core, proposals);
 });
+
+function confOf(count: number): RaftStatus["conf"] {
+  const voters = Array.from({ length: count }, (_, at) => toMemberId(BigInt(at + 1)));
+  return { ...emptyConf, voters };
+}
 
 /** Gives what the core was given meanwhile. */
 function take(): typeof given {
@@ -162,4 +170,15 @@ test("commands that were given up while no member led leave their room to others
   proposer.tick(7_100);
   void propose();
   expect(proposals.pending).toBe(1);
+});
+
+test("what no message between members can carry is refused, unless there is one member", () => {
+  const proposeBytes = (sizeBytes: number) => () =>
+    void proposer.propose("put", new Uint8Array(sizeBytes), system, 7_000);
+  expect(proposeBytes(frameBytesMax - 512 * 1024)).toThrow("request is too large");
+  expect(take()).toEqual([]);
+  proposeBytes(replicatedBytesMax)();
+  memberCount = 1;
+  proposeBytes(frameBytesMax)();
+  expect(take()).toHaveLength(2);
 });

@@ -49,7 +49,13 @@ export const memberFlags: readonly Flag[] = [
     "Size beyond which writes are refused; 0 means 2 GiB, below 0 no limit.",
   ),
   row("max-txn-ops", "uint", "128", "works", "Largest number of operations in a transaction."),
-  row("max-request-bytes", "uint", "1572864", "works", "Largest client request, bytes."),
+  row(
+    "max-request-bytes",
+    "uint",
+    "1572864",
+    "works",
+    "Largest client request, bytes. Several members take 63 MiB at most.",
+  ),
   row(
     "max-concurrent-streams",
     "uint",

@@ -30,9 +30,15 @@ const parkedMax = 10_000;
 /** Operations wait beyond so many bytes under way, so that a leader has room for all members. */
 const offeredBytesMax = 8 * 1024 * 1024;
 
+/**
+ * A larger entry would not fit into a message between members, and nothing behind it would ever be
+ * committed.
+ */
+export const replicatedBytesMax: number = 63 * 1024 * 1024;
+
 export interface ProposerCore {
   propose: RaftDriver["propose"];
-  status(): Pick<RaftStatus, "term" | "role">;
+  status(): Pick<RaftStatus, "term" | "role" | "conf">;
   /** Too many entries are committed and not applied. */
   isBehind(): boolean;
   features(): Pick<FeatureLevel, "value">;
@@ -65,6 +71,9 @@ export class CommandProposer {
     deadlineMs: number,
     onPart?: OnPart,
   ): Promise<CommandResult> {
+    if (encoded.length > replicatedBytesMax && this.#hasPeers) {
+      throw new QuorateError("requestTooLarge");
+    }
     const isPatient = kind === "operation" || kind === "dataSettings" || kind === "featureLevel";
     if (!isPatient && this.#core.isBehind()) {
       throw new QuorateError("tooManyRequests");
@@ -79,6 +88,11 @@ export class CommandProposer {
     waiter.isPatient = isPatient;
     this.#propose(waiter);
     return answer;
+  }
+
+  get #hasPeers(): boolean {
+    const { voters, learners } = this.#core.status().conf;
+    return voters.length + learners.length > 1;
   }
 
   #propose(waiter: Waiter): void {
