@@ -30,7 +30,7 @@ export class InputLines {
         this.#pending = this.#pending.subarray(end + 1);
         return decodeLine(line, ++this.#lines);
       }
-      if (!(await this.#read())) {
+      if (!(await this.#read((bytes) => bytes.includes(lineFeed)))) {
         const rest = this.#pending;
         this.#pending = new Uint8Array(0);
         return rest.length === 0 ? undefined : decodeLine(rest, ++this.#lines);
@@ -40,9 +40,7 @@ export class InputLines {
 
   /** Everything that is left. */
   async rest(): Promise<Uint8Array> {
-    while (await this.#read()) {
-      // Whatever comes is pending.
-    }
+    await this.#read(() => false);
     const rest = this.#pending;
     this.#pending = new Uint8Array(0);
     return rest;
@@ -88,18 +86,25 @@ export class InputLines {
         const erases = character === "\u007f" || character === "\b";
         text = erases ? Array.from(text).slice(0, -1).join("") : text + character;
       }
-    } while (await this.#read());
+    } while (await this.#read(() => true));
     return text;
   }
 
-  /** Adds the next chunk to what is pending; false at the end. */
-  async #read(): Promise<boolean> {
+  /** Adds chunks to what is pending, up to one that `isEnough`; false at the end. */
+  async #read(isEnough: (chunk: Uint8Array) => boolean): Promise<boolean> {
     this.#chunks ??= this.#stream.iterator({ destroyOnReturn: false })[Symbol.asyncIterator]();
-    const { done, value } = await this.#chunks.next();
-    const bytes = done === true ? new Uint8Array(0) : (value as Uint8Array);
-    const decoder = this.#transcoder;
-    const text = done === true ? decoder?.end() : decoder?.push(bytes);
-    this.#pending = Buffer.concat([this.#pending, text ?? bytes]);
-    return done !== true;
+    // Joined once: a value or a line may have a thousand chunks.
+    const parts = [this.#pending];
+    for (;;) {
+      const { done, value } = await this.#chunks.next();
+      const bytes = done === true ? new Uint8Array(0) : (value as Uint8Array);
+      const decoder = this.#transcoder;
+      const chunk = (done === true ? decoder?.end() : decoder?.push(bytes)) ?? bytes;
+      parts.push(chunk);
+      if (done === true || isEnough(chunk)) {
+        this.#pending = Buffer.concat(parts);
+        return done !== true;
+      }
+    }
   }
 }
