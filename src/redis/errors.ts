@@ -16,6 +16,7 @@ const texts: Partial<Record<ErrorCode, string>> = {
   userEmpty: notLoggedIn,
   authFailed: wrongPassword,
   noPasswordUser: wrongPassword,
+  requestTooLarge: "ERR request is too large: see --max-request-bytes of the server",
   noLeader: "CLUSTERDOWN The cluster has no leader",
   corrupt: "MISCONF Members of the cluster have different data, so writes are refused",
 };

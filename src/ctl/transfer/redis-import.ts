@@ -217,7 +217,7 @@ class RedisImport {
       const entry = batch[at] as Entry;
       if (!(reply instanceof RedisRefusal)) {
         this.#imported++;
-      } else if (reply.text === tooLarge) {
+      } else if (reply.text.startsWith(tooLarge)) {
         await this.#writeAlone(this.#target, entry);
       } else {
         this.#refused(entry, reply.text);
@@ -235,7 +235,7 @@ class RedisImport {
     const reply = await target.run(this.#restore(entry));
     if (!(reply instanceof RedisRefusal)) {
       this.#imported++;
-    } else if (reply.text === tooLarge) {
+    } else if (reply.text.startsWith(tooLarge)) {
       await this.#writeInParts(target, entry);
     } else {
       this.#refused(entry, reply.text);
@@ -258,7 +258,7 @@ class RedisImport {
       this.#skipped++;
     } else if (text === "ERR Bad data format") {
       this.#fail(entry, unreadable(entry.dumped));
-    } else if (text === tooLarge) {
+    } else if (text.startsWith(tooLarge)) {
       this.#fail(entry, "its value is too large: see --max-request-bytes of the members");
     } else {
       throw new CommandError(exitCodes.error, `${nameOf(entry)}: ${text}`);
