@@ -18,6 +18,13 @@ export interface Place {
   readonly path?: string | undefined;
 }
 
+/**
+ * After so long a silence the system asks whether the client is still there. One whose machine is
+ * gone would keep its connection and its place among waiting clients for ever, and gateways drop
+ * connections that are silent for some minutes.
+ */
+const keepAliveMs = 60_000;
+
 export interface Listener {
   readonly server: Server;
   /** The port is 0 for a unix socket. */
@@ -51,7 +58,10 @@ export async function listen(
   if (path !== undefined) {
     await clearStaleSocket(path);
   }
-  const server = createServer({ noDelay: true }, onSocket);
+  const server = createServer(
+    { noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs },
+    onSocket,
+  );
   return new Promise((resolve, reject) => {
     server.once("error", (error: NodeJS.ErrnoException) => {
       const code = error.code ?? "UNKNOWN";

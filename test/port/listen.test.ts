@@ -28,3 +28,24 @@ test("connections may come much faster than they are accepted", async () => {
   }
   server.close();
 });
+
+test("the system asks silent clients within a minute whether they are there", async () => {
+  const accepted: Socket[] = [];
+  const { server, bound } = await listen({ host: "127.0.0.1", port: 0 }, (socket) => {
+    accepted.push(socket);
+  });
+  const client = connect(bound.port, "127.0.0.1");
+  await expect.poll(() => accepted.length).toBe(1);
+  const name = `:${bound.port.toString(16).toUpperCase().padStart(4, "0")}`;
+  const [timer, hundredths] = readFileSync("/proc/net/tcp", "utf8")
+    .split("\n")
+    .map((line) => line.trim().split(/\s+/))
+    .filter(([, local, , state]) => local?.endsWith(name) === true && state === "01")
+    .flatMap((fields) => fields[5]?.split(":") ?? []);
+  expect(timer, "that of keepalive").toBe("02");
+  expect(Number.parseInt(hundredths ?? "", 16)).toBeLessThanOrEqual(6_000);
+  for (const socket of [client, ...accepted]) {
+    socket.destroy();
+  }
+  server.close();
+});

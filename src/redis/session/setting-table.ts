@@ -92,7 +92,7 @@ const rows: readonly (readonly [names: string, defaultText: string, kind: Settin
   ["stop-writes-on-bgsave-error", "yes", yesNo],
   ["stream-node-max-bytes", "4096", memory],
   ["stream-node-max-entries", "100", count],
-  ["tcp-keepalive", "300", count],
+  ["tcp-keepalive", "60", count],
   ["timeout", "0", count],
   ["tracking-table-max-keys", "1000000", size],
   ["zset-max-listpack-entries zset-max-ziplist-entries", "128", size],
