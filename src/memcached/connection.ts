@@ -275,7 +275,7 @@ export class Connection implements Holder, Sender {
 
   flush(): void {
     this.#isLeaving = false;
-    if (this.#output.sizeBytes > 0 && this.#pipeline.isWritable) {
+    if (this.#output.sizeBytes > 0) {
       this.#member.statistics.counts.bytes_written += this.#output.sizeBytes;
       this.#pipeline.flush(this.#output);
     }

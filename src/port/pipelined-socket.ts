@@ -51,10 +51,6 @@ export class PipelinedSocket {
     return this.#queuedBytes + this.#socket.writableLength;
   }
 
-  get isWritable(): boolean {
-    return !this.#isClosing && this.#socket.writable;
-  }
-
   get isClosing(): boolean {
     return this.#isClosing;
   }
@@ -93,25 +89,15 @@ export class PipelinedSocket {
     return this.#watched.share.total.hasSpare;
   }
 
-  /** Sends all that was written to `output`. */
+  /** Sends all that was written to `output`, or drops it if the connection has ended. */
   flush(output: Output): void {
     const { sizeBytes } = output;
-    if (sizeBytes <= pieceBytes && !this.#socket.writableNeedDrain) {
+    if (this.#isClosing || !this.#socket.writable) {
+      output.takeChunks();
+    } else if (sizeBytes <= pieceBytes && !this.#socket.writableNeedDrain) {
       output.flush(this.#socket);
     } else {
       this.#enqueue(sizeBytes <= copiedBytesMax ? [output.take()] : output.takeChunks());
-    }
-  }
-
-  /** `bytes` must not change until they are sent. */
-  write(bytes: Uint8Array): void {
-    if (!this.isWritable) {
-      return;
-    }
-    if (bytes.length <= pieceBytes && !this.#socket.writableNeedDrain) {
-      this.#socket.write(bytes);
-    } else {
-      this.#enqueue([bytes]);
     }
   }
 

@@ -13,14 +13,14 @@ import {
   onChunk,
   peerOf,
   PipelinedSocket,
-  type Sender,
   type WatchedSocket,
 } from "../port/index.ts";
 import { BatchAnswers } from "./batch-answers.ts";
 import type { DataCommand } from "./data-access.ts";
 import { errorReplyOf } from "./errors.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
-import { type ProtocolVersion, ReplyWriter } from "./protocol/reply-writer.ts";
+import { OutgoingReplies } from "./outgoing-replies.ts";
+import type { ProtocolVersion } from "./protocol/reply-writer.ts";
 import { recordsOf } from "./reach.ts";
 import { ErrorReply, type Reply } from "./reply.ts";
 import { type Answer, Pushes } from "./session/command.ts";
@@ -36,14 +36,12 @@ const batchCommandsMax = 256;
 const batchRecordsMax = 4_096;
 /** Others have their turn after so long, milliseconds. */
 const turnMsMax = 10;
-/** Answers are given to the socket when there are so many, and when all are ready. */
-const writtenBytesMax = 64 * 1024;
 /** A subscriber that has so many unread messages is disconnected, as by Redis. */
 const unsentMessagesBytesMax = 32 * 1024 * 1024;
 /** Never added to: a list that is begun with its first command takes a third of the memory. */
 const noCommands: DataCommand[] = [];
 
-export class Connection implements Link, Holder, Sender {
+export class Connection implements Link, Holder {
   readonly address: string;
   readonly localAddress: string;
   readonly isEncrypted: boolean;
@@ -55,7 +53,7 @@ export class Connection implements Link, Holder, Sender {
   readonly #watched: WatchedSocket;
   readonly #pipeline: PipelinedSocket;
   readonly #member: RedisMember;
-  readonly #writer = new ReplyWriter();
+  readonly #outgoing: OutgoingReplies;
   readonly #session: Session;
   readonly #requests: IncomingRequests;
   /** What follows the commands that are executed together. */
@@ -68,8 +66,6 @@ export class Connection implements Link, Holder, Sender {
   #hasLeft = false;
   #isEnding = false;
   #readBytes = 0;
-  /** Answers wait for the end of this turn. */
-  #isLeaving = false;
 
   constructor(socket: Socket, member: RedisMember, watched: WatchedSocket) {
     const { address, certificateCommonName, isEncrypted = false } = peerOf(socket);
@@ -84,6 +80,7 @@ export class Connection implements Link, Holder, Sender {
       this.paceMs = performance.now();
       this.#work();
     });
+    this.#outgoing = new OutgoingReplies(this.#pipeline, member);
     this.#member = member;
     this.#session = new Session(member.nextId(), member, this);
     this.#requests = new IncomingRequests(this.#session, () => {
@@ -101,11 +98,11 @@ export class Connection implements Link, Holder, Sender {
   }
 
   get protocolVersion(): ProtocolVersion {
-    return this.#writer.version;
+    return this.#outgoing.version;
   }
 
   set protocolVersion(version: ProtocolVersion) {
-    this.#writer.version = version;
+    this.#outgoing.version = version;
   }
 
   get readBytes(): number {
@@ -124,8 +121,7 @@ export class Connection implements Link, Holder, Sender {
     if (this.#isEnding) {
       return;
     }
-    this.flush();
-    this.#pipeline.write(encoded);
+    this.#outgoing.message(encoded);
     if (this.unsentBytes > unsentMessagesBytesMax) {
       this.drop();
     }
@@ -191,14 +187,11 @@ export class Connection implements Link, Holder, Sender {
       if (!this.#isWaiting && isOver) {
         this.#settle(() => setImmediate(), ignore, ignore);
       }
-      if (this.#writer.sizeBytes > writtenBytesMax) {
-        this.flush();
+      if (this.#outgoing.isFull) {
+        this.#outgoing.flush();
       }
     }
-    if (this.#writer.sizeBytes > 0 && !this.#isLeaving) {
-      this.#isLeaving = true;
-      this.#member.departures.add(this);
-    }
+    this.#outgoing.depart();
     this.#finish();
     pipeline.regulate(requests.waitingBytes);
     this.#count();
@@ -207,7 +200,7 @@ export class Connection implements Link, Holder, Sender {
   /** Closes the connection when it shall end and nothing is under way. */
   #finish(): void {
     if (this.#isEnding && !this.#isWaiting && !this.#pipeline.isClosing) {
-      this.flush();
+      this.#outgoing.flush();
       this.#pipeline.close();
       // The client may take its time to close its side.
       this.#endSession();
@@ -225,7 +218,7 @@ export class Connection implements Link, Holder, Sender {
       this.#next === undefined &&
       batch.length + readCount < batchCommandsMax &&
       recordCount < batchRecordsMax &&
-      (readCount === 0 || this.#writer.sizeBytes <= writtenBytesMax)
+      (readCount === 0 || !this.#outgoing.isFull)
     ) {
       const decided = this.#requests.next();
       if (decided === undefined) {
@@ -299,7 +292,7 @@ export class Connection implements Link, Holder, Sender {
     // The client can work on the first ones while scripts behind them still run.
     const answerEarly = (at: number, replies: readonly Reply[]): void => {
       answers.upTo(at + replies.length, (place) => replies[place - at] as Reply);
-      this.flush();
+      this.#outgoing.flush();
     };
     const onReplies = batch.length > 1 && tracked === undefined ? answerEarly : undefined;
     const isStopped = pause.isOn && pause.stops(batch.some(isPausedWrite));
@@ -445,7 +438,7 @@ export class Connection implements Link, Holder, Sender {
   #answer(answer: Answer): void {
     if (answer instanceof Pushes) {
       for (const message of answer.messages) {
-        this.#writer.push(message);
+        this.#outgoing.push(message);
       }
     } else if (answer !== undefined) {
       this.#reply(answer);
@@ -455,19 +448,11 @@ export class Connection implements Link, Holder, Sender {
   readonly #reply = (reply: Reply): void => {
     const session = this.#session;
     if (session.replyMode === "on") {
-      this.#writer.write(reply);
+      this.#outgoing.reply(reply);
     } else if (session.replyMode === "skip") {
       session.replyMode = "on";
     }
   };
-
-  flush(): void {
-    this.#isLeaving = false;
-    if (this.#writer.sizeBytes > 0 && this.#pipeline.isWritable) {
-      this.#member.statistics.outputBytes += this.#writer.sizeBytes;
-      this.#pipeline.flush(this.#writer);
-    }
-  }
 
   #closed(): void {
     this.share.total.leave(this);

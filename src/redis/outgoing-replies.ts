@@ -1,0 +1,113 @@
+// What a client is sent: replies, and messages between them, in one order and in few writes.
+
+import type { PipelinedSocket, Sender } from "../port/index.ts";
+import { type ProtocolVersion, ReplyWriter } from "./protocol/reply-writer.ts";
+import type { Reply } from "./reply.ts";
+import type { RedisMember } from "./session/member.ts";
+
+/** Given to the socket when there are so many bytes, and when all is ready. */
+const writtenBytesMax = 64 * 1024;
+
+/** Those that have got messages in the present run of code. */
+let notified: OutgoingReplies[] = [];
+
+export class OutgoingReplies implements Sender {
+  readonly #writer = new ReplyWriter();
+  readonly #pipeline: PipelinedSocket;
+  readonly #member: Pick<RedisMember, "departures" | "statistics">;
+  /**
+   * They follow what the writer has. In the writer each of thousands of subscribers would take a
+   * slab for them.
+   */
+  #messages: Uint8Array[] = [];
+  #messagesBytes = 0;
+  #isNotified = false;
+  /** Replies wait for the end of this turn. */
+  #isLeaving = false;
+
+  constructor(pipeline: PipelinedSocket, member: Pick<RedisMember, "departures" | "statistics">) {
+    this.#pipeline = pipeline;
+    this.#member = member;
+  }
+
+  get version(): ProtocolVersion {
+    return this.#writer.version;
+  }
+
+  set version(version: ProtocolVersion) {
+    this.#writer.version = version;
+  }
+
+  /** Enough for a write. */
+  get isFull(): boolean {
+    return this.#writer.sizeBytes + this.#messagesBytes > writtenBytesMax;
+  }
+
+  reply(reply: Reply): void {
+    this.#writeMessages();
+    this.#writer.write(reply);
+  }
+
+  /** A message that is the answer to a command. */
+  push(items: readonly Reply[]): void {
+    this.#writeMessages();
+    this.#writer.push(items);
+  }
+
+  /**
+   * It leaves when the present run of code has ended, with all that is written by then. A client
+   * that caches counts on finding the news of its own write right behind the reply.
+   */
+  message(encoded: Uint8Array): void {
+    this.#messages.push(encoded);
+    this.#messagesBytes += encoded.length;
+    if (this.isFull) {
+      this.flush();
+    } else if (!this.#isNotified) {
+      this.#isNotified = true;
+      if (notified.push(this) === 1) {
+        queueMicrotask(OutgoingReplies.#flushNotified);
+      }
+    }
+  }
+
+  static readonly #flushNotified = (): void => {
+    const all = notified;
+    notified = [];
+    for (const each of all) {
+      each.#isNotified = false;
+      each.flush();
+    }
+  };
+
+  /** What was written leaves by the end of this turn, and overtakes no message to anybody. */
+  depart(): void {
+    if (notified.length > 0) {
+      OutgoingReplies.#flushNotified();
+    }
+    if (this.#writer.sizeBytes > 0 && !this.#isLeaving) {
+      this.#isLeaving = true;
+      this.#member.departures.add(this);
+    }
+  }
+
+  flush(): void {
+    this.#isLeaving = false;
+    this.#writeMessages();
+    const { sizeBytes } = this.#writer;
+    if (sizeBytes > 0) {
+      this.#member.statistics.outputBytes += sizeBytes;
+      this.#pipeline.flush(this.#writer);
+    }
+  }
+
+  #writeMessages(): void {
+    if (this.#messagesBytes > 0) {
+      for (const encoded of this.#messages) {
+        this.#writer.bytes(encoded);
+      }
+      this.#messages = [];
+      this.#messagesBytes = 0;
+    }
+  }
+}
