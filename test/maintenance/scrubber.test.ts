@@ -10,6 +10,8 @@ import type { Engine, Row, ScanRange } from "../../src/storage/index.ts";
 /** Steps by hand: what is due runs when it is told to. */
 class HandClock implements Clock {
   due: (() => void)[] = [];
+  /** All delays together. */
+  elapsedMs = 0;
 
   monotonicMs(): number {
     return 0;
@@ -19,7 +21,8 @@ class HandClock implements Clock {
     return 0;
   }
 
-  after(_delayMs: number, callback: () => void): { cancel(): void } {
+  after(delayMs: number, callback: () => void): { cancel(): void } {
+    this.elapsedMs += delayMs;
     this.due.push(callback);
     return { cancel: () => {} };
   }
@@ -34,11 +37,11 @@ class HandClock implements Clock {
   }
 }
 
-async function filled(rows: number): Promise<Engine> {
+async function filled(rows: number, value = utf8("v")): Promise<Engine> {
   const engine = createMemoryEngine();
   for (let i = 0; i < rows; i++) {
     const key = utf8(`row/${String(i).padStart(4, "0")}`);
-    await engine.write([{ kind: "put", key, value: utf8("v") }], { sync: false });
+    await engine.write([{ kind: "put", key, value }], { sync: false });
   }
   return engine;
 }
@@ -82,6 +85,25 @@ test("reads every row, then begins again", async () => {
   scrubber.stop();
   await clock.step();
   expect(seen.length).toBeLessThanOrEqual(48);
+});
+
+test("reads large values no faster than small ones, and all of them", async () => {
+  const valueBytes = 1024 * 1024;
+  const seen: string[] = [];
+  const engine = watched(await filled(20, new Uint8Array(valueBytes)), seen);
+  const clock = new HandClock();
+  const scrubber = new Scrubber(
+    () => engine,
+    clock,
+    (error) => expect.unreachable(String(error)),
+  );
+  scrubber.start();
+  for (let step = 0; step < 30; step++) {
+    await clock.step();
+  }
+  scrubber.stop();
+  expect(new Set(seen).size).toBe(20);
+  expect((seen.length * valueBytes) / (clock.elapsedMs / 1_000)).toBeLessThan(50_000);
 });
 
 test("tells of a damaged row and stops", async () => {

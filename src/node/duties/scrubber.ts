@@ -12,7 +12,7 @@ const stepMs = 1_000;
 const rowsMin = 8;
 /** More would be felt; a store so large takes longer. */
 const rowsMax = 512;
-/** Rows are blocks and pages of about this size, bytes. */
+/** Most rows are blocks and pages of about this size, bytes. A large value is one row, too. */
 const rowBytes = 6 * 1024;
 
 export class Scrubber {
@@ -31,7 +31,11 @@ export class Scrubber {
   }
 
   start(): void {
-    this.#timer = this.#clock.after(stepMs, () => {
+    this.#stepAfter(stepMs);
+  }
+
+  #stepAfter(delayMs: number): void {
+    this.#timer = this.#clock.after(delayMs, () => {
       void this.#step();
     });
   }
@@ -52,14 +56,20 @@ export class Scrubber {
     const rowsAPass = engine.sizeBytes() / rowBytes;
     const goal = Math.ceil((rowsAPass * stepMs) / passMs);
     const limit = Math.min(rowsMax, Math.max(rowsMin, goal));
+    const bytesMax = limit * rowBytes;
+    let bytes = 0;
     try {
       let count = 0;
       let last = this.#from;
       for await (const rows of engine.scan({ from: this.#from, to: undefined, limit })) {
         count += rows.length;
         last = rows.at(-1)?.[0] ?? last;
+        bytes += rows.reduce((sum, [, value]) => sum + value.length, 0);
+        if (bytes >= bytesMax) {
+          break;
+        }
       }
-      this.#from = count < limit ? emptyBytes : successor(last);
+      this.#from = count < limit && bytes < bytesMax ? emptyBytes : successor(last);
     } catch (error) {
       if (this.#stopped) {
         return;
@@ -72,7 +82,7 @@ export class Scrubber {
       this.#from = emptyBytes;
     }
     if (!this.#stopped) {
-      this.start();
+      this.#stepAfter(stepMs * Math.max(1, bytes / bytesMax));
     }
   }
 }
