@@ -12,6 +12,7 @@
 //   3  the libraries of Lua have integers of 64 bits (redis/scripts/long-integers.ts), and take
 //      their arguments as in Redis; scripts may call MEMORY USAGE, and get a small hash from
 //      HSCAN in its order
+//   4  a pipeline of Redis commands may have transactions and messages in it (redis/batch.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -26,8 +27,9 @@ export const repeatedCommandsLevel = 1;
 export const boundedWorkLevel = 2;
 export const exactRightsLevel = 2;
 export const exactScriptsLevel = 3;
+export const mixedPipelinesLevel = 4;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 3;
+export const newestFeatureLevel = 4;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

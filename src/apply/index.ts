@@ -43,6 +43,7 @@ export {
   featureLevelKey,
   exactRightsLevel,
   leaseReadsLevel,
+  mixedPipelinesLevel,
   newestFeatureLevel,
   operationsLevel,
   repeatedCommandsLevel,

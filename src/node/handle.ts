@@ -188,6 +188,8 @@ export interface DataHandle {
   follow(listener: (result: DataResult) => void): () => void;
   /** Whether members check each key that a command uses, named or not (apply/feature-level.ts). */
   readonly areRightsExact: boolean;
+  /** Whether members know transactions and messages within a pipeline. */
+  readonly mixesPipelines: boolean;
   /** Of the last change that listeners were told of. */
   readonly revision: Revision;
   /** Whether that much more stays within the limits of this data. */

@@ -1,53 +1,110 @@
 // Answers commands that are executed together, in their order. The first ones may be answered while
 // others are still executed.
 
+import type { Batch, BatchTurn } from "./batch.ts";
+import { isPublishing } from "./commands/publishing.ts";
 import type { DataCommand } from "./data-access.ts";
-import type { Reply } from "./reply.ts";
-import { recordAnswered, type ScriptCalls } from "./session/answered.ts";
+import { AbortedTransaction } from "./errors.ts";
+import { ErrorReply, type Reply } from "./reply.ts";
+import { recordAnswered, recordTurn, type ScriptCalls } from "./session/answered.ts";
+import type { Answer } from "./session/command.ts";
 import type { Session } from "./session/session.ts";
 
 export class BatchAnswers {
   readonly #session: Session;
-  readonly #batch: readonly DataCommand[];
+  readonly #batch: Batch;
   readonly #calls: ScriptCalls | undefined;
   readonly #sinceMs: number;
-  readonly #reply: (reply: Reply) => void;
+  readonly #answer: (answer: Answer) => void;
   #answered = 0;
+  #turnsAnswered = 0;
 
   /** `calls` has what scripts among them call. */
   constructor(
     session: Session,
-    batch: readonly DataCommand[],
+    batch: Batch,
     calls: ScriptCalls | undefined,
     sinceMs: number,
-    reply: (reply: Reply) => void,
+    answer: (answer: Answer) => void,
   ) {
     this.#session = session;
     this.#batch = batch;
     this.#calls = calls;
     this.#sinceMs = sinceMs;
-    this.#reply = reply;
+    this.#answer = answer;
   }
 
-  /** Answers the commands before `count` that have no answer yet. */
-  upTo(count: number, replyOf: (at: number) => Reply): void {
+  /**
+   * Answers the commands before `count` that have no answer yet; `count` is never within a
+   * transaction. With `hasFailed` no reply is that of its command.
+   */
+  upTo(count: number, replyOf: (at: number) => Reply, hasFailed = false): void {
     const elapsedMs = performance.now() - this.#sinceMs;
     const { tracked } = this.#session;
-    for (; this.#answered < count; this.#answered++) {
-      const reply = replyOf(this.#answered);
-      recordAnswered(this.#session, this.#batch[this.#answered] as DataCommand, reply, elapsedMs);
-      tracked?.beforeReply();
-      this.#reply(reply);
-      tracked?.afterReply();
+    for (;;) {
+      const turn = this.#batch.turns?.[this.#turnsAnswered];
+      if (turn?.at === this.#answered && turn.at + turn.count <= count) {
+        this.#turnsAnswered++;
+        this.#answerTurn(turn, replyOf, hasFailed, elapsedMs);
+      } else if (this.#answered < count) {
+        const reply = this.#take(replyOf, elapsedMs);
+        tracked?.beforeReply();
+        this.#answer(reply);
+        tracked?.afterReply();
+      } else {
+        return;
+      }
     }
   }
 
   /** The same, and no other command is executed. */
-  end(count: number, replyOf: (at: number) => Reply): void {
-    this.upTo(count, replyOf);
+  end(count: number, replyOf: (at: number) => Reply, hasFailed = false): void {
+    this.upTo(count, replyOf, hasFailed);
     const { tracked } = this.#session;
     this.#calls?.record(this.#session);
     tracked?.end();
     tracked?.forgetChoice();
+  }
+
+  #answerTurn(
+    { turn, at, count, answer }: BatchTurn,
+    replyOf: (at: number) => Reply,
+    hasFailed: boolean,
+    elapsedMs: number,
+  ): void {
+    const session = this.#session;
+    if (count === 0) {
+      recordTurn(session, turn, answer, 0);
+      this.#answer(answer);
+      return;
+    }
+    let reply = replyOf(at);
+    if (hasFailed || reply instanceof AbortedTransaction) {
+      this.#answered += count;
+    } else {
+      reply = this.#batch.commands.slice(at, at + count).map(({ name }) => {
+        session.member.metrics.started(name);
+        return this.#take(replyOf, elapsedMs);
+      });
+    }
+    recordTurn(session, turn, reply, elapsedMs);
+    session.tracked?.beforeReply();
+    this.#answer(reply);
+    for (let left = count; left > 0; left--) {
+      session.tracked?.afterReply();
+    }
+  }
+
+  /** The reply to the next command. */
+  #take(replyOf: (at: number) => Reply, elapsedMs: number): Reply {
+    const command = this.#batch.commands[this.#answered] as DataCommand;
+    let reply = replyOf(this.#answered++);
+    if (isPublishing(command.name) && !(reply instanceof ErrorReply)) {
+      const channel = command.args[0] as Uint8Array;
+      const isSharded = command.name === "spublish";
+      reply = this.#session.member.subscriptions.allReceivers({ channel, isSharded });
+    }
+    recordAnswered(this.#session, command, reply, elapsedMs);
+    return reply;
   }
 }

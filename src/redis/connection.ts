@@ -1,8 +1,8 @@
 // The loop of one connection: reads requests, has them executed in their order, and writes the
 // answers in the same order.
 //
-// Commands on data that came together are executed together, so that a pipeline of writes becomes
-// one entry of the log. While the answer to one is awaited, nothing further is executed.
+// Commands that came together are executed together (batch.ts), so that a pipeline of writes
+// becomes one entry of the log. While the answer to one is awaited, nothing further is executed.
 
 import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
@@ -15,31 +15,25 @@ import {
   PipelinedSocket,
   type WatchedSocket,
 } from "../port/index.ts";
+import { Batch, batchCommandsMax } from "./batch.ts";
 import { BatchAnswers } from "./batch-answers.ts";
 import type { DataCommand } from "./data-access.ts";
 import { errorReplyOf } from "./errors.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
 import { OutgoingReplies } from "./outgoing-replies.ts";
 import type { ProtocolVersion } from "./protocol/reply-writer.ts";
-import { recordsOf } from "./reach.ts";
-import { ErrorReply, type Reply } from "./reply.ts";
+import type { ErrorReply, Reply } from "./reply.ts";
 import { type Answer, Pushes } from "./session/command.ts";
-import { recordAnswered, recordRefused, ScriptCalls } from "./session/answered.ts";
-import { Publishing, Queuing, Refusal, Turn, Waiting } from "./session/dispatch.ts";
+import { recordAnswered, recordTurn, ScriptCalls } from "./session/answered.ts";
+import { Publishing, Turn, Waiting } from "./session/dispatch.ts";
 import type { RedisMember } from "./session/member.ts";
 import { type Link, Session } from "./session/session.ts";
 import { changesData, isPausedWrite, mayWrite } from "./session/writes.ts";
 
-/** Executed together at most. */
-const batchCommandsMax = 256;
-/** Beyond so many records the next commands wait, and others have their turn. */
-const batchRecordsMax = 4_096;
 /** Others have their turn after so long, milliseconds. */
 const turnMsMax = 10;
 /** A subscriber that has so many unread messages is disconnected, as by Redis. */
 const unsentMessagesBytesMax = 32 * 1024 * 1024;
-/** Never added to: a list that is begun with its first command takes a third of the memory. */
-const noCommands: DataCommand[] = [];
 
 export class Connection implements Link, Holder {
   readonly address: string;
@@ -209,43 +203,43 @@ export class Connection implements Link, Holder {
 
   /** False when nothing is left to do. */
   #step(sinceMs: number): boolean {
-    let batch = noCommands;
-    let recordCount = 0;
+    let batch: Batch | undefined;
     /** Commands of one name before the batch that were answered at once, and the last of them. */
     let readCount = 0;
     let read: DataCommand | undefined;
     while (
       this.#next === undefined &&
-      batch.length + readCount < batchCommandsMax &&
-      recordCount < batchRecordsMax &&
-      (readCount === 0 || !this.#outgoing.isFull)
+      batch?.isFull !== true &&
+      (readCount === 0 || (readCount < batchCommandsMax && !this.#outgoing.isFull))
     ) {
       const decided = this.#requests.next();
       if (decided === undefined) {
         break;
       }
       if (decided instanceof Turn) {
-        this.#next = decided;
+        const joined = batch ?? (decided.name === "exec" ? new Batch() : undefined);
+        if (joined?.take(decided, this.#session) === true) {
+          batch = joined;
+        } else {
+          this.#next = decided;
+        }
       } else if (this.#socket.destroyed && !changesData(decided)) {
         // Nobody is there to read it.
       } else if (
-        batch.length === 0 &&
+        batch === undefined &&
         (read === undefined || read.name === decided.name) &&
         this.#readAtOnce(decided)
       ) {
         read = decided;
         readCount++;
+      } else if (batch === undefined) {
+        batch = new Batch(decided);
       } else {
-        if (batch === noCommands) {
-          batch = [decided];
-        } else {
-          batch.push(decided);
-        }
-        recordCount += recordsOf(decided);
+        batch.add(decided);
       }
     }
     const nowMs = read === undefined ? sinceMs : this.#recordReads(read, readCount, sinceMs);
-    if (batch.length > 0) {
+    if (batch !== undefined) {
       this.#execute(batch, nowMs);
       return true;
     }
@@ -275,34 +269,35 @@ export class Connection implements Link, Holder {
     return nowMs;
   }
 
-  #execute(batch: readonly DataCommand[], sinceMs: number): void {
+  #execute(batch: Batch, sinceMs: number): void {
+    const { commands } = batch;
     const session = this.#session;
     const { blocked, data, pause } = this.#member;
     const { tracked } = session;
     const calls = session.runsScripts ? new ScriptCalls() : undefined;
     session.runsScripts = false;
     const run = () => {
-      const onExecuted = tracked?.begin(batch);
+      const onExecuted = tracked?.begin(commands);
       const observer = calls?.observe(onExecuted) ?? onExecuted;
-      const replies = data.run(session.caller, batch, observer, turnMsMax, onReplies);
-      blocked.supply(batch);
+      const replies = data.run(session.caller, commands, observer, turnMsMax, onReplies);
+      blocked.supply(commands);
       return replies;
     };
-    const answers = new BatchAnswers(session, batch, calls, sinceMs, this.#reply);
+    const answers = new BatchAnswers(session, batch, calls, sinceMs, this.#answer);
     // The client can work on the first ones while scripts behind them still run.
     const answerEarly = (at: number, replies: readonly Reply[]): void => {
       answers.upTo(at + replies.length, (place) => replies[place - at] as Reply);
       this.#outgoing.flush();
     };
-    const onReplies = batch.length > 1 && tracked === undefined ? answerEarly : undefined;
-    const isStopped = pause.isOn && pause.stops(batch.some(isPausedWrite));
+    const onReplies = commands.length > 1 && tracked === undefined ? answerEarly : undefined;
+    const isStopped = pause.isOn && pause.stops(commands.some(isPausedWrite));
     this.#settle(
       isStopped ? () => this.#afterPause(run) : run,
       (replies) => {
         answers.end(replies.length, (at) => replies[at] as Reply);
-        this.#putBack(batch.slice(replies.length));
+        this.#putBack(commands.slice(replies.length));
       },
-      (error) => answers.end(batch.length, () => error),
+      (error) => answers.end(commands.length, () => error, true),
     );
   }
 
@@ -330,7 +325,7 @@ export class Connection implements Link, Holder {
   }
 
   #answerTurn(turn: Turn, given: Answer, sinceMs: number): void {
-    this.#record(turn, given, performance.now() - sinceMs);
+    recordTurn(this.#session, turn, given, performance.now() - sinceMs);
     this.#session.tracked?.beforeReply();
     this.#answer(given);
     const { tracked, transaction } = this.#session;
@@ -390,16 +385,6 @@ export class Connection implements Link, Holder {
     return new Promise<never>(() => undefined);
   }
 
-  #record(turn: Turn, answer: Answer, elapsedMs: number): void {
-    const { name, sent } = turn;
-    const isQueued = turn instanceof Queuing;
-    if (turn instanceof Refusal || (isQueued && answer instanceof ErrorReply)) {
-      recordRefused(this.#session, name, answer);
-    } else if (name !== undefined && !isQueued) {
-      recordAnswered(this.#session, { ...sent, name }, answer, elapsedMs);
-    }
-  }
-
   /** Calls back at once when there is nothing to wait for. */
   #settle<T>(
     run: () => T | Promise<T>,
@@ -435,7 +420,7 @@ export class Connection implements Link, Holder {
     );
   }
 
-  #answer(answer: Answer): void {
+  readonly #answer = (answer: Answer): void => {
     if (answer instanceof Pushes) {
       for (const message of answer.messages) {
         this.#outgoing.push(message);
@@ -443,16 +428,16 @@ export class Connection implements Link, Holder {
     } else if (answer !== undefined) {
       this.#reply(answer);
     }
-  }
+  };
 
-  readonly #reply = (reply: Reply): void => {
+  #reply(reply: Reply): void {
     const session = this.#session;
     if (session.replyMode === "on") {
       this.#outgoing.reply(reply);
     } else if (session.replyMode === "skip") {
       session.replyMode = "on";
     }
-  };
+  }
 
   #closed(): void {
     this.share.total.leave(this);

@@ -5,11 +5,11 @@ import type { OnReplies } from "../requests/index.ts";
 import type { ExpiringKeys } from "../types/index.ts";
 import type { RedisPlace } from "../wire/index.ts";
 import type { CalledCommands } from "./commands/called-commands.ts";
-import type { KeyEvent } from "./commands/execution.ts";
+import type { KeyEvent, PlacedMessage } from "./commands/execution.ts";
 import type { LineNews } from "./commands/waiting-lines.ts";
 import type { Reply } from "./reply.ts";
 
-/** A command of `commands` whose number of arguments has been checked. */
+/** A command of `loggedCommands` whose number of arguments has been checked. */
 export interface DataCommand {
   readonly databaseIndex: number;
   /** In lower case. */
@@ -25,6 +25,11 @@ export interface DataCommand {
    * `TurnReply` then, or an error.
    */
   readonly ticket?: number;
+  /**
+   * For the commands of a transaction within a pipeline, which are executed in one step. If one is
+   * refused, the reply to each is an `AbortedTransaction`.
+   */
+  readonly inTransaction?: "first" | "further";
 }
 
 /** Where a client of this member stands in a line. */
@@ -48,7 +53,7 @@ export interface Message {
 /** What a command has done, on whatever member it came in; in the order of the log. */
 export interface Happened {
   readonly events: readonly KeyEvent[];
-  readonly messages: readonly Message[];
+  readonly messages: readonly PlacedMessage[];
   /** How many of the events there were after each command, if commands were executed. */
   readonly eventEnds?: readonly number[];
   /** What scripts among them have called. */
@@ -85,6 +90,8 @@ export interface DataAccess {
   streamNodeEntries: number;
   /** Writes are refused unless the cluster has so many other members. */
   followersMin: number;
+  /** Whether `run` takes transactions and messages among its commands. */
+  readonly mixesPipelines: boolean;
   /**
    * The reply to the commonest of reads, GET, for a caller without a name. Undefined for another
    * command, and where something must be looked up elsewhere: `run` tells then.

@@ -21,10 +21,12 @@ const texts: Partial<Record<ErrorCode, string>> = {
   corrupt: "MISCONF Members of the cluster have different data, so writes are refused",
 };
 
+export class AbortedTransaction extends ErrorReply {}
+
 /** For an EXEC that is refused. */
 export function abortedBy({ message }: ErrorReply): ErrorReply {
   const reason = message.replace(/^ERR /, "");
-  return new ErrorReply(`EXECABORT Transaction discarded because of: ${reason}`);
+  return new AbortedTransaction(`EXECABORT Transaction discarded because of: ${reason}`);
 }
 
 /**

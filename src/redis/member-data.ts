@@ -19,17 +19,10 @@ import { type RedisPlace, RedisTransaction, type RedisWaiter } from "../wire/ind
 import { LeftPlaces } from "./blocking/left-places.ts";
 import type { Command } from "./commands/command.ts";
 import { tooLarge } from "./commands/execution.ts";
-import { commands as known } from "./commands/index.ts";
-import {
-  isWrite,
-  rangeOfKey,
-  rangesOf,
-  refusalOf,
-  refusalOfMessages,
-  rightsOf,
-} from "./commands/rights.ts";
+import { loggedCommands as known } from "./commands/index.ts";
+import { isWrite, rangeOfKey, rangesOf, refusalOfMessages, rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
-import { noFollowers, outOfMemory } from "./commands/script-runner.ts";
+import { outOfMemory } from "./commands/script-runner.ts";
 import { areUnchanged, type RedisOutcome } from "./commands/transaction.ts";
 import type {
   DataAccess,
@@ -42,6 +35,7 @@ import type {
   WatchedKey,
 } from "./data-access.ts";
 import { abortedBy, errorReplyOf } from "./errors.ts";
+import { Gate, noPermission, noRefusals, type Refusals, withTransactions } from "./gate.ts";
 import { GatheredMessages } from "./gathered-messages.ts";
 import { happenedIn } from "./happened.ts";
 import { MemberReads, type Read, runAll } from "./member-reads.ts";
@@ -49,12 +43,8 @@ import { redisTransaction } from "./operation.ts";
 import { writeToEnd } from "./postponed-writes.ts";
 import { reachOf } from "./reach.ts";
 import { mayTakeSteps, removeInSteps, type Run } from "./removals-in-steps.ts";
-import { ErrorReply, type Reply } from "./reply.ts";
+import type { ErrorReply, Reply } from "./reply.ts";
 import { luaEngine } from "./scripts/engine.ts";
-
-const noPermission = new ErrorReply(
-  "NOPERM this user has no permissions to run the command, or for one of the keys it names",
-);
 
 /**
  * Elements that one entry of the log removes, of a command that removes very many: others have
@@ -67,14 +57,12 @@ const loadedAheadBytesMax = 16 * 1024 * 1024;
 
 const noRanges: readonly KeyRange[] = [];
 
-type Refusals = readonly (ErrorReply | undefined)[];
-const noRefusals: Refusals = [];
-
 const noTransaction = RedisTransaction.create({});
 
 export class MemberData implements DataAccess {
   streamNodeEntries = 0;
   followersMin = 0;
+  readonly #gate: Gate;
   readonly #reads: MemberReads;
   readonly #handle: NodeHandle;
   readonly #rng: Rng;
@@ -103,6 +91,7 @@ export class MemberData implements DataAccess {
   ) {
     this.#handle = handle;
     this.#rng = rng;
+    this.#gate = new Gate(handle, this);
     this.#reads = new MemberReads(handle, rng, scripts, large);
     this.#clock = clock;
     this.#left = new LeftPlaces(clock, (left) => this.#tell({ left }));
@@ -114,6 +103,7 @@ export class MemberData implements DataAccess {
       {
         execute: (...entry) => this.#write(...entry),
         bytesOf: reachOf,
+        isJoined,
         isInOrder: () => handle.status().isLeader,
       },
       soon,
@@ -127,9 +117,8 @@ export class MemberData implements DataAccess {
     );
   }
 
-  get #lacksFollowers(): boolean {
-    const { followersMin } = this;
-    return followersMin > 0 && this.#handle.status().otherMemberCount < followersMin;
+  get mixesPipelines(): boolean {
+    return this.#handle.data.mixesPipelines;
   }
 
   get lookups(): Lookups {
@@ -171,19 +160,19 @@ export class MemberData implements DataAccess {
     if (!this.#handle.auth.enabled && commands.every(isAlwaysRead)) {
       return this.#read(caller, commands, onExecuted, readsMsMax);
     }
-    const refusals = this.#refusalsOf(caller, commands);
+    const refusals = this.#gate.refusalsOf(caller, commands);
     const room = this.#roomFor(commands, refusals);
     if (room !== undefined) {
       return room.then(() => this.run(caller, commands, onExecuted, readsMsMax, onReplies));
     }
     if (refusals !== noRefusals) {
-      return this.#runPermitted(caller, commands, refusals, onExecuted);
+      return this.#runPermitted(caller, commands, withTransactions(commands, refusals), onExecuted);
     }
     if (!commands.some(changesData)) {
       return this.#read(caller, commands, onExecuted, readsMsMax);
     }
     const [first] = commands as [DataCommand];
-    return commands.length === 1 && mayTakeSteps(first)
+    return commands.length === 1 && first.inTransaction === undefined && mayTakeSteps(first)
       ? this.#remove(caller, first, onExecuted)
       : this.#addWrites(caller, commands, onExecuted, onReplies);
   }
@@ -230,13 +219,17 @@ export class MemberData implements DataAccess {
     const isPipeline = commands.length > 1;
     try {
       const waiters: RedisWaiter[] = [];
-      commands.forEach(({ ticket }, commandIndex) => {
+      const joined: number[] = [];
+      commands.forEach(({ ticket, inTransaction }, commandIndex) => {
+        if (inTransaction === "further") {
+          joined.push(commandIndex);
+        }
         if (ticket !== undefined) {
           waiters.push({ commandIndex, member: this.memberStart, ticket });
         }
       });
       const mayEndEarly = !isContinued;
-      const request = { commands, waiters, isPipeline, mayEndEarly };
+      const request = { commands, waiters, joined, isPipeline, mayEndEarly };
       const last = await this.#execute(caller, request, (part) => {
         take(part);
         onSome(replies);
@@ -335,7 +328,7 @@ export class MemberData implements DataAccess {
     const { data } = this.#handle;
     const isFull = !data.hasRoomFor(0) && !data.isMakingRoom;
     const { streamNodeEntries } = this;
-    const own = { seed, isFull, streamNodeEntries, lacksFollowers: this.#lacksFollowers };
+    const own = { seed, isFull, streamNodeEntries, lacksFollowers: this.#gate.lacksFollowers };
     const transaction = { ...noTransaction, ...request, ...own };
     const noted = (outcome: RedisOutcome): RedisOutcome => {
       this.#reads.note(outcome.uses);
@@ -365,7 +358,7 @@ export class MemberData implements DataAccess {
     rest: Pick<RedisTransaction, "watched" | "messages">,
     onExecuted: OnExecuted | undefined,
   ): Promise<readonly Reply[] | undefined> {
-    const refusals = commands.map((command) => this.#refusalOf(caller, command));
+    const refusals = commands.map((command) => this.#gate.refusalOf(caller, command));
     const room = this.#roomFor(commands, refusals);
     if (room !== undefined) {
       await room;
@@ -425,36 +418,10 @@ export class MemberData implements DataAccess {
       }
     });
   }
+}
 
-  /** One for each command, undefined for those that are not refused; `noRefusals` if none is. */
-  #refusalsOf(caller: Caller, commands: readonly DataCommand[]): Refusals {
-    for (const command of commands) {
-      if (this.#refusalOf(caller, command) !== undefined) {
-        return commands.map((each) => this.#refusalOf(caller, each));
-      }
-    }
-    return noRefusals;
-  }
-
-  #refusalOf(caller: Caller, { databaseIndex, name, args }: DataCommand): ErrorReply | undefined {
-    const command = known.get(name) as Command;
-    const { auth, data } = this.#handle;
-    if (
-      auth.enabled &&
-      refusalOf(rightsOf(auth, caller), command, databaseIndex, args, data.areRightsExact) !==
-        undefined
-    ) {
-      return noPermission;
-    }
-    if (this.#lacksFollowers && command.group !== "scripting" && isWrite(command, args)) {
-      return noFollowers;
-    }
-    return command.flags.includes("denyoom") &&
-      isWrite(command, args) &&
-      !data.hasRoomFor(totalLength(args))
-      ? outOfMemory
-      : undefined;
-  }
+function isJoined({ inTransaction }: DataCommand): boolean {
+  return inTransaction === "further";
 }
 
 const reads = new Set(

@@ -24,6 +24,8 @@ export interface Gathering<Command, Reply> {
     isContinued: boolean,
   ) => Promise<readonly Reply[]>;
   readonly bytesOf: (command: Command) => number;
+  /** Whether it must stand in one entry with the command before it, however large that gets. */
+  readonly isJoined?: ((command: Command) => boolean) | undefined;
   readonly makeSeparation?: Separation<Command> | undefined;
   /**
    * Whether entries are executed in the order in which they are sent. On its way to a leader
@@ -74,7 +76,8 @@ class Entry<Command, Reply> {
     const isSeparate = this.#isSeparate?.(command, commands) === true;
     if (
       commands.length > 0 &&
-      (isSeparate || commands.length === commandsMax || bytes > this.#bytesMax)
+      (isSeparate || commands.length >= commandsMax || bytes > this.#bytesMax) &&
+      this.#gathering.isJoined?.(command) !== true
     ) {
       return false;
     }

@@ -82,6 +82,7 @@ export const noData: DataHandle = {
   hasRoomFor: () => true,
   isMakingRoom: false,
   areRightsExact: true,
+  mixesPipelines: true,
   roomFor: () => undefined,
   sizeInUseBytes: 0,
   limits: { evictionPolicy: "noeviction", settings: { maxBytes: 0 }, bytesMax: 0 },

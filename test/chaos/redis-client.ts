@@ -90,6 +90,14 @@ export class ConnectedClient implements RedisClient {
     });
   }
 
+  transactEach(databaseIndex: number, ...transactions: readonly (readonly string[])[]): Asked {
+    const lines = transactions.flatMap((each) => ["MULTI", ...each, "EXEC"]);
+    return this.#ask({
+      ...{ databaseIndex, commands: lines.map((line) => line.split(" ")), purpose: "ask" },
+      take: (replies) => replies.flatMap((reply) => (Array.isArray(reply) ? reply : [])),
+    });
+  }
+
   async watch(databaseIndex: number, keys: readonly string[]): Promise<Resp3Client | undefined> {
     this.#watching?.close();
     const connection = await this.#connect(this.#anyPort(), databaseIndex);

@@ -37,6 +37,38 @@ function apply(world: CommandWorld, given: Partial<RedisTransaction>, isWorkBoun
   return { replies: value.replies as readonly Reply[], next };
 }
 
+describe("transactions within a pipeline", () => {
+  const slow = evalOf("for at = 1, 3e5 do end");
+  const verySlow = evalOf("for at = 1, 3e6 do end");
+  const increment = commandOf("INCR n");
+
+  it("let others have their turn only between them", () => {
+    const commands = [slow, increment, increment, increment];
+    const { replies, next } = apply(new CommandWorld(), {
+      commands,
+      joined: [1, 2],
+      isPipeline: true,
+    });
+    expect([replies, next].flat().map((each) => plain(each ?? null))).toEqual([null, 1, 2, 3]);
+  });
+
+  it("are sent again as a whole", () => {
+    const commands = [verySlow, increment, increment, increment];
+    const request = { commands, joined: [1, 3], isPipeline: true, mayEndEarly: true };
+    const { replies } = apply(new CommandWorld(), request);
+    expect(replies.slice(0, 2).map(plain)).toEqual([null, 1]);
+    expect(replies.slice(2).map((reply) => reply === postponed)).toEqual([true, true]);
+  });
+
+  it("are not sent again once they have begun", () => {
+    const endless = evalOf("while true do end");
+    const request = { commands: [endless, increment], joined: [1], isPipeline: true };
+    const { replies } = apply(new CommandWorld(), { ...request, mayEndEarly: true });
+    expect(replies.map(plain)).toEqual([stopped, postponed.message]);
+    expect(replies[1]).not.toBe(postponed);
+  });
+});
+
 describe("what Lua does within one instruction", () => {
   /** The reply, and what was counted. Lua's own count of steps stays far below the limit. */
   function run(engine: LuaEngine, script: string, isBounded = true): [unknown, number] {

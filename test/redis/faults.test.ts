@@ -3,7 +3,7 @@
 import { afterEach, expect, it, vi } from "vitest";
 import { nobody, system, utf8 } from "../../src/base/index.ts";
 import type { Command } from "../../src/redis/commands/command.ts";
-import { commands } from "../../src/redis/commands/index.ts";
+import { commands, loggedCommands } from "../../src/redis/commands/index.ts";
 import { KeyEntry } from "../../src/types/key-entry.ts";
 import { AlarmRequest, AlarmRequestAlarmAction, AlarmType } from "../../src/wire/index.ts";
 import type { SimMember } from "../sim/member.ts";
@@ -22,10 +22,10 @@ const faulty: Command = {
     return (undefined as unknown as { readonly reply: string }).reply;
   },
 };
-const all = commands as Map<string, Command>;
+const tables = [commands, loggedCommands] as Map<string, Command>[];
 
 afterEach(() => {
-  all.delete(faulty.name);
+  tables.forEach((table) => table.delete(faulty.name));
 });
 
 /** Everything in the data store, and when each record was written. */
@@ -44,7 +44,7 @@ async function recordsOf(redis: RedisCluster, member: SimMember): Promise<string
 }
 
 it("goes on after a faulty command, with the same state on all members, also when they replay it", async () => {
-  all.set(faulty.name, faulty);
+  tables.forEach((table) => table.set(faulty.name, faulty));
   const redis = await RedisCluster.start(3);
   const { cluster } = redis;
   const { leader, follower } = cluster;

@@ -28,6 +28,7 @@ export class MemoryData implements DataAccess {
   readonly world = new CommandWorld();
   readonly memberStart = "1.1";
   followersMin = 0;
+  readonly mixesPipelines = false;
   /** How many commands were executed together, time after time. */
   readonly batches: number[] = [];
   readonly #listeners = new Set<(happened: Happened) => void>();

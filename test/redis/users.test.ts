@@ -159,6 +159,16 @@ test("roles say which keys and channels a user has, and root alone sees other cl
   expect(await other.send(publishing).reads(replies.slice(5))).toBe(replies.slice(5));
   await other.line();
   expect(await other.line()).toBe(":0");
+  // Among others in a pipeline it is refused alone.
+  const refused = "MULTI\r\nINCR app:m\r\nINCR other\r\nEXEC\r\n";
+  other.send(`INCR app:m\r\n${refused}PUBLISH other 1\r\n${refused.replace("other", "app:m")}`);
+  const lines = [];
+  while (lines.length < 12) {
+    lines.push((await other.line()).split(" ")[0]);
+  }
+  expect(lines.join(" ")).toBe(
+    ":1 +OK +QUEUED +QUEUED -EXECABORT -NOPERM +OK +QUEUED +QUEUED *2 :2 :3",
+  );
   // Who loses the right to a channel is disconnected before the next message.
   await call("role/revoke", {
     role: "app",

@@ -92,6 +92,7 @@ const requiredMarks: Readonly<Record<string, number>> = {
   "redis script tried again": 1_000,
   "redis scripts flushed": 80,
   "redis pipeline answered in parts": 100,
+  "redis transactions answered in parts": 30,
   "entry executed in parts": 300,
   "redis library version": 300,
   "redis string written by a script": 1_200,

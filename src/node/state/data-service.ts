@@ -7,6 +7,7 @@ import {
   encodeSettings,
   exactRightsLevel,
   isOfThisMember,
+  mixedPipelinesLevel,
   readSettings,
   readTogether,
 } from "../../apply/index.ts";
@@ -138,6 +139,10 @@ export class DataService implements DataHandle {
 
   get areRightsExact(): boolean {
     return this.#core.machine.state.features.value >= exactRightsLevel;
+  }
+
+  get mixesPipelines(): boolean {
+    return this.#core.machine.state.features.value >= mixedPipelinesLevel;
   }
 
   get revision(): Revision {

@@ -26,6 +26,7 @@ export type CommandGroup =
   | "sortedset"
   | "hyperloglog"
   | "geo"
+  | "pubsub"
   | "scripting"
   | "stream";
 

@@ -5,7 +5,7 @@ import type { RedisMessage, RedisTransaction } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { CalledCommands } from "./called-commands.ts";
 import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
-import { commands } from "./index.ts";
+import { commands, loggedCommands } from "./index.ts";
 import { KeyUses, useKindOf } from "./key-uses.ts";
 import type { KeyRights } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
@@ -37,6 +37,11 @@ export interface KeyEvent {
   readonly databaseIndex: number;
 }
 
+export interface PlacedMessage extends RedisMessage {
+  /** How many events came before it; all of them unless told. */
+  readonly eventCount?: number;
+}
+
 /** What the member says that has sent the commands. */
 export type Sender = Pick<RedisTransaction, "isFull" | "streamNodeEntries" | "lacksFollowers">;
 export const usualSender: Sender = { isFull: false, streamNodeEntries: 0, lacksFollowers: false };
@@ -50,8 +55,7 @@ interface Limits {
 
 export class Execution implements ScriptSurroundings {
   readonly events: KeyEvent[] = [];
-  /** Published by scripts. */
-  readonly messages: RedisMessage[] = [];
+  readonly messages: PlacedMessage[] = [];
   readonly commands: ReadonlyMap<string, Command> = commands;
   readonly nowMs: number;
   readonly engine: ScriptEngine;
@@ -111,6 +115,10 @@ export class Execution implements ScriptSurroundings {
     return this.#called;
   }
 
+  publish(message: RedisMessage): void {
+    this.messages.push({ ...message, eventCount: this.events.length });
+  }
+
   took(steps: number): void {
     this.#scriptSteps += steps;
   }
@@ -139,11 +147,11 @@ export class Execution implements ScriptSurroundings {
   }
 
   /**
-   * What the command answers, errors included. `name` is one of `commands`, and the arity fits. In
-   * a transaction it throws TooMuchWork, since what it has written must be taken back.
+   * What the command answers, errors included. `name` is known, and the arity fits. In a
+   * transaction it throws TooMuchWork, since what it has written must be taken back.
    */
   run(databaseIndex: number, name: string, args: readonly Uint8Array[]): Reply {
-    const command = commands.get(name);
+    const command = loggedCommands.get(name);
     if (command === undefined) {
       return new ErrorReply(`ERR unknown command '${name}'`);
     }

@@ -13,6 +13,7 @@ import { hyperLogLogCommands } from "./hyperloglog.ts";
 import { keyCommands } from "./keys.ts";
 import { lcsCommand } from "./lcs.ts";
 import { listCommands } from "./lists.ts";
+import { publishingCommands } from "./publishing.ts";
 import { scriptCommands } from "./scripts.ts";
 import { setCommands } from "./sets.ts";
 import { sortCommands } from "./sort.ts";
@@ -45,4 +46,9 @@ const families: readonly (readonly Command[])[] = [
 
 export const commands: ReadonlyMap<string, Command> = new Map(
   families.flat().map((command) => [command.name, command]),
+);
+
+/** With those that are no commands on data, but may stand among them in the log. */
+export const loggedCommands: ReadonlyMap<string, Command> = new Map(
+  [...commands.values(), ...publishingCommands].map((command) => [command.name, command]),
 );

@@ -76,6 +76,9 @@ export function refusalOf(
   args: readonly Uint8Array[],
   areExact: boolean,
 ): ReturnType<Rights["read"]> {
+  if (command.group === "pubsub") {
+    return refusalOfMessages(caller, [{ channel: args[0] as Uint8Array }]);
+  }
   const changesData = isWrite(command, args);
   for (const { key, rangeEnd } of rangesOf(command, databaseIndex, args, areExact)) {
     // What writes mostly tells what was there.

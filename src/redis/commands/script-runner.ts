@@ -69,7 +69,6 @@ export interface ScriptSurroundings {
   readonly work: Work;
   /** Of the caller; undefined where everything is permitted. */
   readonly rights: KeyRights | undefined;
-  readonly messages: RedisMessage[];
   readonly commands: ReadonlyMap<string, Command>;
   /** The quota is reached: scripts do not add to the data, unless their flags allow it. */
   readonly isFull: boolean;
@@ -77,6 +76,7 @@ export interface ScriptSurroundings {
   readonly lacksFollowers: boolean;
   /** Takes note of what scripts call. */
   readonly called: CalledCommands;
+  publish(message: RedisMessage): void;
   /** Hears how many steps each script, or loading a library, has taken. */
   took(steps: number): void;
   runInScript(databaseIndex: number, command: Command, args: readonly Uint8Array[]): Reply;
@@ -306,7 +306,7 @@ function publish(isSharded: boolean): OwnCommand {
     }
     const [channel, text] = args;
     surroundings.work.keep(1, totalLength(args));
-    surroundings.messages.push({
+    surroundings.publish({
       channel: channel as Uint8Array,
       text: text as Uint8Array,
       isSharded,

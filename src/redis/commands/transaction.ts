@@ -9,7 +9,6 @@ import type { DataOperation, Failure } from "../../node/handle.ts";
 import { databasesMax, KeySpace } from "../../types/index.ts";
 import {
   type RedisCommand,
-  type RedisMessage,
   RedisTransaction,
   type RedisWatchedKey,
   sharedWriter,
@@ -17,8 +16,8 @@ import {
 import { ErrorReply, type Reply } from "../reply.ts";
 import type { Command } from "./command.ts";
 import type { CalledCommands } from "./called-commands.ts";
-import { Execution, type KeyEvent, tooLarge } from "./execution.ts";
-import { commands } from "./index.ts";
+import { Execution, type KeyEvent, type PlacedMessage, tooLarge } from "./execution.ts";
+import { loggedCommands } from "./index.ts";
 import { KeyUses } from "./key-uses.ts";
 import { refusalOf, refusalOfMessages } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
@@ -36,6 +35,8 @@ const argumentOverheadBytes = 6;
 export const postponed: ErrorReply = new ErrorReply(
   "ERR too much work for one transaction, and this command was not executed",
 );
+/** The same where a transaction within a pipeline has begun: it is not sent again. */
+const exhausted = new ErrorReply(postponed.message);
 const failures: Readonly<Record<Failure, ErrorReply>> = {
   fault: new ErrorReply("ERR internal error, and nothing was changed"),
   tooLarge,
@@ -50,7 +51,7 @@ export class RedisOutcome {
    */
   readonly replies: readonly Reply[] | undefined;
   readonly events: readonly KeyEvent[];
-  readonly messages: readonly RedisMessage[];
+  readonly messages: readonly PlacedMessage[];
   /** How many of the events there were after each command. */
   readonly eventEnds: readonly number[];
   /** By scripts. */
@@ -62,7 +63,7 @@ export class RedisOutcome {
   constructor(
     replies: readonly Reply[] | undefined,
     events: readonly KeyEvent[],
-    messages: readonly RedisMessage[],
+    messages: readonly PlacedMessage[],
     eventEnds: readonly number[],
     called?: CalledCommands,
     lines?: LineNews,
@@ -91,7 +92,7 @@ export const redisTransactionWith = (
   stoppedBy: (alarm) => alarm === "corrupt",
   rights(caller, request, areExact) {
     for (const { databaseIndex, name, args } of request.commands) {
-      const command = commands.get(name) as Command;
+      const command = loggedCommands.get(name) as Command;
       const refusal = refusalOf(caller, command, databaseIndex, args, areExact);
       if (refusal !== undefined) {
         return refusal;
@@ -114,21 +115,26 @@ export const redisTransactionWith = (
     const turns = Turns.of(request, keySpace, execution, first);
     const eventEnds: number[] = [];
     const replies: Reply[] = [];
+    const joined = request.joined.length === 0 ? undefined : new Set(request.joined);
+    let isPostponed = false;
     for (let at = first; at < sent.length; at++) {
-      const isOver = isPipeline && at > first && (parts.isLong || execution.isLong);
-      const isPostponed = isOver && mayEndEarly && (parts.isVeryLong || execution.isVeryLong);
-      if (isOver && !isPostponed) {
-        parts.leave(at);
-        break;
+      if (joined?.has(at) !== true) {
+        const isOver = isPipeline && at > first && (parts.isLong || execution.isLong);
+        isPostponed = isOver && mayEndEarly && (parts.isVeryLong || execution.isVeryLong);
+        if (isOver && !isPostponed) {
+          parts.leave(at);
+          break;
+        }
       }
       const { databaseIndex, name, args } = sent[at] as RedisCommand;
       const hasTime = !isPostponed && execution.hasTime;
       const failure = hasTime ? parts.begin() : "postponed";
-      replies.push(
-        failure === undefined
-          ? (turns?.take(at) ?? execution.run(databaseIndex, name, args))
-          : failures[failure],
-      );
+      if (failure === undefined) {
+        replies.push(turns?.take(at) ?? execution.run(databaseIndex, name, args));
+      } else {
+        const isExhausted = failure === "postponed" && isPipeline && !isPostponed;
+        replies.push(isExhausted ? exhausted : failures[failure]);
+      }
       eventEnds.push(execution.events.length);
     }
     parts.end();
@@ -179,7 +185,7 @@ function decode(bytes: Uint8Array): RedisTransaction {
     throw new DecodeError("a client that waits without a command");
   }
   for (const { name, args } of sent) {
-    const arity = commands.get(name)?.arity;
+    const arity = loggedCommands.get(name)?.arity;
     const words = args.length + 1;
     if (arity === undefined || (arity < 0 ? words < -arity : words !== arity)) {
       throw new DecodeError(`a Redis command that is not known: ${JSON.stringify(name)}`);

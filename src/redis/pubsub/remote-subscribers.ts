@@ -87,7 +87,7 @@ export class RemoteSubscribers {
   }
 
   /** How many of them a message would reach now. */
-  receivers({ channel, isSharded }: Message): number {
+  receivers({ channel, isSharded }: Omit<Message, "text">): number {
     if (isSharded) {
       return this.count("shardChannels", channel);
     }

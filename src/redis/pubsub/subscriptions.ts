@@ -114,8 +114,13 @@ export class Subscriptions {
     return this.#audiences[kind].get(latin1(name))?.sessions.size ?? 0;
   }
 
-  /** How many clients of this member a message would reach now. */
-  receivers({ channel, isSharded }: Message): number {
+  /** How many clients of all members a message would reach now. */
+  allReceivers(message: Omit<Message, "text">): number {
+    return this.receivers(message) + this.remote.receivers(message);
+  }
+
+  /** The same for this member. */
+  receivers({ channel, isSharded }: Omit<Message, "text">): number {
     if (isSharded) {
       return this.count("shardChannels", channel);
     }
@@ -167,16 +172,24 @@ export class Subscriptions {
 
   #deliver({ events, messages }: Happened): void {
     this.#checkRights();
+    let told = 0;
+    for (const message of messages) {
+      const before = Math.max(told, message.eventCount ?? events.length);
+      this.#notify(events, told, before);
+      told = before;
+      this.#publish(message, false);
+    }
+    this.#notify(events, told, events.length);
+  }
+
+  #notify(events: Happened["events"], from: number, to: number): void {
     const { eventClasses } = this.#keyspaceEvents;
     if (eventClasses === undefined ? this.#askers.size > 0 : eventClasses !== "") {
-      for (const event of events) {
+      for (const event of events.slice(from, to)) {
         for (const message of keyspaceMessages(event, eventClasses ?? "AKE")) {
           this.#publish(message, eventClasses === undefined);
         }
       }
-    }
-    for (const message of messages) {
-      this.#publish(message, false);
     }
   }
 

@@ -4,6 +4,8 @@ import type { CalledCommands } from "../commands/called-commands.ts";
 import { commands } from "../commands/index.ts";
 import type { OnExecuted } from "../data-access.ts";
 import { ErrorReply } from "../reply.ts";
+import type { Answer } from "./command.ts";
+import { Queuing, Refusal, type Turn } from "./dispatch.ts";
 import type { Session } from "./session.ts";
 
 export interface SentCommand {
@@ -66,8 +68,18 @@ function recordSlow(
   }
 }
 
+export function recordTurn(session: Session, turn: Turn, answer: Answer, elapsedMs: number): void {
+  const { name, sent } = turn;
+  const isQueued = turn instanceof Queuing;
+  if (turn instanceof Refusal || (isQueued && answer instanceof ErrorReply)) {
+    recordRefused(session, name, answer);
+  } else if (name !== undefined && !isQueued) {
+    recordAnswered(session, { ...sent, name }, answer, elapsedMs);
+  }
+}
+
 /** It was not executed. `name` is undefined for a command that does not exist. */
-export function recordRefused(session: Session, name: string | undefined, error: unknown): void {
+function recordRefused(session: Session, name: string | undefined, error: unknown): void {
   const { metrics, statistics } = session.member;
   if (name !== undefined) {
     metrics.ended(name, error, 0, 1);

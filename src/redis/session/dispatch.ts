@@ -3,6 +3,7 @@
 
 import { fromUtf8 } from "../../base/index.ts";
 import type { Command } from "../commands/command.ts";
+import { isPublishing } from "../commands/publishing.ts";
 import { parseSubcommand } from "../commands/subcommands.ts";
 import type { DataCommand } from "../data-access.ts";
 import { abortedBy, errorReplyOf, notLoggedIn } from "../errors.ts";
@@ -46,12 +47,8 @@ export class Queuing extends Turn {}
 /** The command may wait for other clients. */
 export class Waiting extends Turn {}
 
-/** The command sends a message, and changes nothing for the commands behind it. */
+/** The command sends a message, in a cluster that does not take it among commands on data. */
 export class Publishing extends Turn {}
-
-export function isPublishing(name: string | undefined): boolean {
-  return name === "publish" || name === "spublish";
-}
 
 /** Sent by browsers that were led to this port: the connection is closed without a word. */
 const browserWords = new Set(["post", "host:"]);
@@ -93,7 +90,7 @@ export function dispatch(session: Session, request: Request): DataCommand | Turn
   if (transaction !== undefined && !notQueued.has(entry.name)) {
     return new Queuing(entry.name, () => queue(session, entry, request));
   }
-  if (onSession === undefined) {
+  if (onSession === undefined || (isPublishing(entry.name) && member.data.mixesPipelines)) {
     const command: DataCommand = {
       databaseIndex: session.databaseIndex,
       name: entry.name,

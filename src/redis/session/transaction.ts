@@ -2,13 +2,15 @@
 // and messages published in it; all others are executed when it is done.
 
 import { commands } from "../commands/index.ts";
+import { isPublishing } from "../commands/publishing.ts";
 import type { DataCommand, Message } from "../data-access.ts";
+import { reachOf } from "../reach.ts";
 import { ErrorReply, nullArray, type Reply } from "../reply.ts";
 import { errorReplyOf } from "../errors.ts";
 import { recordAnswered, ScriptCalls } from "./answered.ts";
 import { type Answer, Pushes, type SessionCommand } from "./command.ts";
-import { isPublishing } from "./dispatch.ts";
 import type { Session } from "./session.ts";
+import { changesData } from "./writes.ts";
 
 /** A command on the connection with its arguments. */
 export interface SessionCall {
@@ -40,6 +42,39 @@ function messagesOf({ commands: all }: QueuedCommands): ReadonlyMap<SessionCall,
     }
   }
   return messages;
+}
+
+/**
+ * For EXEC: ends the transaction, and returns its commands for a pipeline. Undefined for one that
+ * must be executed by itself, and with `mustWrite` for one that only reads.
+ */
+export function takeTransaction(
+  session: Session,
+  mustWrite: boolean,
+): readonly DataCommand[] | undefined {
+  const { transaction, watched, databaseIndex, member } = session;
+  if (transaction?.isBroken !== false || !watched.isEmpty || !member.data.mixesPipelines) {
+    return undefined;
+  }
+  const taken: DataCommand[] = [];
+  // Other commands take up to half of an entry.
+  let leftBytes = member.requests.requestBytesMax / 4;
+  for (const queued of transaction.commands) {
+    const name = "command" in queued ? queued.command.name : queued.name;
+    const inTransaction = taken.length === 0 ? "first" : "further";
+    const command: DataCommand = { databaseIndex, name, args: queued.args, inTransaction };
+    leftBytes -= reachOf(command);
+    if (leftBytes < 0 || ("command" in queued && !isPublishing(name))) {
+      return undefined;
+    }
+    session.runsScripts ||= commands.get(name)?.group === "scripting";
+    taken.push(command);
+  }
+  if (taken.length === 0 || (mustWrite && !taken.some(changesData))) {
+    return undefined;
+  }
+  session.transaction = undefined;
+  return taken;
 }
 
 async function execute(session: Session): Promise<Answer> {
@@ -90,7 +125,7 @@ async function execute(session: Session): Promise<Answer> {
     return nullArray;
   }
   for (const [queued, message] of published) {
-    const count = subscriptions.receivers(message) + subscriptions.remote.receivers(message);
+    const count = subscriptions.allReceivers(message);
     session.member.metrics.started(queued.command.name);
     recordAnswered(session, { name: queued.command.name, args: queued.args }, count, elapsedMs);
     chosen.set(queued, count);

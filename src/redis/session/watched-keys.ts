@@ -71,6 +71,10 @@ export class WatchedKeys {
     return [...this.#seen.values()];
   }
 
+  get isEmpty(): boolean {
+    return this.#seen.size === 0;
+  }
+
   /** A key was missing and has been made since. */
   get wasMade(): boolean {
     return this.#made.size > 0;

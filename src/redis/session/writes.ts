@@ -1,13 +1,14 @@
 // Whether what a client has sent may change anything.
 
-import { commands } from "../commands/index.ts";
+import { loggedCommands } from "../commands/index.ts";
+import { isPublishing } from "../commands/publishing.ts";
 import { isWrite } from "../commands/rights.ts";
 import type { DataCommand } from "../data-access.ts";
-import { isPublishing, Queuing, type Turn } from "./dispatch.ts";
+import { Queuing, type Turn } from "./dispatch.ts";
 import type { Session } from "./session.ts";
 
 export function changesData({ name, args }: DataCommand): boolean {
-  const command = commands.get(name);
+  const command = loggedCommands.get(name);
   return command !== undefined && isWrite(command, args);
 }
 

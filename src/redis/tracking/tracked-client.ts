@@ -8,7 +8,7 @@
 import { utf8 } from "../../base/index.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { Command } from "../commands/command.ts";
-import { commands as known } from "../commands/index.ts";
+import { loggedCommands as known } from "../commands/index.ts";
 import { keysOf } from "../commands/rights.ts";
 import type { DataCommand, Happened, OnExecuted } from "../data-access.ts";
 import { encodePush } from "../protocol/reply-writer.ts";

@@ -890,6 +890,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 10, name: "may_end_early", jsonName: "mayEndEarly", property: "mayEndEarly", type: "bool", repeated: false },
       { number: 11, name: "stream_node_entries", jsonName: "streamNodeEntries", property: "streamNodeEntries", type: "uint32", repeated: false },
       { number: 12, name: "lacks_followers", jsonName: "lacksFollowers", property: "lacksFollowers", type: "bool", repeated: false },
+      { number: 13, name: "joined", jsonName: "joined", property: "joined", type: "uint32", repeated: true },
     ],
   },
   "quoratepb.RedisCommand": {

@@ -677,6 +677,7 @@ export interface RedisTransaction {
   readonly mayEndEarly: boolean;
   readonly streamNodeEntries: number;
   readonly lacksFollowers: boolean;
+  readonly joined: readonly number[];
 }
 
 const redisTransactionFields: KnownFields = {
@@ -694,6 +695,7 @@ const redisTransactionFields: KnownFields = {
     10: "MayEndEarly",
     11: "StreamNodeEntries",
     12: "LacksFollowers",
+    13: "Joined",
   },
 };
 
@@ -712,6 +714,7 @@ export const RedisTransaction = {
       mayEndEarly: partial.mayEndEarly ?? false,
       streamNodeEntries: partial.streamNodeEntries ?? 0,
       lacksFollowers: partial.lacksFollowers ?? false,
+      joined: partial.joined ?? [],
     };
   },
   encode(message: RedisTransaction): Uint8Array {
@@ -720,6 +723,14 @@ export const RedisTransaction = {
     return sharedWriter.finish();
   },
   encodeTo(message: RedisTransaction, writer: Writer): void {
+    if (message.joined.length > 0) {
+      const mark = writer.mark();
+      for (let i = message.joined.length - 1; i >= 0; i--) {
+        writer.uint64(message.joined[i] as number);
+      }
+      writer.lengthSince(mark);
+      writer.tag(106);
+    }
     if (message.lacksFollowers) {
       writer.bool(message.lacksFollowers);
       writer.tag(96);
@@ -798,6 +809,7 @@ export const RedisTransaction = {
     let mayEndEarly: RedisTransaction["mayEndEarly"] = false;
     let streamNodeEntries: RedisTransaction["streamNodeEntries"] = 0;
     let lacksFollowers: RedisTransaction["lacksFollowers"] = false;
+    const joined: number[] = [];
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -855,11 +867,22 @@ export const RedisTransaction = {
         case 96:
           lacksFollowers = reader.bool();
           break;
+        case 104:
+          joined.push(reader.uint32());
+          break;
+        case 106: {
+          const outer = reader.enter();
+          while (reader.offset < reader.limit) {
+            joined.push(reader.uint32());
+          }
+          reader.leave(outer);
+          break;
+        }
         default:
           reader.unknown(tag, redisTransactionFields);
       }
     }
-    return { commands, watched, seed, messages, isFull, waiters, left, passed, isPipeline, mayEndEarly, streamNodeEntries, lacksFollowers };
+    return { commands, watched, seed, messages, isFull, waiters, left, passed, isPipeline, mayEndEarly, streamNodeEntries, lacksFollowers, joined };
   },
 };
 

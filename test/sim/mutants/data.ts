@@ -27,6 +27,13 @@ export const dataMutants: readonly Mutant[] = [
     replace: "add(context, key as Uint8Array, context.random() < 0.03 ? 2n : 1n),",
   },
   {
+    name: "transaction-in-parts",
+    bug: "others have their turn in the middle of a transaction that stands in a pipeline",
+    file: "src/redis/commands/transaction.ts",
+    find: "if (joined?.has(at) !== true) {",
+    replace: "if (joined?.has(-1) !== true) {",
+  },
+  {
     name: "empty-script-kept",
     bug: "a trial run that misses a script's text leaves an empty one compiled, on some members only",
     file: "src/types/key-entry.ts",

@@ -8,6 +8,8 @@ import type { ScriptClient } from "./script-client.ts";
 import { sum, transfer } from "./script-texts.ts";
 
 const accounts = ["account0", "account1", "account2", "account3"];
+/** Behind it a pipeline lets others have their turn. */
+const slowScript = "EVAL for\tat=1,200000\tdo\tend 0";
 
 export class Accounts {
   readonly #marks: Marks;
@@ -57,13 +59,22 @@ export class Accounts {
     const first = rng.below(accounts.length);
     const second = (first + 1 + rng.below(accounts.length - 1)) % accounts.length;
     const keys = [accounts[first] as string, accounts[second] as string];
+    if (rng.below(5) === 0) {
+      const lines = [`DECR ${keys[0]}`, slowScript, `INCR ${keys[1]}`];
+      await scripts.client.transactEach(0, lines, lines).done;
+      return;
+    }
     const has = await scripts.run(transfer, { databaseIndex: 0, keys, args: [1 + rng.below(100)] });
     this.#marks.count("redis transfer by a script", has === undefined ? 0 : 1);
   }
 
   /** Returns whether it has surely happened. */
   async #move(client: RedisClient, from: string, to: string): Promise<boolean> {
-    const { call, done } = client.transact(0, [`DECR ${from}`, `INCR ${to}`]);
+    const [take, give] = [`DECR ${from}`, `INCR ${to}`];
+    const { call, done } =
+      client.rng.below(2) === 0
+        ? client.transact(0, [take, give])
+        : client.transactEach(0, [take, give], [give, take]);
     await done;
     return call.isAnswered;
   }

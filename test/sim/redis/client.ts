@@ -60,6 +60,8 @@ export interface RedisClient {
   wait(databaseIndex: number, line: string): Asked;
   /** MULTI, the commands, and EXEC. `watched` is what `watch` has returned. */
   transact(databaseIndex: number, lines: readonly string[], watched?: object): Asked;
+  /** Several of them in one pipeline. The replies are those of all their commands. */
+  transactEach(databaseIndex: number, ...transactions: readonly (readonly string[])[]): Asked;
   /** Undefined without an answer. */
   watch(databaseIndex: number, keys: readonly string[]): Promise<object | undefined>;
 }

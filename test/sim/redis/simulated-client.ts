@@ -115,6 +115,28 @@ export class SimulatedClient implements RedisClient {
     return this.#ask(lines, ({ data }) => data.transact(system, commands, watched));
   }
 
+  transactEach(databaseIndex: number, ...transactions: readonly (readonly string[])[]): Asked {
+    const commands = transactions.flatMap((lines) =>
+      commandsOf(databaseIndex, lines).map(
+        (command, at): DataCommand => ({
+          ...command,
+          inTransaction: at === 0 ? "first" : "further",
+        }),
+      ),
+    );
+    const onReplies = (at: number, replies: readonly Reply[]): void => {
+      this.#world.marks.hit("redis transactions answered in parts");
+      if (commands[at + replies.length]?.inTransaction === "further") {
+        this.#world.fail(new Error("others had their turn in the middle of a transaction"));
+      }
+    };
+    return this.#ask(transactions.flat(), ({ data }) =>
+      data.mixesPipelines
+        ? execute(data, commands, onReplies)
+        : data.transact(system, commands, []),
+    );
+  }
+
   async watch(
     databaseIndex: number,
     keys: readonly string[],
@@ -217,7 +239,7 @@ export class SimulatedClient implements RedisClient {
 function execute(
   data: MemberData,
   commands: readonly DataCommand[],
-  onReplies?: () => void,
+  onReplies?: (at: number, replies: readonly Reply[]) => void,
 ): readonly Reply[] | Promise<readonly Reply[]> {
   const [first] = commands as [DataCommand];
   const reply = commands.length === 1 ? data.replyAtOnce(first) : undefined;

@@ -1,0 +1,96 @@
+// Commands of one connection that are executed together.
+//
+// Many clients share one connection among all their callers, so transactions, messages and PING
+// stand between their writes. If each of these ended a batch, the connection would wait for the
+// disks each time. So a transaction joins the batch as commands that stay together. What concerns
+// only the connection is executed at once, and its answer is kept for its place.
+
+import type { DataCommand } from "./data-access.ts";
+import { errorReplyOf } from "./errors.ts";
+import { recordsOf } from "./reach.ts";
+import type { Answer } from "./session/command.ts";
+import { Queuing, Refusal, type Turn } from "./session/dispatch.ts";
+import type { Session } from "./session/session.ts";
+import { takeTransaction } from "./session/transaction.ts";
+import { changesData } from "./session/writes.ts";
+
+/** Executed together at most, but for the rest of a transaction. */
+export const batchCommandsMax = 256;
+/** Beyond so many records the next commands wait, and others have their turn. */
+const batchRecordsMax = 4_096;
+const turnsMax = 1_024;
+
+/** They never wait, and neither depend on the commands before them nor change what these do. */
+const independent: ReadonlySet<string | undefined> = new Set(
+  "discard echo multi ping select unwatch wait".split(" "),
+);
+
+/** What is answered before the command at `at`, or in place of `count` commands from there on. */
+export interface BatchTurn {
+  readonly turn: Turn;
+  readonly at: number;
+  /** Of a transaction; 0 for what has its answer. */
+  readonly count: number;
+  readonly answer: Answer;
+}
+
+export class Batch {
+  readonly commands: DataCommand[];
+  /** In their order. Only a batch that writes has any: of reads some may be left for later. */
+  turns: BatchTurn[] | undefined;
+  #recordCount = 0;
+
+  constructor(first?: DataCommand) {
+    // A list that is begun with its first command takes a third of the memory.
+    this.commands = first === undefined ? [] : [first];
+    this.#recordCount = first === undefined ? 0 : recordsOf(first);
+  }
+
+  get isFull(): boolean {
+    return (
+      this.commands.length >= batchCommandsMax ||
+      this.#recordCount >= batchRecordsMax ||
+      (this.turns?.length ?? 0) >= turnsMax
+    );
+  }
+
+  add(command: DataCommand): void {
+    this.commands.push(command);
+    this.#recordCount += recordsOf(command);
+  }
+
+  /** False for a turn that must wait until the commands before it are answered. */
+  take(turn: Turn, session: Session): boolean {
+    const { member, tracked } = session;
+    if (turn instanceof Refusal || member.pause.isOn || tracked?.caching !== undefined) {
+      return false;
+    }
+    const at = this.commands.length;
+    const writes = this.turns !== undefined || this.commands.some(changesData);
+    if (turn instanceof Queuing || independent.has(turn.name)) {
+      if (writes) {
+        this.#note({ turn, at, count: 0, answer: answerOf(turn) });
+      }
+      return writes;
+    }
+    const queued = turn.name === "exec" && takeTransaction(session, !writes);
+    if (queued) {
+      queued.forEach((command) => this.add(command));
+      this.#note({ turn, at, count: queued.length, answer: undefined });
+    }
+    return Boolean(queued);
+  }
+
+  #note(turn: BatchTurn): void {
+    this.turns ??= [];
+    this.turns.push(turn);
+  }
+}
+
+function answerOf({ execute }: Turn): Answer {
+  try {
+    return execute() as Answer;
+  } catch (error) {
+    return errorReplyOf(error);
+  }
+}

@@ -1,0 +1,23 @@
+// PUBLISH and SPUBLISH among commands on data, in one entry of the log with them. How many have
+// heard a message is for the member of its client to tell.
+
+import { totalLength } from "../../base/index.ts";
+import type { Command } from "./command.ts";
+
+export function isPublishing(name: string | undefined): boolean {
+  return name === "publish" || name === "spublish";
+}
+
+export const publishingCommands: readonly Command[] = ["publish", "spublish"].map((name) => ({
+  name,
+  arity: 3,
+  group: "pubsub",
+  flags: ["write"],
+  keys: [0, 0, 0],
+  execute({ scripts, work }, args) {
+    const [channel, text] = args as [Uint8Array, Uint8Array];
+    work.keep(1, totalLength(args));
+    scripts.publish({ channel, text, isSharded: name === "spublish" });
+    return 0;
+  },
+}));

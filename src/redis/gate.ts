@@ -1,0 +1,82 @@
+// Which commands a member refuses before they are executed: for rights, space and followers.
+
+import { type Caller, totalLength } from "../base/index.ts";
+import type { NodeHandle } from "../node/handle.ts";
+import type { Command } from "./commands/command.ts";
+import { loggedCommands } from "./commands/index.ts";
+import { isWrite, refusalOf, rightsOf } from "./commands/rights.ts";
+import { noFollowers, outOfMemory } from "./commands/script-runner.ts";
+import type { DataAccess, DataCommand } from "./data-access.ts";
+import { abortedBy } from "./errors.ts";
+import { ErrorReply } from "./reply.ts";
+
+export const noPermission: ErrorReply = new ErrorReply(
+  "NOPERM this user has no permissions to run the command, or for one of the keys it names",
+);
+
+/** One for each command, undefined for those that are not refused. */
+export type Refusals = readonly (ErrorReply | undefined)[];
+export const noRefusals: Refusals = [];
+
+export class Gate {
+  readonly #handle: NodeHandle;
+  readonly #settings: Pick<DataAccess, "followersMin">;
+
+  constructor(handle: NodeHandle, settings: Pick<DataAccess, "followersMin">) {
+    this.#handle = handle;
+    this.#settings = settings;
+  }
+
+  get lacksFollowers(): boolean {
+    const { followersMin } = this.#settings;
+    return followersMin > 0 && this.#handle.status().otherMemberCount < followersMin;
+  }
+
+  /** `noRefusals` if none is refused. */
+  refusalsOf(caller: Caller, commands: readonly DataCommand[]): Refusals {
+    for (const command of commands) {
+      if (this.refusalOf(caller, command) !== undefined) {
+        return commands.map((each) => this.refusalOf(caller, each));
+      }
+    }
+    return noRefusals;
+  }
+
+  refusalOf(caller: Caller, { databaseIndex, name, args }: DataCommand): ErrorReply | undefined {
+    const command = loggedCommands.get(name) as Command;
+    const { auth, data } = this.#handle;
+    if (
+      auth.enabled &&
+      refusalOf(rightsOf(auth, caller), command, databaseIndex, args, data.areRightsExact) !==
+        undefined
+    ) {
+      return noPermission;
+    }
+    const { group, flags } = command;
+    const isExempt = group === "scripting" || group === "pubsub";
+    if (this.lacksFollowers && !isExempt && isWrite(command, args)) {
+      return noFollowers;
+    }
+    return flags.includes("denyoom") &&
+      isWrite(command, args) &&
+      !data.hasRoomFor(totalLength(args))
+      ? outOfMemory
+      : undefined;
+  }
+}
+
+/** A transaction is refused as a whole if one of its commands is. */
+export function withTransactions(commands: readonly DataCommand[], refusals: Refusals): Refusals {
+  const all = [...refusals];
+  for (const [first, { inTransaction }] of commands.entries()) {
+    if (inTransaction === "first") {
+      let end = first + 1;
+      while (commands[end]?.inTransaction === "further") {
+        end++;
+      }
+      const refusal = refusals.slice(first, end).find((each) => each !== undefined);
+      all.fill(refusal && abortedBy(refusal), first, end);
+    }
+  }
+  return all;
+}
