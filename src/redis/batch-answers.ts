@@ -66,6 +66,13 @@ export class BatchAnswers {
     tracked?.forgetChoice();
   }
 
+  /** What has no answer; undefined if all has. */
+  get rest(): Batch | undefined {
+    return this.#answered < this.#batch.commands.length
+      ? this.#batch.behind(this.#answered, this.#turnsAnswered)
+      : undefined;
+  }
+
   #answerTurn(
     { turn, at, count, answer }: BatchTurn,
     replyOf: (at: number) => Reply,

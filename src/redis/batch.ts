@@ -1,9 +1,10 @@
 // Commands of one connection that are executed together.
 //
 // Many clients share one connection among all their callers, so transactions, messages and PING
-// stand between their writes. If each of these ended a batch, the connection would wait for the
-// disks each time. So a transaction joins the batch as commands that stay together. What concerns
-// only the connection is executed at once, and its answer is kept for its place.
+// stand between their other commands. If each of these ended a batch, the connection would wait for
+// the disks or the leader each time. So a transaction joins the batch as commands that stay
+// together. What concerns only the connection is executed at once, and its answer is kept for its
+// place.
 
 import type { DataCommand } from "./data-access.ts";
 import { errorReplyOf } from "./errors.ts";
@@ -12,7 +13,6 @@ import type { Answer } from "./session/command.ts";
 import { Queuing, Refusal, type Turn } from "./session/dispatch.ts";
 import type { Session } from "./session/session.ts";
 import { takeTransaction } from "./session/transaction.ts";
-import { changesData } from "./session/writes.ts";
 
 /** Executed together at most, but for the rest of a transaction. */
 export const batchCommandsMax = 256;
@@ -36,7 +36,7 @@ export interface BatchTurn {
 
 export class Batch {
   readonly commands: DataCommand[];
-  /** In their order. Only a batch that writes has any: of reads some may be left for later. */
+  /** In their order. */
   turns: BatchTurn[] | undefined;
   #recordCount = 0;
 
@@ -66,19 +66,26 @@ export class Batch {
       return false;
     }
     const at = this.commands.length;
-    const writes = this.turns !== undefined || this.commands.some(changesData);
     if (turn instanceof Queuing || independent.has(turn.name)) {
-      if (writes) {
-        this.#note({ turn, at, count: 0, answer: answerOf(turn) });
-      }
-      return writes;
+      this.#note({ turn, at, count: 0, answer: answerOf(turn) });
+      return true;
     }
-    const queued = turn.name === "exec" && takeTransaction(session, !writes);
-    if (queued) {
+    const queued = turn.name === "exec" ? takeTransaction(session) : undefined;
+    if (queued !== undefined) {
       queued.forEach((command) => this.add(command));
       this.#note({ turn, at, count: queued.length, answer: undefined });
     }
-    return Boolean(queued);
+    return queued !== undefined;
+  }
+
+  /** What follows so many commands and turns. */
+  behind(commandCount: number, turnCount: number): Batch {
+    const rest = new Batch();
+    this.commands.slice(commandCount).forEach((command) => rest.add(command));
+    rest.turns = this.turns
+      ?.slice(turnCount)
+      .map((each) => ({ ...each, at: each.at - commandCount }));
+    return rest;
   }
 
   #note(turn: BatchTurn): void {

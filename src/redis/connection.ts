@@ -50,6 +50,8 @@ export class Connection implements Link, Holder {
   readonly #outgoing: OutgoingReplies;
   readonly #session: Session;
   readonly #requests: IncomingRequests;
+  /** Reads for which the time was too short. */
+  #rest: Batch | undefined;
   /** What follows the commands that are executed together. */
   #next: Turn | undefined;
   /** For an answer, or for a pause to end. */
@@ -177,7 +179,7 @@ export class Connection implements Link, Holder {
         break;
       }
       nowMs = performance.now();
-      const isOver = nowMs > sinceMs + turnMsMax || requests.hasEarly;
+      const isOver = nowMs > sinceMs + turnMsMax || this.#rest !== undefined;
       if (!this.#isWaiting && isOver) {
         this.#settle(() => setImmediate(), ignore, ignore);
       }
@@ -203,6 +205,14 @@ export class Connection implements Link, Holder {
 
   /** False when nothing is left to do. */
   #step(sinceMs: number): boolean {
+    const rest = this.#rest;
+    this.#rest = undefined;
+    if (rest !== undefined && !this.#socket.destroyed) {
+      // One of them may be a script.
+      this.#session.runsScripts = true;
+      this.#execute(rest, sinceMs);
+      return true;
+    }
     let batch: Batch | undefined;
     /** Commands of one name before the batch that were answered at once, and the last of them. */
     let readCount = 0;
@@ -295,20 +305,10 @@ export class Connection implements Link, Holder {
       isStopped ? () => this.#afterPause(run) : run,
       (replies) => {
         answers.end(replies.length, (at) => replies[at] as Reply);
-        this.#putBack(commands.slice(replies.length));
+        this.#rest = answers.rest;
       },
       (error) => answers.end(commands.length, () => error, true),
     );
-  }
-
-  /** What the time was too short for is next. */
-  #putBack(rest: readonly DataCommand[]): void {
-    if (rest.length > 0) {
-      this.#requests.putBack(this.#next === undefined ? rest : [...rest, this.#next]);
-      // One of them may be a script.
-      this.#session.runsScripts = true;
-      this.#next = undefined;
-    }
   }
 
   #take(turn: Turn): void {
@@ -341,7 +341,7 @@ export class Connection implements Link, Holder {
     while (turns.length < batchCommandsMax) {
       const decided = this.#requests.next();
       if (!(decided instanceof Publishing)) {
-        this.#requests.putBack(decided === undefined ? [] : [decided]);
+        this.#requests.putBack(decided);
         break;
       }
       turns.push(decided);

@@ -10,8 +10,8 @@ export class IncomingRequests {
   readonly #parser = new RequestParser();
   readonly #session: Session;
   readonly #endConnection: () => void;
-  /** Decided before; the next one is the last. */
-  readonly #early: (DataCommand | Turn)[] = [];
+  /** Decided before. */
+  #early: DataCommand | Turn | undefined;
 
   /** `endConnection` is called where the bytes are no requests. */
   constructor(session: Session, endConnection: () => void) {
@@ -45,8 +45,10 @@ export class IncomingRequests {
   /** What is to be done next; undefined when more bytes must come first. */
   next(): DataCommand | Turn | undefined {
     const session = this.#session;
-    if (this.hasEarly) {
-      return this.#early.pop();
+    const early = this.#early;
+    if (early !== undefined) {
+      this.#early = undefined;
+      return early;
     }
     this.#parser.isTrusted = session.isLoggedIn;
     try {
@@ -77,13 +79,8 @@ export class IncomingRequests {
     });
   }
 
-  /** `next` returns them once more, in this order. */
-  putBack(decided: readonly (DataCommand | Turn)[]): void {
-    this.#early.push(...decided.toReversed());
-  }
-
-  /** Whether something was put back. */
-  get hasEarly(): boolean {
-    return this.#early.length > 0;
+  /** `next` returns it once more. */
+  putBack(decided: DataCommand | Turn | undefined): void {
+    this.#early = decided;
   }
 }

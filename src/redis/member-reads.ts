@@ -131,8 +131,8 @@ export function runAll(
   isOver: () => boolean = () => false,
 ): readonly Reply[] {
   const replies: Reply[] = [];
-  for (const [at, { databaseIndex, name, args, touches }] of commands.entries()) {
-    if (at > 0 && isOver()) {
+  for (const [at, { databaseIndex, name, args, touches, inTransaction }] of commands.entries()) {
+    if (at > 0 && inTransaction !== "further" && isOver()) {
       break;
     }
     execution.uses.touches = touches !== false;

@@ -390,3 +390,13 @@ it("keeps the order of a pipeline that takes several entries, however long its s
   expect(await redis.run(leader, ...pipeline)).toEqual([1, 2, null, null, 3, 4]);
   expect(await redis.run(follower, ...pipeline)).toEqual([5, 6, null, null, 7, 8]);
 });
+
+it("ends reads whose time is over only between transactions", async () => {
+  const redis = await RedisCluster.start(1);
+  const places = ["first", "further", "further", "first", "further"] as const;
+  const commands = places.map((inTransaction) => ({ ...commandOf("GET a"), inTransaction }));
+  const replies = await redis.on(redis.cluster.leader, (data) =>
+    data.run(nobody, commands, undefined, -1),
+  );
+  expect(replies).toHaveLength(3);
+});

@@ -1,7 +1,8 @@
 // Transactions, messages and commands on the connection between the writes of one pipeline.
 
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Rng, SeededRng } from "../../src/base/index.ts";
+import { MemberCore } from "../../src/node/loop/member-core.ts";
 import { startTestCluster, type TestCluster, type TestMember } from "../../src/testing/index.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { Resp3Client, type Value } from "./resp3-client.ts";
@@ -34,7 +35,7 @@ async function entryCount(client: Resp3Client): Promise<number> {
   return Number(/master_repl_offset:(\d+)/.exec(information)?.[1]);
 }
 
-const templates = [
+const allTemplates = [
   ...["INCR ?", "INCR ?", "GET ?", "DEL ?", "RPUSH ? x", "LPOP ?", "LTRIM ? 0 1", "APPEND ? 1"],
   ...["PUBLISH c ?", "SPUBLISH c ?", "EVAL return(redis.call('publish','c',KEYS[1])) 1 ?"],
   ...["EVAL for\tat=1,3e5\tdo\tend 0", "EVAL for\tat=1,3e6\tdo\tend 0"],
@@ -42,7 +43,13 @@ const templates = [
   ...["PING", "ECHO ?", "SELECT 1", "SELECT 0", "SELECT 99", "CLIENT GETNAME", "GET", "NONE"],
 ];
 
-function randomLines(rng: Rng, count: number): string[] {
+/** The slow ones end the time for reads that are executed together. */
+const readTemplates = [
+  ...["GET ?", "STRLEN ?", "EVAL_RO for\tat=1,3e6\tdo\tend 0", "PING", "SELECT 1", "SELECT 0"],
+  ...["MULTI", "MULTI", "EXEC", "EXEC", "ECHO ?"],
+];
+
+function randomLines(rng: Rng, templates: readonly string[], count: number): string[] {
   return Array.from({ length: count }, () =>
     (templates[rng.below(templates.length)] as string).replace("?", `k${rng.below(3)}`),
   );
@@ -72,7 +79,12 @@ describe.each([0, 1, 2])("through member %i", (index) => {
 
   it("do the same together as one by one", async () => {
     const seed = chosenSeed();
-    const lines = randomLines(new SeededRng(seed + index), 500);
+    const rng = new SeededRng(seed + index);
+    const lines = [
+      ...randomLines(rng, allTemplates, 400),
+      ...["DISCARD", "UNWATCH", "CLIENT GETNAME"],
+      ...randomLines(rng, readTemplates, 150),
+    ];
     const oneByOne = await play(async (client) => {
       const replies = [];
       for (const line of lines) {
@@ -100,6 +112,17 @@ describe.each([0, 1, 2])("through member %i", (index) => {
     ]);
     // The clock has entries of its own.
     expect((await entryCount(client)) - before).toBeLessThan(50);
+  });
+
+  it("share few rounds with the leader if they only read", async () => {
+    const client = await connect(member());
+    await client.send("SET r 1");
+    const linearize = vi.spyOn(MemberCore.prototype, "linearize");
+    onTestFinished(() => linearize.mockRestore());
+    const round = ["MULTI", "GET r", "PTTL r", "EXEC", "PING"];
+    const replies = await sendTogether(client, Array.from({ length: 200 }, () => round).flat());
+    expect(replies.slice(-round.length)).toEqual(["OK", "QUEUED", "QUEUED", ["1", -1], "PONG"]);
+    expect(linearize.mock.calls.length).toBeLessThan(50);
   });
 
   it("are never seen half done, wherever an entry ends", async () => {

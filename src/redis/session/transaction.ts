@@ -10,7 +10,6 @@ import { errorReplyOf } from "../errors.ts";
 import { recordAnswered, ScriptCalls } from "./answered.ts";
 import { type Answer, Pushes, type SessionCommand } from "./command.ts";
 import type { Session } from "./session.ts";
-import { changesData } from "./writes.ts";
 
 /** A command on the connection with its arguments. */
 export interface SessionCall {
@@ -46,13 +45,10 @@ function messagesOf({ commands: all }: QueuedCommands): ReadonlyMap<SessionCall,
 
 /**
  * For EXEC: ends the transaction, and returns its commands for a pipeline. Undefined for one that
- * must be executed by itself, and with `mustWrite` for one that only reads.
+ * must be executed by itself.
  */
-export function takeTransaction(
-  session: Session,
-  mustWrite: boolean,
-): readonly DataCommand[] | undefined {
-  const { transaction, watched, databaseIndex, member } = session;
+export function takeTransaction(session: Session): readonly DataCommand[] | undefined {
+  const { transaction, watched, databaseIndex, touches, member } = session;
   if (transaction?.isBroken !== false || !watched.isEmpty || !member.data.mixesPipelines) {
     return undefined;
   }
@@ -62,7 +58,7 @@ export function takeTransaction(
   for (const queued of transaction.commands) {
     const name = "command" in queued ? queued.command.name : queued.name;
     const inTransaction = taken.length === 0 ? "first" : "further";
-    const command: DataCommand = { databaseIndex, name, args: queued.args, inTransaction };
+    const command: DataCommand = { databaseIndex, name, args: queued.args, touches, inTransaction };
     leftBytes -= reachOf(command);
     if (leftBytes < 0 || ("command" in queued && !isPublishing(name))) {
       return undefined;
@@ -70,7 +66,7 @@ export function takeTransaction(
     session.runsScripts ||= commands.get(name)?.group === "scripting";
     taken.push(command);
   }
-  if (taken.length === 0 || (mustWrite && !taken.some(changesData))) {
+  if (taken.length === 0) {
     return undefined;
   }
   session.transaction = undefined;
