@@ -12,9 +12,10 @@ import { promisify } from "node:util";
 import { isMemcachedInstalled, MemcachedServer } from "../test/memcached/compare/peers.ts";
 import { isRedisInstalled, RedisServer } from "../test/redis/compare/redis-server.ts";
 import { ClusterProcesses } from "../test/support/processes.ts";
-import { jobSteps, measureJobs } from "./job-queues.ts";
+import { type JobStep, jobSteps, measureJobs } from "./job-queues.ts";
 import { median } from "./measure.ts";
 import { measureMemcached, type MemcachedLoad } from "./memcached-clients.ts";
+import { sharedLoads } from "./shared-connections.ts";
 import { leaderFirst } from "./systems.ts";
 
 const run = promisify(execFile);
@@ -88,6 +89,12 @@ async function measureRedis(
   return Number(/"(?:SET|GET)","([\d.]+)"/.exec(stdout)?.[1]);
 }
 
+async function warmUpJobs(port: number, step: JobStep): Promise<void> {
+  for (let run = 0; run < warmUpRuns; run++) {
+    await measureJobs(port, step);
+  }
+}
+
 async function leaderPortOf({ members }: ClusterProcesses): Promise<number> {
   const [leader = ""] = await leaderFirst(members.map(({ endpoint }) => endpoint));
   return Number(leader.split(":")[1]);
@@ -139,16 +146,15 @@ export async function measureDoors(
         (port) => measureRedis(port, load, seconds, warmUpRequests),
       );
     }
+    for (const [row, measureRate] of Object.entries(sharedLoads)) {
+      await compare(row, peer, (port) => measureRate(port, seconds));
+    }
     for (const step of jobSteps) {
       await compare(
         `jobs of BullMQ, ${step}`,
         peer,
         (port) => measureJobs(port, step),
-        async (port) => {
-          for (let run = 0; run < warmUpRuns; run++) {
-            await measureJobs(port, step);
-          }
-        },
+        (port) => warmUpJobs(port, step),
       );
     }
   }
