@@ -10,6 +10,7 @@ import { Turn } from "../../src/memcached/protocol/request.ts";
 import { AccessTimes } from "../../src/memcached/session/access-times.ts";
 import type { Session } from "../../src/memcached/session/session.ts";
 import { Output } from "../../src/port/index.ts";
+import { BufferedTotal } from "../../src/port/index.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";
 import { bounded, type Target } from "./target.ts";
@@ -56,7 +57,7 @@ const binary = fc
 
 /** What parsers ask of a connection. */
 function sessionOf(isLoggedIn: boolean): Session {
-  return { isLoggedIn, member: { buffered: { isFull: false } } } as unknown as Session;
+  return { isLoggedIn, member: { buffered: new BufferedTotal() } } as unknown as Session;
 }
 
 const accessTimes = new AccessTimes();
