@@ -26,11 +26,14 @@ function at(endpoints: readonly string[]) {
   return { env: { ETCDCTL_ENDPOINTS: endpoints.join(",") } };
 }
 
-/** Ids of members in hex and as numbers, sizes on disk, and how long things took. */
+/**
+ * Ids of members in hex and as numbers, sizes on disk, and how long things took. Ids have no
+ * leading zeros, so one in 256 has 14 digits or fewer; hashes, which must stay, have at most 10.
+ */
 function withoutIds({ exit, out, err }: Outcome): Outcome {
   const settle = (text: string): string =>
     text
-      .replaceAll(/\b[0-9a-f]{15,16}\b|(?<="(?:ID|member_id|MemberID)"(?: : |:))\d+/g, "ID")
+      .replaceAll(/\b[0-9a-f]{11,16}\b|(?<="(?:ID|member_id|MemberID)"(?: : |:))\d+/g, "ID")
       .replaceAll(/\d+(?:\.\d+)?(?:m|µ|Âµ)?s\b/g, "T")
       .replaceAll(/\d+(?:\.\d+)? [kM]?B\b/g, "SIZE")
       .replaceAll(/([ -])\1+/g, "$1");
@@ -92,9 +95,12 @@ describe.skipIf(!hasEtcdctl)("on three members", () => {
         // An id is made of its addresses and the second: not again those that were removed.
         const [port = 0, another = 0] = await freePorts(2);
         const run = async (...args: string[]): Promise<Outcome> => {
-          const { out, ...rest } = await tool([...args, "-w", form], at(cluster.endpoints));
+          const { out, ...rest } = withoutIds(
+            await tool([...args, "-w", form], at(cluster.endpoints)),
+          );
+          // After the ids, in which the digits of a port may stand.
           const known = out.replaceAll(String(port), "PORT").replaceAll(String(another), "PORT");
-          return withoutIds({ ...rest, out: known });
+          return { ...rest, out: known };
         };
         const url = (which: number): string => `--peer-urls=http://127.0.0.1:${which}`;
         const added = await run("member", "add", "new", url(port), "--learner");
