@@ -16,7 +16,7 @@ import type {
   ValueReader,
   ValueRow,
 } from "../mvcc/contract.ts";
-import { MissingRecords } from "../mvcc/index.ts";
+import { MissingRecords, nameOfRecord } from "../mvcc/index.ts";
 import type { TrialTransaction } from "./definition.ts";
 
 const noPairs: RangeResult = { kvs: [], more: false, count: 0 };
@@ -188,7 +188,7 @@ export class RecordingTransaction implements TrialTransaction {
         throw error;
       }
       const { size } = this.#missing;
-      error.keys.forEach((key) => this.#missing.set(String.fromCharCode(...key), key));
+      error.keys.forEach((key) => this.#missing.set(nameOfRecord(key), key));
       this.#missingBytes += this.#missing.size > size ? error.sizeBytes : 0;
       const { missesMax, missingBytesMax } = this.#limits;
       const goesOn = ++this.#misses <= missesMax && this.#missingBytes <= missingBytesMax;

@@ -21,6 +21,7 @@ export * from "./metrics.ts";
 export * from "./numbers.ts";
 export * from "./pem.ts";
 export * from "./rising-map.ts";
+export * from "./stackless-error.ts";
 export * from "./steps.ts";
 export * from "./suggest.ts";
 export * from "./text-diff.ts";

@@ -4,7 +4,7 @@ import { type Caller, type Clock, greatestOf, system } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
 import type { LargeReplies } from "../port/index.ts";
 import { GatheredWrites } from "../requests/index.ts";
-import { commonDatabase, hashOf, KeySpace, KnownPlaces } from "../types/index.ts";
+import { commonDatabase, hashOf, type DataReader, KeySpace, KnownPlaces } from "../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../wire/index.ts";
 import { makeCasSeparation } from "./cas-separation.ts";
 import { isRead, needsWrite, read } from "./commands/execution.ts";
@@ -129,15 +129,16 @@ export class MemberData implements DataAccess {
             () => commands.map(() => noRoom),
           )
         : this.#finishReads(caller, commands, found);
+    const readAll = (data: DataReader, nowMs: number): readonly Result[] | number => {
+      const places = this.#places.at(data, handle.revision);
+      const keySpace = new KeySpace(data, undefined, handle.noteRead, places);
+      const laterMs = Math.max(nowMs, keySpace.clockMs);
+      const found = commands.map((command) => read(keySpace, command, laterMs));
+      const sizeBytes = data.missingBytes === undefined ? sizeOfValues(found) : 0;
+      return large?.admits(sizeBytes) === false ? sizeBytes : found;
+    };
     try {
-      const results = handle.read(caller, ranges, true, (data, nowMs) => {
-        const places = this.#places.at(data, handle.revision);
-        const keySpace = new KeySpace(data, undefined, handle.noteRead, places);
-        const laterMs = Math.max(nowMs, keySpace.clockMs);
-        const found = commands.map((command) => read(keySpace, command, laterMs));
-        const sizeBytes = data.missingBytes === undefined ? sizeOfValues(found) : 0;
-        return large?.admits(sizeBytes) === false ? sizeBytes : found;
-      });
+      const results = handle.read(caller, ranges, true, readAll, commands.length === 1);
       return results instanceof Promise ? results.then(finish, refuse) : finish(results);
     } catch (error) {
       return refuse(error);

@@ -4,6 +4,7 @@
 // Frequently read keys that are scattered over history then need the memory of their pairs instead
 // of whole blocks. These parts may take half of the cache and are evicted only beyond that.
 
+import { type BlockName, Cached, CachedBlocks } from "./cached-blocks.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import { KnownPairs } from "./known-pairs.ts";
 import { evictionLooksMax } from "./pager.ts";
@@ -12,8 +13,6 @@ import { evictionLooksMax } from "./pager.ts";
 const blockOverheadBytes = 400;
 /** Events that a part may have. */
 const partEventsMax = 4;
-
-export type BlockName = number | string;
 
 /** A double holds a revision below the first together with a place below the second. */
 const namedRevisionsMax = 2 ** 37;
@@ -28,21 +27,12 @@ export function blockName(revision: number, sub: number): BlockName {
   return isExact ? revision + sub / namedSubsMax : `${revision}:${sub}`;
 }
 
-interface Cached {
-  readonly name: BlockName;
-  /** A part of the block, if `partOfBytes` is set. */
-  readonly block: HistoryBlock;
-  readonly costBytes: number;
-  /** Indexes of the events found in it, as long as they are few. */
-  readonly hits: number[];
-}
-
 export class BlockCache {
   /** Of blocks and parts. */
   bytes = 0;
   #partBytes = 0;
-  #blocks = new Map<BlockName, Cached>();
-  #parts = new Map<BlockName, Cached>();
+  readonly #blocks = new CachedBlocks();
+  readonly #parts = new CachedBlocks();
 
   /** Searches for an event that found neither its block nor a part of it. */
   misses = 0;
@@ -56,7 +46,7 @@ export class BlockCache {
 
   /** Whether the whole block is here, in whatever version. */
   has(name: BlockName): boolean {
-    return this.#blocks.has(name);
+    return this.#blocks.get(name) !== undefined;
   }
 
   /** The whole block, if it is the version whose record has `sizeBytes`; another is dropped. */
@@ -96,12 +86,11 @@ export class BlockCache {
   enter(block: HistoryBlock): void {
     const name = blockName(block.firstRevision, block.firstSub);
     this.drop(name);
-    const costBytes = costOf(block);
     block.touched = true;
     // A search notes which events are asked for.
     this.pairs.drop(block);
-    this.#blocks.set(name, { name, block, costBytes, hits: [] });
-    this.bytes += costBytes;
+    this.#blocks.add(new Cached(name, block));
+    this.bytes += costOf(block);
   }
 
   drop(name: BlockName): void {
@@ -124,16 +113,13 @@ export class BlockCache {
     return this.#partBytes * 2 > goalBytes;
   }
 
-  #sweep(items: Map<BlockName, Cached>, goesOn: () => boolean): void {
+  #sweep(items: CachedBlocks, goesOn: () => boolean): void {
     let looks = Math.min(items.size * 2, evictionLooksMax);
-    for (const cached of items.values()) {
-      if (looks-- <= 0 || !goesOn()) {
-        return;
-      }
+    while (looks-- > 0 && items.oldest !== undefined && goesOn()) {
+      const cached = items.oldest;
       if (cached.block.touched) {
         cached.block.touched = false;
-        items.delete(cached.name);
-        items.set(cached.name, cached);
+        items.makeNewest(cached);
       } else {
         this.#drop(cached);
         this.#keepPart(cached);
@@ -158,14 +144,15 @@ export class BlockCache {
     if (cached === undefined) {
       return;
     }
-    const { name, block, costBytes } = cached;
+    const { block } = cached;
+    const costBytes = costOf(block);
     this.pairs.drop(block);
     this.bytes -= costBytes;
     if (block.partOfBytes > 0) {
       this.#partBytes -= costBytes;
-      this.#parts.delete(name);
+      this.#parts.remove(cached);
     } else {
-      this.#blocks.delete(name);
+      this.#blocks.remove(cached);
     }
   }
 
@@ -176,7 +163,7 @@ export class BlockCache {
     const part = block.extract(hits.sort((a, b) => a - b));
     if (part.bytes.length * 2 < block.bytes.length) {
       const costBytes = costOf(part);
-      this.#parts.set(name, { name, block: part, costBytes, hits: [] });
+      this.#parts.add(new Cached(name, part));
       this.bytes += costBytes;
       this.#partBytes += costBytes;
     }

@@ -8,14 +8,14 @@
 // A transaction that deletes many keys pauses several times. Until it ends, reads and background
 // work throw MissingRecords without keys. They should wait for its end and run again.
 
-import type { LeaseId, Revision, Steps } from "../base/index.ts";
+import { type LeaseId, type Revision, StacklessError, type Steps } from "../base/index.ts";
 import type { BatchOperation } from "../storage/engine.ts";
 
 /**
  * Thrown by reads and writes: load `keys` from the engine, call `load`, run again. Without keys:
  * wait until the transaction under way has ended.
  */
-export class MissingRecords extends Error {
+export class MissingRecords extends StacklessError {
   override name = "MissingRecords";
   readonly keys: readonly Uint8Array[];
   /** Some were loaded before, and were another version than the one wanted. */
@@ -24,11 +24,7 @@ export class MissingRecords extends Error {
   readonly sizeBytes: number;
 
   constructor(keys: readonly Uint8Array[], isRepeated = false, sizeBytes = 0) {
-    // It says what to do next, on every cold read; a stack would cost more than all the rest.
-    const { stackTraceLimit } = Error;
-    Error.stackTraceLimit = 0;
     super("records must be loaded");
-    Error.stackTraceLimit = stackTraceLimit;
     this.keys = keys;
     this.isRepeated = isRepeated;
     this.sizeBytes = sizeBytes;

@@ -1,6 +1,6 @@
 // Blocks that compaction wrote and that are not durable: found as cached ones, never evicted.
 
-import type { BlockName } from "./block-cache.ts";
+import type { BlockName } from "./cached-blocks.ts";
 import type { HistoryBlock } from "./history-block.ts";
 
 export class HeldBlocks {

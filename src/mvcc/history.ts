@@ -6,10 +6,11 @@
 // the engine is valid only if its length matches the block tree.
 
 import { CorruptionError } from "../base/index.ts";
-import { BlockCache, type BlockName, blockName } from "./block-cache.ts";
+import { BlockCache, blockName } from "./block-cache.ts";
 import { blockLayout, blockSizeAt, readBlockEntry, writeBlockImage } from "./block-entry.ts";
 import type { BlockEntry } from "./block-entry.ts";
 import { BlockStarts, isAtOrAfter } from "./block-starts.ts";
+import type { BlockName } from "./cached-blocks.ts";
 import type { Group } from "./directory.ts";
 import { type EventDraft, HistoryBlock, measureBody } from "./history-block.ts";
 import { getU32, getU48, setU32, setU48 } from "./numbers.ts";

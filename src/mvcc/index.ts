@@ -52,5 +52,5 @@ export { MissingRecords, numberMark } from "./contract.ts";
 export { HistoryImport } from "./import.ts";
 export type { ImportedEvent } from "./import.ts";
 export { Recovery } from "./recovery.ts";
-export { dataRecords, isDataRecord, mainRecords } from "./record-keys.ts";
+export { dataRecords, isDataRecord, mainRecords, nameOfRecord } from "./record-keys.ts";
 export { storeConfigDefault, type StoreConfig } from "./state.ts";

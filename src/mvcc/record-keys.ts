@@ -132,6 +132,12 @@ export function isDataRecord(key: Uint8Array): boolean {
   );
 }
 
+/** A record's key as that of a Map. */
+export function nameOfRecord(key: Uint8Array): string {
+  // Spreading the bytes would go through an iterator, which takes four times as long.
+  return Reflect.apply(String.fromCharCode, undefined, key) as string;
+}
+
 /** How errors name a record. */
 export function describeRecord(key: Uint8Array): string {
   const name = parseRecordKey(key);

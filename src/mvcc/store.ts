@@ -2,7 +2,7 @@
 
 import { assert, partOf } from "../base/index.ts";
 import type { LeaseId, Revision, Steps } from "../base/index.ts";
-import type { BlockName } from "./block-cache.ts";
+import type { BlockName } from "./cached-blocks.ts";
 import { CacheShare } from "./cache-share.ts";
 import { CheckpointBuilder } from "./checkpoint.ts";
 import { Compactor } from "./compaction.ts";

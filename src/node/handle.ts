@@ -167,13 +167,14 @@ export type DataResult = DataStoreResult | DataReplaced;
 export interface DataHandle {
   /**
    * As `NodeHandle.read`. `caller` must be permitted to read all of `ranges`. `nowMs` is the time
-   * by which keys expire.
+   * by which keys expire. `isOfOneKey` makes it cheaper where that key is not in memory.
    */
   read<T>(
     caller: Caller,
     ranges: readonly KeyRange[],
     linearizable: boolean,
     read: (data: DataReader, nowMs: number) => T,
+    isOfOneKey?: boolean,
   ): T | Promise<T>;
   /**
    * The data as after everything acknowledged so far, for a small read in this turn that shall not

@@ -316,7 +316,7 @@ export class MemberData implements DataAccess {
     const rangesOfCommand = ({ databaseIndex, name, args }: DataCommand): readonly KeyRange[] =>
       rangesOf(known.get(name) as Command, databaseIndex, args, data.areRightsExact);
     const ranges = auth.enabled ? commands.flatMap(rangesOfCommand) : noRanges;
-    return this.#reads.replies(caller, ranges, read);
+    return this.#reads.replies(caller, ranges, read, isOfOneKey(commands));
   }
 
   async #execute(
@@ -433,6 +433,11 @@ const reads = new Set(
 /** Where there are no users nothing can refuse it. */
 function isAlwaysRead({ name }: DataCommand): boolean {
   return reads.has(name);
+}
+
+function isOfOneKey(commands: readonly DataCommand[]): boolean {
+  const keys = commands.length === 1 ? known.get(commands[0]?.name as string)?.keys : undefined;
+  return keys?.[0] === 1 && keys[1] === 1;
 }
 
 function changesData({ name, args }: DataCommand): boolean {

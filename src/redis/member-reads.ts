@@ -57,17 +57,19 @@ export class MemberReads {
     caller: Caller,
     ranges: readonly KeyRange[],
     read: Read<T>,
+    isOfOneKey: boolean,
   ): T | Promise<T> {
     const large = this.#large;
     if (large === undefined) {
-      return this.run(caller, ranges, read);
+      return this.run(caller, ranges, read, isOfOneKey);
     }
     // Right where they are made: reads that have waited together run one after the other.
-    const result = this.run(caller, ranges, (execution, keySpace, reader): T | number => {
+    const admitted: Read<T | number> = (execution, keySpace, reader) => {
       const replies = read(execution, keySpace, reader);
       const sizeBytes = sizeOfReply(replies);
       return reader.missingBytes !== undefined || large.admits(sizeBytes) ? replies : sizeBytes;
-    });
+    };
+    const result = this.run(caller, ranges, admitted, isOfOneKey);
     const finish = (value: T | number): T | Promise<T> =>
       typeof value === "number"
         ? large.inTurn(value, () => this.run(caller, ranges, read), refuse)
@@ -76,11 +78,16 @@ export class MemberReads {
   }
 
   /** `ranges` is what the caller must be permitted to read. */
-  run<T>(caller: Caller, ranges: readonly KeyRange[], read: Read<T>): T | Promise<T> {
+  run<T>(
+    caller: Caller,
+    ranges: readonly KeyRange[],
+    read: Read<T>,
+    isOfOneKey = false,
+  ): T | Promise<T> {
     const { data: handle } = this.#handle;
     const seed = this.#rng.below(0x1_0000_0000);
     let uses: KeyUses | undefined;
-    const result = handle.read(caller, ranges, true, (data, nowMs) => {
+    const execute = (data: DataReader, nowMs: number): T => {
       // Where it has been called before, something was not in memory.
       uses = new KeyUses();
       const places = this.#places.at(data, handle.revision);
@@ -94,7 +101,8 @@ export class MemberReads {
       const scripts = this.#scripts;
       const execution = new Execution(keySpace, clockMs, seed, scripts, usualSender, limits, uses);
       return read(execution, keySpace, data);
-    });
+    };
+    const result = handle.read(caller, ranges, true, execute, isOfOneKey);
     const count = (value: T): T => {
       this.note(uses);
       return value;

@@ -7,6 +7,7 @@
 //   a list                an array
 //   the classes below     what looks different in RESP2 and RESP3, and errors
 
+import { StacklessError } from "../base/index.ts";
 import type { BulkStrings } from "./bulk-strings.ts";
 
 export type Reply =
@@ -34,15 +35,8 @@ export class NullArray {
 export const nullArray: NullArray = new NullArray();
 
 /** The text begins with a code: "ERR syntax error". Commands return or throw it. */
-export class ErrorReply extends Error {
+export class ErrorReply extends StacklessError {
   readonly kind = "error";
-
-  constructor(text: string) {
-    const { stackTraceLimit } = Error;
-    Error.stackTraceLimit = 0;
-    super(text);
-    Error.stackTraceLimit = stackTraceLimit;
-  }
 
   /** As INFO counts it: "WRONGTYPE". */
   get code(): string {

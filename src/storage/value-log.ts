@@ -17,8 +17,7 @@ import { constants, readv } from "node:fs";
 import { open, rm, stat } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
-import { CorruptionError, StorageError } from "../base/index.ts";
+import { CorruptionError, StorageError, totalLength } from "../base/index.ts";
 import {
   errorCode,
   fileMode,
@@ -35,8 +34,6 @@ const fileShare = 1 / 64;
 const openFilesMax = 64;
 /** Reads that one caller has under way: the thread pool is the log's, too. */
 const lanes = 8;
-/** `FileHandle.readv` takes twice the time of the main thread. */
-const readVector = promisify(readv);
 /** Values that one read may fill: the system takes 1,024 (IOV_MAX). */
 const readTogetherMax = 256;
 
@@ -262,14 +259,13 @@ export class ValueLog {
       return await work(await this.#open(file));
     } finally {
       file.uses--;
-      await this.#closeOldest();
+      if (this.#opened.size > openFilesMax) {
+        await this.#closeOldest();
+      }
     }
   }
 
   async #closeOldest(): Promise<void> {
-    if (this.#opened.size <= openFilesMax) {
-      return;
-    }
     for (const file of this.#opened) {
       if (file.uses === 0) {
         this.#opened.delete(file);
@@ -289,20 +285,20 @@ export class ValueLog {
 
   /** Fills `values` with what stands from `place` on. */
   async #read({ file: number, offset }: ValuePlace, values: readonly Uint8Array[]): Promise<void> {
-    const path = this.#path(number);
-    const leaving = this.#leaving.find(({ file }) => file.number === number)?.file;
-    const file = this.#files.get(number) ?? leaving;
+    const file =
+      this.#files.get(number) ?? this.#leaving.find(({ file }) => file.number === number)?.file;
     if (file === undefined) {
-      throw new CorruptionError(`${path} is not among the files of the store`);
+      throw new CorruptionError(`${this.#path(number)} is not among the files of the store`);
     }
-    const length = values.reduce((sum, value) => sum + value.length, 0);
+    const length = totalLength(values);
     try {
-      const { bytesRead } = await this.#use(file, ({ fd }) => readVector(fd, values, offset));
+      const bytesRead = await this.#use(file, ({ fd }) => readInto(fd, values, offset));
       if (bytesRead !== length) {
+        const path = this.#path(number);
         throw new CorruptionError(`${path} has ${bytesRead} of ${length} bytes at ${offset}`);
       }
     } catch (error) {
-      throw storageFailure(`reading ${path}`, error);
+      throw storageFailure(`reading ${this.#path(number)}`, error);
     }
   }
 
@@ -336,6 +332,15 @@ function touch(before: ValuePlace | undefined, after: ValuePlace | undefined): b
     before.file === after.file &&
     before.offset + before.length === after.offset
   );
+}
+
+/** Resolves with the bytes read. `FileHandle.readv` takes twice the time of the main thread. */
+function readInto(file: number, values: readonly Uint8Array[], offset: number): Promise<number> {
+  return new Promise((resolve, reject) => {
+    readv(file, values, offset, (error, bytesRead) =>
+      error === null ? resolve(bytesRead) : reject(error),
+    );
+  });
 }
 
 async function closeFile(file: ValueFile): Promise<void> {

@@ -105,14 +105,19 @@ export class DataService implements DataHandle {
     ranges: readonly KeyRange[],
     linearizable: boolean,
     read: (data: DataReader, nowMs: number) => T,
+    isOfOneKey = false,
   ): T | Promise<T> {
+    // A key's page names its block, so a trial run would find nothing to load with them.
+    let plainRuns = isOfOneKey ? 2 : 0;
     const permitted = ({ auth, data }: ReplicatedState): T => {
       if (auth.enabled) {
         permit(auth.checkLogin(caller));
         ranges.forEach(({ key, rangeEnd }) => permit(auth.checkRead(caller, key, rangeEnd)));
       }
       try {
-        return readTogether(data, (reader) => read(reader, this.upkeep.readMs));
+        return plainRuns-- > 0
+          ? read(data, this.upkeep.readMs)
+          : readTogether(data, (reader) => read(reader, this.upkeep.readMs));
       } catch (error) {
         if (isOfThisMember(error)) {
           throw error;

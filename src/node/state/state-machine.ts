@@ -14,9 +14,10 @@ import { CorruptionError, assert } from "../../base/index.ts";
 import type { Clock, Entry, LogIndex, Term } from "../../base/index.ts";
 import type { ApplyOutcome } from "../../apply/index.ts";
 import type { EngineReader } from "../../storage/engine.ts";
-import { MissingRecords } from "../../mvcc/index.ts";
+import { MissingRecords, nameOfRecord } from "../../mvcc/index.ts";
 import { makeLatch } from "../loop/latch.ts";
 import type { Latch } from "../loop/latch.ts";
+import { RecordLoader } from "./record-loader.ts";
 import { type ReplicatedState, takeCheckpoint } from "./replicated-state.ts";
 import { isWideLoad, WorkingSet, WorkingSets } from "./working-sets.ts";
 
@@ -44,7 +45,7 @@ export class StateMachine {
   readonly #clock: Clock;
   readonly #hooks: StateMachineHooks;
   #state: ReplicatedState;
-  #reader: EngineReader;
+  #loader: RecordLoader;
   #applied: LogIndex;
   #appliedTerm: Term;
   #queue: Entry[] = [];
@@ -56,7 +57,6 @@ export class StateMachine {
   /** Counts state replacements; a load begun before one is for nothing. */
   #generation = 0;
   #stopped = false;
-  readonly #loads = new Set<Promise<unknown>>();
   readonly #workingSets = new WorkingSets();
   /** Of the entry that is applied next, once it has missed something. */
   #entrySet: WorkingSet | undefined;
@@ -72,7 +72,7 @@ export class StateMachine {
     hooks: StateMachineHooks,
   ) {
     this.#state = state;
-    this.#reader = reader;
+    this.#loader = this.#makeLoader(reader);
     this.#applied = at.index;
     this.#appliedTerm = at.term;
     this.#clock = clock;
@@ -126,7 +126,8 @@ export class StateMachine {
   ): void {
     this.#generation++;
     this.#state = state;
-    this.#reader = reader;
+    this.#loader.retire();
+    this.#loader = this.#makeLoader(reader);
     this.#applied = at.index;
     this.#appliedTerm = at.term;
     this.#queue = [];
@@ -165,40 +166,32 @@ export class StateMachine {
    * Loads what `missing` names into the state in use. If that was replaced meanwhile nothing is
    * loaded: the caller runs again and misses what the new one misses.
    */
-  async load(missing: MissingRecords, workingSet?: WorkingSet): Promise<void> {
+  async load(missing: MissingRecords): Promise<void> {
+    await this.#load(missing, false);
+  }
+
+  #load(missing: MissingRecords, mayShare: boolean, workingSet?: WorkingSet): Promise<void> {
     if (this.#replacing !== undefined) {
-      await this.#replacing.opened;
-      return;
+      return this.#replacing.opened;
     }
-    if (missing.keys.length === 0) {
-      await this.paused;
-      return;
-    }
-    this.recordsLoaded += missing.keys.length;
-    const generation = this.#generation;
-    const pending = this.#state.stores.beginLoad();
-    const loading = this.#reader.getMany(missing.keys, { isExact: missing.isRepeated });
-    this.#loads.add(loading);
-    try {
-      const values = await loading;
-      while (this.#paused !== undefined) {
-        await this.paused;
-      }
-      if (generation === this.#generation) {
-        const records = missing.keys.map((key, i) => ({ key, value: values[i] }));
-        pending.install(records);
-        workingSet?.note(records);
-      }
-    } finally {
-      pending.end();
-      this.#loads.delete(loading);
-    }
+    return missing.keys.length === 0
+      ? (this.paused ?? Promise.resolve())
+      : this.#loader.load(missing, mayShare, workingSet);
+  }
+
+  #makeLoader(reader: EngineReader): RecordLoader {
+    return new RecordLoader(this.#state.stores, reader, {
+      paused: () => this.paused,
+      onRead: (recordCount) => {
+        this.recordsLoaded += recordCount;
+      },
+    });
   }
 
   /** No more reads of the engine until `replace`; resolves when none is under way. */
   async quiesce(): Promise<void> {
     this.#replacing = makeLatch();
-    await Promise.allSettled(this.#loads);
+    await this.#loader.drain();
   }
 
   /** Applies no more, but for the rest of a command that has paused: others wait for its end. */
@@ -228,7 +221,7 @@ export class StateMachine {
           turn = this.#workingSets.beginWideRead();
         }
         // After a wait it may miss other records.
-        await (turn ?? this.#loadOrStop(missing, workingSet));
+        await (turn ?? this.#load(missing, !isWide, workingSet).catch(this.#loadFailed));
         try {
           return read(this.#state);
         } catch (error) {
@@ -253,14 +246,11 @@ export class StateMachine {
     }
   }
 
-  async #loadOrStop(missing: MissingRecords, workingSet: WorkingSet): Promise<void> {
-    try {
-      await this.load(missing, workingSet);
-    } catch (error) {
-      this.#hooks.onFatal(error);
-      throw error;
-    }
-  }
+  /** What cannot be loaded stops the member. */
+  readonly #loadFailed = (error: unknown): never => {
+    this.#hooks.onFatal(error);
+    throw error;
+  };
 
   /** A record that a read finds damaged is not for its reader alone to know. */
   #stopIfDamaged(error: unknown): void {
@@ -380,7 +370,7 @@ export class StateMachine {
     const keys = new Map<string, Uint8Array>();
     const add = (missing: readonly Uint8Array[]): void => {
       for (const key of missing) {
-        keys.set(String.fromCharCode(...key), key);
+        keys.set(nameOfRecord(key), key);
       }
     };
     add(first.keys);
@@ -402,7 +392,7 @@ export class StateMachine {
     const generation = this.#generation;
     this.#loading = true;
     this.#entrySet ??= new WorkingSet(this.#workingSets);
-    this.load(missing, this.#entrySet).then(
+    this.#load(missing, false, this.#entrySet).then(
       () => {
         if (generation === this.#generation) {
           this.#loading = false;

@@ -47,7 +47,7 @@ export class WorkingSets {
 /** Of one read or command. */
 export class WorkingSet {
   readonly #all: WorkingSets;
-  /** The keys of its records, with a character for each byte. */
+  /** The names of its records. */
   readonly #loaded = new Set<string>();
   #extraBytes = 0;
 
@@ -55,14 +55,10 @@ export class WorkingSet {
     this.#all = all;
   }
 
-  /** The records of one round; a key may stand there several times. */
-  note(
-    records: readonly { readonly key: Uint8Array; readonly value?: Uint8Array | undefined }[],
-  ): void {
-    const sizes = new Map(
-      records.map(({ key, value }) => [String.fromCharCode(...key), value?.length ?? 0]),
-    );
-    for (const [name, sizeBytes] of sizes) {
+  /** The records of one round, by their names. */
+  note(records: ReadonlyMap<string, { readonly value: Uint8Array | undefined }>): void {
+    for (const [name, { value }] of records) {
+      const sizeBytes = value?.length ?? 0;
       if (this.#loaded.has(name)) {
         this.#extraBytes += sizeBytes * growthFactor;
         this.#all.extraBytes += sizeBytes * growthFactor;

@@ -39,7 +39,7 @@ export const stateMutants: readonly Mutant[] = [
     name: "install-without-quiesce",
     bug: "a received state is put in place while the old one is being read",
     file: "src/node/state/state-machine.ts",
-    find: "    this.#replacing = makeLatch();\n    await Promise.allSettled(this.#loads);\n",
+    find: "    this.#replacing = makeLatch();\n    await this.#loader.drain();\n",
     replace: "",
   },
   {
