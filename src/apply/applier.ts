@@ -43,6 +43,7 @@ const noFaults: unknown[] = [];
 class Commits implements CommitSink {
   list = noCommits;
   faults = noFaults;
+  onWork: CommitSink["onWork"];
 
   push(commit: Commit): void {
     if (this.list.length === 0) {
@@ -113,6 +114,11 @@ export class Applier {
     this.#parts = parts;
     this.#table = new CommandTable(operations);
     this.#begun = begun;
+  }
+
+  /** `listener` is called now and then while a command on the data store takes long. */
+  onWork(listener: () => void): void {
+    this.#commits.onWork = listener;
   }
 
   /** The next entry if some parts of it are executed. */
@@ -269,6 +275,7 @@ export class Applier {
         definition.isOnData === true
           ? new RecordingTransaction(dataStore, dataStore, dataTrialLimits)
           : new RecordingTransaction(store, dataStore);
+      trial.onWork = this.#commits.onWork;
       definition.touch(trial, definition.message.decode(command.body), this.#partOf(index));
       return trial.missing;
     } catch (error) {

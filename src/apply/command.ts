@@ -14,6 +14,8 @@ export interface CommitSink {
   push(commit: Commit): void;
   /** An error that nobody expected. It has changed nothing, and all members have it. */
   fault(error: unknown): void;
+  /** As that of a `DataWriter`. */
+  readonly onWork?: (() => void) | undefined;
 }
 
 type Body = NonNullable<Command["body"]>;

@@ -98,7 +98,7 @@ export function transactInParts<Value>(
   data: ValueStore,
   body: (transaction: DataTransaction, parts: OperationParts) => Value,
   failed: (failure: Failure) => Value,
-  sink: Pick<CommitSink, "fault">,
+  sink: Pick<CommitSink, "fault" | "onWork">,
   first = 0,
 ): Transacted<Value> {
   let failures = noFailures;
@@ -106,7 +106,7 @@ export function transactInParts<Value>(
   for (;;) {
     let parts: Parts | undefined;
     const run = (transaction: DataTransaction): Value => {
-      const guard = new GuardedTransaction(transaction);
+      const guard = new GuardedTransaction(transaction, sink.onWork);
       parts = new Parts(guard, failures, first);
       try {
         const value = body(guard, parts);

@@ -42,7 +42,8 @@ export type Execution = CommandResult | Steps<CommandResult>;
 export type TrialTransaction = Omit<
   ValueTransaction,
   "deleteKeys" | "deleteRange" | "expectNewKeys"
->;
+> &
+  Pick<CommitSink, "onWork">;
 
 /** One kind of command. Every member must come to the same, so nothing here has state. */
 export interface CommandDefinition<Request> {

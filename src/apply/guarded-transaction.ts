@@ -16,13 +16,16 @@ const entryRecordsMax = 24_000;
 const readsPerWrite = 2;
 
 export class GuardedTransaction implements DataTransaction {
+  readonly onWork: DataTransaction["onWork"];
   readonly #inner: DataTransaction;
   #left = readRecordsMax;
   /** Of the parts before this one. */
   #spent = 0;
+  #unreportedRecords = 0;
   #thrown: unknown;
 
-  constructor(inner: DataTransaction) {
+  constructor(inner: DataTransaction, onWork = inner.onWork) {
+    this.onWork = onWork;
     this.#inner = inner;
   }
 
@@ -62,6 +65,11 @@ export class GuardedTransaction implements DataTransaction {
     this.#left -= records;
     if (this.#left < 0) {
       throw new TooMuchWork("an operation reads or writes too many records");
+    }
+    this.#unreportedRecords += records;
+    if (this.#unreportedRecords >= togetherRecordsMax) {
+      this.#unreportedRecords = 0;
+      this.onWork?.();
     }
   }
 

@@ -49,6 +49,7 @@ const writesMax = 10_000;
 
 /** What is not in memory looks as if it did not exist. */
 export class RecordingTransaction implements TrialTransaction {
+  onWork: TrialTransaction["onWork"];
   readonly #store: StoreReader;
   readonly #values: ValueReader;
   readonly #missing = new Map<string, Uint8Array>();

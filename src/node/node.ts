@@ -463,7 +463,7 @@ export class QuorateNode implements NodeHandle {
     this.#peers.features.tick(this.#core.status.role === "leader");
     this.#peers.tick(nowMs);
     this.#core.machine.state.hub.progress(nowMs);
-    this.#leadership.watchDisk(this.#core.driver.writeElapsedMs(nowMs));
+    this.#leadership.watchDisk(this.#core.driver.writeTicks * this.#config.heartbeatIntervalMs);
   }
 
   #onRaftChange(before: RaftStatus, now: RaftStatus): void {

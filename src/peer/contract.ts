@@ -116,6 +116,8 @@ export interface PeerNetwork {
   introduce(): void;
   /** Frames of one turn leave in one write. A caller that `setPeers` did not name is answered too. */
   send(to: MemberId, frame: OutgoingFrame): void;
+  /** For a turn that takes long: what was sent so far leaves now, as far as the system takes it. */
+  flush(): void;
   /**
    * Calls a peer; `kind` is 0 to 254. Rejects with PeerError: unreachable, timed out, or failed on the other
    * side. Not retried.

@@ -53,7 +53,7 @@ export class FrameSocket {
       received.push(socket.read() as Uint8Array);
     }
     onChunk(socket, (chunk) => this.#onData(chunk));
-    socket.on("drain", () => this.#flush());
+    socket.on("drain", () => this.flush());
     socket.on("error", (error) => {
       this.#error ??= error;
     });
@@ -97,12 +97,12 @@ export class FrameSocket {
 
   readonly #flushLater = (): void => {
     this.#flushScheduled = false;
-    this.#flush();
+    this.flush();
   };
 
   /** Resolves when everything sent so far was handed to the system, or the socket is closed. */
   async drained(): Promise<void> {
-    this.#flush();
+    this.flush();
     while (!this.#isClosed && (this.#queue.length > 0 || this.#socket.writableNeedDrain)) {
       await new Promise<void>((resolve) => {
         const done = (): void => {
@@ -137,7 +137,7 @@ export class FrameSocket {
 
   /** Sends what is queued, then ends. */
   end(): void {
-    this.#flush();
+    this.flush();
     this.#socket.end();
   }
 
@@ -164,7 +164,8 @@ export class FrameSocket {
     return this.#queuedBytes + sizeBytes <= queueBytesMax;
   }
 
-  #flush(): void {
+  /** Hands the queue to the socket, as far as that has room. */
+  flush(): void {
     const socket = this.#socket;
     if (this.#queue.length === 0 || this.#isClosed || socket.writableLength >= socketBytesMax) {
       return;

@@ -15,6 +15,7 @@ import {
 } from "./framing.ts";
 import type { OpenSocket } from "./handshake.ts";
 import type { LinkContext } from "./link-context.ts";
+import { Silence } from "./silence.ts";
 
 /** The peer pings each second; one that is silent for this long is gone. */
 const silenceMsMax = 10_000;
@@ -29,18 +30,17 @@ export class IncomingLink {
   readonly #judge: IntroductionJudge;
   #callsUnderWay = 0;
   #isIntroduced = false;
-  #heardAtMs: number;
+  readonly #silence = new Silence(silenceMsMax, silenceCheckMs);
   #silenceTimer: Timer | undefined;
 
   constructor(from: MemberId, open: OpenSocket, context: LinkContext, onClosed: () => void) {
     this.#context = context;
     this.#from = from;
     this.#judge = context.handlers.expectIntroduction(from);
-    this.#heardAtMs = context.clock.monotonicMs();
     this.#frames = new FrameSocket(open.socket, open.received, {
       onFrame: (kind, body) => this.#onFrame(kind, body),
       onReceived: (bytes) => {
-        this.#heardAtMs = context.clock.monotonicMs();
+        this.#silence.heard();
         context.metrics.received(from, bytes);
         context.heardFrom(from);
       },
@@ -76,7 +76,7 @@ export class IncomingLink {
 
   #watchSilence(): void {
     this.#silenceTimer = this.#context.clock.after(silenceCheckMs, () => {
-      if (this.#context.clock.monotonicMs() - this.#heardAtMs > silenceMsMax) {
+      if (this.#silence.look()) {
         this.#frames.destroy(new Error(`nothing heard for ${silenceMsMax} ms`));
       } else {
         this.#watchSilence();

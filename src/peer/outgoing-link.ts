@@ -22,6 +22,7 @@ import { helloTo } from "./link-context.ts";
 import type { LinkContext } from "./link-context.ts";
 import { PeerError } from "./peer-error.ts";
 import { PendingCalls } from "./pending-calls.ts";
+import { Silence } from "./silence.ts";
 
 const pauseMsMin = 20;
 const pauseMsMax = 1000;
@@ -61,7 +62,7 @@ export class OutgoingLink {
   #pingTimer: Timer | undefined;
   #pingSentAtMs: number | undefined;
   #pingNumber = 0;
-  #heardAtMs = 0;
+  readonly #silence = new Silence(silenceMsMax, pingIntervalMs);
   #roundTripMs: number | undefined;
   /** The failure told last, so that a peer that stays away fills no log. */
   #toldFailure = "";
@@ -81,6 +82,12 @@ export class OutgoingLink {
   send(frame: OutgoingFrame): void {
     if (!this.#sendFrame(messageHead(frame.type), frame.parts, frame.droppable)) {
       this.#lost(1);
+    }
+  }
+
+  flush(): void {
+    if (this.#state.kind === "connected") {
+      this.#state.frames.flush();
     }
   }
 
@@ -197,11 +204,11 @@ export class OutgoingLink {
   }
 
   #connected(open: OpenSocket, early: readonly EarlyFrame[]): void {
-    const { clock, metrics, logger } = this.#context;
+    const { metrics, logger } = this.#context;
     const frames = new FrameSocket(open.socket, open.received, {
       onFrame: (kind, body) => this.#onFrame(kind, body),
       onReceived: (bytes) => {
-        this.#heardAtMs = clock.monotonicMs();
+        this.#silence.heard();
         metrics.received(this.#to, bytes);
         this.#context.heardFrom(this.#to);
       },
@@ -219,7 +226,7 @@ export class OutgoingLink {
     this.#state = { kind: "connected", frames, judge, isIntroduced: false };
     this.#pauseMs = pauseMsMin;
     this.#toldFailure = "";
-    this.#heardAtMs = clock.monotonicMs();
+    this.#silence.heard();
     this.#pingSentAtMs = undefined;
     metrics.connected(this.#to, true);
     logger.info({ peer: idToHex(this.#to) }, "link to peer established");
@@ -321,7 +328,7 @@ export class OutgoingLink {
   #ping(frames: FrameSocket): void {
     const { clock } = this.#context;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#heardAtMs > silenceMsMax) {
+    if (this.#silence.look()) {
       frames.destroy(new Error(`nothing heard for ${silenceMsMax} ms`));
       return;
     }

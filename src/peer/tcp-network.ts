@@ -137,6 +137,12 @@ export class TcpPeerNetwork implements PeerNetwork {
     }
   }
 
+  flush(): void {
+    for (const link of this.#links.values()) {
+      link.flush();
+    }
+  }
+
   request(to: MemberId, kind: number, body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     const link = this.#links.get(to);
     return link === undefined

@@ -25,6 +25,8 @@ export interface DataWriter {
    * they refuse it in the end.
    */
   expect?(reads: number, writes: number): void;
+  /** To be called about every millisecond of work. It changes nothing, and does not throw. */
+  readonly onWork?: (() => void) | undefined;
   /** Counts reads that were not made: where work is bounded, members must agree on it. */
   expendReads?(reads: number): void;
   /** As `expect` for the records of a range: all are read, and all but `unwritten` written elsewhere. */

@@ -55,7 +55,7 @@ export class KeySpace {
   /** The state's clock, milliseconds since 1970. */
   readonly clockMs: number;
   /** Without a bound until somebody sets one. */
-  readonly work: Work = new Work();
+  readonly work: Work;
   readonly #writer: DataWriter;
   readonly #store: CollectionStore;
   readonly #databases: (Database | undefined)[] = [];
@@ -70,6 +70,7 @@ export class KeySpace {
     this.#onUse = onUse;
     this.reader = reader;
     this.#writer = writer;
+    this.work = new Work(writer.onWork);
     this.clockMs = known?.clockMs ?? readClock(reader);
     const isReadOnly = writer === readOnly;
     this.#store = { reader, writer, isReadOnly, work: this.work, nextId: () => this.takeId() };

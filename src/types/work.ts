@@ -12,6 +12,9 @@ const readBytesPerStep = 8;
 /** Bytes that stay in memory until the command has ended count for more. */
 const keptBytesPerStep = 4;
 
+/** About a millisecond. */
+const stepsPerReport = 100_000;
+
 /** Thrown beyond a bound on the work of a command; a result, and no fault. */
 export class TooMuchWork extends Error {
   override name = "TooMuchWork";
@@ -21,6 +24,13 @@ export class Work {
   /** Of all commands so far. */
   steps = 0;
   #stepsMax = Number.POSITIVE_INFINITY;
+  readonly #onWork: (() => void) | undefined;
+  #unreportedSteps = 0;
+
+  /** `onWork` is as that of a `DataWriter`. */
+  constructor(onWork?: () => void) {
+    this.#onWork = onWork;
+  }
 
   get isBounded(): boolean {
     return this.#stepsMax < Number.POSITIVE_INFINITY;
@@ -36,6 +46,16 @@ export class Work {
     this.steps += steps;
     if (this.steps > this.#stepsMax) {
       throw new TooMuchWork("a command takes too many steps");
+    }
+    this.report(steps);
+  }
+
+  /** Also for steps that have a bound of their own. */
+  report(steps: number): void {
+    this.#unreportedSteps += steps;
+    if (this.#unreportedSteps >= stepsPerReport) {
+      this.#unreportedSteps = 0;
+      this.#onWork?.();
     }
   }
 

@@ -114,6 +114,7 @@ test("lets others have their turn between the parts", async () => {
     onApplied: ({ result, isPart }) =>
       told.push(`${(result as OperationResult<string>).value}${isPart ? " and more" : ""}`),
     onConfChange: () => {},
+    onWork: () => {},
     onProgress: (index) => told.push(`applied ${index}`),
     onFull: () => {},
     onFatal: (error) => {

@@ -128,6 +128,7 @@ async function makeWorld(): Promise<World> {
     onApplied: () => {},
     onConfChange: () => {},
     onProgress: () => {},
+    onWork: () => {},
     onFull: () => {
       waits.count++;
     },

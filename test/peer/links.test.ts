@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import type { AddressInfo, Socket } from "node:net";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { DecodeError, fromUtf8, utf8, writeU32 } from "../../src/base/index.ts";
 import type { ClusterId, MemberId } from "../../src/base/index.ts";
 import { PeerError } from "../../src/peer/index.ts";
@@ -19,6 +19,7 @@ import {
   introduce,
   rawSocket,
   startMember,
+  testClock,
   until,
 } from "./peer-fixtures.ts";
 
@@ -359,5 +360,31 @@ describe("a link", () => {
     await expect(startMember(2, { port: Number(new URL(a.url).port) })).rejects.toThrow(
       "EADDRINUSE",
     );
+  });
+});
+
+describe("a process that stands still", () => {
+  test("does not take its peers for silent", async () => {
+    const [a, b] = await Promise.all([startMember(1), startMember(2)]);
+    introduce(a, b);
+    await until(() => a.counts.roundTrip > 0 && b.counts.roundTrip > 0);
+    const before = { ...a.counts };
+    const clock = vi.spyOn(testClock, "monotonicMs");
+    clock.mockImplementation(() => performance.now() + 60_000);
+    onTestFinished(() => clock.mockRestore());
+    await until(() => a.counts.roundTrip >= before.roundTrip + 2);
+    expect([a.counts.connected, a.unreachable]).toEqual([before.connected, []]);
+  });
+
+  test("sends what it has when it is told to, in the middle of a turn", async () => {
+    const [a, b] = await Promise.all([startMember(1), startMember(2)]);
+    introduce(a, b);
+    await until(() => a.counts.roundTrip > 0);
+    const { sent } = a.counts;
+    a.network.send(b.id, frame("alive"));
+    expect(a.counts.sent).toBe(sent);
+    a.network.flush();
+    expect(a.counts.sent).toBe(sent + 1);
+    await until(() => b.frames.length === 1);
   });
 });

@@ -4,6 +4,7 @@
 
 import { must, SeededRng, utf8 } from "../../src/base/index.ts";
 import type { MemberId } from "../../src/base/index.ts";
+import { signsOfLife } from "../../src/node/loop/keep-alive.ts";
 import { bootstrapState, RaftNode } from "../../src/raft/index.ts";
 import type { ClockReading, ConfChangeStep, Message, Persist } from "../../src/raft/index.ts";
 import { Disk } from "./member.ts";
@@ -150,6 +151,9 @@ export class LeaseAttack {
 
   #tick(machine: Machine): void {
     machine.node.tick();
+    if (this.#rng.below(4) === 0) {
+      this.#send(machine, signsOfLife(machine.node.status()));
+    }
     this.leases += this.#readsAlone(machine) ? 1 : 0;
     this.#within(machine, tickMs / machine.rate, () => this.#tick(machine));
   }

@@ -5,6 +5,7 @@
 
 import { assert, must, SeededRng, utf8 } from "../../src/base/index.ts";
 import type { LogIndex, MemberId } from "../../src/base/index.ts";
+import { signsOfLife } from "../../src/node/loop/keep-alive.ts";
 import { bootstrapState, joinState } from "../../src/raft/index.ts";
 import type { ConfChangeStep, Message } from "../../src/raft/index.ts";
 import { Ledger } from "./ledger.ts";
@@ -180,6 +181,8 @@ export class RandomCluster {
       if (!member.isDown) {
         member.node.tick();
       }
+    } else if (roll < 910) {
+      this.#queue.push(...(member.isDown ? [] : signsOfLife(member.node.status())));
     } else if (roll < 980) {
       this.#clients(member);
     } else {

@@ -308,6 +308,9 @@ class AttachedNetwork implements PeerNetwork {
     return Promise.resolve();
   }
 
+  /** Frames are on their way when they are sent. */
+  flush(): void {}
+
   /** Introduces this member to whoever has not met it. */
   #greet(afterMs: number): void {
     this.#station.process.after(afterMs, () => {

@@ -33,6 +33,7 @@ import type { OpenedState } from "../state/replicated-state.ts";
 import { StateReaders } from "../state/state-reader.ts";
 import type { SnapshotExchange } from "../peers/snapshot-exchange.ts";
 import { StateMachine } from "../state/state-machine.ts";
+import { writeBack } from "../state/write-back.ts";
 import { Standstills } from "./standstills.ts";
 import { type Rest, SteppedWork } from "./stepped-work.ts";
 
@@ -40,8 +41,6 @@ import { type Rest, SteppedWork } from "./stepped-work.ts";
 const walSizeBytesMax = 256 * 1024 * 1024;
 /** A ReadIndex round without an answer is asked again after this, milliseconds. */
 const readRetryMs = 500;
-/** A member that stops writes dirty pages back for so long at most. */
-const writeBackMsMax = 3_000;
 
 /** What the core calls outside itself. */
 export interface MemberCoreHooks {
@@ -125,6 +124,7 @@ export class MemberCore {
       onApplied: (outcome, elapsedMs, nowMs) => this.#onApplied(outcome, elapsedMs, nowMs),
       onConfChange: (entry) => this.#onConfChange(entry),
       onProgress: (index) => this.#onProgress(index),
+      onWork: this.driver.keepAlive.onWork,
       onFull: () => this.checkpointer.nudge(),
       onFatal: (error) => hooks.onFatal(error),
     });
@@ -303,19 +303,9 @@ export class MemberCore {
     }));
   }
 
-  /**
-   * The last checkpoint, synced. The dirty pages are written back before, so that the next start
-   * has nothing to redo; for a bounded time, as whoever stops this member waits.
-   */
-  async writeBack(): Promise<void> {
-    const { clock } = this.#devices;
-    const { stores } = this.machine.state;
-    const endMs = clock.monotonicMs() + writeBackMsMax;
-    stores.writeBack();
-    while (!stores.isWrittenBack && clock.monotonicMs() < endMs) {
-      await this.checkpointer.flush({ sync: false });
-    }
-    await this.checkpointer.flush({ sync: true });
+  /** The last checkpoint. */
+  writeBack(): Promise<void> {
+    return writeBack(this.machine.state.stores, this.checkpointer, this.#devices.clock);
   }
 
   /** Ends the turns and fails those who wait; the engine may still be written. */
@@ -338,9 +328,10 @@ export class MemberCore {
   }
 
   #makeDriver(raft: RaftNode): RaftDriver {
-    const { disk, clock } = this.#devices;
-    return new RaftDriver(raft, disk.wal, clock, {
+    const { disk, clock, network } = this.#devices;
+    return new RaftDriver(raft, disk.wal, clock, this.#config.heartbeatIntervalMs, {
       send: (message) => this.#hooks.peers().send(message),
+      flush: () => network.flush(),
       onCommitted: (entries) => this.machine.enqueue(entries),
       onReads: (reads) => {
         for (const read of reads) {

@@ -26,9 +26,12 @@ import type {
 } from "../../raft/index.ts";
 import type { Wal } from "../../storage/wal-contract.ts";
 import { AppendPacer } from "./append-pacer.ts";
+import { KeepAlive } from "./keep-alive.ts";
 
 export interface RaftDriverHooks {
   send(message: Message): void;
+  /** What was sent leaves now, and not at the end of the turn. */
+  flush(): void;
   /** Committed and durable here, in order. */
   onCommitted(entries: readonly Entry[]): void;
   onReads(reads: readonly ReadReady[]): void;
@@ -46,6 +49,7 @@ export interface RaftDriverHooks {
 }
 
 export class RaftDriver {
+  readonly keepAlive: KeepAlive;
   readonly #raft: RaftCore;
   readonly #wal: Wal;
   readonly #clock: Clock;
@@ -54,17 +58,25 @@ export class RaftDriver {
   #pumpScheduled = false;
   #isHandingOut = false;
   #commitHeld = false;
-  #writeStartedMs: number | undefined;
+  #isWriting = false;
+  #writeTicks = 0;
   #writing: Promise<void> = Promise.resolve();
   #stopped = false;
 
-  constructor(raft: RaftCore, wal: Wal, clock: Clock, hooks: RaftDriverHooks) {
+  constructor(raft: RaftCore, wal: Wal, clock: Clock, tickMs: number, hooks: RaftDriverHooks) {
     this.#raft = raft;
     this.#wal = wal;
     this.#clock = clock;
     this.#hooks = hooks;
     const member = { send: (message: Message) => hooks.send(message), status: () => raft.status() };
     this.#pacer = new AppendPacer(member, clock);
+    const sendAtOnce = (messages: readonly Message[]): void => {
+      if (!this.#stopped) {
+        this.#send(messages);
+        hooks.flush();
+      }
+    };
+    this.keepAlive = new KeepAlive({ status: member.status, sendAtOnce }, clock, tickMs);
   }
 
   /** For reading only (status); changes go through this class. */
@@ -72,13 +84,18 @@ export class RaftDriver {
     return this.#raft;
   }
 
-  /** How long the write under way has taken so far, milliseconds; 0 when none is. */
-  writeElapsedMs(nowMs: number): number {
-    return this.#writeStartedMs === undefined ? 0 : nowMs - this.#writeStartedMs;
+  /**
+   * For how many ticks the write under way has lasted; 0 when none is. While the loop stands still
+   * nobody hears of its end, so a clock would blame the disk for a long command.
+   */
+  get writeTicks(): number {
+    return this.#isWriting ? this.#writeTicks : 0;
   }
 
   tick(): void {
     this.#raft.tick();
+    this.keepAlive.tick();
+    this.#writeTicks++;
     this.schedule();
   }
 
@@ -184,8 +201,8 @@ export class RaftDriver {
   #pump(tellCommit: boolean): void {
     try {
       this.#hooks.beforePump();
-      while (this.#raft.hasReady(this.#writeStartedMs === undefined, tellCommit)) {
-        const canPersist = this.#writeStartedMs === undefined;
+      while (this.#raft.hasReady(!this.#isWriting, tellCommit)) {
+        const canPersist = !this.#isWriting;
         const ready = this.#raft.ready(canPersist, tellCommit, this.#hooks.leaseNow());
         this.#send(ready.sendNow);
         if (ready.persist !== undefined) {
@@ -221,10 +238,11 @@ export class RaftDriver {
 
   #startWrite(persist: Persist): void {
     const startedMs = this.#clock.monotonicMs();
-    this.#writeStartedMs = startedMs;
+    this.#isWriting = true;
+    this.#writeTicks = 0;
     this.#writing = this.#write(persist).then(
       () => {
-        this.#writeStartedMs = undefined;
+        this.#isWriting = false;
         if (this.#stopped) {
           return;
         }

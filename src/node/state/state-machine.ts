@@ -34,6 +34,8 @@ export interface StateMachineHooks {
   onConfChange(entry: Entry): void;
   /** The run reached `index`. */
   onProgress(index: LogIndex): void;
+  /** A command is still being applied; may be called every millisecond. */
+  readonly onWork: () => void;
   /** Nothing is applied before the next checkpoint. */
   onFull(): void;
   onFatal(error: unknown): void;
@@ -77,6 +79,7 @@ export class StateMachine {
     this.#appliedTerm = at.term;
     this.#clock = clock;
     this.#hooks = hooks;
+    state.applier.onWork(hooks.onWork);
   }
 
   get state(): ReplicatedState {
@@ -126,6 +129,7 @@ export class StateMachine {
   ): void {
     this.#generation++;
     this.#state = state;
+    state.applier.onWork(this.#hooks.onWork);
     this.#loader.retire();
     this.#loader = this.#makeLoader(reader);
     this.#applied = at.index;

@@ -178,6 +178,7 @@ export class LuaEngine implements ScriptEngine {
     const run = this.#run;
     if (run !== undefined) {
       run.steps += steps;
+      run.host.work.report(steps);
       if (run.steps > this.#stepsMax) {
         throw new ErrorReply(run.functions === undefined ? scriptTooLong : loadingTooLong);
       }

@@ -1,0 +1,60 @@
+// Keeps the leadership in place while a long command is applied.
+//
+// The loop stands still meanwhile, so no heartbeat is sent or answered. An election would help
+// nobody: every member has to apply the same command. So the command calls `onWork` now and then,
+// and the member says from there that it is alive. A leader's heartbeat also tells what is
+// committed, so that the followers apply the command at the same time, and not after it.
+//
+// Long reads do not call it: another leader would serve the clients of the other members sooner.
+
+import type { Clock, LogIndex } from "../../base/index.ts";
+import { noMember } from "../../base/index.ts";
+import type { Message, RaftStatus } from "../../raft/index.ts";
+
+export interface KeptMember {
+  status(): Pick<RaftStatus, "self" | "role" | "term" | "leader" | "commit" | "progress">;
+  /** Without waiting for the end of the turn. */
+  sendAtOnce(messages: readonly Message[]): void;
+}
+
+export class KeepAlive {
+  readonly #member: KeptMember;
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #silenceMsMax: number;
+  #spokeMs: number;
+
+  constructor(member: KeptMember, clock: Pick<Clock, "monotonicMs">, heartbeatIntervalMs: number) {
+    this.#member = member;
+    this.#clock = clock;
+    this.#silenceMsMax = 1.5 * heartbeatIntervalMs;
+    this.#spokeMs = clock.monotonicMs();
+  }
+
+  /** The loop is running. */
+  tick(): void {
+    this.#spokeMs = this.#clock.monotonicMs();
+  }
+
+  readonly onWork = (): void => {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - this.#spokeMs >= this.#silenceMsMax) {
+      this.#spokeMs = nowMs;
+      this.#member.sendAtOnce(signsOfLife(this.#member.status()));
+    }
+  };
+}
+
+/** They name no round of reads, so they confirm no read and extend no lease. */
+export function signsOfLife(status: ReturnType<KeptMember["status"]>): Message[] {
+  const { self: from, role, term, leader } = status;
+  if (role === "leader") {
+    return [...status.progress].map(([to, { match }]) => {
+      // A member may hold a conflicting entry beyond its match: it must not commit that.
+      const commit = Math.min(match, status.commit) as LogIndex;
+      return { kind: "heartbeatRequest", from, to, term, commit, readRound: 0 };
+    });
+  }
+  return leader === noMember
+    ? []
+    : [{ kind: "heartbeatResponse", from, to: leader, term, readRound: 0 }];
+}
