@@ -9,6 +9,7 @@ import {
   type ClusterConfig,
   defaultMemoryBudgetBytes,
   memoryBudgetBytesMin,
+  operationSizeBytesDefault,
   quotaBytesDefault,
   isUnixSocket,
   parseInitialCluster,
@@ -188,6 +189,9 @@ function readLimits(read: SettingReader) {
     memoryBudgetBytes,
     txnOpsMax: read.positive("max-txn-ops"),
     requestSizeBytesMax: read.positive("max-request-bytes"),
+    operationSizeBytesMax: read.isSet("max-request-bytes")
+      ? read.positive("max-request-bytes")
+      : operationSizeBytesDefault,
     concurrentStreamsMax: read.positive("max-concurrent-streams"),
     connectionsMax: read.positive("max-connections"),
     connectionsPerAddressMax: read.positive("max-connections-per-address"),

@@ -39,6 +39,8 @@ export interface NodeConfig {
   readonly snapshotCount: number;
   readonly catchUpEntries: number;
   readonly requestSizeBytesMax: number;
+  /** The same for the operations of other protocols. */
+  readonly operationSizeBytesMax: number;
   readonly quotaBytes: number;
   /** History that stays when the quota is near; 0 or nothing never removes any. */
   readonly quotaCompactionRetentionMs?: number | undefined;

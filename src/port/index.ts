@@ -17,6 +17,7 @@
 //   unread-watch.ts     closes clients that do not read their answers
 //   pipelined-socket.ts reads ahead of clients that write a whole pipeline before they read
 //   large-replies.ts    lets reads with large replies wait for memory
+//   large-requests.ts   lets large requests take turns
 //   departures.ts       lets answers to several clients leave together
 //   close-socket.ts     ends a connection behind the last answer
 //   buffered-total.ts   memory that clients of all protocols together make a member hold
@@ -39,6 +40,7 @@ export { closeSocket } from "./close-socket.ts";
 export { Departures, type Sender } from "./departures.ts";
 export type { ProtocolDoor } from "./door.ts";
 export { LargeReplies, noRoomForReply } from "./large-replies.ts";
+export { type Admission, largeRequestBytesMin, LargeRequests } from "./large-requests.ts";
 export { ListenError } from "./listen.ts";
 export { connectionFilesMax, filesLeftFree, leavesFilesFree, openFilesMax } from "./open-files.ts";
 export { Output } from "./output.ts";

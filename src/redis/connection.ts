@@ -72,16 +72,18 @@ export class Connection implements Link, Holder {
     this.share = new BufferedShare(watched.share.total);
     this.#socket = socket;
     this.#watched = watched;
-    this.#pipeline = new PipelinedSocket(socket, watched, () => {
+    const goOn = (): void => {
       this.paceMs = performance.now();
       this.#work();
-    });
+    };
+    this.#pipeline = new PipelinedSocket(socket, watched, goOn);
     this.#outgoing = new OutgoingReplies(this.#pipeline, member);
     this.#member = member;
     this.#session = new Session(member.nextId(), member, this);
-    this.#requests = new IncomingRequests(this.#session, () => {
+    const end = (): void => {
       this.#isEnding = true;
-    });
+    };
+    this.#requests = new IncomingRequests(this.#session, end, goOn);
     member.sessions.set(this.#session.id, this.#session);
     member.statistics.connections++;
     this.share.total.join(this);
@@ -111,6 +113,10 @@ export class Connection implements Link, Holder {
 
   get unsentBytes(): number {
     return this.#pipeline.unsentBytes;
+  }
+
+  refuses(sizeBytes: number): boolean {
+    return this.share.total.refuses(sizeBytes);
   }
 
   send(encoded: Uint8Array): void {
@@ -162,7 +168,7 @@ export class Connection implements Link, Holder {
     const { heldBytes } = this.#requests;
     if (!this.#socket.destroyed && (heldBytes > countedBytesMin || this.share.bytes > 0)) {
       this.share.set(heldBytes);
-      if (this.share.total.refuses(this.#requests.unfinishedBytes)) {
+      if (this.refuses(this.#requests.unfinishedBytes)) {
         this.#requests.dropRequest();
       }
     }
@@ -175,7 +181,7 @@ export class Connection implements Link, Holder {
     let nowMs = sinceMs;
     while (!this.#isWaiting && !this.#isEnding && pipeline.mayExecute(requests.waitingBytes)) {
       if (!this.#step(nowMs)) {
-        this.#isEnding = this.#hasLeft;
+        this.#isEnding = this.#hasLeft && !requests.isHeldBack;
         break;
       }
       nowMs = performance.now();
@@ -189,7 +195,7 @@ export class Connection implements Link, Holder {
     }
     this.#outgoing.depart();
     this.#finish();
-    pipeline.regulate(requests.waitingBytes);
+    pipeline.regulate(requests.isHeldBack ? Number.POSITIVE_INFINITY : requests.waitingBytes);
     this.#count();
   }
 
@@ -219,7 +225,7 @@ export class Connection implements Link, Holder {
     let read: DataCommand | undefined;
     while (
       this.#next === undefined &&
-      batch?.isFull !== true &&
+      (batch === undefined || !(batch.isFull || this.#requests.isAdmitted)) &&
       (readCount === 0 || (readCount < batchCommandsMax && !this.#outgoing.isFull))
     ) {
       const decided = this.#requests.next();
@@ -452,6 +458,7 @@ export class Connection implements Link, Holder {
   }
 
   #endSession(): void {
+    this.#requests.endAdmission();
     this.#member.sessions.delete(this.#session.id);
     this.#member.pause.clients.delete(this.#session);
     this.#session.endTracking();

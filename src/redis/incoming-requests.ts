@@ -1,20 +1,31 @@
 // What a client has sent: parses its requests, and decides what each of them means.
 
+import { type Admission, largeRequestBytesMin } from "../port/index.ts";
 import type { DataCommand } from "./data-access.ts";
-import { ProtocolError, RequestParser } from "./protocol/request-parser.ts";
+import { ProtocolError, type Request, RequestParser } from "./protocol/request-parser.ts";
 import { ErrorReply } from "./reply.ts";
 import { dispatch, Queuing, Turn } from "./session/dispatch.ts";
 import type { Session } from "./session/session.ts";
+
+/** What counts for a transaction, or for a command of many arguments: their size is not told. */
+const unknownSizeBytes = 8 * 1024 * 1024;
 
 export class IncomingRequests {
   readonly #parser = new RequestParser();
   readonly #session: Session;
   readonly #endConnection: () => void;
+  readonly #onAdmitted: () => void;
+  /** Of the large request or transaction that is being read or executed. */
+  #admission: Admission | undefined;
   /** Decided before. */
   #early: DataCommand | Turn | undefined;
 
-  /** `endConnection` is called where the bytes are no requests. */
-  constructor(session: Session, endConnection: () => void) {
+  /**
+   * `endConnection` is called where the bytes are no requests, `onAdmitted` when a large request
+   * has its turn.
+   */
+  constructor(session: Session, endConnection: () => void, onAdmitted: () => void) {
+    this.#onAdmitted = onAdmitted;
     this.#session = session;
     this.#endConnection = endConnection;
   }
@@ -28,9 +39,26 @@ export class IncomingRequests {
     return this.#parser.waitingBytes;
   }
 
-  /** The same with those of a request that is not whole. */
+  /** The same with those of a request or transaction that is not whole. */
   get heldBytes(): number {
-    return this.#parser.heldBytes;
+    return this.#parser.heldBytes + (this.#session.transaction?.sizeBytes ?? 0);
+  }
+
+  /** A large request waits for its turn. */
+  get isHeldBack(): boolean {
+    return this.#admission?.isGranted === false;
+  }
+
+  /** A large request has its turn, which ends with the first call of `next` after it is whole. */
+  get isAdmitted(): boolean {
+    return this.#admission?.isGranted === true;
+  }
+
+  endAdmission(): void {
+    if (this.#admission !== undefined) {
+      this.#session.member.largeRequests.release(this.#admission);
+      this.#admission = undefined;
+    }
   }
 
   get unfinishedBytes(): number {
@@ -52,7 +80,7 @@ export class IncomingRequests {
     }
     this.#parser.isTrusted = session.isLoggedIn;
     try {
-      const request = this.#parser.next();
+      const request = this.#parse();
       if (request === undefined) {
         return undefined;
       }
@@ -69,6 +97,26 @@ export class IncomingRequests {
       }
       return this.#refuse(error);
     }
+  }
+
+  #parse(): Request | undefined {
+    const parser = this.#parser;
+    const { transaction, member } = this.#session;
+    if (this.isAdmitted && parser.isBetweenRequests && transaction === undefined) {
+      this.endAdmission();
+    }
+    parser.roomBytes = this.isAdmitted
+      ? Number.POSITIVE_INFINITY
+      : largeRequestBytesMin - (transaction?.sizeBytes ?? 0);
+    const request = parser.next();
+    const length = request === undefined ? parser.awaitedLength : undefined;
+    if (length === undefined || this.#admission !== undefined) {
+      return request;
+    }
+    const isOneValue = transaction === undefined && length > largeRequestBytesMin / 2;
+    const sizeBytes = isOneValue ? length : Math.max(length, unknownSizeBytes);
+    this.#admission = member.largeRequests.ask(sizeBytes, this.#onAdmitted);
+    return this.#parse();
   }
 
   /** What came before is still executed and answered. */

@@ -41,7 +41,7 @@ import { happenedIn } from "./happened.ts";
 import { MemberReads, type Read, runAll } from "./member-reads.ts";
 import { redisTransaction } from "./operation.ts";
 import { writeToEnd } from "./postponed-writes.ts";
-import { reachOf } from "./reach.ts";
+import { hasTooManyWords, reachOf } from "./reach.ts";
 import { mayTakeSteps, removeInSteps, type Run } from "./removals-in-steps.ts";
 import type { ErrorReply, Reply } from "./reply.ts";
 import { luaEngine } from "./scripts/engine.ts";
@@ -66,6 +66,7 @@ export class MemberData implements DataAccess {
   readonly #reads: MemberReads;
   readonly #handle: NodeHandle;
   readonly #rng: Rng;
+  readonly #requestBytesMax: number;
   readonly #writes: GatheredWrites<DataCommand, Reply>;
   readonly #messages: GatheredMessages;
   /** Of the writes under way those of which somebody wants to know when they are executed. */
@@ -78,8 +79,8 @@ export class MemberData implements DataAccess {
   readonly #left: LeftPlaces;
 
   /**
-   * `requestBytesMax`: larger commands are refused by the node. `scripts` runs those that only
-   * read. Without `large` no reply waits for memory.
+   * Only requests of few words may be larger than `requestBytesMax`. `scripts` runs those that
+   * only read. Without `large` no reply waits for memory.
    */
   constructor(
     handle: NodeHandle,
@@ -91,6 +92,7 @@ export class MemberData implements DataAccess {
   ) {
     this.#handle = handle;
     this.#rng = rng;
+    this.#requestBytesMax = requestBytesMax;
     this.#gate = new Gate(handle, this);
     this.#reads = new MemberReads(handle, rng, scripts, large);
     this.#clock = clock;
@@ -324,6 +326,9 @@ export class MemberData implements DataAccess {
     request: Partial<RedisTransaction>,
     onPart?: (part: RedisOutcome) => void,
   ): Promise<RedisOutcome> {
+    if (hasTooManyWords(request.commands ?? [], this.#requestBytesMax)) {
+      throw new QuorateError("requestTooLarge");
+    }
     const seed = this.#rng.below(0x1_0000_0000);
     const { data } = this.#handle;
     const isFull = !data.hasRoomFor(0) && !data.isMakingRoom;

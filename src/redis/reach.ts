@@ -1,11 +1,17 @@
 // How much a command may touch, told before it is executed: as many are executed together as others
 // can wait for.
 
+import { totalLength } from "../base/index.ts";
 import { latin1, optionOf } from "./commands/arguments.ts";
 import type { DataCommand } from "./data-access.ts";
 
 /** What a record counts: a command may bring its page into memory, and change it. */
 const recordBytes = 512;
+
+/** Of a request beyond the size that etcd's clients may send: about half a second of work. */
+const largeRequestWordsMax = 100_000;
+/** What a word takes in the log beside its bytes, at least. */
+const wordOverheadBytes = 2;
 
 /** Commands that take up to so many elements as their second argument says, or the option COUNT. */
 const takers = new Map<string, "second" | "option">([
@@ -30,6 +36,28 @@ export function recordsOf({ name, args }: DataCommand): number {
 export function reachOf(command: DataCommand): number {
   const { args } = command;
   return args.reduce((sum, arg) => sum + arg.length, recordsOf(command) * recordBytes);
+}
+
+/**
+ * Whether commands have too many words to be executed in one step. A request may be large for its
+ * values; with more words it would hold up the member, or run out of work half-way.
+ */
+export function hasTooManyWords(
+  commands: readonly Pick<DataCommand, "name" | "args">[],
+  requestBytesMax: number,
+): boolean {
+  let words = 0;
+  for (const { args } of commands) {
+    words += 1 + args.length;
+  }
+  if (words <= largeRequestWordsMax) {
+    return false;
+  }
+  const textBytes = commands.reduce(
+    (sum, { name, args }) => sum + name.length + totalLength(args),
+    0,
+  );
+  return textBytes + words * wordOverheadBytes > requestBytesMax;
 }
 
 /** 0 for what is no count. */

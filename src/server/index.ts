@@ -19,6 +19,7 @@ export {
   clientListenUrls,
   electionTimeoutMsMax,
   memoryBudgetBytesMin,
+  operationSizeBytesDefault,
   quotaBytesDefault,
 } from "./config.ts";
 export type {

@@ -444,6 +444,7 @@ export class MemberServer {
       snapshotCount: config.snapshotCountEntries,
       catchUpEntries: config.snapshotCatchUpEntries,
       requestSizeBytesMax: config.requestSizeBytesMax,
+      operationSizeBytesMax: config.operationSizeBytesMax,
       quotaBytes: config.quotaBytes,
       quotaCompactionRetentionMs: config.quotaCompactionRetentionMs,
       dataQuotaBytes: config.dataQuotaBytes,

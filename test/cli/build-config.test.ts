@@ -79,6 +79,7 @@ describe("defaults", () => {
       memoryBudgetBytes: defaultMemoryBudgetBytes(),
       txnOpsMax: 128,
       requestSizeBytesMax: 1_572_864,
+      operationSizeBytesMax: 10_485_760,
       concurrentStreamsMax: 1_024,
       keepAliveMinTimeMs: 5000,
       keepAliveIntervalMs: 7_200_000,
@@ -228,6 +229,12 @@ describe("relations", () => {
     expect(
       retention("--auto-compaction-mode=revision", "--auto-compaction-retention=1000"),
     ).toEqual({ kind: "revision", retentionRevisions: 1000 });
+  });
+
+  it("holds Redis clients to a size of requests that is given", () => {
+    for (const bytes of [1_000, 1_572_864, 50_000_000]) {
+      expect(configOf(`--max-request-bytes=${bytes}`).operationSizeBytesMax).toBe(bytes);
+    }
   });
 
   it("turns zero and negative into what etcd means by them", () => {

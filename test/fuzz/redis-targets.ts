@@ -40,6 +40,8 @@ type Outcome = { readonly requests: readonly Request[]; readonly error: string |
 function parse(bytes: Uint8Array, cuts: readonly number[], isTrusted: boolean): Outcome {
   const parser = new RequestParser();
   parser.isTrusted = isTrusted;
+  const roomBytes = cuts.length === 0 ? Number.POSITIVE_INFINITY : 1 + cuts.length * 100;
+  parser.roomBytes = roomBytes;
   const ends = [...new Set(cuts.map((cut) => cut % (bytes.length + 1)))].sort((a, b) => a - b);
   const found: Request[] = [];
   let error: string | undefined;
@@ -50,8 +52,11 @@ function parse(bytes: Uint8Array, cuts: readonly number[], isTrusted: boolean): 
         // The parser keeps what it gets.
         parser.feed(Buffer.from(bytes.slice(from, end)));
         from = end;
-        for (let next = parser.next(); next !== undefined; next = parser.next()) {
-          found.push(next);
+        for (let next = parser.next(); next ?? parser.awaitedLength !== undefined; ) {
+          found.push(...(next === undefined ? [] : [next]));
+          // Where the bytes come in pieces, so does the room for them.
+          parser.roomBytes = next === undefined ? 2 * parser.roomBytes : roomBytes;
+          next = parser.next();
         }
       }
     } catch (thrown) {

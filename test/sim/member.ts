@@ -297,6 +297,7 @@ export class SimMember {
       snapshotCount: options.snapshotCount,
       catchUpEntries: options.catchUpEntries,
       requestSizeBytesMax: 1024 * 1024,
+      operationSizeBytesMax: 1024 * 1024,
       quotaBytes: 1024 * 1024 * 1024,
       memoryBudgetBytes: options.memoryBudgetBytes,
       messageSizeBytesMax: options.messageSizeBytesMax,

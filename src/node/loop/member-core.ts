@@ -172,7 +172,8 @@ export class MemberCore {
   }
 
   readonly propose: Propose = (kind, encoded, caller, onPart) => {
-    if (encoded.length > this.#config.requestSizeBytesMax) {
+    const { operationSizeBytesMax, requestSizeBytesMax } = this.#config;
+    if (encoded.length > (kind === "operation" ? operationSizeBytesMax : requestSizeBytesMax)) {
       throw new QuorateError("requestTooLarge");
     }
     return this.#proposer.propose(kind, encoded, caller, this.deadlineMs(), onPart);

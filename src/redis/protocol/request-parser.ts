@@ -46,6 +46,8 @@ const carriageReturn = 0x0d;
 export class RequestParser {
   /** The client may send requests of every size. */
   isTrusted = true;
+  /** A request that would take more memory is not read further until this is raised. */
+  roomBytes: number = Number.POSITIVE_INFINITY;
   /** Chunks behind the one that is being read. */
   readonly #chunks = new Fifo<Buffer>();
   #chunksBytes = 0;
@@ -68,6 +70,17 @@ export class RequestParser {
   /** Of it and of the line end behind it. */
   #bulkBytesMissing = 0;
   #bulkAt = 0;
+  /** Length of the argument for which there is no room; -1 for none. */
+  #awaitedLength = -1;
+
+  get isBetweenRequests(): boolean {
+    return this.#argsMissing === 0;
+  }
+
+  /** Length of the argument that waits for `roomBytes`; undefined if none does. */
+  get awaitedLength(): number | undefined {
+    return this.#awaitedLength < 0 ? undefined : this.#awaitedLength;
+  }
 
   /** Bytes that wait to be read by `next`. */
   get waitingBytes(): number {
@@ -167,29 +180,20 @@ export class RequestParser {
     if (this.#bulk !== undefined) {
       return this.#continueBulk();
     }
-    if (this.#line === "") {
-      if (this.#at === this.#chunk.length && !this.#advance()) {
-        return false;
-      }
-      const marker = this.#chunk[this.#at] as number;
-      if (marker !== dollar) {
-        throw new ProtocolError(`expected '$', got '${String.fromCharCode(marker)}'`);
-      }
-    }
-    const length = this.#readNumber("too big bulk count string");
-    if (length === undefined) {
+    const length = this.#awaitedLength < 0 ? this.#readLength() : this.#awaitedLength;
+    if (length < 0) {
       return false;
     }
-    if (!(length >= 0 && length <= limits.bulkBytesMax)) {
-      throw new ProtocolError("invalid bulk length");
-    }
-    if (!this.isTrusted && length > limits.strangersBulkBytesMax) {
-      throw new ProtocolError("unauthenticated bulk length");
-    }
-    this.#requestBytes += length + argumentOverheadBytes;
-    if (this.#requestBytes > requestBytesMax || this.#isTooLarge) {
+    const requestBytes = this.#requestBytes + length + argumentOverheadBytes;
+    if (requestBytes > requestBytesMax || this.#isTooLarge) {
       this.dropRequest();
+    } else if (requestBytes > this.roomBytes) {
+      this.#awaitedLength = length;
+      return false;
+    } else {
+      this.#requestBytes = requestBytes;
     }
+    this.#awaitedLength = -1;
     const from = this.#at;
     const chunk = this.#chunk;
     if (!this.#isTooLarge && from + length + 2 <= chunk.length) {
@@ -205,6 +209,30 @@ export class RequestParser {
     this.#bulkAt = 0;
     this.#bulkBytesMissing = length + 2;
     return this.#continueBulk();
+  }
+
+  /** Of the next argument; -1 when more bytes must come first. */
+  #readLength(): number {
+    if (this.#line === "") {
+      if (this.#at === this.#chunk.length && !this.#advance()) {
+        return -1;
+      }
+      const marker = this.#chunk[this.#at] as number;
+      if (marker !== dollar) {
+        throw new ProtocolError(`expected '$', got '${String.fromCharCode(marker)}'`);
+      }
+    }
+    const length = this.#readNumber("too big bulk count string");
+    if (length === undefined) {
+      return -1;
+    }
+    if (!(length >= 0 && length <= limits.bulkBytesMax)) {
+      throw new ProtocolError("invalid bulk length");
+    }
+    if (!this.isTrusted && length > limits.strangersBulkBytesMax) {
+      throw new ProtocolError("unauthenticated bulk length");
+    }
+    return length;
   }
 
   #view(from: number, length: number): Uint8Array {

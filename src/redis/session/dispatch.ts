@@ -1,7 +1,7 @@
 // Decides what a request means for its connection: a command on data, one on the connection, or an
 // error.
 
-import { fromUtf8 } from "../../base/index.ts";
+import { fromUtf8, totalLength } from "../../base/index.ts";
 import type { Command } from "../commands/command.ts";
 import { isPublishing } from "../commands/publishing.ts";
 import { parseSubcommand } from "../commands/subcommands.ts";
@@ -218,13 +218,18 @@ function queue(session: Session, { name, onSession }: CommandEntry, { args }: Re
   if (transaction === undefined) {
     throw new ErrorReply("ERR EXEC without MULTI");
   }
-  for (const arg of args) {
-    transaction.sizeBytes += arg.length + argumentOverheadBytes;
+  if (transaction.isBroken) {
+    return "QUEUED";
   }
-  if (transaction.sizeBytes > requestBytesMax) {
+  transaction.sizeBytes += totalLength(args) + (1 + args.length) * argumentOverheadBytes;
+  const isTooLarge = transaction.sizeBytes > requestBytesMax;
+  if (isTooLarge || session.link.refuses(transaction.sizeBytes)) {
     transaction.isBroken = true;
     transaction.commands.length = 0;
-    throw new ErrorReply("ERR transaction is too large");
+    transaction.sizeBytes = 0;
+    throw new ErrorReply(
+      isTooLarge ? "ERR transaction is too large" : "ERR no memory for a large transaction now",
+    );
   }
   transaction.commands.push(
     onSession === undefined ? { databaseIndex: 0, name, args } : { command: onSession, args },

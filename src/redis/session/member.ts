@@ -1,7 +1,7 @@
 // What all Redis connections of a member share.
 
 import type { Clock, MetricsRegistry } from "../../base/index.ts";
-import { Departures } from "../../port/index.ts";
+import { Departures, LargeRequests } from "../../port/index.ts";
 import type { Requests } from "../../requests/index.ts";
 import { BlockedClients } from "../blocking/blocked-clients.ts";
 import { commands } from "../commands/index.ts";
@@ -77,6 +77,7 @@ export class RedisMember {
   readonly monitors = new Monitors();
   readonly pause = new Pause();
   readonly departures = new Departures();
+  readonly largeRequests: LargeRequests;
   readonly blocked: BlockedClients;
   readonly tracking: Tracking;
   readonly missingKeys: MissingKeys;
@@ -98,6 +99,7 @@ export class RedisMember {
     this.metrics = new CommandMetrics(registry, requests.slow);
     this.commands = new CommandTable(commands.values(), sessionCommands);
     this.sinceMs = clock.monotonicMs();
+    this.largeRequests = new LargeRequests(clock);
     this.blocked = new BlockedClients(data, clock, () => this.pause.forWrites());
     this.tracking = new Tracking(data, this.settings, clock);
     this.missingKeys = new MissingKeys(data);

@@ -25,6 +25,8 @@ export interface Link {
   readonly readBytes: number;
   /** Nothing more can be sent. */
   readonly isEnding: boolean;
+  /** Whether the member has no memory now for so much of a request. */
+  refuses(sizeBytes: number): boolean;
   /** Whole messages, at once. */
   send(encoded: Uint8Array): void;
   /** Ends the connection after the answer that is due. */

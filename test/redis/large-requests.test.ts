@@ -1,0 +1,121 @@
+// Large values and long transactions: what a member takes, and what they may cost it.
+
+import { expect, onTestFinished, test } from "vitest";
+import { silentLogger, utf8 } from "../../src/base/index.ts";
+import { connect } from "../../src/client/index.ts";
+import { BufferedTotal } from "../../src/port/index.ts";
+import { startServer } from "../../src/server/member-server.ts";
+import { configOf } from "../../src/server/node-options.ts";
+import { DoorWorld, RawClient, talk } from "./door-world.ts";
+
+const mebibyte = 1024 * 1024;
+
+const request = (...words: readonly string[]): string =>
+  `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
+
+async function open(buffered: BufferedTotal): Promise<DoorWorld> {
+  const world = await DoorWorld.open(buffered);
+  onTestFinished(() => world[Symbol.asyncDispose]());
+  return world;
+}
+
+async function startMember(): Promise<{ readonly url: string; readonly client: RawClient }> {
+  const server = await startServer(configOf({ memory: true }), silentLogger);
+  const url = server.clientUrls[0] ?? "";
+  const client = new RawClient(Number(new URL(url).port));
+  onTestFinished(async () => {
+    client.socket.destroy();
+    await server.stop();
+  });
+  return { url, client };
+}
+
+const tooLarge = "-ERR request is too large: see --max-request-bytes of the server";
+
+test("a value may have 10 MiB, where one of etcd's clients may have 1.5", async () => {
+  const { url, client } = await startMember();
+  const value = "v".repeat(10 * mebibyte - 1024);
+  expect(await client.send(request("SET", "k", value)).line()).toBe("+OK");
+  expect(await client.send(request("APPEND", "k", value + "v".repeat(2048))).line()).toBe(tooLarge);
+  expect(await client.send(request("STRLEN", "k")).line()).toBe(`:${value.length}`);
+  await using etcdClient = connect({ endpoints: [url] });
+  const put = etcdClient.put({ key: utf8("k"), value: new Uint8Array(1.5 * mebibyte) });
+  await expect(put).rejects.toThrow(/request is too large/);
+});
+
+test("a long transaction is done as a whole, or refused as a whole", async () => {
+  const { client } = await startMember();
+  const execute = async (count: number): Promise<string> => {
+    const sets = Array.from({ length: count }, (_, at) => request("SET", `${at}`, "v".repeat(60)));
+    client.send(request("MULTI") + sets.join("") + request("EXEC"));
+    await client.reads(`+OK\r\n${"+QUEUED\r\n".repeat(count)}`);
+    return client.line();
+  };
+  expect(await execute(34_000)).toBe(tooLarge);
+  expect(await client.send(request("DBSIZE")).line()).toBe(":0");
+  expect(await execute(33_000)).toBe("*33000");
+  const done = "+OK\r\n".repeat(33_000);
+  expect((await client.reads(done)) === done).toBe(true);
+}, 60_000);
+
+test("more large requests than the memory holds take turns, and none is refused", async () => {
+  const world = await open(new BufferedTotal(48 * mebibyte));
+  const value = "v".repeat(6 * mebibyte);
+  const single = request("STRLEN", value);
+  const transaction = request("MULTI") + request("STRLEN", value.slice(0, 100_000)).repeat(60);
+  const queued = `+OK\r\n${"+QUEUED\r\n".repeat(60)}*60\r\n${":0\r\n".repeat(60)}`;
+  const dialogs = Array.from({ length: 20 }, async (_, at) => {
+    const [sent, expected] =
+      at % 2 === 0 ? [single, ":0\r\n"] : [transaction + request("EXEC"), queued];
+    const client = world.connect().send(sent + sent);
+    expect(await client.reads(expected + expected)).toBe(expected + expected);
+  });
+  await Promise.all(dialogs);
+});
+
+test("a request that waits for its turn is executed though its client has closed its side", async () => {
+  const buffered = new BufferedTotal();
+  const world = await open(buffered);
+  const first = world.connect().send(`*2\r\n$6\r\nSTRLEN\r\n$${32 * mebibyte}\r\n`);
+  await expect.poll(() => buffered.freeBytes).toBeLessThan(225 * mebibyte);
+  const keys = Array.from({ length: 5_300 }, () => "k");
+  // The end of the connection is read while these are executed.
+  const before = (request("SET", "a", "1") + request("CLIENT", "SETNAME", "a")).repeat(100);
+  const second = world.connect().send(before + request("EXISTS", ...keys));
+  second.socket.end();
+  // On a very busy machine the first one may have had its time before this is seen.
+  await expect.poll(() => buffered.freeBytes < 223.5 * mebibyte || second.socket.closed).toBe(true);
+  await talk(world.connect(), [["PING", "+PONG;"]]);
+  first.socket.resetAndDestroy();
+  const replies = `${"+OK\r\n".repeat(200)}:0\r\n<closed>`;
+  expect(await second.reads(replies)).toBe(replies);
+});
+
+test("open transactions count against the memory of all clients", async () => {
+  const buffered = new BufferedTotal(mebibyte);
+  const world = await open(buffered);
+  const set = request("SET", "k", "v".repeat(10_000));
+  const begin = async (count: number): Promise<{ client: RawClient; replies: Set<string> }> => {
+    const client = await talk(world.connect(), [["MULTI", "+OK;"]]);
+    const replies = new Set<string>();
+    for (let sent = 0; sent < count; sent++) {
+      replies.add(await client.send(set).line());
+    }
+    return { client, replies };
+  };
+  const first = await begin(70);
+  const second = await begin(70);
+  expect(first.replies).toEqual(new Set(["+QUEUED"]));
+  expect(second.replies).toContain("-ERR no memory for a large transaction now");
+  expect(await second.client.send("EXEC\r\n").line()).toMatch(/^-EXECABORT/);
+  expect(await first.client.send("EXEC\r\n").line()).toBe("*70");
+  await expect.poll(() => buffered.freeBytes).toBe(mebibyte);
+});
+
+test("commands without arguments do not make a transaction grow for ever", async () => {
+  const client = (await open(new BufferedTotal())).connect();
+  const count = 340_000;
+  client.send(`MULTI\r\n${request("PING").repeat(count)}EXEC\r\nQUIT\r\n`);
+  const replies = await client.reads(`${"+QUEUED\r\n".repeat(count + 100)}<closed>`);
+  expect(new Set(replies.split("\r\n"))).toContain("-ERR transaction is too large");
+});
