@@ -153,8 +153,8 @@ export const memoryBudgetBytesMin = memoryBudgetBytesDefault / 16;
 export const electionTimeoutMsMax = 50_000;
 /** The quota when none is given, bytes (etcd's DefaultQuotaBytes). */
 export const quotaBytesDefault = 2 * 1024 * 1024 * 1024;
-/** The most that etcd recommends for a request: heartbeats wait while an entry is sent. */
-export const operationSizeBytesDefault: number = 10 * 1024 * 1024;
+/** Values of the most that etcd recommends for a request, and room for their keys. */
+export const operationSizeBytesDefault: number = 10 * 1024 * 1024 + 64 * 1024;
 /** As long as the kube-apiserver keeps history by itself, milliseconds. */
 export const quotaCompactionRetentionMsDefault = 300_000;
 export const dataQuotaBytesDefault = 8 * 1024 * 1024 * 1024;

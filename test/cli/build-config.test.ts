@@ -79,7 +79,7 @@ describe("defaults", () => {
       memoryBudgetBytes: defaultMemoryBudgetBytes(),
       txnOpsMax: 128,
       requestSizeBytesMax: 1_572_864,
-      operationSizeBytesMax: 10_485_760,
+      operationSizeBytesMax: 10_551_296,
       concurrentStreamsMax: 1_024,
       keepAliveMinTimeMs: 5000,
       keepAliveIntervalMs: 7_200_000,

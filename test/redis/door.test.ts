@@ -373,6 +373,10 @@ test("patterns that would fill the memory are refused", async () => {
   ]);
 });
 
+test("names of commands are matched in any case", async () => {
+  await dialog([["COMMAND LIST FILTERBY PATTERN GETB*", "*1;$6;getbit;"]]);
+});
+
 test("a pause that is longer than a timer can be does not end at once", async () => {
   const [pausing, writing] = [world.connect(), world.connect()];
   await talk(pausing, [["CLIENT PAUSE 9999999999 WRITE", "+OK;"]]);

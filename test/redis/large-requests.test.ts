@@ -34,9 +34,11 @@ const tooLarge = "-ERR request is too large: see --max-request-bytes of the serv
 
 test("a value may have 10 MiB, where one of etcd's clients may have 1.5", async () => {
   const { url, client } = await startMember();
-  const value = "v".repeat(10 * mebibyte - 1024);
+  const value = "v".repeat(10 * mebibyte);
   expect(await client.send(request("SET", "k", value)).line()).toBe("+OK");
-  expect(await client.send(request("APPEND", "k", value + "v".repeat(2048))).line()).toBe(tooLarge);
+  expect(await client.send(request("APPEND", "k", value + "v".repeat(65_536))).line()).toBe(
+    tooLarge,
+  );
   expect(await client.send(request("STRLEN", "k")).line()).toBe(`:${value.length}`);
   await using etcdClient = connect({ endpoints: [url] });
   const put = etcdClient.put({ key: utf8("k"), value: new Uint8Array(1.5 * mebibyte) });

@@ -17,6 +17,10 @@ const numberBytesMax = 400;
 /** How many characters one call may make. */
 const charactersMax = 8192;
 
+export function lowerCase(bytes: Uint8Array): Uint8Array {
+  return bytes.map((byte) => (byte >= 0x41 && byte <= 0x5a ? byte | 0x20 : byte));
+}
+
 /** Bytes as text, one character for each. */
 export function latin1(bytes: Uint8Array): string {
   if (bytes.length <= charactersMax) {

@@ -1,7 +1,7 @@
 // COMMAND: what commands there are. Clients ask which arguments are keys.
 
 import { utf8 } from "../../base/index.ts";
-import { latin1, optionOf, syntaxError } from "../commands/arguments.ts";
+import { latin1, lowerCase, optionOf, syntaxError } from "../commands/arguments.ts";
 import { keysOf } from "../commands/rights.ts";
 import { checkPatternLength, Glob } from "../glob.ts";
 import { ErrorReply, MapReply, nullArray, type Reply, SetReply } from "../reply.ts";
@@ -120,7 +120,7 @@ function filterOf(kind: string, value: Uint8Array): Filter {
   switch (kind) {
     case "PATTERN": {
       checkPatternLength(value);
-      const glob = new Glob(value);
+      const glob = new Glob(lowerCase(value));
       return (_entry, name) => glob.matches(utf8(name));
     }
     case "ACLCAT":

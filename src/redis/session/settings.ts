@@ -5,6 +5,7 @@
 import { utf8 } from "../../base/index.ts";
 import type { DataLimitsReader, DataStoreSettings } from "../../node/handle.ts";
 import type { EvictionPolicy } from "../../types/index.ts";
+import { lowerCase } from "../commands/arguments.ts";
 import { checkPatternLength, Glob } from "../glob.ts";
 import { ErrorReply } from "../reply.ts";
 import { SettingError } from "./setting-kinds.ts";
@@ -110,8 +111,4 @@ function valueOf(name: string, { kind }: Setting, given: string): string {
 
 function failure(name: string, reason: string): string {
   return `ERR CONFIG SET failed (possibly related to argument '${name}') - ${reason}`;
-}
-
-function lowerCase(bytes: Uint8Array): Uint8Array {
-  return bytes.map((byte) => (byte >= 0x41 && byte <= 0x5a ? byte | 0x20 : byte));
 }
