@@ -399,6 +399,7 @@ export class QuorateNode implements NodeHandle {
     return new PeerExchange(
       {
         step: (message) => this.#core.step(message),
+        arriving: (from) => this.#core.driver.keepAlive.onArriving(from),
         unreachable: (to) => {
           this.#core.driver.reportUnreachable(to);
           this.#leadership.unreachable(to);

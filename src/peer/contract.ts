@@ -64,6 +64,8 @@ export interface PeerHandlers {
   /** `id` cannot introduce itself: it is of the first release. Whether it may stay. */
   onFirstRelease(id: MemberId): boolean;
   onFrame(from: MemberId, frame: IncomingFrame): void;
+  /** More of a large frame has come, but not all. */
+  onPartOfFrame(from: MemberId): void;
   /** Answers `request`; a rejection reaches the caller as a PeerError with the error's message. */
   onRequest(from: MemberId, kind: number, body: Uint8Array): Promise<Uint8Array>;
   /**

@@ -14,8 +14,13 @@ export const queueBytesMax = 64 * 1024 * 1024;
 /** Its `then` is queueMicrotask without the resource that Node.js makes for each call. */
 const resolved = Promise.resolve();
 
+/** Smaller frames hardly keep anything waiting. */
+const largePartBytesMin = 64 * 1024;
+
 export interface FrameSocketEvents {
   onFrame(kind: number, body: Uint8Array): void;
+  /** More of a large frame has come, but not all. */
+  onPartOfFrame?(): void;
   onReceived(bytes: number): void;
   onSent(bytes: number): void;
   /** Frames were given up because the queue was full. */
@@ -201,6 +206,9 @@ export class FrameSocket {
       while (!this.#isClosed && !this.#isHeld && !this.#socket.destroyed) {
         const frame = takeFrame(this.#received);
         if (frame === undefined) {
+          if (this.#received.size >= largePartBytesMin) {
+            this.#events.onPartOfFrame?.();
+          }
           return;
         }
         this.#events.onFrame(frame.kind, frame.body);

@@ -20,6 +20,9 @@ import { Silence } from "./silence.ts";
 /** The peer pings each second; one that is silent for this long is gone. */
 const silenceMsMax = 10_000;
 const silenceCheckMs = 2_000;
+const unaskedPongIntervalMs = 1_000;
+/** Pings are numbered from 1. */
+const noPingNumber = new Uint8Array(4);
 /** Calls of one peer answered at the same time. */
 const callsMax = 1024;
 
@@ -31,6 +34,7 @@ export class IncomingLink {
   #callsUnderWay = 0;
   #isIntroduced = false;
   readonly #silence = new Silence(silenceMsMax, silenceCheckMs);
+  #unaskedPongAtMs = Number.NEGATIVE_INFINITY;
   #silenceTimer: Timer | undefined;
 
   constructor(from: MemberId, open: OpenSocket, context: LinkContext, onClosed: () => void) {
@@ -39,6 +43,7 @@ export class IncomingLink {
     this.#judge = context.handlers.expectIntroduction(from);
     this.#frames = new FrameSocket(open.socket, open.received, {
       onFrame: (kind, body) => this.#onFrame(kind, body),
+      onPartOfFrame: () => this.#onPartOfFrame(),
       onReceived: (bytes) => {
         this.#silence.heard();
         context.metrics.received(from, bytes);
@@ -82,6 +87,16 @@ export class IncomingLink {
         this.#watchSilence();
       }
     });
+  }
+
+  /** Pings wait behind a large frame, and its sender would give up the link before the end. */
+  #onPartOfFrame(): void {
+    const nowMs = this.#context.clock.monotonicMs();
+    if (nowMs - this.#unaskedPongAtMs >= unaskedPongIntervalMs) {
+      this.#unaskedPongAtMs = nowMs;
+      this.#frames.send(frameHead(frameKinds.pong), [noPingNumber], false);
+    }
+    this.#context.handlers.onPartOfFrame(this.#from);
   }
 
   #onFrame(kind: number, body: Uint8Array): void {

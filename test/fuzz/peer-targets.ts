@@ -48,6 +48,7 @@ async function start(): Promise<{ readonly network: TcpPeerNetwork; readonly por
         expect(chunk.length > 0, "an empty chunk");
       }
     },
+    onPartOfFrame: () => undefined,
     onUnreachable: () => undefined,
     onRefused: () => undefined,
     isRemoved: () => false,

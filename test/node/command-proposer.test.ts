@@ -103,6 +103,17 @@ test("what has no answer is sent to the same leader again, unchanged and ever mo
   expect(times).toEqual([1_100, 4_100, 5_600, 6_600]);
 });
 
+test("a large command has time to arrive over a slow link", () => {
+  proposer.propose("operation", new Uint8Array(10_000_000), system, 7_000).catch(() => undefined);
+  take();
+  for (let nowMs = 100; nowMs <= 5_000; nowMs += 100) {
+    proposer.tick(nowMs);
+  }
+  expect(take()).toEqual([]);
+  proposer.tick(5_200);
+  expect(take()).toEqual([[1, 3]]);
+});
+
 test("while others are answered, only what they have overtaken is sent again", () => {
   void propose();
   for (let nowMs = 100; nowMs <= 1_500; nowMs += 100) {

@@ -1,9 +1,17 @@
-// A command that takes longer than an election timeout leaves the leader in place.
+// A command that takes longer than an election timeout to apply or to send leaves the leader in
+// place.
 
 import { afterEach, expect, test, vi } from "vitest";
 import { Applier } from "../../src/apply/index.ts";
-import { noMember, nobody, toLogIndex, toMemberId, toTerm } from "../../src/base/index.ts";
-import { KeepAlive, type KeptMember } from "../../src/node/loop/keep-alive.ts";
+import {
+  type MemberId,
+  noMember,
+  nobody,
+  toLogIndex,
+  toMemberId,
+  toTerm,
+} from "../../src/base/index.ts";
+import { KeepAlive, type KeptStatus } from "../../src/node/loop/keep-alive.ts";
 import { PeerExchange } from "../../src/node/peers/peer-exchange.ts";
 import type { Message } from "../../src/raft/index.ts";
 import { commandOf, RedisCluster } from "../redis/redis-cluster.ts";
@@ -14,15 +22,13 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-type Status = ReturnType<KeptMember["status"]>;
-
 const [self, ahead, behind] = [toMemberId(1n), toMemberId(2n), toMemberId(3n)];
 const term = toTerm(4);
 const progress = new Map([
   [ahead, { match: 12 }],
   [behind, { match: 7 }],
-]) as unknown as Status["progress"];
-const leading: Status = {
+]) as unknown as KeptStatus["progress"];
+const leading: KeptStatus = {
   self,
   role: "leader",
   term,
@@ -32,12 +38,13 @@ const leading: Status = {
 };
 
 /** What is sent at each of these times of a command that began at a tick. */
-function sentAt(status: Status, timesMs: readonly number[]): Message[][] {
+function sentAt(status: KeptStatus, timesMs: readonly number[]): Message[][] {
   let nowMs = 0;
   let sent: Message[] = [];
   const member = {
     status: () => status,
     sendAtOnce: (all: readonly Message[]) => sent.push(...all),
+    step: () => undefined,
   };
   const keepAlive = new KeepAlive(member, { monotonicMs: () => nowMs }, 100);
   nowMs = 5_000;
@@ -65,6 +72,38 @@ test("a follower answers its leader, and confirms no read by that", () => {
     [{ kind: "heartbeatResponse", from: self, to: ahead, term, readRound: 0 }],
   ]);
   expect(sentAt({ ...following, leader: noMember }, [200])).toEqual([[]]);
+});
+
+/** What is stepped when parts of messages come from these members; undefined for a tick. */
+function steppedFor(status: KeptStatus, events: readonly (MemberId | undefined)[]): Message[] {
+  const stepped: Message[] = [];
+  const step = (message: Message) => stepped.push(message);
+  const member = { status: () => status, sendAtOnce: () => undefined, step };
+  const keepAlive = new KeepAlive(member, { monotonicMs: () => 0 }, 100);
+  events.forEach((from) => (from === undefined ? keepAlive.tick() : keepAlive.onArriving(from)));
+  return stepped;
+}
+
+test("bytes from the leader stand for its heartbeat once a tick, those of others for nothing", () => {
+  const following = { ...leading, role: "follower", leader: ahead } as const;
+  const heartbeat = {
+    kind: "heartbeatRequest",
+    from: ahead,
+    to: self,
+    term,
+    commit: 0,
+    readRound: 0,
+  };
+  expect(steppedFor(following, [ahead, behind, ahead, undefined, ahead])).toEqual([
+    heartbeat,
+    heartbeat,
+  ]);
+});
+
+test("bytes from a follower stand for its answer", () => {
+  expect(steppedFor(leading, [behind])).toEqual([
+    { kind: "heartbeatResponse", from: behind, to: self, term, readRound: 0 },
+  ]);
 });
 
 const many = (count: number, wordsOf: (at: number) => string): string[] =>

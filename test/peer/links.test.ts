@@ -43,6 +43,32 @@ async function verdictOn(url: string, bytes: Uint8Array): Promise<string | undef
 }
 
 describe("frames", () => {
+  test("that arrive slowly are answered meanwhile, since pings wait behind them", async () => {
+    const member = await startMember(1);
+    const socket = await rawSocket(member.url);
+    socket.write(hello());
+    await once(socket, "data");
+    const head = frameHead(frameKinds.message, 1);
+    writeU32(head, 0, 1_000_000);
+    socket.write(Buffer.concat([head, new Uint8Array(100_000)]));
+    const [answer] = (await once(socket, "data")) as [Uint8Array];
+    expect([...answer]).toEqual([0, 0, 0, 5, frameKinds.pong, 0, 0, 0, 0]);
+  });
+
+  test("are heard of while they arrive, if they are large", async () => {
+    const parts: MemberId[] = [];
+    const overrides = { onPartOfFrame: (from: MemberId) => void parts.push(from) };
+    const [a, b] = await Promise.all([startMember(1), startMember(2, { overrides })]);
+    introduce(a, b);
+    await connected(a, b);
+    a.network.send(b.id, frame("x".repeat(60_000)));
+    await until(() => b.frames.length === 1);
+    expect(parts).toEqual([]);
+    a.network.send(b.id, frame("x".repeat(1_000_000)));
+    await until(() => b.frames.length === 2);
+    expect(new Set(parts)).toEqual(new Set([a.id]));
+  });
+
   test("arrive in order, whatever their size", async () => {
     const [a, b] = [await startMember(1), await startMember(2)];
     introduce(a, b);

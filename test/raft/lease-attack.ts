@@ -4,7 +4,7 @@
 
 import { must, SeededRng, utf8 } from "../../src/base/index.ts";
 import type { MemberId } from "../../src/base/index.ts";
-import { signsOfLife } from "../../src/node/loop/keep-alive.ts";
+import { signOfLifeFrom, signsOfLife } from "../../src/node/loop/keep-alive.ts";
 import { bootstrapState, RaftNode } from "../../src/raft/index.ts";
 import type { ClockReading, ConfChangeStep, Message, Persist } from "../../src/raft/index.ts";
 import { Disk } from "./member.ts";
@@ -153,6 +153,14 @@ export class LeaseAttack {
     machine.node.tick();
     if (this.#rng.below(4) === 0) {
       this.#send(machine, signsOfLife(machine.node.status()));
+    }
+    if (this.#rng.below(16) === 0) {
+      // Whatever of a large message is still on its way, also from a member that is gone.
+      const { id } = must(this.#machines[this.#rng.below(this.#machines.length)]);
+      const sign = id === machine.id ? undefined : signOfLifeFrom(id, machine.node.status());
+      if (sign !== undefined) {
+        machine.node.step(sign);
+      }
     }
     this.leases += this.#readsAlone(machine) ? 1 : 0;
     this.#within(machine, tickMs / machine.rate, () => this.#tick(machine));

@@ -5,7 +5,7 @@
 
 import { assert, must, SeededRng, utf8 } from "../../src/base/index.ts";
 import type { LogIndex, MemberId } from "../../src/base/index.ts";
-import { signsOfLife } from "../../src/node/loop/keep-alive.ts";
+import { signOfLifeFrom, signsOfLife } from "../../src/node/loop/keep-alive.ts";
 import { bootstrapState, joinState } from "../../src/raft/index.ts";
 import type { ConfChangeStep, Message } from "../../src/raft/index.ts";
 import { Ledger } from "./ledger.ts";
@@ -182,11 +182,22 @@ export class RandomCluster {
         member.node.tick();
       }
     } else if (roll < 910) {
-      this.#queue.push(...(member.isDown ? [] : signsOfLife(member.node.status())));
+      this.#keepAlive(member);
     } else if (roll < 980) {
       this.#clients(member);
     } else {
       this.#fault(member);
+    }
+  }
+
+  #keepAlive(member: Member): void {
+    if (!member.isDown) {
+      const status = member.node.status();
+      this.#queue.push(...signsOfLife(status));
+      const sign = signOfLifeFrom(this.#pick(this.#members).id, status);
+      if (sign !== undefined && sign.from !== sign.to) {
+        this.#hand(sign);
+      }
     }
   }
 

@@ -1,20 +1,29 @@
-// Keeps the leadership in place while a long command is applied.
+// Keeps the leadership in place while a long command is applied, or a large one is sent.
 //
-// The loop stands still meanwhile, so no heartbeat is sent or answered. An election would help
-// nobody: every member has to apply the same command. So the command calls `onWork` now and then,
-// and the member says from there that it is alive. A leader's heartbeat also tells what is
+// The loop stands still while it applies, so no heartbeat is sent or answered. An election would
+// help nobody: every member has to apply the same command. So the command calls `onWork` now and
+// then, and the member says from there that it is alive. A leader's heartbeat also tells what is
 // committed, so that the followers apply the command at the same time, and not after it.
-//
 // Long reads do not call it: another leader would serve the clients of the other members sooner.
+//
+// On a slow link heartbeats and their answers wait behind a large message. Its bytes stand for them
+// as they arrive.
 
-import type { Clock, LogIndex } from "../../base/index.ts";
+import type { Clock, LogIndex, MemberId } from "../../base/index.ts";
 import { noMember } from "../../base/index.ts";
 import type { Message, RaftStatus } from "../../raft/index.ts";
 
+export type KeptStatus = Pick<
+  RaftStatus,
+  "self" | "role" | "term" | "leader" | "commit" | "progress"
+>;
+
 export interface KeptMember {
-  status(): Pick<RaftStatus, "self" | "role" | "term" | "leader" | "commit" | "progress">;
+  status(): KeptStatus;
   /** Without waiting for the end of the turn. */
   sendAtOnce(messages: readonly Message[]): void;
+  /** As if it had come. */
+  step(message: Message): void;
 }
 
 export class KeepAlive {
@@ -22,6 +31,8 @@ export class KeepAlive {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #silenceMsMax: number;
   #spokeMs: number;
+  /** Whose bytes have stood for a message since the last tick. */
+  readonly #heard = new Set<MemberId>();
 
   constructor(member: KeptMember, clock: Pick<Clock, "monotonicMs">, heartbeatIntervalMs: number) {
     this.#member = member;
@@ -33,6 +44,18 @@ export class KeepAlive {
   /** The loop is running. */
   tick(): void {
     this.#spokeMs = this.#clock.monotonicMs();
+    this.#heard.clear();
+  }
+
+  /** A further part of a large message has come. */
+  onArriving(from: MemberId): void {
+    if (!this.#heard.has(from)) {
+      this.#heard.add(from);
+      const sign = signOfLifeFrom(from, this.#member.status());
+      if (sign !== undefined) {
+        this.#member.step(sign);
+      }
+    }
   }
 
   readonly onWork = (): void => {
@@ -45,7 +68,7 @@ export class KeepAlive {
 }
 
 /** They name no round of reads, so they confirm no read and extend no lease. */
-export function signsOfLife(status: ReturnType<KeptMember["status"]>): Message[] {
+export function signsOfLife(status: KeptStatus): Message[] {
   const { self: from, role, term, leader } = status;
   if (role === "leader") {
     return [...status.progress].map(([to, { match }]) => {
@@ -57,4 +80,15 @@ export function signsOfLife(status: ReturnType<KeptMember["status"]>): Message[]
   return leader === noMember
     ? []
     : [{ kind: "heartbeatResponse", from, to: leader, term, readRound: 0 }];
+}
+
+/** It tells no more than any earlier heartbeat of this term has, or answer to one. */
+export function signOfLifeFrom(from: MemberId, status: KeptStatus): Message | undefined {
+  const { self: to, role, term, leader } = status;
+  if (role === "leader") {
+    return { kind: "heartbeatResponse", from, to, term, readRound: 0 };
+  }
+  return from === leader
+    ? { kind: "heartbeatRequest", from, to, term, commit: 0 as LogIndex, readRound: 0 }
+    : undefined;
 }

@@ -8,6 +8,8 @@ import type { CommandKind, CommandResult } from "../../apply/command.ts";
 
 /** A command without an answer may be lost after this, milliseconds. */
 const patienceMs = 1_000;
+/** A large command may still be on its way, and a second copy would hold up all else. */
+const slowLinkBytesPerMs = 2_500;
 
 /** Told of parts of a command while others are still to be executed. */
 export type OnPart = (result: CommandResult) => void;
@@ -150,8 +152,9 @@ export class Proposals {
         return false;
       }
       const isOverdue = overdueAtMs > 0 && (isSilent || sequence < this.#answered);
+      const waitMs = patienceMs + Math.floor(waiter.command.length / slowLinkBytesPerMs);
       waiter.overdueAtMs =
-        nowMs + (overdueAtMs === 0 ? patienceMs : Math.max(patienceMs, (deadlineMs - nowMs) / 2));
+        nowMs + (overdueAtMs === 0 ? waitMs : Math.max(waitMs, (deadlineMs - nowMs) / 2));
       return isOverdue;
     });
   }

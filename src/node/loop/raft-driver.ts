@@ -76,7 +76,8 @@ export class RaftDriver {
         hooks.flush();
       }
     };
-    this.keepAlive = new KeepAlive({ status: member.status, sendAtOnce }, clock, tickMs);
+    const step = (message: Message): void => this.step(message);
+    this.keepAlive = new KeepAlive({ status: member.status, sendAtOnce, step }, clock, tickMs);
   }
 
   /** For reading only (status); changes go through this class. */

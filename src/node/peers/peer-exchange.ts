@@ -35,6 +35,8 @@ export type PeerIntroductions = Pick<
 
 export interface PeerExchangeNode {
   step(message: Message): void;
+  /** A part of a large message has come. */
+  arriving(from: MemberId): void;
   unreachable(to: MemberId): void;
   /** Whether so many bytes of forwarded proposals would be taken. */
   hasRoomFor(bytes: number): boolean;
@@ -148,6 +150,10 @@ export class PeerExchange implements PeerHandlers {
     } else {
       this.#node.step(message);
     }
+  }
+
+  onPartOfFrame(from: MemberId): void {
+    this.#node.arriving(from);
   }
 
   onRequest(_from: MemberId, kind: number, body: Uint8Array): Promise<Uint8Array> {
