@@ -4,7 +4,7 @@ import { type Caller, type Clock, greatestOf, system } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
 import type { LargeReplies } from "../port/index.ts";
 import { GatheredWrites } from "../requests/index.ts";
-import { commonDatabase, hashOf, type DataReader, KeySpace, KnownPlaces } from "../types/index.ts";
+import { commonDatabase, type DataReader, hashOf, KeySpace, KnownPlaces } from "../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../wire/index.ts";
 import { makeCasSeparation } from "./cas-separation.ts";
 import { isRead, needsWrite, read } from "./commands/execution.ts";
