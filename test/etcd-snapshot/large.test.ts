@@ -106,9 +106,7 @@ interface Shown {
 /** What the two systems must show alike. */
 async function show(endpoint: string, revision: number): Promise<Shown> {
   const at = `--endpoints=${endpoint}`;
-  // It reads all of a store that has just started, while other tests use the disk and the cores.
-  const hashKv = ["endpoint", "hashkv", `--rev=${revision}`, "--command-timeout=25s"];
-  const json = await printed([at, root, ...hashKv, "-w=json"]);
+  const json = await printed([at, root, "endpoint", "hashkv", `--rev=${revision}`, "-w=json"]);
   const ann = [at, "--user=ann:apple"];
   return {
     hash: /"hash":(\d+),"compact_revision":(\d+)/.exec(json)?.slice(1).join(" at ") ?? json,
