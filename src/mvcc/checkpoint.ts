@@ -93,7 +93,8 @@ export class CheckpointBuilder {
     this.#writesPagesApart = pager.pagesRead - this.#pagesRead >= pagesReadMany;
     this.#pagesRead = pager.pagesRead;
     state.stamp++;
-    if (state.walkNeedsTail) {
+    // The tail is copied, and stored among the engine's rows: too costly for a large value.
+    if (state.walkNeedsTail || history.tail.recordBytes > state.config.blockSizeBytesTarget) {
       history.sealTail(0);
     }
     state.walkNeedsTail = false;

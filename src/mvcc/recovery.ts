@@ -131,8 +131,12 @@ export class Recovery {
     if (end !== this.#meta.revision) {
       throw new CorruptionError(`history ends at revision ${end}, not ${this.#meta.revision}`);
     }
-    if (last !== undefined && !this.#isIndexed(last)) {
-      history.tail = last.reopen(this.#config.blockSizeBytesTarget);
+    const { blockSizeBytesTarget } = this.#config;
+    if (last !== undefined && last.recordBytes > blockSizeBytesTarget) {
+      // As the tail it would be written again with the next event.
+      this.#indexHeld();
+    } else if (last !== undefined && !this.#isIndexed(last)) {
+      history.tail = last.reopen(blockSizeBytesTarget);
     }
     state.pager.revision = state.revision;
     history.appendedBytes = 0;
