@@ -30,7 +30,7 @@ export async function sendSnapshot(
     try {
       await transfer.send(frameKinds.snapshotHeader, header);
       for (;;) {
-        const step = await Promise.race([iterator.next(), transfer.ended]);
+        const step = await transfer.unlessEnded(iterator.next());
         if (step === undefined || step.done === true) {
           break;
         }
@@ -71,16 +71,12 @@ class OutgoingTransfer {
   readonly #watch: StallWatch;
   readonly #signal: AbortSignal;
   readonly #abort: () => void;
-  /** Settles when the receiver has taken the state, or never will. */
-  readonly ended: Promise<undefined>;
+  /** Once the receiver has taken the state, or never will. */
   #verdict: PeerError | "taken" | undefined;
   #wake: () => void = () => undefined;
 
   constructor(context: LinkContext, open: OpenSocket, signal: AbortSignal) {
     this.#signal = signal;
-    this.ended = new Promise((resolve) => {
-      this.#wake = () => resolve(undefined);
-    });
     this.#frames = new FrameSocket(open.socket, open.received, {
       onFrame: (kind, body) => this.#onFrame(kind, body),
       onReceived: () => this.#watch.moved(),
@@ -103,11 +99,25 @@ class OutgoingTransfer {
     this.#frames.begin();
   }
 
+  /**
+   * What `work` brings; undefined as soon as the transfer has ended. A race with one promise for
+   * the end would keep each result in memory until then: the whole state.
+   */
+  unlessEnded<T>(work: Promise<T>): Promise<T | undefined> {
+    return new Promise((resolve, reject) => {
+      work.then(resolve, reject);
+      this.#wake = () => resolve(undefined);
+      if (this.#verdict !== undefined) {
+        this.#wake();
+      }
+    });
+  }
+
   /** Resolves when the frame has left, so that no more than one waits here. */
   async send(kind: FrameKind, body: Uint8Array): Promise<void> {
     this.#check();
     this.#frames.send(frameHead(kind), [body], false);
-    await Promise.race([this.#frames.drained(), this.ended]);
+    await this.unlessEnded(this.#frames.drained());
     this.#check();
   }
 
@@ -115,7 +125,7 @@ class OutgoingTransfer {
   async finish(): Promise<void> {
     this.#check();
     this.#frames.send(frameHead(frameKinds.snapshotEnd), [], false);
-    await this.ended;
+    await this.unlessEnded(new Promise(() => undefined));
     this.#check();
   }
 

@@ -1,3 +1,5 @@
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/index.ts";
 import type { MemberId } from "../../src/base/index.ts";
@@ -79,6 +81,31 @@ describe("a state transfer", () => {
     expect(from.ended).toBe(true);
     expect(a.counts.snapshotSent).toBe(1);
     expect(b.counts.snapshotReceived).toBe(1);
+  });
+
+  test("does not keep the chunks that have left in memory", async () => {
+    setFlagsFromString("--expose-gc");
+    const collect = runInNewContext("gc") as () => void;
+    const [a, b] = await pair(async (_from, _head, chunks) => {
+      for await (const _ of chunks) {
+        // Only the sender is looked at.
+      }
+    });
+    const sent: WeakRef<Uint8Array>[] = [];
+    let kept = Number.NaN;
+    async function* chunks(): AsyncGenerator<Uint8Array> {
+      while (sent.length < 200) {
+        const chunk = new Uint8Array(100_000);
+        sent.push(new WeakRef(chunk));
+        yield chunk;
+      }
+      // A weak reference holds on until the end of the turn in which it was made.
+      await new Promise((resolve) => setImmediate(resolve));
+      collect();
+      kept = sent.filter((chunk) => chunk.deref() !== undefined).length;
+    }
+    await a.network.sendSnapshot(b.id, header, chunks());
+    expect(kept).toBeLessThan(10);
   });
 
   test("waits for a slow receiver, while messages pass", async () => {
