@@ -43,3 +43,10 @@ export interface SnapshotMeta {
   readonly term: Term;
   readonly conf: ConfState;
 }
+
+/** A part of a log: entries that follow each other, and the position of the one before them. */
+export interface LogSlice {
+  readonly previousIndex: LogIndex;
+  readonly previousTerm: Term;
+  readonly entries: readonly Entry[];
+}

@@ -49,6 +49,8 @@ export interface RaftConfig {
   readonly uncommittedBytesMax?: number | undefined;
   /** Entry bytes in one `Ready.committed`; a single larger entry goes alone. */
   readonly committedBytesMax?: number | undefined;
+  /** Bytes of entries that wait to be applied, beyond which a follower acknowledges no more. */
+  readonly unappliedBytesMax?: number | undefined;
 }
 
 /** RaftConfig with the defaults filled in. */
@@ -60,6 +62,7 @@ export interface RaftLimits {
   readonly inflightBytesMax: number;
   readonly uncommittedBytesMax: number;
   readonly committedBytesMax: number;
+  readonly unappliedBytesMax: number;
 }
 
 export const raftLimitsDefault: RaftLimits = {
@@ -70,6 +73,7 @@ export const raftLimitsDefault: RaftLimits = {
   inflightBytesMax: 16 * 1024 * 1024,
   uncommittedBytesMax: 64 * 1024 * 1024,
   committedBytesMax: 4 * 1024 * 1024,
+  unappliedBytesMax: 32 * 1024 * 1024,
 };
 
 /** Reads from other members that a leader holds at once; more are dropped (they ask again). */
@@ -88,6 +92,7 @@ export function resolveLimits(config: RaftConfig): RaftLimits {
     inflightBytesMax: config.inflightBytesMax ?? d.inflightBytesMax,
     uncommittedBytesMax: config.uncommittedBytesMax ?? d.uncommittedBytesMax,
     committedBytesMax: config.committedBytesMax ?? d.committedBytesMax,
+    unappliedBytesMax: config.unappliedBytesMax ?? d.unappliedBytesMax,
   };
   for (const value of Object.values(limits) as number[]) {
     assert(Number.isSafeInteger(value) && value > 0, () => `raft limit out of range: ${value}`);

@@ -91,14 +91,11 @@ export class FollowerRole {
   }
 
   #onAppend(message: AppendRequest): void {
-    const core = this.#core;
-    const { log } = core;
-    const { previousIndex, previousTerm, entries, quiet } = message;
+    const { log } = this.#core;
+    const { previousIndex, previousTerm, entries } = message;
     if (previousIndex < log.commit) {
       // Late or doubled: what is committed here is the leader's as well, and needs no look.
-      if (!quiet) {
-        core.persistence.acknowledge(core, message.from, log.commit);
-      }
+      this.#acknowledge(message, log.commit);
       return;
     }
     if (log.termAt(previousIndex) !== previousTerm) {
@@ -109,8 +106,19 @@ export class FollowerRole {
     // Only up to the last entry of this message are the logs known to agree.
     const last = (previousIndex + entries.length) as LogIndex;
     log.commitTo(Math.min(message.commit, last) as LogIndex);
-    if (!quiet) {
-      core.persistence.acknowledge(core, message.from, last);
+    this.#acknowledge(message, last);
+  }
+
+  /**
+   * Entries can be written faster than applied, and wait in memory meanwhile. Without an answer the
+   * leader stops at the end of its window, and asks again with each heartbeat.
+   */
+  #acknowledge({ from, quiet }: AppendRequest, index: LogIndex): void {
+    const core = this.#core;
+    const { log } = core;
+    const isFull = log.unappliedBytes > core.limits.unappliedBytesMax && log.applied < log.commit;
+    if (!quiet && !isFull) {
+      core.persistence.acknowledge(core, from, index);
     }
   }
 

@@ -12,9 +12,9 @@
 // The sources are "In Search of an Understandable Consensus Algorithm" (Ongaro, Ousterhout 2014),
 // called the paper, and Ongaro's dissertation (2014):
 //
-//   leader election, log replication, commitment    paper 5.1 - 5.4          node, candidate,
+//   leader election, log replication, commitment    paper 5.1 - 5.4          voter, candidate,
 //                                                                            follower, leader
-//   pre-vote; votes ignored while a leader is heard dissertation 9.6, 4.2.3  node, candidate
+//   pre-vote; votes ignored while a leader is heard dissertation 9.6, 4.2.3  voter, candidate
 //   check-quorum: a leader nobody hears steps down  dissertation 6.2         leader, tracker
 //   leadership transfer                             dissertation 3.10        leader
 //   pipelining, flow control                        dissertation 10.2.1      replication, progress
@@ -77,14 +77,13 @@
 //
 // THE LOG AND THE DISK
 //
-// All entries since the last compaction are in memory. The disk is written, but read only after a
-// restart. `compactTo` sets which entries are kept for members that lag; a member that needs older
-// ones gets a snapshot.
+// All entries since the last compaction are in memory. `compactTo` sets which entries are kept for
+// members that lag; for a member that needs older ones the core asks for a snapshot.
 //
 // Sending a snapshot: the core keeps none. Its `snapshotRequest` contains the applied position of
 // that moment. The caller replaces this by the position of the view that it sends, which must not
 // be earlier. In the end it always calls `reportSnapshot`, or the core sends nothing more to that
-// member.
+// member. A caller that still has the older entries on its disk may answer with `supplyEntries`.
 //
 // Receiving a snapshot: the caller steps the message in when the data is complete.
 // `persist.snapshot` then says "install it as a part of this write", which waits while entries are
@@ -106,7 +105,8 @@
 //
 // - Up to a few dozen members, since quorums are counted by walking all of them.
 // - Proposals are refused beyond `uncommittedBytesMax`. Appends to a member wait beyond
-//   `inflightMessagesMax` or `inflightBytesMax`.
+//   `inflightMessagesMax` or `inflightBytesMax`, and while it has more than `unappliedBytesMax` to
+//   apply.
 // - Reads of other members are limited (config.ts); the caller limits its own.
 // - A member that is removed while it is away does not learn this from the core.
 //

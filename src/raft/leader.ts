@@ -2,7 +2,7 @@
 // leadership.
 
 import { assert, emptyBytes, noMember } from "../base/index.ts";
-import type { Entry, LogIndex, MemberId } from "../base/index.ts";
+import type { Entry, LogIndex, LogSlice, MemberId } from "../base/index.ts";
 import { changeConf, isVoter } from "./confchange.ts";
 import type { CoreState, Transitions } from "./core-state.ts";
 import type { AppendResponse, HeartbeatResponse, Message, ReadIndexRequest } from "./message.ts";
@@ -53,8 +53,7 @@ export class LeaderRole {
     return this.#transferee;
   }
 
-  /** Whether `flush` would produce something. */
-  /** Without `tellCommit` a new commit index waits for entries to go along with. */
+  /** Whether `flush` would produce something; without `tellCommit`, more than a commit index. */
   hasWork(tellCommit: boolean): boolean {
     return (
       (this.#isFlushDue(tellCommit) && this.tracker.others.length > 0) ||
@@ -266,6 +265,14 @@ export class LeaderRole {
     progress.becomeProbe();
     // Wait for its acknowledgement or a heartbeat's answer rather than ask at once.
     progress.probeSent = true;
+  }
+
+  supplyEntries(to: MemberId, slice: LogSlice): void {
+    const progress = this.tracker.get(to);
+    if (progress?.state === "snapshot") {
+      this.#replication.supply(progress, slice);
+      this.#flushDue = true;
+    }
   }
 
   reportUnreachable(to: MemberId): void {

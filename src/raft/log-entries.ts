@@ -78,6 +78,7 @@ export class LogEntries {
   #settledTo: number;
   #settledBytes = 0;
   #sizeBytes = 0;
+  #unsettledBytes = 0;
 
   constructor(base: number) {
     this.#base = base;
@@ -98,10 +99,17 @@ export class LogEntries {
     return this.#sizeBytes;
   }
 
+  /** The same of those that are not settled. */
+  get unsettledBytes(): number {
+    return this.#unsettledBytes;
+  }
+
   /** Adds the entry after the last. */
   push(entry: Entry): void {
     this.#recent.push(entry);
-    this.#sizeBytes += entry.data.length + entryOverheadBytes;
+    const bytes = entry.data.length + entryOverheadBytes;
+    this.#sizeBytes += bytes;
+    this.#unsettledBytes += bytes;
   }
 
   /** Undefined for an index that is not here. */
@@ -149,7 +157,9 @@ export class LogEntries {
     if (index <= this.#settledTo) {
       return;
     }
-    this.#settledBytes += this.dataBytes(this.#settledTo + 1, index);
+    const bytes = this.dataBytes(this.#settledTo + 1, index);
+    this.#settledBytes += bytes;
+    this.#unsettledBytes -= bytes + (index - this.#settledTo) * entryOverheadBytes;
     this.#settledTo = index;
     while (this.#settledBytes >= packBytes) {
       this.#pack();
@@ -179,7 +189,9 @@ export class LogEntries {
 
   /** Forgets the entries from `index` on; none of them is settled. */
   cutFrom(index: number): void {
-    this.#sizeBytes -= this.#weight(index, this.last);
+    const bytes = this.#weight(index, this.last);
+    this.#sizeBytes -= bytes;
+    this.#unsettledBytes -= bytes;
     this.#recent.length = index - this.#packedTo - 1;
   }
 

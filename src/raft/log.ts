@@ -5,7 +5,7 @@
 //
 // Rules: indexes are contiguous, and terms never decrease. An entry at or below `commit` is never
 // replaced. Each entry is handed out for applying once, in order, when it is committed and durable
-// here. Entries are read only from here; the disk is read only after a restart.
+// here.
 
 import { assert, must } from "../base/index.ts";
 import type { Entry, EntryKind, LogIndex, SnapshotMeta, Term } from "../base/index.ts";
@@ -91,6 +91,10 @@ export class RaftLog {
   /** What the entries here weigh, with their overhead. */
   get sizeBytes(): number {
     return this.#entries.sizeBytes;
+  }
+  /** The same of those that are not applied. */
+  get unappliedBytes(): number {
+    return this.#entries.unsettledBytes;
   }
   /** Entries are waiting for a write. */
   get hasUnsaved(): boolean {

@@ -1,8 +1,8 @@
-// The core: turns every input into a change of state and a list of work. Terms and votes are
-// handled here for all roles; everything else is up to the current role.
+// The core: turns every input into a change of state and a list of work. Terms are handled here
+// for all roles, and votes in voter.ts; everything else is up to the current role.
 
-import { assert, must, noMember } from "../base/index.ts";
-import type { ConfState, Entry, LogIndex, MemberId, Term } from "../base/index.ts";
+import { assert, noMember } from "../base/index.ts";
+import type { ConfState, Entry, LogIndex, LogSlice, MemberId, Term } from "../base/index.ts";
 import { CandidateRole } from "./candidate.ts";
 import { changeConf, membersOf } from "./confchange.ts";
 import type { RaftConfig } from "./config.ts";
@@ -11,7 +11,7 @@ import type { Transitions } from "./core-state.ts";
 import { FollowerRole } from "./follower.ts";
 import { LeaderRole } from "./leader.ts";
 import type { ClockReading } from "./read-lease.ts";
-import type { Message, VoteRequest, VoteResponse } from "./message.ts";
+import type { Message, VoteResponse } from "./message.ts";
 import type {
   ConfChange,
   ProposeOutcome,
@@ -22,6 +22,7 @@ import type {
 } from "./ready.ts";
 import { statusOf } from "./status.ts";
 import { isFromLeader, isValidMessage } from "./validate.ts";
+import { onVoteRequest } from "./voter.ts";
 
 type RoleState = FollowerRole | CandidateRole | LeaderRole;
 
@@ -98,7 +99,7 @@ export class RaftNode implements RaftCore {
     }
     switch (message.kind) {
       case "voteRequest":
-        this.#onVoteRequest(message);
+        onVoteRequest(core, this.#transitions, message);
         return;
       case "proposeForward":
       case "transferForward":
@@ -280,6 +281,12 @@ export class RaftNode implements RaftCore {
     }
   }
 
+  supplyEntries(to: MemberId, slice: LogSlice): void {
+    if (this.#role.kind === "leader") {
+      this.#role.supplyEntries(to, slice);
+    }
+  }
+
   reportUnreachable(to: MemberId): void {
     if (this.#role.kind === "leader") {
       this.#role.reportUnreachable(to);
@@ -293,60 +300,6 @@ export class RaftNode implements RaftCore {
 
   counters(): RaftCounters {
     return { ...this.#core.counters };
-  }
-
-  /** Judges both kinds of vote request, whatever the role. */
-  #onVoteRequest(message: VoteRequest): void {
-    const core = this.#core;
-    // Whoever hears a leader keeps it (dissertation 4.2.3), unless that leader asked for this.
-    const isKept = core.keepsLeader && !message.transfer;
-    if (message.term > core.term && isKept) {
-      core.counters.messagesIgnored++;
-      return;
-    }
-    const upToDate =
-      message.lastTerm > core.log.lastTerm ||
-      (message.lastTerm === core.log.lastTerm && message.lastIndex >= core.log.lastIndex);
-    if (message.preVote) {
-      const granted = message.term > core.term && upToDate;
-      if (message.term > core.term && !upToDate && core.leader !== noMember) {
-        // Both miss the leader, and of the two only this one can win: it stands at its next tick.
-        core.electionTimeout = core.limits.electionTicks;
-      }
-      this.#answerVote(message, granted, granted ? message.term : core.term);
-      return;
-    }
-    if (message.term > core.term) {
-      this.#becomeFollower(message.term, noMember);
-    }
-    const isFree = core.vote === noMember && core.leader === noMember && !isKept;
-    const free = core.vote === message.from || isFree;
-    const granted = message.term === core.term && free && upToDate;
-    if (granted) {
-      core.vote = message.from;
-      core.electionElapsed = 0;
-    }
-    this.#answerVote(message, granted, core.term);
-  }
-
-  #answerVote(message: VoteRequest, granted: boolean, term: Term): void {
-    const core = this.#core;
-    const response: Message = {
-      kind: "voteResponse",
-      from: core.self,
-      to: message.from,
-      term,
-      preVote: message.preVote,
-      granted,
-      commit: core.log.commit,
-      commitTerm: must(core.log.termAt(core.log.commit)),
-    };
-    // Only a vote given is a promise, and waits for the disk.
-    if (granted && !message.preVote) {
-      core.persistence.sendAfter(response);
-    } else {
-      core.sendNow.push(response);
-    }
   }
 
   /** What is committed is so for all and for ever, whatever the term of the answer that says it. */

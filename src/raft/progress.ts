@@ -4,13 +4,13 @@
 //              answer or for that to a heartbeat
 //   replicate  the logs agree: appends are sent one after the other, within the inflight window
 //   snapshot   the member is too far behind for the log: nothing is sent until the snapshot is
-//              reported or acknowledged
+//              reported or acknowledged, or older entries are supplied in its place
 //
 // Rules: match < next, and match never decreases. In replicate, the entries from match + 1 to next
 // - 1 are on their way.
 
 import { assert } from "../base/index.ts";
-import type { LogIndex, MemberId } from "../base/index.ts";
+import type { LogIndex, LogSlice, MemberId } from "../base/index.ts";
 import type { RaftLimits } from "./config.ts";
 import { Inflights } from "./inflights.ts";
 import type { ClockReading } from "./read-lease.ts";
@@ -28,6 +28,8 @@ export class Progress {
   next: LogIndex;
   /** In snapshot state: the least index that the snapshot brings. */
   snapshotIndex = 0 as LogIndex;
+  /** Entries that it needs and that the log has dropped. */
+  supplied: LogSlice | undefined;
   /** Ticks since it was last heard; a new one gets the benefit of the doubt. */
   silentTicks = 0;
   /** In probe state: an append is out, wait. */
@@ -69,6 +71,13 @@ export class Progress {
   becomeSnapshot(index: LogIndex): void {
     this.#enter("snapshot");
     this.snapshotIndex = index;
+    this.supplied = undefined;
+  }
+
+  /** Goes on where it stood before the snapshot state. */
+  resume(supplied: LogSlice): void {
+    this.#enter(this.next === this.match + 1 ? "replicate" : "probe");
+    this.supplied = supplied;
   }
 
   /** Whether entries may be sent now. */

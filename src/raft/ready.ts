@@ -6,6 +6,7 @@ import type {
   Entry,
   HardState,
   LogIndex,
+  LogSlice,
   MemberId,
   SnapshotMeta,
   Term,
@@ -192,6 +193,11 @@ export interface RaftCore {
   wantsSnapshot(index: LogIndex): boolean;
   /** The snapshot for `to` was delivered whole, or failed: resume probing. */
   reportSnapshot(to: MemberId, delivered: boolean): void;
+  /**
+   * Answers a snapshot request with entries that the core has dropped, and that begin at the
+   * member's `next`. It asks again when the member has them.
+   */
+  supplyEntries(to: MemberId, slice: LogSlice): void;
   /** The link to `to` broke: replication falls back to probing. */
   reportUnreachable(to: MemberId): void;
   status(): RaftStatus;

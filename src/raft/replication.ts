@@ -1,8 +1,8 @@
 // How a leader sends its log to the other members. Proposals only collect; at the next `Ready`
 // each member gets one append with all of them, so batches form without a delay.
 
-import { must } from "../base/index.ts";
-import type { Entry, LogIndex, SnapshotMeta } from "../base/index.ts";
+import { assert, must } from "../base/index.ts";
+import type { Entry, LogIndex, LogSlice, SnapshotMeta, Term } from "../base/index.ts";
 import type { CoreState } from "./core-state.ts";
 import type { Progress } from "./progress.ts";
 import type { Tracker } from "./tracker.ts";
@@ -45,6 +45,15 @@ export class Replication {
     }
   }
 
+  /** Takes entries for a member that waits for a snapshot. */
+  supply(progress: Progress, slice: LogSlice): void {
+    const { previousIndex, entries } = slice;
+    // Others might have been replaced since they were read.
+    const areDropped = previousIndex + entries.length < this.#core.log.firstIndex;
+    assert(entries.length > 0 && areDropped, "only entries that were dropped are supplied");
+    progress.resume(slice);
+  }
+
   /** True when an append with entries left and another may follow. */
   #sendOne(progress: Progress, allowEmpty: boolean): boolean {
     if (progress.state === "snapshot" || (progress.state === "probe" && progress.probeSent)) {
@@ -52,13 +61,18 @@ export class Replication {
     }
     const core = this.#core;
     const previousIndex = (progress.next - 1) as LogIndex;
-    const previousTerm = core.log.termAt(previousIndex);
+    let previousTerm = core.log.termAt(previousIndex);
+    if (previousTerm === undefined) {
+      previousTerm = suppliedTermAt(progress, previousIndex);
+    } else {
+      progress.supplied = undefined;
+    }
     if (previousTerm === undefined) {
       this.#sendSnapshot(progress);
       return false;
     }
     // A full window still lets an empty append through: its answer tells whether all was lost.
-    const { entries, bytes } = progress.paused ? emptyBatch : this.#read(progress.next);
+    const { entries, bytes } = progress.paused ? emptyBatch : this.#read(progress);
     if (entries.length === 0 && !allowEmpty) {
       return false;
     }
@@ -79,7 +93,10 @@ export class Replication {
     return entries.length > 0 && !progress.paused;
   }
 
-  #read(from: LogIndex): Batch {
+  #read({ next: from, supplied }: Progress): Batch {
+    if (supplied !== undefined) {
+      return batchOf(supplied, from, this.#core.limits.messageSizeBytesMax);
+    }
     if (this.#lastBatch !== undefined && this.#lastFrom === from) {
       return this.#lastBatch;
     }
@@ -109,6 +126,30 @@ export class Replication {
       snapshot,
     });
   }
+}
+
+/** Undefined outside of what was supplied, and when the member has acknowledged all of that. */
+function suppliedTermAt({ supplied, match }: Progress, index: LogIndex): Term | undefined {
+  if (supplied === undefined || match >= supplied.previousIndex + supplied.entries.length) {
+    return undefined;
+  }
+  const { previousIndex, previousTerm, entries } = supplied;
+  return index === previousIndex ? previousTerm : entries[index - previousIndex - 1]?.term;
+}
+
+/** Entries from `from` on: up to `bytesMax` of data, but at least one if there is any. */
+function batchOf({ previousIndex, entries }: LogSlice, from: LogIndex, bytesMax: number): Batch {
+  const first = from - previousIndex - 1;
+  let end = first;
+  let bytes = 0;
+  for (; end < entries.length; end++) {
+    const { length } = (entries[end] as Entry).data;
+    if (end > first && bytes + length > bytesMax) {
+      break;
+    }
+    bytes += length;
+  }
+  return { entries: entries.slice(first, end), bytes };
 }
 
 /** Where the applied state stands: what a snapshot of it would be, at the least. */

@@ -7,6 +7,7 @@ import type {
   Entry,
   HardState,
   LogIndex,
+  LogSlice,
   MemberId,
   Rng,
   SnapshotMeta,
@@ -38,6 +39,8 @@ export class Disk {
   hardState: HardState;
   snapshot: SnapshotMeta | undefined;
   entries: Entry[];
+  /** Those before them, back to the last snapshot that was received. */
+  dropped: Entry[] = [];
   /** The state as of its last checkpoint. */
   state: StateImage;
   /** How many writes it has taken. */
@@ -67,6 +70,7 @@ export class Disk {
     if (persist.snapshot !== undefined) {
       this.snapshot = persist.snapshot;
       this.entries = [];
+      this.dropped = [];
       this.state = must(image, "a snapshot is written with its state");
     }
     const first = persist.entries[0];
@@ -97,6 +101,7 @@ export class Disk {
       return;
     }
     const last = must(this.entries[count - 1]);
+    this.dropped.push(...this.entries.slice(0, count));
     this.entries = this.entries.slice(count);
     this.snapshot = { index: last.index, term: last.term, conf: this.state.conf };
   }
@@ -226,6 +231,16 @@ export class Member {
     this.disk.state = this.state;
     this.disk.compact(keepFrom);
     this.node.compactTo(keepFrom);
+  }
+
+  /** Up to `count` of the dropped entries that `to` needs next, if this member leads. */
+  droppedFor(to: MemberId, count: number): LogSlice | undefined {
+    const next = this.node.status().progress.get(to)?.next ?? 0;
+    const at = this.disk.dropped.findIndex(({ index }) => index === next - 1);
+    const [previous, ...entries] = at < 0 ? [] : this.disk.dropped.slice(at, at + 1 + count);
+    return previous === undefined || entries.length === 0
+      ? undefined
+      : { previousIndex: previous.index, previousTerm: previous.term, entries };
   }
 
   /** Steps a message in; `image` is the state that came with a snapshot. */

@@ -19,6 +19,7 @@ export interface Happened {
   reads: number;
   readsDropped: number;
   snapshots: number;
+  supplies: number;
   confChanges: number;
   crashes: number;
   lostWrites: number;
@@ -36,6 +37,7 @@ export class RandomCluster {
     reads: 0,
     readsDropped: 0,
     snapshots: 0,
+    supplies: 0,
     confChanges: 0,
     crashes: 0,
     lostWrites: 0,
@@ -65,6 +67,7 @@ export class RandomCluster {
       inflightBytesMax: this.#pick([4, 1000]),
       committedBytesMax: this.#pick([1, 8, 1000]),
       uncommittedBytesMax: this.#pick([10, 1000]),
+      unappliedBytesMax: this.#pick([1, 100, 100_000]),
     };
     const founders = Array.from(
       { length: this.#pick([1, 2, 3, 3, 3, 5]) },
@@ -335,7 +338,24 @@ export class RandomCluster {
     }
   }
 
+  /** Now and then a request for a snapshot is answered with entries, as late as a message comes. */
+  #supply({ kind, from, to }: Message): boolean {
+    const leader = this.#members.find((member) => member.id === from);
+    if (kind !== "snapshotRequest" || leader === undefined || leader.isDown || this.#chance(3)) {
+      return false;
+    }
+    const slice = leader.droppedFor(to, this.#pick([1, 3, 100]));
+    if (slice !== undefined) {
+      this.happened.supplies++;
+      leader.node.supplyEntries(to, slice);
+    }
+    return slice !== undefined;
+  }
+
   #hand(message: Message): void {
+    if (this.#supply(message)) {
+      return;
+    }
     const to = this.#members.find((member) => member.id === message.to);
     if (to === undefined || to.isDown || this.#cutLinks.has(`${message.from}>${message.to}`)) {
       this.#lose(message);

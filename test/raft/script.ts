@@ -20,6 +20,7 @@
 //   lazy ID | apply ID [COUNT]      what ID is handed waits; some of it is applied
 //   crash ID [torn] | restart ID    torn: the write that is out is lost
 //   compact ID KEEP-FROM | unreachable ID TO
+//   supply ID TO COUNT              so many dropped entries in place of the snapshot that waits
 //   status [ID] | log ID | disk ID | conf ID | progress ID | state ID
 
 import { assert, must, utf8 } from "../../src/base/index.ts";
@@ -156,6 +157,11 @@ class ScriptRun {
       this.#member(id).restart(this.#rng(memberId(id)));
     },
     compact: ([id, keepFrom]) => this.#member(id).compact(Number(keepFrom) as LogIndex),
+    supply: ([id, to, count]) => {
+      const member = this.#member(id);
+      this.#queue = this.#queue.filter((message) => message.kind !== "snapshotRequest");
+      member.node.supplyEntries(memberId(to), must(member.droppedFor(memberId(to), Number(count))));
+    },
     unreachable: ([id, to]) => this.#member(id).node.reportUnreachable(memberId(to)),
     status: ([id]) => this.#status(id),
     log: ([id]) => this.#log(this.#member(id)),

@@ -27,14 +27,14 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "vote-before-durable",
     bug: "a vote is answered before it is on disk",
-    file: "src/raft/node.ts",
-    find: "if (granted && !message.preVote) {\n      core.persistence.sendAfter(response);",
-    replace: "if (granted && message.term < 0) {\n      core.persistence.sendAfter(response);",
+    file: "src/raft/voter.ts",
+    find: "if (granted && !message.preVote) {\n    core.persistence.sendAfter(response);",
+    replace: "if (granted && message.term < 0) {\n    core.persistence.sendAfter(response);",
   },
   {
     name: "two-votes",
     bug: "a vote is given again in the same term",
-    file: "src/raft/node.ts",
+    file: "src/raft/voter.ts",
     find: "const free = core.vote === message.from ||",
     replace: "const free = message.term > 0 ||",
   },
@@ -101,7 +101,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "no-up-to-date-check",
     bug: "a vote is given to a candidate with a shorter log",
-    file: "src/raft/node.ts",
+    file: "src/raft/voter.ts",
     find: "message.lastTerm > core.log.lastTerm ||",
     replace: "message.lastTerm >= 0 ||",
   },
@@ -119,7 +119,7 @@ export const raftMutants: readonly Mutant[] = [
     find: "if (progress.match < core.log.lastIndex) {",
     replace: "if (progress.match < 0) {",
     also: {
-      file: "src/raft/node.ts",
+      file: "src/raft/voter.ts",
       find: "message.lastTerm > core.log.lastTerm ||",
       replace: "message.transfer || message.lastTerm > core.log.lastTerm ||",
     },
