@@ -12,6 +12,8 @@ import { DataService, type DataServiceParts } from "./state/data-service.ts";
 import { KeyReads } from "./state/key-reads.ts";
 import { DoorExchange } from "./peers/door-exchange.ts";
 import { Introductions } from "./peers/introductions.ts";
+import { LaggingMembers } from "./peers/lagging-members.ts";
+import { SnapshotExchange } from "./peers/snapshot-exchange.ts";
 import { FeatureAgreement } from "./duties/feature-agreement.ts";
 import { newestFeatureLevel } from "../apply/index.ts";
 import { FeatureLevelRecord } from "../wire/index.ts";
@@ -202,6 +204,19 @@ export function makeLeadership(
     transfer: (to: MemberId) => core.driver.transferLeadership(to),
   };
   return new Leadership(node, clock, logger);
+}
+
+export function makeSnapshotExchange(
+  devices: NodeDevices,
+  core: MemberCore,
+  onFatal: (error: unknown) => void,
+): SnapshotExchange {
+  const node = {
+    raft: () => core.driver.raft.status(),
+    stateBytes: () => core.machine.state.stores.sizeInUseBytes,
+  };
+  const lagging = new LaggingMembers(node, devices.disk.wal.archive, devices.logger);
+  return new SnapshotExchange(core, devices, lagging, onFatal);
 }
 
 export function makeSpaceWatch(parts: ServiceParts): SpaceWatch {

@@ -54,6 +54,7 @@ import {
   makeLeases,
   makeMembership,
   makeScrubber,
+  makeSnapshotExchange,
   makeSpaceWatch,
 } from "./member-services.ts";
 import type { ServiceParts } from "./member-services.ts";
@@ -68,7 +69,7 @@ import { CallerWatches } from "./state/caller-watches.ts";
 import type { DataService } from "./state/data-service.ts";
 import type { OpenedState } from "./state/replicated-state.ts";
 import type { Scrubber } from "./duties/scrubber.ts";
-import { SnapshotExchange } from "./peers/snapshot-exchange.ts";
+import type { SnapshotExchange } from "./peers/snapshot-exchange.ts";
 import type { SpaceWatch } from "./duties/space-watch.ts";
 import { timed } from "./duties/work-metrics.ts";
 
@@ -144,7 +145,7 @@ export class QuorateNode implements NodeHandle {
     this.data = makeDataService(config, devices, this.#core, this.#metrics, this);
     this.#catchUp = new CatchUp(this.#core, devices.logger, () => this.#isOver);
     this.#leadership = makeLeadership(config, devices, this.#core);
-    this.#snapshots = new SnapshotExchange(this.#core, devices);
+    this.#snapshots = makeSnapshotExchange(devices, this.#core, this.#fail);
     this.#peers = this.#makePeers();
     this.#hasher = new Hasher(
       this.#core.machine,
@@ -463,6 +464,7 @@ export class QuorateNode implements NodeHandle {
     this.#promotion.tick(nowMs);
     this.#peers.features.tick(this.#core.status.role === "leader");
     this.#peers.tick(nowMs);
+    this.#snapshots.tick();
     this.#core.machine.state.hub.progress(nowMs);
     this.#leadership.watchDisk(this.#core.driver.writeTicks * this.#config.heartbeatIntervalMs);
   }

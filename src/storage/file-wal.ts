@@ -4,10 +4,11 @@
 // when it returns. The next segment is created in the background. Its header is written together
 // with the first batch in it, so changing to the next segment costs nothing.
 
-import { rm } from "node:fs/promises";
+import { rename, rm } from "node:fs/promises";
 import { StorageError, assert } from "../base/index.ts";
 import type { HardState, LogIndex, SnapshotMeta } from "../base/index.ts";
 import { storageFailure, syncDirectory, writeFully } from "./durable-files.ts";
+import { WalArchive } from "./wal-archive.ts";
 import {
   BatchEncoder,
   batchSizeBytes,
@@ -19,6 +20,8 @@ import type { WritePosition } from "./wal-codec.ts";
 import type { Wal, WalBatch, WalIdentity } from "./wal-contract.ts";
 import { hardStateBodyBytes } from "./wal-records.ts";
 import {
+  archiveFilesIn,
+  asidePath,
   closeSegment,
   nextSegmentSizeBytes,
   openSegment,
@@ -57,6 +60,7 @@ const hardStateRecordBytes = recordSizeBytes(hardStateBodyBytes);
 const closedRecordBytes = recordSizeBytes(0);
 
 export class FileWal implements Wal {
+  readonly archive: WalArchive;
   readonly #directory: string;
   readonly #identity: WalIdentity;
   readonly #segmentSizeBytesMax: number;
@@ -77,6 +81,7 @@ export class FileWal implements Wal {
   #writtenBytes = 0;
 
   constructor(state: FileWalState) {
+    this.archive = new WalArchive(state.salt, archiveFilesIn(state.directory));
     this.#directory = state.directory;
     this.#identity = state.identity;
     this.#segmentSizeBytesMax = state.segmentSizeBytesMax;
@@ -94,8 +99,9 @@ export class FileWal implements Wal {
     return this.#serially(async () => {
       const size = batchSizeBytes(batch);
       if (size > 0) {
-        await this.#writeBatch(size, (encoder) => encoder.batch(batch));
+        const start = await this.#writeBatch(size, (encoder) => encoder.batch(batch));
         this.#remember(batch);
+        this.archive.wrote(batch, this.#segmentInUse.sequence, start, this.#position.offset);
       }
     });
   }
@@ -138,6 +144,7 @@ export class FileWal implements Wal {
       await (this.#failure === undefined ? marked : marked.catch(() => undefined));
     } finally {
       await this.#preparing;
+      await this.archive.close();
       await closeSegment(this.#file);
     }
   }
@@ -180,8 +187,14 @@ export class FileWal implements Wal {
     return this.#segments.at(-1) as SegmentInfo;
   }
 
-  /** Durable when it resolves. A batch beyond a segment makes its file grow: slow but right. */
-  async #writeBatch(sizeBytes: number, encode: (encoder: BatchEncoder) => void): Promise<void> {
+  /**
+   * Resolves with where its records begin, when they are durable. A batch beyond a segment makes
+   * its file grow: slow but right.
+   */
+  async #writeBatch(
+    sizeBytes: number,
+    encode: (encoder: BatchEncoder) => void,
+  ): Promise<WritePosition> {
     const { offset } = this.#position;
     if (offset > segmentHeaderBytes && offset + sizeBytes > this.#segmentInUse.sizeBytes) {
       await this.#rollOver();
@@ -191,6 +204,7 @@ export class FileWal implements Wal {
     if (this.#position.offset === 0) {
       this.#encodeHead(encoder);
     }
+    const start = encoder.position;
     encode(encoder);
     const { bytes, next } = encoder.end();
     await writeFully(this.#file, bytes, this.#position.offset);
@@ -199,6 +213,7 @@ export class FileWal implements Wal {
     if (next.offset > this.#segmentInUse.sizeBytes * prepareAtFraction) {
       this.#prepareNext();
     }
+    return start;
   }
 
   /** What opens a segment: its header, and what older segments may take with them when removed. */
@@ -268,7 +283,11 @@ export class FileWal implements Wal {
       if (oldest === undefined || this.#segments.length === 1 || oldest.lastIndex >= keepFrom) {
         return;
       }
-      await rm(segmentPath(this.#directory, oldest.sequence));
+      const { sequence, sizeBytes } = oldest;
+      const path = segmentPath(this.#directory, sequence);
+      await this.archive.retire(sequence, sizeBytes, (isKept) =>
+        isKept ? rename(path, asidePath(this.#directory, sequence)) : rm(path),
+      );
       await syncDirectory(this.#directory);
       this.#segments.shift();
     }

@@ -150,12 +150,14 @@ export class BatchEncoder {
     }
   }
 
+  /** Where the next record goes. */
+  get position(): WritePosition {
+    return { offset: this.#start + this.#size, chain: this.#chain };
+  }
+
   /** The encoded batch, good until the next `begin`, and where the next one goes. */
   end(): { readonly bytes: Uint8Array; readonly next: WritePosition } {
-    return {
-      bytes: this.#buffer.subarray(0, this.#size),
-      next: { offset: this.#start + this.#size, chain: this.#chain },
-    };
+    return { bytes: this.#buffer.subarray(0, this.#size), next: this.position };
   }
 
   #meta(type: RecordType, meta: SnapshotMeta): void {
@@ -269,31 +271,53 @@ export function scanSegment(
   header: SegmentHeader,
   visit: (record: WalRecord) => void,
 ): SegmentEnd {
+  const start = { offset: segmentHeaderBytes, chain: header.previousChain };
+  const { offset, chain, batchAt } = scanRecords(
+    bytes.subarray(segmentHeaderBytes),
+    start,
+    header.salt,
+    visit,
+  );
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  let offset = segmentHeaderBytes;
+  return endAt(bytes, view, { offset, chain }, batchAt, header.salt);
+}
+
+/**
+ * The same for the bytes of a segment from `start` on. Returns where the whole records end, and
+ * where the batch of the last one begins.
+ */
+export function scanRecords(
+  bytes: Uint8Array,
+  start: WritePosition,
+  salt: number,
+  visit: (record: WalRecord) => void,
+): WritePosition & { readonly batchAt: number } {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  let at = 0;
   let batchAt = 0;
-  let chain = header.previousChain;
+  let { chain } = start;
   for (;;) {
-    const bodyBytes = recordAt(bytes, view, offset, header.salt);
+    const offset = start.offset + at;
+    const bodyBytes = recordAt(bytes, view, at, offset, salt);
     if (bodyBytes === undefined) {
       break;
     }
     const next = chainOf(
       chain,
-      view.getUint32(offset),
+      view.getUint32(at),
       bodyBytes,
-      view.getUint32(offset + 8),
-      view.getUint32(offset + 12),
+      view.getUint32(at + 8),
+      view.getUint32(at + 12),
     );
-    if (next !== view.getUint32(offset + 16)) {
+    if (next !== view.getUint32(at + 16)) {
       break;
     }
-    visit(decodeRecord(bytes, view, offset, bodyBytes));
+    visit(decodeRecord(bytes, view, at, offset, bodyBytes));
     chain = next;
-    batchAt = view.getUint32(offset + 8);
-    offset += recordSizeBytes(bodyBytes);
+    batchAt = view.getUint32(at + 8);
+    at += recordSizeBytes(bodyBytes);
   }
-  return endAt(bytes, view, { offset, chain }, batchAt, header.salt);
+  return { offset: start.offset + at, chain, batchAt };
 }
 
 /** Judges a segment whose header is damaged: as `scanSegment` does for a record at offset 0. */
@@ -318,40 +342,42 @@ function endAt(
       continue;
     }
     const batchStart = view.getUint32(at + 8);
-    if (batchStart > position.offset && recordAt(bytes, view, at, salt) !== undefined) {
+    if (batchStart > position.offset && recordAt(bytes, view, at, at, salt) !== undefined) {
       return { kind: "damaged", at: position.offset, provenBy: at };
     }
   }
   return { kind: "torn", position, batchAt, to: last + 1 };
 }
 
-/** Body length of the record at `offset` if its frame and body CRC hold. */
+/** Body length of the record at `at`, `offset` in its segment, if its frame and body CRC hold. */
 function recordAt(
   bytes: Uint8Array,
   view: DataView,
+  at: number,
   offset: number,
   salt: number,
 ): number | undefined {
-  if (offset + recordHeaderBytes > bytes.length || bytes[offset] !== recordMagic) {
+  if (at + recordHeaderBytes > bytes.length || bytes[at] !== recordMagic) {
     return undefined;
   }
-  const bodyBytes = view.getUint32(offset + 4);
-  const bodyAt = offset + recordHeaderBytes;
-  if (bodyBytes > bytes.length - bodyAt || view.getUint32(offset + 8) > offset) {
+  const bodyBytes = view.getUint32(at + 4);
+  const bodyAt = at + recordHeaderBytes;
+  if (bodyBytes > bytes.length - bodyAt || view.getUint32(at + 8) > offset) {
     return undefined;
   }
   const crc = checksum(bytes.subarray(bodyAt, bodyAt + bodyBytes), salt);
-  return crc === view.getUint32(offset + 12) ? bodyBytes : undefined;
+  return crc === view.getUint32(at + 12) ? bodyBytes : undefined;
 }
 
 function decodeRecord(
   bytes: Uint8Array,
   view: DataView,
+  at: number,
   offset: number,
   bodyBytes: number,
 ): WalRecord {
-  const word = view.getUint32(offset);
-  const bodyAt = offset + recordHeaderBytes;
+  const word = view.getUint32(at);
+  const bodyAt = at + recordHeaderBytes;
   try {
     return decodeBody(
       { type: (word >>> 16) & 0xff, entryKind: (word >>> 8) & 0xff },

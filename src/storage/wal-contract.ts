@@ -5,6 +5,7 @@ import type {
   Entry,
   HardState,
   LogIndex,
+  LogSlice,
   MemberId,
   SnapshotMeta,
 } from "../base/index.ts";
@@ -31,7 +32,25 @@ export interface WalRecovered {
   readonly entries: readonly Entry[];
 }
 
+/** Entries for members that need older ones than the leader has in memory. */
+export interface LogArchive {
+  /**
+   * Entries after `index` stay when the log is cut, as long as the disk has room. Those that were
+   * kept before it go; all of them for undefined.
+   */
+  keepAfter(index: LogIndex | undefined): void;
+  /** About what the entries after `index` take; undefined when they are not all here. */
+  bytesAfter(index: LogIndex): number | undefined;
+  /**
+   * Some of the entries after `index`, none beyond `through`; undefined when the first is not here.
+   * Throws StorageError.
+   */
+  readAfter(index: LogIndex, through: LogIndex): Promise<LogSlice | undefined>;
+}
+
 export interface Wal {
+  /** A log in memory has none. */
+  readonly archive?: LogArchive;
   /**
    * Resolves when the batch is durable. One call at a time; a failure is final (StorageError)
    * and the node must stop: a write is never retried (a failed fsync marks its pages clean).

@@ -6,10 +6,18 @@
 // percentile); one large fsync would delay them by 16 ms.
 
 import { constants, close, fstat, open } from "node:fs";
-import { open as openHandle, rm } from "node:fs/promises";
+import { open as openHandle, rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { fileMode, listDirectory, nameDurably, writeFully } from "./durable-files.ts";
+import {
+  errorCode,
+  fileMode,
+  listDirectory,
+  nameDurably,
+  storageFailure,
+  writeFully,
+} from "./durable-files.ts";
+import type { ArchiveFiles } from "./wal-archive.ts";
 
 const openFile = promisify(open);
 const closeFile = promisify(close);
@@ -32,6 +40,54 @@ export function segmentPath(directory: string, sequence: number): string {
   return join(directory, `${sequence.toString(16).padStart(16, "0")}.wal`);
 }
 
+/** Of a segment that has left the log. Every release removes a temporary file when it starts. */
+export function asidePath(directory: string, sequence: number): string {
+  return `${segmentPath(directory, sequence)}.kept${temporarySuffix}`;
+}
+
+export function archiveFilesIn(directory: string): ArchiveFiles {
+  return {
+    read: (sequence, from, to) =>
+      readPart(directory, sequence, from, to).catch((error: unknown) => {
+        throw storageFailure(`reading ${segmentPath(directory, sequence)}`, error);
+      }),
+    remove: (sequence) => rm(asidePath(directory, sequence)),
+    // Where the system does not tell, nothing is kept.
+    freeBytes: () =>
+      statfs(directory).then(
+        ({ bavail, bsize }) => bavail * bsize,
+        () => 0,
+      ),
+  };
+}
+
+async function readPart(
+  directory: string,
+  sequence: number,
+  from: number,
+  to: number,
+): Promise<Uint8Array> {
+  // In this order, since it may be set aside at any moment.
+  const file = await openHandle(segmentPath(directory, sequence)).catch((error: unknown) => {
+    if (errorCode(error) !== "ENOENT") {
+      throw error;
+    }
+    return openHandle(asidePath(directory, sequence));
+  });
+  try {
+    const bytes = new Uint8Array(to - from);
+    let length = 0;
+    for (let isMore = true; isMore && length < bytes.length; ) {
+      const { bytesRead } = await file.read(bytes, length, bytes.length - length, from + length);
+      length += bytesRead;
+      isMore = bytesRead > 0;
+    }
+    return bytes.subarray(0, length);
+  } finally {
+    await file.close();
+  }
+}
+
 /** The size of the segment after one of `previousBytes`, or of the first. */
 export function nextSegmentSizeBytes(maxBytes: number, previousBytes?: number): number {
   return Math.min(
@@ -52,7 +108,7 @@ export async function listSegments(directory: string): Promise<number[]> {
   return sequences.sort((a, b) => a - b);
 }
 
-/** Removes what a crash left of segments that were being made. */
+/** Removes what a crash left of segments that were being made, or were set aside. */
 export async function removeUnfinishedSegments(directory: string): Promise<void> {
   for (const entry of (await listDirectory(directory)) ?? []) {
     if (entry.name.endsWith(temporarySuffix)) {

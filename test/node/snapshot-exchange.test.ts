@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import type { Logger, LogIndex, MemberId, SnapshotMeta, Term } from "../../src/base/index.ts";
 import { silentLogger, toMemberId } from "../../src/base/index.ts";
+import type { LaggingMembers } from "../../src/node/peers/lagging-members.ts";
 import { encodeMessage } from "../../src/node/peers/peer-codec.ts";
 import { SnapshotExchange } from "../../src/node/peers/snapshot-exchange.ts";
 import { emptyConf } from "../../src/raft/index.ts";
@@ -42,6 +43,7 @@ function receiver(options: { readonly discard?: () => Promise<void> } = {}) {
         step: () => undefined,
         wantsSnapshot: (index) => wanted.has(index),
         reportSnapshot: () => undefined,
+        supplyEntries: () => undefined,
       },
       streamState: () => Promise.reject(new Error("does not send")),
     },
@@ -50,6 +52,8 @@ function receiver(options: { readonly discard?: () => Promise<void> } = {}) {
       network: { sendSnapshot: () => Promise.reject(new Error("does not send")) },
       logger,
     } as unknown as ConstructorParameters<typeof SnapshotExchange>[1],
+    {} as LaggingMembers,
+    () => undefined,
   );
   const metaAt = (index: number): SnapshotMeta => ({
     index: index as LogIndex,

@@ -26,6 +26,7 @@ export class VirtualCluster {
       memoryBudgetBytes: 4 * 1024 * 1024,
       messageSizeBytesMax: 1024 * 1024,
       readTailMs: 0,
+      transferMs: 0,
       auth: false,
       leaseReads: false,
       ...overrides,

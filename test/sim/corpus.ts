@@ -29,6 +29,7 @@ export function regressions(): Regression[] {
       const later = {
         auth: false,
         readsDuringInstall: false,
+        transferMs: 0,
         stepKeysMax: 256,
         operations: false,
         redis: false,

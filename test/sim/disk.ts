@@ -51,6 +51,7 @@ export class VirtualDisk {
   #device: Device | undefined;
   /** What was seen of damage and repair, for the coverage marks. */
   tornTailsCut = 0;
+  logReads = 0;
   batchesLost = 0;
   batchesHidden = 0;
   /** Power cuts that took what a dead process or a failed write had left in the page cache. */
@@ -63,6 +64,8 @@ export class VirtualDisk {
   statesWaiting = 0;
   /** Hears of each received state that is whole. */
   onReceived: () => void = () => {};
+  /** Resolves when a state has arrived; undefined if that takes no time. */
+  arrival: (() => Promise<void>) | undefined;
 
   constructor(beginning: DiskBeginning) {
     this.#beginning = beginning;
@@ -133,6 +136,7 @@ export class VirtualDisk {
     this.#state.open();
     const { wal, recovered, tornBytes } = await openVirtualWal(this.#wal, device);
     this.tornTailsCut += tornBytes > 0 ? 1 : 0;
+    wal.onRead = () => this.logReads++;
     const finished = await this.#finishInstall(wal, recovered);
     const store: IncarnationStore = {
       record: this.#incarnations,
@@ -302,6 +306,9 @@ class OpenVirtualDisk implements NodeDisk {
     const { clusterId } = this.recovered.identity;
     await fillFromSnapshot(filling, chunks, { clusterId, meta });
     const disk = this.#disk;
+    if (disk.arrival !== undefined) {
+      await disk.arrival();
+    }
     let used = false;
     const use = (): void => {
       assert(!used, "a received state is installed or let go, once");

@@ -331,6 +331,10 @@ export class SimMember {
         `the state stands at ${opened.applied.index}, the log goes from ${first} to ${last}`,
       );
     }
+    if (options.transferMs > 0) {
+      this.disk.arrival = () =>
+        new Promise((end) => void process.clock.after(options.transferMs, end));
+    }
     const logger = this.#around.logger(this);
     const devices = {
       clock: process.clock,

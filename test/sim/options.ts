@@ -83,6 +83,8 @@ export interface SimOptions {
   readonly readTailMs: number;
   /** Whether members are read from while they put a received state in place. */
   readonly readsDuringInstall: boolean;
+  /** How long a state is on its way to a member, while the log goes on, milliseconds. */
+  readonly transferMs: number;
   /** Members that begin with a version that knows no feature level, while others ask for one. */
   readonly olderMembers: number;
   /** Whether there are users, and authentication is turned on and off. */
@@ -164,6 +166,7 @@ export function chooseOptions(seed: number, overrides: Partial<SimOptions> = {})
     // Likewise.
     auth: new SeededRng(seed, 8).below(4) === 0,
     readsDuringInstall: new SeededRng(seed, 13).below(2) === 0,
+    transferMs: pick(new SeededRng(seed, 40), [0, 0, 300, 1_500]),
     olderMembers: pick(new SeededRng(seed, 18), [0, 0, 0, 1, 2]),
     stepKeysMax: pick(new SeededRng(seed, 14), [1, 2, 256]),
     introductionIntervalMs: pick(new SeededRng(seed, 17), [1_000, 3_000, 60_000]),

@@ -35,6 +35,7 @@ const requiredMarks: Readonly<Record<string, number>> = {
   "engine batches lost": 1000,
   "engine batch hidden": 10,
   "snapshot installed": 400,
+  "log read for a member": 40,
   "snapshot received while applying": 5,
   "install finished at start": 60,
   "member added": 200,

@@ -3,7 +3,7 @@
 // a failed write leaves of it is read like the rest, and is gone with the power unless it was
 // written again.
 
-import { CorruptionError, assert, compareBytes } from "../../src/base/index.ts";
+import { CorruptionError, assert, compareBytes, must } from "../../src/base/index.ts";
 import type { Entry, HardState, LogIndex, Rng, SnapshotMeta } from "../../src/base/index.ts";
 import {
   BatchEncoder,
@@ -14,6 +14,7 @@ import {
   readSegmentStart,
   scanSegment,
   segmentHeaderBytes,
+  WalArchive,
 } from "../../src/storage/index.ts";
 import type {
   SegmentEnd,
@@ -296,6 +297,11 @@ export function dropCache({ segments }: WalFiles, rng: Rng): boolean {
 }
 
 export class VirtualWal implements Wal {
+  readonly archive: WalArchive;
+  /** For the coverage marks. */
+  onRead: () => void = () => {};
+  /** By their numbers. No later process looks at them. */
+  readonly #aside = new Map<number, Segment>();
   readonly #files: WalFiles;
   readonly #device: Device;
   readonly #encoder: BatchEncoder;
@@ -308,6 +314,16 @@ export class VirtualWal implements Wal {
   #writing = 0;
 
   constructor(files: WalFiles, device: Device, state: WalState) {
+    this.archive = new WalArchive(files.salt, {
+      read: async (sequence, from, to) => {
+        await device.read();
+        this.onRead();
+        const inLog = files.segments.find((segment) => segment.sequence === sequence);
+        return must(inLog ?? this.#aside.get(sequence), "no such segment").bytes.slice(from, to);
+      },
+      remove: (sequence) => Promise.resolve(void this.#aside.delete(sequence)),
+      freeBytes: () => Promise.resolve(Number.POSITIVE_INFINITY),
+    });
     this.#files = files;
     this.#device = device;
     this.#encoder = new BatchEncoder(files.salt);
@@ -326,7 +342,7 @@ export class VirtualWal implements Wal {
         const size = batchSizeBytes(batch);
         if (size > 0) {
           const first = batch.entries[0]?.index ?? Number.POSITIVE_INFINITY;
-          await this.#writeBatch(
+          const start = await this.#writeBatch(
             first <= this.#files.durable.lastIndex ? "overwrite" : "wal",
             size,
             (encoder) => encoder.batch(batch),
@@ -338,6 +354,8 @@ export class VirtualWal implements Wal {
             },
           );
           this.#remember(batch);
+          const { sequence } = this.#files.lastWrite;
+          this.archive.wrote(batch, sequence, start, this.#position.offset);
         }
       } finally {
         this.#writing--;
@@ -370,17 +388,11 @@ export class VirtualWal implements Wal {
   }
 
   async close(): Promise<void> {
-    await this.#serially(() =>
-      this.#writeBatch(
-        "wal",
-        64,
-        (encoder) => encoder.closed(),
-        () => {},
-      ),
-    ).catch(() => {});
+    const mark = (encoder: BatchEncoder): void => encoder.closed();
+    await this.#serially(() => this.#writeBatch("wal", 64, mark, () => {})).catch(() => {});
   }
 
-  async #serially(task: () => Promise<void>): Promise<void> {
+  async #serially(task: () => Promise<unknown>): Promise<void> {
     const before = this.#last;
     let end = (): void => {};
     this.#last = new Promise((resolve) => {
@@ -409,7 +421,7 @@ export class VirtualWal implements Wal {
     sizeBytes: number,
     encode: (encoder: BatchEncoder) => void,
     whenDurable: () => void,
-  ): Promise<void> {
+  ): Promise<WritePosition> {
     const { offset } = this.#position;
     if (offset > segmentHeaderBytes && offset + sizeBytes > this.#files.segmentBytes) {
       await this.#rollOver();
@@ -430,6 +442,7 @@ export class VirtualWal implements Wal {
         encoder.mark(this.#snapshot);
       }
     }
+    const start = encoder.position;
     encode(encoder);
     const { bytes, next } = encoder.end();
     const at = this.#position.offset;
@@ -439,6 +452,7 @@ export class VirtualWal implements Wal {
       whenDurable();
     });
     this.#position = next;
+    return start;
   }
 
   async #rollOver(): Promise<void> {
@@ -463,9 +477,15 @@ export class VirtualWal implements Wal {
       const remove = (): void => {
         this.#files.segments.shift();
       };
-      await this.#device.write("segment", {
-        whole: remove,
-        torn: (rng) => (rng.below(2) === 0 ? remove() : undefined),
+      const { sequence, bytes } = oldest.file;
+      await this.archive.retire(sequence, bytes.length, (isKept) => {
+        if (isKept) {
+          this.#aside.set(sequence, oldest.file);
+        }
+        return this.#device.write("segment", {
+          whole: remove,
+          torn: (rng) => (rng.below(2) === 0 ? remove() : undefined),
+        });
       });
       this.#segments.shift();
     }

@@ -231,6 +231,8 @@ export class World {
     this.marks.count("dead write lost with the power", disk.cachedWritesLost);
     this.marks.count("install finished at start", disk.installsFinished);
     this.marks.count("snapshot installed", disk.statesInstalled);
+    this.marks.count("log read for a member", disk.logReads);
+    disk.logReads = 0;
     disk.tornTailsCut = 0;
     disk.batchesLost = 0;
     disk.batchesHidden = 0;

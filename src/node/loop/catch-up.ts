@@ -4,7 +4,7 @@
 // again, although some may have expired since. So no token is accepted before that moment, and all
 // replayed tokens are then dropped. As in etcd, clients log in again after a restart.
 
-import type { Logger } from "../../base/index.ts";
+import { idToHex, type Logger, noMember } from "../../base/index.ts";
 import type { MemberCore } from "./member-core.ts";
 
 export class CatchUp {
@@ -43,10 +43,19 @@ export class CatchUp {
         return;
       } catch (error) {
         if (!this.#isOver()) {
-          const reason = error instanceof Error ? error.message : String(error);
-          this.#logger.warn({ reason }, "still waiting for a quorum of members");
+          this.#tellWaiting(error);
         }
       }
+    }
+  }
+
+  #tellWaiting(error: unknown): void {
+    const { leader, applied } = this.#core.status;
+    const reason = error instanceof Error ? error.message : String(error);
+    if (leader === noMember) {
+      this.#logger.warn({ reason }, "still waiting for a quorum of members");
+    } else {
+      this.#logger.info({ leader: idToHex(leader), applied }, "still catching up with the leader");
     }
   }
 }

@@ -13,6 +13,7 @@ import type {
   ConfState,
   Entry,
   LogIndex,
+  LogSlice,
   MemberId,
   SnapshotMeta,
 } from "../../base/index.ts";
@@ -163,6 +164,11 @@ export class RaftDriver {
 
   reportSnapshot(to: MemberId, delivered: boolean): void {
     this.#raft.reportSnapshot(to, delivered);
+    this.schedule();
+  }
+
+  supplyEntries(to: MemberId, slice: LogSlice): void {
+    this.#raft.supplyEntries(to, slice);
     this.schedule();
   }
 

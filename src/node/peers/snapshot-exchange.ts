@@ -1,6 +1,7 @@
 // Sends and receives whole states. If the leader no longer has the log entries that a follower
-// needs, it streams a consistent view of its engine instead, while writes continue. The receiver
-// writes it beside its own state. Only when it is complete does the raft core learn of it.
+// needs, in memory or on disk, it streams a consistent view of its engine instead, while writes
+// continue. The receiver writes it beside its own state. Only when it is complete does the raft
+// core learn of it.
 
 import { DecodeError, must } from "../../base/index.ts";
 import type { Logger, LogIndex, MemberId, SnapshotMeta } from "../../base/index.ts";
@@ -8,11 +9,12 @@ import type { SnapshotRequest } from "../../raft/index.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
 import type { ReceivedState } from "../../storage/index.ts";
 import type { NodeDevices } from "../devices.ts";
+import type { LaggingMembers } from "./lagging-members.ts";
 import { decodeMessage, encodeMessage } from "./peer-codec.ts";
 import type { RaftDriver } from "../loop/raft-driver.ts";
 
 export interface SnapshotExchangeCore {
-  readonly driver: Pick<RaftDriver, "step" | "wantsSnapshot" | "reportSnapshot">;
+  readonly driver: Pick<RaftDriver, "step" | "wantsSnapshot" | "reportSnapshot" | "supplyEntries">;
   /** Writes out everything applied so far and streams the state at that point. */
   streamState(): Promise<{
     readonly meta: SnapshotMeta;
@@ -22,6 +24,8 @@ export interface SnapshotExchangeCore {
 
 export class SnapshotExchange {
   readonly #core: SnapshotExchangeCore;
+  readonly #lagging: LaggingMembers;
+  readonly #onFatal: (error: unknown) => void;
   readonly #disk: Pick<NodeDevices["disk"], "receive">;
   readonly #network: Pick<PeerNetwork, "sendSnapshot">;
   readonly #logger: Logger;
@@ -32,8 +36,12 @@ export class SnapshotExchange {
   constructor(
     core: SnapshotExchangeCore,
     { disk, network, logger }: Pick<NodeDevices, "disk" | "network" | "logger">,
+    lagging: LaggingMembers,
+    onFatal: (error: unknown) => void,
   ) {
     this.#core = core;
+    this.#lagging = lagging;
+    this.#onFatal = onFatal;
     this.#disk = disk;
     this.#network = network;
     this.#logger = logger;
@@ -46,13 +54,26 @@ export class SnapshotExchange {
     }
     const abort = new AbortController();
     this.#sending.set(request.to, abort);
-    this.#send(request, abort.signal).then(
-      () => this.#ended(request.to, true),
-      (error: unknown) => {
-        this.#logger.warn({ to: request.to.toString(16), err: error }, "snapshot not delivered");
-        this.#ended(request.to, false);
-      },
-    );
+    const reading = this.#lagging.read(request.to);
+    if (reading === undefined) {
+      this.#beginSnapshot(request, abort.signal);
+      return;
+    }
+    reading
+      .then((slice) => {
+        if (slice !== undefined) {
+          this.#sending.delete(request.to);
+          this.#core.driver.supplyEntries(request.to, slice);
+        } else if (!abort.signal.aborted) {
+          this.#beginSnapshot(request, abort.signal);
+        }
+      })
+      .catch(this.#onFatal);
+  }
+
+  /** Called some times a second. */
+  tick(): void {
+    this.#lagging.tick();
   }
 
   /**
@@ -120,6 +141,17 @@ export class SnapshotExchange {
         this.#logger.warn({ index: state.meta.index, err: error }, "a received state stays behind");
       }
     }
+  }
+
+  #beginSnapshot(request: SnapshotRequest, signal: AbortSignal): void {
+    this.#lagging.beginSnapshot(request.to, request.snapshot.index);
+    this.#send(request, signal).then(
+      () => this.#ended(request.to, true),
+      (error: unknown) => {
+        this.#logger.warn({ to: request.to.toString(16), err: error }, "snapshot not delivered");
+        this.#ended(request.to, false);
+      },
+    );
   }
 
   async #send(request: SnapshotRequest, signal: AbortSignal): Promise<void> {
