@@ -22,8 +22,9 @@ import { HistoryMark } from "./history-mark.ts";
 import type { Pager } from "./pager.ts";
 import { describeRecord } from "./record-keys.ts";
 
-/** Blocks asked for ahead when history is read in order. */
+/** Blocks asked for ahead when history is read in order. A large one counts for several. */
 const readAheadBlocks = 16;
+const readAheadBlockBytes = 256 * 1024;
 
 export type SeekResult = "found" | "none" | "missing";
 
@@ -483,8 +484,9 @@ export class History {
       undefined,
       (page, from, to) => {
         for (let slot = from; slot < to && left > 0; slot++) {
-          this.cached(readBlockEntry(page, slot));
-          left--;
+          const entry = readBlockEntry(page, slot);
+          this.cached(entry);
+          left -= Math.ceil(entry.sizeBytes / readAheadBlockBytes);
         }
         return left > 0;
       },

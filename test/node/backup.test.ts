@@ -1,12 +1,18 @@
-// A backup that nobody wants any more ends where it is, and leaves nothing open.
+// A backup that nobody wants any more ends where it is, and leaves nothing open. One of large
+// values holds few of them at a time.
 
 import { expect, test } from "vitest";
-import { toLogIndex, toTerm } from "../../src/base/index.ts";
+import { noLease, toLogIndex, toTerm, totalLength, utf8 } from "../../src/base/index.ts";
 import { leaseRange } from "../../src/lease/index.ts";
+import { dataRecords } from "../../src/mvcc/index.ts";
 import { makeBackup } from "../../src/node/state/backup.ts";
+import { openStore } from "../../src/node/state/open-store.ts";
 import { realClock } from "../../src/node/index.ts";
 import { createMemoryEngine } from "../../src/storage/memory-engine.ts";
 import type { EngineView } from "../../src/storage/engine.ts";
+
+const conf = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
+const meta = { index: toLogIndex(1), term: toTerm(1), conf };
 
 test("is given up while it is made", async () => {
   const giveUp = new AbortController();
@@ -38,8 +44,6 @@ test("is given up while it is made", async () => {
     read: () => Promise.resolve(new Uint8Array(0)),
     close: close("file"),
   };
-  const conf = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
-  const meta = { index: toLogIndex(1), term: toTerm(1), conf };
   const source = {
     view: () => Promise.resolve({ meta, view }),
     createFile: () => Promise.resolve(file),
@@ -48,4 +52,45 @@ test("is given up while it is made", async () => {
   await expect(makeBackup(source, "3.6.0", giveUp.signal)).rejects.toBe(reason);
   expect(chunks).toBe(3);
   expect(closed).toEqual(["view", "file"]);
+});
+
+test("reads some megabytes at a time, however large the values are", async () => {
+  const engine = createMemoryEngine();
+  const value = new Uint8Array(1_000_000);
+  for (const options of [{}, { records: dataRecords }]) {
+    const store = await openStore(engine, options);
+    for (let key = 0; key < 30; key++) {
+      store.transact((transaction) => transaction.put(utf8(`key ${key}`), value, noLease));
+    }
+    store.writeBack();
+    do {
+      await engine.write(store.checkpoint().operations, { sync: false });
+      store.checkpointDone();
+    } while (!store.isWrittenBack);
+  }
+  let mostBytes = 0;
+  let writtenBytes = 0;
+  const view: EngineView = {
+    getMany: async (keys) => {
+      const found = await engine.getMany(keys);
+      mostBytes = Math.max(mostBytes, totalLength(found.filter((each) => each !== undefined)));
+      return found;
+    },
+    scan: (range) => engine.scan(range),
+    close: () => Promise.resolve(),
+  };
+  const file = {
+    sizeBytes: 0,
+    write: async (_: number, bytes: Uint8Array) => void (writtenBytes += bytes.length),
+    read: () => Promise.resolve(new Uint8Array(0)),
+    close: () => Promise.resolve(),
+  };
+  const source = {
+    view: () => Promise.resolve({ meta, view }),
+    createFile: () => Promise.resolve(file),
+    clock: realClock,
+  };
+  await makeBackup(source, "3.6.0", new AbortController().signal);
+  expect(writtenBytes).toBeGreaterThan(60 * value.length);
+  expect(mostBytes).toBeLessThan(5 * value.length);
 });

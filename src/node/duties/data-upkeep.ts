@@ -26,6 +26,7 @@ import {
 } from "../../types/index.ts";
 import { DataMaintenance } from "../../wire/index.ts";
 import type { ReplicatedState } from "../state/replicated-state.ts";
+import { removedAtOnce } from "../state/piece-size.ts";
 import { DataClock } from "./data-clock.ts";
 import type { Eviction } from "./eviction.ts";
 
@@ -258,8 +259,14 @@ export class DataUpkeep {
     const compact = this.#isCompactionDue();
     const isEvictionDue = evicted !== undefined && evicted.length > 0;
     if (expiryMs <= nowMs || isSweepDue || compact || isEvictionDue) {
-      const work = { expiredMax, sweptMax, compact, evicted: evicted ?? [], evictedRevision };
-      const isAppended = this.#tell(term, work);
+      const { data } = this.#node.state();
+      const isAppended = this.#tell(term, {
+        expiredMax: removedAtOnce(data, expiredMax),
+        sweptMax: removedAtOnce(data, sweptMax),
+        compact,
+        evicted: evicted ?? [],
+        evictedRevision,
+      });
       if (isAppended && isEvictionDue) {
         this.#evictsUntilMs = this.#clock.monotonicMs() + againMs;
       }

@@ -9,6 +9,7 @@ import type { ValueStore } from "../../mvcc/contract.ts";
 import type { EvictionSearch } from "../../types/index.ts";
 import type { DataLimits } from "../state/data-limits.ts";
 import type { KeyReads } from "../state/key-reads.ts";
+import { removedAtOnce } from "../state/piece-size.ts";
 
 /** What is kept free: a share of the limit, and so many bytes at most. */
 const reserveShare = 0.1;
@@ -52,7 +53,8 @@ export class Eviction {
   }
 
   /** What to look for; undefined while there is room enough, or nothing is to be evicted. */
-  search({ liveBytes }: Pick<ValueStore, "liveBytes">): EvictionSearch | undefined {
+  search(data: Pick<ValueStore, "liveBytes" | "keyCount">): EvictionSearch | undefined {
+    const { liveBytes } = data;
     const { bytesMax, evictionPolicy: policy } = this.#limits;
     const reserveBytes = reserveBytesOf(bytesMax);
     const overBytes = liveBytes - (bytesMax - reserveBytes);
@@ -63,7 +65,7 @@ export class Eviction {
       policy,
       wantedBytes: overBytes + reserveBytes * aheadShare,
       liveBytes,
-      keysMax,
+      keysMax: removedAtOnce(data, keysMax),
       places: Array.from({ length: placesMax }, () => this.#rng.next() / 2 ** 32),
       lastRead: (hash) => this.#reads.lastRead(hash),
     };

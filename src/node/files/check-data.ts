@@ -10,6 +10,7 @@ import { KeyValue } from "../../wire/index.ts";
 import type { AnyOperation } from "../handle.ts";
 import { hashCopy } from "../state/data-hash.ts";
 import { loading } from "../state/loading.ts";
+import { keysInPiece } from "../state/piece-size.ts";
 import { hashState, replayLog } from "./offline-state.ts";
 import { openState } from "../state/replicated-state.ts";
 import type { OpenedState, ReplicatedState } from "../state/replicated-state.ts";
@@ -224,8 +225,10 @@ class StateCheck {
     let from: Uint8Array = Uint8Array.of(0);
     let seen = 0;
     for (;;) {
-      const query = { ...wholeRange, key: from, limit: keysAtOnce };
-      const { kvs, more } = await this.#load(store, () => store.range(query));
+      const range = { ...wholeRange, key: from };
+      const { kvs, more } = await this.#load(store, () =>
+        store.range({ ...range, limit: keysInPiece(store, range, keysAtOnce) }),
+      );
       const last = kvs.at(-1);
       seen += kvs.length;
       this.#options.onProgress(`reading keys: ${seen} of ${store.keyCount}`);
@@ -260,7 +263,10 @@ class StateCheck {
     let from: Uint8Array = new Uint8Array(0);
     let seen = 0;
     for (;;) {
-      const rows = await this.#load(data, () => data.rows(from, end, keysAtOnce, false));
+      const rows = await this.#load(data, () => {
+        const count = keysInPiece(data, { key: from, rangeEnd: end }, keysAtOnce);
+        return data.rows(from, end, count, false);
+      });
       const last = rows.at(-1);
       seen += rows.length;
       if (last === undefined) {

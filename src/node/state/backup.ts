@@ -20,6 +20,7 @@ import type { EngineReader, EngineView, Row, ScanRange } from "../../storage/eng
 import { AlarmRecord, AuthRecord, MembershipRecord } from "../../wire/index.ts";
 import { loading } from "./loading.ts";
 import { openStore } from "./open-store.ts";
+import { keysInPiece } from "./piece-size.ts";
 
 /** For the pages and blocks that are looked at, bytes. */
 const memoryBudgetBytes = 16 * 1024 * 1024;
@@ -123,7 +124,10 @@ async function* dataRows(view: EngineReader, clock: Clock): AsyncGenerator<reado
   const end = Uint8Array.of(0xff);
   let start: Uint8Array = emptyBytes;
   for (;;) {
-    const rows = await loading(view, data, () => data.rows(start, end, dataRowsAtOnce, false));
+    const rows = await loading(view, data, () => {
+      const count = keysInPiece(data, { key: start, rangeEnd: end }, dataRowsAtOnce);
+      return data.rows(start, end, count, false);
+    });
     const last = rows.at(-1);
     if (last === undefined) {
       return;

@@ -1,0 +1,29 @@
+// How many keys background work takes at a time. Values may have megabytes, and those of one step
+// are in memory together.
+
+import type { KeyRange, Store, ValueStore } from "../../mvcc/contract.ts";
+
+const pieceBytesMax = 4 * 1024 * 1024;
+const removedBytesMax = 16 * 1024 * 1024;
+
+/** Of the first `keysMax` keys of `range` so many as fit, or one. Throws MissingRecords. */
+export function keysInPiece(
+  store: Pick<Store, "rangeSizeBytes">,
+  range: KeyRange,
+  keysMax: number,
+): number {
+  let keys = keysMax;
+  while (keys > 1 && store.rangeSizeBytes(range, keys, pieceBytesMax) > pieceBytesMax) {
+    keys >>= 1;
+  }
+  return keys;
+}
+
+/** So many records of average size, at least one: to remove a record it may have to be read. */
+export function removedAtOnce(
+  { liveBytes, keyCount }: Pick<ValueStore, "liveBytes" | "keyCount">,
+  recordsMax: number,
+): number {
+  const fitting = Math.floor((removedBytesMax * keyCount) / Math.max(1, liveBytes));
+  return Math.max(1, Math.min(recordsMax, fitting));
+}
