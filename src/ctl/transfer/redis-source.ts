@@ -1,6 +1,7 @@
 // Where keys of Redis come from: a file that it saved, or a running server.
 
 import { closeSync, openSync, readSync } from "node:fs";
+import { totalLength } from "../../base/index.ts";
 import { CommandError, exitCodes } from "../command-line/failure.ts";
 import type { RedisAddress, RedisConnection } from "./redis-connection.ts";
 import { RedisRefusal, type RedisReply } from "./redis-replies.ts";
@@ -80,12 +81,15 @@ export function parseRedisUrl(text: string): RedisUrl | undefined {
 }
 
 /** Asked for at a time; their values are in memory together. */
-const keysAtOnce = 64;
+const keysAtOnceMax = 64;
+const bytesAtOnceTarget = 8 * 1024 * 1024;
 
 /** Reads a running server. Keys that are written meanwhile may be missing, or come twice. */
 export class RedisServerKeys {
   readonly #server: RedisConnection;
   readonly #name: string;
+  /** Follows the size of the values that have come. */
+  #keysAtOnce = 1;
 
   constructor(server: RedisConnection, name: string) {
     this.#server = server;
@@ -127,8 +131,8 @@ export class RedisServerKeys {
       const keys = this.#list(found)
         .map((key) => this.#bytes(key))
         .filter((key) => Buffer.compare(key.subarray(0, prefix.length), prefix) === 0);
-      for (let at = 0; at < keys.length; at += keysAtOnce) {
-        yield* await this.#read(databaseIndex, keys.slice(at, at + keysAtOnce));
+      while (keys.length > 0) {
+        yield* await this.#read(databaseIndex, keys.splice(0, this.#keysAtOnce));
       }
     } while (cursor !== "0");
   }
@@ -143,6 +147,9 @@ export class RedisServerKeys {
     const [seconds, microseconds] = this.#list(replies[keys.length] ?? null).map((part) =>
       Number(Buffer.from(this.#bytes(part)).toString()),
     ) as [number, number];
+    const bytes = totalLength(replies.filter((reply) => reply instanceof Uint8Array));
+    const fitting = Math.ceil((keys.length * bytesAtOnceTarget) / Math.max(1, bytes));
+    this.#keysAtOnce = Math.min(keysAtOnceMax, 2 * this.#keysAtOnce, fitting);
     const nowMs = seconds * 1000 + Math.floor(microseconds / 1000);
     return keys.flatMap((key, at) => {
       const leftMs = Number(this.#check(replies[at]));
