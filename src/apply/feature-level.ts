@@ -13,6 +13,7 @@
 //      their arguments as in Redis; scripts may call MEMORY USAGE, and get a small hash from
 //      HSCAN in its order
 //   4  a pipeline of Redis commands may have transactions and messages in it (redis/batch.ts)
+//   5  the settings may name a policy that evicts by frequency (types/eviction.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -28,8 +29,9 @@ export const boundedWorkLevel = 2;
 export const exactRightsLevel = 2;
 export const exactScriptsLevel = 3;
 export const mixedPipelinesLevel = 4;
+export const frequencyEvictionLevel = 5;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 4;
+export const newestFeatureLevel = 5;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

@@ -43,6 +43,7 @@ export {
   featureLevelKey,
   exactRightsLevel,
   leaseReadsLevel,
+  frequencyEvictionLevel,
   mixedPipelinesLevel,
   newestFeatureLevel,
   operationsLevel,

@@ -216,6 +216,8 @@ export interface DataHandle {
   noteWrite(hash: number): void;
   /** Since a client of this member has used the key of that hash, or less. */
   idleSeconds(hash: number): number;
+  /** How often it was used lately, from 0 to 255; undefined unless keys are evicted by that. */
+  frequencyOf(hash: number): number | undefined;
   /**
    * The caller has just asked its clock for a call when the current events are handled, and will
    * execute commands then. They get to the disk in the same turn, not in the next.

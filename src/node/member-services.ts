@@ -186,9 +186,21 @@ export function makeDataService(
   const room = new EvictedRoom(devices.clock);
   const eviction = new Eviction(limits, reads, devices, () => room.giveUp());
   const upkeep = new DataUpkeep(node, eviction, devices.clock);
-  const { clock, network } = devices;
+  const { clock, network, rng } = devices;
   const peers = new DoorExchange(config.memberId, network);
-  const parts = { core, upkeep, limits, reads, room, metrics, clock, network, peers, proposer };
+  const parts = {
+    core,
+    upkeep,
+    limits,
+    reads,
+    room,
+    metrics,
+    clock,
+    rng,
+    network,
+    peers,
+    proposer,
+  };
   return new DataService(parts);
 }
 

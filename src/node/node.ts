@@ -212,10 +212,7 @@ export class QuorateNode implements NodeHandle {
     }
   }
 
-  /**
-   * Compares this member's store with the others'; for before it serves. Throws CorruptionError
-   * when it is the one that differs, or when nobody can tell which one is.
-   */
+  /** Before it serves. Throws CorruptionError if its store differs, or nobody knows whose does. */
   checkAgainstOthers(): Promise<void> {
     return this.#initialCheck();
   }
@@ -268,19 +265,20 @@ export class QuorateNode implements NodeHandle {
     onPart?: (part: OperationResult<Value>) => void,
   ): Promise<OperationResult<Value> | ErrorResult> {
     const body = encodeOperation(operation, request);
-    const told = onPart as OnPart | undefined;
-    return this.proposeOnData("operation", body, caller, told) as Promise<OperationResult<Value>>;
+    const result = this.proposeOnData("operation", body, caller, operationsLevel, onPart as OnPart);
+    return result as Promise<OperationResult<Value>>;
   }
 
-  /** What members of the first release do not know. */
+  /** What only members know that have a feature level. */
   proposeOnData(
     kind: CommandKind,
     encoded: Uint8Array,
     caller: Caller,
+    level: number,
     onPart?: OnPart,
   ): Promise<CommandResult> {
     const propose = (): Promise<CommandResult> => this.propose(kind, encoded, caller, onPart);
-    return this.#peers.features.use(operationsLevel, propose, newestFeatureLevel);
+    return this.#peers.features.use(level, propose, newestFeatureLevel);
   }
 
   read<T>(caller: Caller, linearizable: boolean, read: (state: StateReader) => T): T | Promise<T> {

@@ -6,7 +6,7 @@ import type { Socket } from "node:net";
 import type { ProtocolDoor, UnreadWatch } from "../port/index.ts";
 import { Connection } from "./connection.ts";
 import { sessionCommands } from "./session/commands.ts";
-import { idleQuestion } from "./session/idle-time.ts";
+import { idleQuestion } from "./session/key-use.ts";
 import { RedisMember, type RedisMemberParts } from "./session/member.ts";
 import { clientQuestions } from "./session/other-clients.ts";
 import { answererOf } from "./session/other-members.ts";

@@ -3,8 +3,8 @@
 //
 // Keys are ordered by a hash, so neighbours have nothing in common. A few runs of neighbours from
 // random places are therefore as good a sample as single keys, and need far fewer pages. Of such a
-// sample those go that were not used for longest. That is Redis' way too: close to exact, and
-// nothing is kept for each key.
+// sample those go that were not used for longest, or least often. That is Redis' way too: close to
+// exact, and nothing is kept for each key.
 
 import { type Revision, successor } from "../base/index.ts";
 import type { StoreReader } from "../mvcc/contract.ts";
@@ -28,8 +28,14 @@ export const evictionPolicies = [
   "volatile-lru",
   "volatile-random",
   "volatile-ttl",
+  "allkeys-lfu",
+  "volatile-lfu",
 ] as const;
 export type EvictionPolicy = (typeof evictionPolicies)[number];
+
+export function evictsByFrequency(policy: EvictionPolicy | undefined): boolean {
+  return policy === "allkeys-lfu" || policy === "volatile-lfu";
+}
 
 export interface EvictedKey {
   readonly databaseIndex: number;
@@ -55,6 +61,8 @@ export interface EvictionSearch {
   readonly places: readonly number[];
   /** The revision at which the key of a hash was last read, as far as that is known; 0 if not. */
   lastRead(hash: number): number;
+  /** How often it was used lately; 0 where the policy does not ask for that. */
+  frequency(hash: number): number;
 }
 
 type SizedReader = DataReader & Pick<StoreReader, "rangeSizeBytes">;
@@ -63,6 +71,7 @@ interface Candidate {
   readonly head: Uint8Array;
   /** The revision at which it was last read or written. */
   readonly lastUse: number;
+  readonly frequency: number;
 }
 
 /** Records of keys to evict, the first one first; none when no key may be evicted. */
@@ -70,18 +79,19 @@ export function findEvictable(reader: SizedReader, search: EvictionSearch): Uint
   const { policy, wantedBytes, liveBytes } = search;
   const averageBytes = liveBytes / Math.max(1, reader.count(...headsRange));
   const keysMax = Math.min(search.keysMax, Math.ceil(wantedBytes / averageBytes));
-  const isRecent = policy === "allkeys-lru" || policy === "volatile-lru";
+  const isByUse = policy.endsWith("-lru") || evictsByFrequency(policy);
   const keySpace = new KeySpace(reader);
   const candidates: Candidate[] = [];
   for (const head of headsFor(reader, search, keysMax)) {
     const meta = isOfClients(keySpace, head) ? reader.meta(head) : undefined;
     if (meta !== undefined) {
-      const lastUse = Math.max(meta.modRevision, search.lastRead(hashOfHead(head)));
-      candidates.push({ head, lastUse });
+      const hash = hashOfHead(head);
+      const lastUse = Math.max(meta.modRevision, search.lastRead(hash));
+      candidates.push({ head, lastUse, frequency: search.frequency(hash) });
     }
   }
-  if (isRecent) {
-    candidates.sort((a, b) => a.lastUse - b.lastUse);
+  if (isByUse) {
+    candidates.sort((a, b) => a.frequency - b.frequency || a.lastUse - b.lastUse);
     candidates.length = Math.ceil(candidates.length / sampledShare);
   }
   return take(reader, candidates, wantedBytes, keysMax, averageBytes);
@@ -96,9 +106,11 @@ function headsFor(
   switch (policy) {
     case "noeviction":
       return [];
+    case "allkeys-lfu":
     case "allkeys-lru":
     case "allkeys-random":
       return sample(reader, headsRange, places, keysMax * sampledShare, runOfHeads);
+    case "volatile-lfu":
     case "volatile-lru":
     case "volatile-random":
       return headsOf(

@@ -89,6 +89,7 @@ export const noData: DataHandle = {
   changeSettings: () => Promise.reject(new QuorateError("stopped")),
   noteRead: () => undefined,
   noteWrite: () => undefined,
+  frequencyOf: () => undefined,
   idleSeconds: () => 0,
   expectCommands: () => undefined,
   evictedKeys: [],

@@ -129,7 +129,7 @@ test("forwarded writes that the leader has no room for are taken when they come 
   const cluster = await VirtualCluster.start(3, { segmentBytes: 8 * 1024 * 1024 });
   const { leader, world } = cluster;
   // Commands are sent again from feature level 1 on.
-  leader.process?.run(() => void leader.node?.proposeOnData("put", putOf(1), system));
+  leader.process?.run(() => void leader.node?.proposeOnData("put", putOf(1), system, 1));
   await cluster.run(100);
   const large = putOf(1_000_000);
   const outcomes: string[] = [];

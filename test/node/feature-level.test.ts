@@ -1,6 +1,8 @@
 // Members of different versions agree on what they may use.
 
 import { expect, it } from "vitest";
+import { nobody } from "../../src/base/index.ts";
+import { RedisCluster } from "../redis/redis-cluster.ts";
 import { doNothing, type SimMember } from "../sim/member.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
@@ -42,9 +44,23 @@ it("keeps the level down while a member runs an older version", async () => {
   expect(cluster.world.members.map(({ disk }) => disk.format)).toEqual([1, 1, 1]);
   // The virtual network introduces members with their first message: the leader has met them all.
   expect(await useOperation(cluster, cluster.leader)).toBe("operation");
-  expect(levelsOf(cluster)).toEqual([4, 4, 4]);
+  expect(levelsOf(cluster)).toEqual([5, 5, 5]);
   // Not even alone can the first release go on with this data.
   expect(cluster.world.members.map(({ disk }) => disk.format)).toEqual([2, 2, 2]);
+});
+
+it("refuses a policy of eviction that a member does not know", async () => {
+  const redis = await RedisCluster.start(3, { olderMembers: 1, olderLevel: 4 });
+  const newer = redis.cluster.world.members[1] as SimMember;
+  const change = (evictionPolicy: "allkeys-lru" | "allkeys-lfu") =>
+    redis.on(newer, () =>
+      newer.node?.data.changeSettings(nobody, { evictionPolicy }).then(
+        ({ kind }) => kind,
+        (error: { readonly code: string }) => error.code,
+      ),
+    );
+  expect(await change("allkeys-lru")).toBe("dataSettings");
+  expect(await change("allkeys-lfu")).toBe("clusterUpgrading");
 });
 
 it("uses a level that rose while it was away, though another member is down", async () => {

@@ -62,6 +62,25 @@ test("allkeys-lru: no write fails, and keys that are read survive", async () => 
   await expect.poll(countAll).toBe(50 + 2_000);
 });
 
+test.each([
+  ["allkeys-lfu", ""],
+  ["volatile-lfu", " EX 1000"],
+])("%s: keys that were used often outlast many that came later", async (policy, expiry) => {
+  expect(await client.send(`CONFIG SET maxmemory-policy ${policy}`)).toBe("OK");
+  const names = (prefix: string): string =>
+    Array.from({ length: 50 }, (_, i) => `${policy}${prefix}${i}`).join(" ");
+  for (let round = 0; round < 30; round++) {
+    await (round === 0 ? fill(`${policy}read`, 50, expiry) : client.send(`MGET ${names("read")}`));
+    await fill(`${policy}written`, 50, expiry);
+  }
+  expect(await fill(`${policy}new`, 2_000, expiry)).toEqual([]);
+  expect(await client.send(`EXISTS ${names("read")} ${names("written")}`)).toBeGreaterThan(90);
+  expect(await client.send(`OBJECT FREQ ${policy}read0`)).toBeGreaterThan(1);
+  expect(await client.send("OBJECT FREQ missing")).toBeNull();
+  await client.send("CONFIG SET maxmemory-policy allkeys-lru");
+  expect(await client.send(`OBJECT FREQ ${policy}read0`)).toMatch(/^ERR An LFU maxmemory policy/);
+});
+
 test("allkeys-lru: writes that come faster than keys go wait for them", async () => {
   await client.send("CONFIG SET maxmemory-policy allkeys-lru");
   const port = Number(new URL(server.clientUrls[0] ?? "").port);
@@ -135,10 +154,10 @@ test("a lower maxmemory evicts at once, and clients hear of the keys", async () 
 });
 
 test("CONFIG refuses a policy that there is not, in Redis' words", async () => {
-  expect(await client.send("CONFIG SET maxmemory 5mb maxmemory-policy allkeys-lfu")).toBe(
+  expect(await client.send("CONFIG SET maxmemory 5mb maxmemory-policy allkeys-fifo")).toBe(
     "ERR CONFIG SET failed (possibly related to argument 'maxmemory-policy') - argument(s) must " +
       "be one of the following: noeviction, allkeys-lru, allkeys-random, volatile-lru, " +
-      "volatile-random, volatile-ttl",
+      "volatile-random, volatile-ttl, allkeys-lfu, volatile-lfu",
   );
   expect(await client.send("CONFIG GET maxmemory")).toEqual(["maxmemory", "0"]);
 });

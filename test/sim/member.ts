@@ -303,7 +303,7 @@ export class SimMember {
       messageSizeBytesMax: options.messageSizeBytesMax,
       progressNotifyIntervalMs: options.progressNotifyIntervalMs,
       introductionIntervalMs: options.introductionIntervalMs,
-      featureLevel: this.isOlder ? 0 : undefined,
+      featureLevel: this.isOlder ? (options.olderLevel ?? 0) : undefined,
       learnersMax: 1,
       strictReconfiguration: true,
       electionTickAdvance: options.electionTickAdvance,

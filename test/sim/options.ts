@@ -87,6 +87,8 @@ export interface SimOptions {
   readonly transferMs: number;
   /** Members that begin with a version that knows no feature level, while others ask for one. */
   readonly olderMembers: number;
+  /** The level that they know instead, if any. */
+  readonly olderLevel?: number;
   /** Whether there are users, and authentication is turned on and off. */
   readonly auth: boolean;
   /** Whether clients ask for an operation that was registered from outside of apply. */

@@ -42,6 +42,7 @@ function evicted(
     keysMax: 200,
     places,
     lastRead,
+    frequency: () => 0,
   };
   const heads = findEvictable(store, search);
   const { value } = store.transact((transaction) => {
@@ -89,7 +90,14 @@ test("volatile policies take keys with deadlines alone, volatile-ttl the first o
 test("neither a key that was changed meanwhile nor a script is evicted", () => {
   const world = worldOf(1, () => 0);
   const places = [0];
-  const search = { wantedBytes: 1e9, liveBytes: 1, keysMax: 9, places, lastRead: () => 0 };
+  const search = {
+    wantedBytes: 1e9,
+    liveBytes: 1,
+    keysMax: 9,
+    places,
+    lastRead: () => 0,
+    frequency: () => 0,
+  };
   world.store.transact((transaction) => {
     const keySpace = new KeySpace(transaction, transaction);
     keySpace.database(scriptDatabase).setString(utf8("sha"), utf8("return 1"));

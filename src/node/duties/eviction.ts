@@ -68,6 +68,7 @@ export class Eviction {
       keysMax: removedAtOnce(data, keysMax),
       places: Array.from({ length: placesMax }, () => this.#rng.next() / 2 ** 32),
       lastRead: (hash) => this.#reads.lastRead(hash),
+      frequency: (hash) => this.#reads.frequencies?.countOf(hash) ?? 0,
     };
   }
 

@@ -7,7 +7,9 @@ import {
   encodeSettings,
   exactRightsLevel,
   isOfThisMember,
+  frequencyEvictionLevel,
   mixedPipelinesLevel,
+  operationsLevel,
   readSettings,
   readTogether,
 } from "../../apply/index.ts";
@@ -18,9 +20,10 @@ import {
   InternalError,
   permit,
   type Revision,
+  type Rng,
 } from "../../base/index.ts";
 import type { KeyRange } from "../../mvcc/contract.ts";
-import { commonDatabase, type DataReader } from "../../types/index.ts";
+import { commonDatabase, type DataReader, evictsByFrequency } from "../../types/index.ts";
 import { reserveBytesOf } from "../duties/eviction.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
 import type { DoorExchange } from "../peers/door-exchange.ts";
@@ -32,6 +35,7 @@ import type { NodeMetrics } from "../node-metrics.ts";
 import type { DataLimits } from "./data-limits.ts";
 import type { EvictedRoom } from "./evicted-room.ts";
 import { IdleTimes } from "./idle-times.ts";
+import { KeyFrequencies } from "./key-frequencies.ts";
 import type { KeyReads } from "./key-reads.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
 
@@ -51,9 +55,15 @@ export interface DataServiceParts {
   readonly room: EvictedRoom;
   readonly metrics: Pick<NodeMetrics, "fault" | "evictedKeys">;
   readonly clock: Pick<Clock, "monotonicMs">;
+  readonly rng: Rng;
   readonly network: Pick<PeerNetwork, "links" | "request">;
   readonly proposer: {
-    proposeOnData(kind: CommandKind, encoded: Uint8Array, caller: Caller): Promise<CommandResult>;
+    proposeOnData(
+      kind: CommandKind,
+      encoded: Uint8Array,
+      caller: Caller,
+      level: number,
+    ): Promise<CommandResult>;
   };
 }
 
@@ -92,7 +102,10 @@ export class DataService implements DataHandle {
   #follow(settings: DataStoreSettings): void {
     this.limits.settings = settings;
     const { evictionPolicy } = this.limits;
-    this.#parts.reads.isOn = evictionPolicy.endsWith("-lru");
+    const { reads, rng } = this.#parts;
+    const isByFrequency = evictsByFrequency(evictionPolicy);
+    reads.isOn = isByFrequency || evictionPolicy.endsWith("-lru");
+    reads.frequencies = isByFrequency ? (reads.frequencies ?? new KeyFrequencies(rng)) : undefined;
   }
 
   /** What was asked for first is called first: the core is looked after behind the commands. */
@@ -179,11 +192,28 @@ export class DataService implements DataHandle {
   }
 
   changeSettings(caller: Caller, settings: Partial<DataStoreSettings>): Promise<CommandResult> {
-    return this.#parts.proposer.proposeOnData("dataSettings", encodeSettings(settings), caller);
+    const level = evictsByFrequency(settings.evictionPolicy)
+      ? frequencyEvictionLevel
+      : operationsLevel;
+    return this.#parts.proposer.proposeOnData(
+      "dataSettings",
+      encodeSettings(settings),
+      caller,
+      level,
+    );
   }
 
   noteWrite(hash: number): void {
     this.#idleTimes.note(hash);
+    const { reads } = this.#parts;
+    // When a key was written is known without this, but not how often.
+    if (reads.frequencies !== undefined) {
+      reads.note(hash);
+    }
+  }
+
+  frequencyOf(hash: number): number | undefined {
+    return this.#parts.reads.frequencies?.countOf(hash);
   }
 
   idleSeconds(hash: number): number {
@@ -192,6 +222,7 @@ export class DataService implements DataHandle {
 
   tick(nowMs: number): void {
     this.#idleTimes.tick(nowMs);
+    this.#parts.reads.frequencies?.tick(nowMs);
     this.#tellReads();
   }
 

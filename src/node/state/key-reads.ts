@@ -4,8 +4,12 @@
 // The time is the revision of the data store, which is also known of every write. Nothing is kept
 // for each key: a read marks two cells that the key's hash names, and the older of the two counts.
 // A key may so look as if it had been read later than it was, but never earlier.
+//
+// Where keys are evicted by how often they are used, that is counted as well, and members tell each
+// other of the counts that have risen.
 
 import { DecodeError, readU32, writeU32 } from "../../base/index.ts";
+import type { KeyFrequencies } from "./key-frequencies.ts";
 
 /** Two tables of so many cells, 4 bytes each. */
 const cellBits = 20;
@@ -15,6 +19,8 @@ const toldMax = 4096;
 const hashBytes = 6;
 
 export class KeyReads {
+  /** Only while it `isOn`, and the policy asks for them. */
+  frequencies: KeyFrequencies | undefined;
   readonly #revision: () => number;
   #first: Uint32Array | undefined;
   #second: Uint32Array | undefined;
@@ -46,10 +52,13 @@ export class KeyReads {
 
   /** Of a key, by its hash of 48 bits. */
   note(hash: number): void {
-    if (this.#first !== undefined && this.#mark(hash) < this.#toldAt) {
-      if (this.#untold.length < toldMax) {
-        this.#untold.push(hash);
-      }
+    if (this.#first === undefined) {
+      return;
+    }
+    const isFirstRead = this.#mark(hash) < this.#toldAt;
+    const isNews = this.frequencies?.note(hash) ?? isFirstRead;
+    if (isNews && this.#untold.length < toldMax) {
+      this.#untold.push(hash);
     }
   }
 
@@ -111,7 +120,9 @@ export class KeyReads {
     }
     for (let at = 0; at < news.length && this.isOn; at += hashBytes) {
       const high = (news[at] as number) * 0x100 + (news[at + 1] as number);
-      this.#mark(high * 2 ** 32 + readU32(news, at + 2));
+      const hash = high * 2 ** 32 + readU32(news, at + 2);
+      this.#mark(hash);
+      this.frequencies?.raise(hash);
     }
   }
 }

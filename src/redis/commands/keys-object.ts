@@ -15,7 +15,7 @@ import { parseSubcommand } from "./subcommands.ts";
 
 type Args = readonly Uint8Array[];
 
-const noFrequency =
+export const noFrequency: string =
   "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that " +
   "when switching between policies at runtime LRU and LFU data will take some time to adjust.";
 
@@ -24,7 +24,7 @@ const help = [
   "ENCODING <key>",
   "    Return the name of the encoding that Redis would use for the value of <key>.",
   "FREQ <key>",
-  "    Return how often <key> is used. Not tracked: always an error.",
+  "    Return how often <key> is used, under an LFU policy; not in transactions and scripts.",
   "IDLETIME <key>",
   "    Return the seconds since the last use of <key>; 0 in transactions and scripts.",
   "REFCOUNT <key>",
@@ -113,7 +113,7 @@ function object({ database }: CommandContext, args: Args): Reply {
   if (name === "FREQ") {
     throw new ErrorReply(noFrequency);
   }
-  // Members know different times (../session/idle-time.ts), and must all answer the same here.
+  // Members know different times (../session/key-use.ts), and must all answer the same here.
   return name === "ENCODING" ? utf8(encodingOf(database, key)) : name === "REFCOUNT" ? 1 : 0;
 }
 

@@ -16,7 +16,7 @@ import { ErrorReply } from "../reply.ts";
 import type { SentCommand } from "./answered.ts";
 import { type Answer, fitsArity, notPermitted, wrongArity } from "./command.ts";
 import type { CommandEntry } from "./command-table.ts";
-import { asksIdleTime, idleTime } from "./idle-time.ts";
+import { asksForUse, useOfKey } from "./key-use.ts";
 import type { Session } from "./session.ts";
 
 /** What is to be done for a request that is no command on data. */
@@ -98,8 +98,8 @@ export function dispatch(session: Session, request: Request): DataCommand | Turn
       typedName: request.name,
       touches: session.touches,
     };
-    if (asksIdleTime(command)) {
-      return new Turn(entry.name, () => idleTime(session, command), command);
+    if (asksForUse(command)) {
+      return new Turn(entry.name, () => useOfKey(session, command), command);
     }
     return onData?.waits === undefined ? command : turnOfWaiting(session, command, onData.waits);
   }

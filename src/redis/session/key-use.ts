@@ -1,9 +1,12 @@
-// OBJECT IDLETIME outside of transactions and scripts, where members may know different things.
+// OBJECT IDLETIME and FREQ outside of transactions and scripts, where members may know different
+// things.
 
 import { fromUtf8, utf8 } from "../../base/index.ts";
 import { hashOf } from "../../types/index.ts";
 import { optionOf } from "../commands/arguments.ts";
+import { noFrequency } from "../commands/keys-object.ts";
 import type { DataCommand } from "../data-access.ts";
+import { ErrorReply } from "../reply.ts";
 import type { Answer } from "./command.ts";
 import { askOthers, type Question } from "./other-members.ts";
 import type { Session } from "./session.ts";
@@ -15,11 +18,23 @@ export const idleQuestion: Question = {
     String(requests.handle.data.idleSeconds(Number(fromUtf8(hash as Uint8Array)))),
 };
 
-export function asksIdleTime({ name, args }: DataCommand): boolean {
-  return name === "object" && optionOf(args[0]) === "IDLETIME";
+export function asksForUse({ name, args }: DataCommand): boolean {
+  return name === "object" && ["IDLETIME", "FREQ"].includes(optionOf(args[0]));
 }
 
-export async function idleTime({ member, caller }: Session, command: DataCommand): Promise<Answer> {
+export function useOfKey(session: Session, command: DataCommand): Promise<Answer> {
+  return (optionOf(command.args[0]) === "FREQ" ? frequency : idleTime)(session, command);
+}
+
+async function frequency({ member, caller }: Session, command: DataCommand): Promise<Answer> {
+  const [reply] = await member.data.run(caller, [command]);
+  // That is its answer where the key exists and the client may ask.
+  return reply instanceof ErrorReply && reply.message === noFrequency
+    ? (member.requests.handle.data.frequencyOf(hashOf(command.args[1] as Uint8Array)) ?? reply)
+    : reply;
+}
+
+async function idleTime({ member, caller }: Session, command: DataCommand): Promise<Answer> {
   // The command on data finds errors, and whether there is such a key.
   const [reply] = await member.data.run(caller, [command]);
   if (typeof reply !== "number") {
