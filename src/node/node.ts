@@ -212,7 +212,7 @@ export class QuorateNode implements NodeHandle {
     }
   }
 
-  /** Before it serves. Throws CorruptionError if its store differs, or nobody knows whose does. */
+  /** Throws CorruptionError if this store differs from the others', or no majority agrees. */
   checkAgainstOthers(): Promise<void> {
     return this.#initialCheck();
   }
@@ -269,7 +269,7 @@ export class QuorateNode implements NodeHandle {
     return result as Promise<OperationResult<Value>>;
   }
 
-  /** What only members know that have a feature level. */
+  /** Proposes a command that needs the feature `level`. */
   proposeOnData(
     kind: CommandKind,
     encoded: Uint8Array,
