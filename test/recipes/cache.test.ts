@@ -116,7 +116,9 @@ describe("a cache", () => {
     const { revision } = await store.put("mistake/a", "1");
     await cache.reached(revision);
     expect((await warning).message).toBe("a listener's mistake");
+    const second = new Promise<Error>((resolve) => process.once("warning", resolve));
     await cache.reached((await store.put("mistake/a", "2")).revision);
+    expect((await second).message).toBe("a listener's mistake");
     expect(cache.get("mistake/a")?.value).toBe("2");
   });
 
