@@ -261,11 +261,18 @@ export interface Checkpoint {
   readonly sizeBytes: number;
 }
 
+export interface LoadedRecord {
+  readonly key: Uint8Array;
+  /** Undefined where the engine has none. */
+  readonly value: Uint8Array | undefined;
+}
+
+/** Gives the records at once, or undefined: then they are missing as usual. Must not throw. */
+export type RecordSource = (missing: MissingRecords) => readonly LoadedRecord[] | undefined;
+
 export interface PendingLoad {
   /** As Store.load. */
-  install(
-    records: readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[],
-  ): void;
+  install(records: readonly LoadedRecord[]): void;
   /** To be called in the end, also when nothing came. */
   end(): void;
 }
@@ -295,10 +302,8 @@ export interface Store extends StoreReader {
   compactStep(): boolean;
   /** Whether space below the compacted revision remains to be freed. */
   readonly compactionPending: boolean;
-  /** Installs records loaded for MissingRecords; undefined = the engine has none. */
-  load(
-    records: readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[],
-  ): void;
+  /** Installs records loaded for MissingRecords. */
+  load(records: readonly LoadedRecord[]): void;
   /**
    * The same where the store goes on while records are read: to be called before that. What was
    * rewritten meanwhile is not taken.
@@ -360,6 +365,11 @@ export interface ValueStore extends Store, ValueReader {
   transact<T, A>(body: (txn: ValueTransaction, argument: A) => T, argument: A): Transacted<T>;
   transact<T>(body: (txn: ValueTransaction) => T): Transacted<T>;
   transactInSteps<T>(body: (txn: ValueTransaction) => Steps<T>): Steps<Transacted<T>>;
+  /**
+   * While `work` runs, the methods of ValueReader, `meta` and the writes of single keys ask `source`
+   * for what they miss, and go on. That holds inside of transactions too.
+   */
+  withSource<T>(source: RecordSource, work: () => T): T;
   /**
    * Bytes of the pairs that exist now and of their index: a deletion lowers it at once. Only in the
    * data store.

@@ -13,7 +13,8 @@
 // Rules:
 // - The store is synchronous and pure and never calls the engine. An operation that needs a record
 //   from disk throws MissingRecords. The caller loads the record and runs the operation again. The
-//   first attempt has changed nothing (transaction.ts undoes it).
+//   first attempt has changed nothing (transaction.ts undoes it). The caller may also supply
+//   records in the middle of an operation (reader.ts).
 // - History is written at every checkpoint. Pages are an index of it and are written later, whole
 //   groups at a time (checkpoint.ts). When a store is opened, the newer events are applied to its
 //   pages (recovery.ts).

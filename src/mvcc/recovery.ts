@@ -29,7 +29,7 @@ import { describeRecord, parseRecordKey } from "./record-keys.ts";
 import type { RecordRange } from "./record-keys.ts";
 import { attachmentKey, emptyMeta, StoreState } from "./state.ts";
 import type { StoreConfig, StoreMeta } from "./state.ts";
-import { loadRecords, MvccStore } from "./store.ts";
+import { MvccStore } from "./store.ts";
 import { attachmentImage, detach } from "./transaction.ts";
 
 export class Recovery {
@@ -91,7 +91,7 @@ export class Recovery {
   load(
     records: readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[],
   ): void {
-    loadRecords(this.#opened(), records);
+    this.#opened().load(records);
   }
 
   /** Works through the blocks given. Throws MissingRecords; goes on where it stopped. */

@@ -1,9 +1,10 @@
 // The data of a store. The other modules in this folder implement its operations.
 
-import { compareBytes, CorruptionError } from "../base/index.ts";
+import { assert, compareBytes, CorruptionError } from "../base/index.ts";
 import type { LeaseId } from "../base/index.ts";
 import { blockLayout } from "./block-entry.ts";
-import { MissingRecords } from "./contract.ts";
+import type { BlockName } from "./cached-blocks.ts";
+import { type LoadedRecord, MissingRecords, type RecordSource } from "./contract.ts";
 import { History } from "./history.ts";
 import { EventHead } from "./history-block.ts";
 import { dataKeyLayout, KeyEntry, keyLayout, leaseLayout } from "./key-entry.ts";
@@ -14,7 +15,7 @@ import { PageTree } from "./page-tree.ts";
 import { CountBounds } from "./page-walk.ts";
 import { Pager } from "./pager.ts";
 import type { Group } from "./directory.ts";
-import { dataRecords, mainRecords } from "./record-keys.ts";
+import { dataRecords, mainRecords, parseRecordKey } from "./record-keys.ts";
 import type { RecordSpace } from "./record-keys.ts";
 import { PairReader } from "./key-value-codec.ts";
 
@@ -104,6 +105,8 @@ export class StoreState {
   flushBefore = 0;
   /** Bounds as the last finished checkpoint left them; see compaction.ts. */
   durable: { readonly redoRevision: number; readonly walked: number };
+  /** See `ValueStore.withSource`. */
+  source: RecordSource | undefined;
   /** Scratch, for one operation at a time. */
   readonly entry: KeyEntry;
   readonly head = new EventHead();
@@ -141,6 +144,44 @@ export class StoreState {
     if (this.isHalfWritten) {
       throw new MissingRecords([]);
     }
+  }
+
+  /** Hands loaded records to the parts that asked for them. */
+  load(records: readonly LoadedRecord[], rewritten?: ReadonlySet<BlockName>): void {
+    const patches = new Map<number, Uint8Array | undefined>();
+    for (const { key, value } of records) {
+      const name = parseRecordKey(key);
+      if (name.kind === "patch") {
+        patches.set(name.page, value);
+      }
+    }
+    for (const { key, value } of records) {
+      const name = parseRecordKey(key);
+      switch (name.kind) {
+        case "patch":
+          break;
+        case "group":
+          this.pager.loadGroup(name.tree, name.group, value);
+          break;
+        case "page":
+          this.pager.loadPage(name.page, value, patches.get(name.page));
+          break;
+        case "block":
+          this.history.load(name.revision, name.sub, value, rewritten);
+          break;
+        default:
+          assert(false, "a record that no part asked for");
+      }
+    }
+  }
+
+  /** Returns if `error` named records, and the source has given them. Else throws it. */
+  loadOrThrow(error: unknown): void {
+    const records = error instanceof MissingRecords ? this.source?.(error) : undefined;
+    if (records === undefined) {
+      throw error;
+    }
+    this.load(records);
   }
 
   treeOf(id: number): PageTree {

@@ -1,229 +1,29 @@
 // The store: implements the operations of contract.ts on a StoreState.
 
-import { assert, partOf } from "../base/index.ts";
-import type { LeaseId, Revision, Steps } from "../base/index.ts";
-import type { BlockName } from "./cached-blocks.ts";
+import { assert } from "../base/index.ts";
+import type { Revision, Steps } from "../base/index.ts";
 import { CacheShare } from "./cache-share.ts";
 import { CheckpointBuilder } from "./checkpoint.ts";
 import { Compactor } from "./compaction.ts";
 import type {
   Checkpoint,
   Commit,
-  Deletion,
   HashWalk,
   HistoryExport,
-  KeyMeta,
-  KeyRange,
+  LoadedRecord,
   PendingLoad,
-  Presence,
-  RangeQuery,
-  RangeResult,
-  RowVisitor,
+  RecordSource,
   StoredEvent,
-  StoredKeyValue,
-  StoreReader,
   Transacted,
-  ValueReader,
-  ValueRow,
   ValueStore,
   ValueTransaction,
 } from "./contract.ts";
-import { readEvent, toCommits } from "./event.ts";
 import { Exporter } from "./export.ts";
 import { KvHash } from "./hash.ts";
-import {
-  countKeys,
-  isUnchangedSince,
-  keyAtRank,
-  readKeys,
-  readPresence,
-  readRows,
-  readValue,
-  visitRows,
-} from "./latest.ts";
-import { visitEntries } from "./page-walk.ts";
-import { range, readAt, readMeta, readPair } from "./range.ts";
-import { rangeSizeBytes } from "./range-size.ts";
-import { dataRecords, parseRecordKey } from "./record-keys.ts";
-import { attachmentKey } from "./state.ts";
+import { OpenTransaction, Reader } from "./reader.ts";
+import { dataRecords } from "./record-keys.ts";
 import type { StoreState } from "./state.ts";
 import { Writer } from "./transaction.ts";
-
-const noBytes = new Uint8Array(0);
-
-class Reader implements StoreReader, ValueReader {
-  protected readonly state: StoreState;
-
-  constructor(state: StoreState) {
-    this.state = state;
-  }
-
-  get revision(): Revision {
-    const { isHalfWritten, revision, visibleRevision } = this.state;
-    return (isHalfWritten ? revision : visibleRevision) as Revision;
-  }
-
-  get compactedRevision(): Revision {
-    return this.state.compacted as Revision;
-  }
-
-  /** The state, for reading: all or nothing of each transaction. */
-  protected get whole(): StoreState {
-    this.state.throwIfHalfWritten();
-    return this.state;
-  }
-
-  range(query: RangeQuery): RangeResult {
-    return range(this.whole, query);
-  }
-
-  rangeSizeBytes(keys: KeyRange, keysMax: number, bytesMax: number): number {
-    return rangeSizeBytes(this.whole, keys, keysMax, bytesMax);
-  }
-
-  meta(key: Uint8Array): KeyMeta | undefined {
-    return readMeta(this.whole, key);
-  }
-
-  get(key: Uint8Array): StoredKeyValue | undefined {
-    return readPair(this.whole, key);
-  }
-
-  at(revision: Revision, sub: number): StoredKeyValue | undefined {
-    return readAt(this.whole, revision, sub);
-  }
-
-  value(key: Uint8Array): Uint8Array | undefined {
-    return readValue(this.whole, key);
-  }
-
-  presence(key: Uint8Array): Presence {
-    return readPresence(this.whole, key);
-  }
-
-  isUnchangedSince(key: Uint8Array, revision: number): boolean {
-    return isUnchangedSince(this.whole, key, revision);
-  }
-
-  count(start: Uint8Array, end: Uint8Array): number {
-    return countKeys(this.whole, start, end);
-  }
-
-  keyAt(start: Uint8Array, end: Uint8Array, rank: number): Uint8Array | undefined {
-    return keyAtRank(this.whole, start, end, rank);
-  }
-
-  rows(start: Uint8Array, end: Uint8Array, limit: number, isReverse: boolean): ValueRow[] {
-    return readRows(this.whole, start, end, limit, isReverse);
-  }
-
-  keys(start: Uint8Array, end: Uint8Array, limit: number, isReverse: boolean): Uint8Array[] {
-    return readKeys(this.whole, start, end, limit, isReverse);
-  }
-
-  visit(
-    start: Uint8Array,
-    end: Uint8Array,
-    limit: number,
-    isReverse: boolean,
-    wantsValues: boolean,
-    visitor: RowVisitor,
-  ): void {
-    visitRows(this.whole, start, end, limit, isReverse, wantsValues, visitor);
-  }
-
-  leaseKeys(lease: LeaseId): Uint8Array[] {
-    const keys: Uint8Array[] = [];
-    const { leases, pager } = this.whole;
-    const next = BigInt.asUintN(64, lease + 1n) as LeaseId;
-    visitEntries(
-      leases,
-      attachmentKey(lease, noBytes),
-      next === 0n ? undefined : attachmentKey(next, noBytes),
-      (page, from, to) => {
-        for (let slot = from; slot < to; slot++) {
-          keys.push(partOf(page.keyAt(slot), 8));
-        }
-        return true;
-      },
-      () => true,
-    );
-    pager.throwIfMissing();
-    return keys;
-  }
-
-  hasLeaseKey(lease: LeaseId, begin: Uint8Array, end: Uint8Array | undefined): boolean {
-    const { leases, pager } = this.whole;
-    const next = BigInt.asUintN(64, lease + 1n) as LeaseId;
-    const beyond = next === 0n ? undefined : attachmentKey(next, noBytes);
-    let found = false;
-    visitEntries(
-      leases,
-      attachmentKey(lease, begin),
-      end === undefined ? beyond : attachmentKey(lease, end),
-      (_page, from, to) => {
-        found = from < to;
-        return !found;
-      },
-      () => false,
-    );
-    pager.throwIfMissing();
-    return found;
-  }
-
-  events(from: Revision, to: Revision, maxEvents: number, firstSub = 0): Commit[] {
-    const { history, head } = this.whole;
-    const events: StoredEvent[] = [];
-    let revision: number = from;
-    let sub = firstSub;
-    for (;;) {
-      const block = history.blockFrom(revision, sub);
-      if (block === undefined) {
-        return toCommits(events);
-      }
-      for (let i = block.lowerBound(revision, sub); i < block.count; i++) {
-        if (block.revisionAt(i) > to || events.length >= maxEvents) {
-          return toCommits(events);
-        }
-        events.push(readEvent(head, block, i));
-      }
-      revision = block.lastRevision;
-      sub = block.lastSub + 1;
-      if (block === history.tail) {
-        return toCommits(events);
-      }
-    }
-  }
-}
-
-class OpenTransaction extends Reader implements ValueTransaction {
-  readonly #writer: Writer;
-
-  constructor(state: StoreState, writer: Writer) {
-    super(state);
-    this.#writer = writer;
-  }
-
-  put(key: Uint8Array, value: Uint8Array, lease: LeaseId): KeyMeta | undefined {
-    return this.#writer.put(key, value, lease);
-  }
-
-  delete(key: Uint8Array, wantPrevious: boolean): Deletion {
-    return this.#writer.delete(key, wantPrevious);
-  }
-
-  expectNewKeys(prefix: Uint8Array): void {
-    this.#writer.expectNewKeys(prefix);
-  }
-
-  deleteKeys(keys: readonly Uint8Array[]): Steps<void> {
-    return this.#writer.deleteKeys(keys);
-  }
-
-  deleteRange(keys: KeyRange, wantPrevious: boolean): Steps<Deletion> {
-    return this.#writer.deleteRange(keys, wantPrevious);
-  }
-}
 
 /** What the index takes for a key, where nobody adds it up, bytes. */
 const keyBytesUsual = 64;
@@ -320,11 +120,9 @@ export class MvccStore extends Reader implements ValueStore {
     return this.#compactor.pending;
   }
 
-  load(
-    records: readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[],
-  ): void {
+  load(records: readonly LoadedRecord[]): void {
     this.#mustBeClosed();
-    loadRecords(this.state, records);
+    this.state.load(records);
   }
 
   beginLoad(): PendingLoad {
@@ -333,10 +131,19 @@ export class MvccStore extends Reader implements ValueStore {
     return {
       install: (records) => {
         this.#mustBeClosed();
-        loadRecords(state, records, rewritten);
+        state.load(records, rewritten);
       },
       end: () => state.history.endLoad(rewritten),
     };
+  }
+
+  withSource<T>(source: RecordSource, work: () => T): T {
+    this.state.source = source;
+    try {
+      return work();
+    } finally {
+      this.state.source = undefined;
+    }
   }
 
   checkpoint(): Checkpoint {
@@ -435,38 +242,5 @@ class StoredCommit implements Commit {
 
   get events(): readonly StoredEvent[] {
     return this.#store.events(this.revision, this.revision, this.eventCount)[0]?.events ?? [];
-  }
-}
-
-/** Hands loaded records to the parts that asked for them. */
-export function loadRecords(
-  state: StoreState,
-  records: readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[],
-  rewritten?: ReadonlySet<BlockName>,
-): void {
-  const patches = new Map<number, Uint8Array | undefined>();
-  for (const { key, value } of records) {
-    const name = parseRecordKey(key);
-    if (name.kind === "patch") {
-      patches.set(name.page, value);
-    }
-  }
-  for (const { key, value } of records) {
-    const name = parseRecordKey(key);
-    switch (name.kind) {
-      case "patch":
-        break;
-      case "group":
-        state.pager.loadGroup(name.tree, name.group, value);
-        break;
-      case "page":
-        state.pager.loadPage(name.page, value, patches.get(name.page));
-        break;
-      case "block":
-        state.history.load(name.revision, name.sub, value, rewritten);
-        break;
-      default:
-        assert(false, "a record that no part asked for");
-    }
   }
 }

@@ -45,6 +45,11 @@ export interface ReadOptions {
 export interface EngineReader {
   /** Values in the order of `keys`; undefined where there is none. */
   getMany(keys: readonly Uint8Array[], options?: ReadOptions): Promise<(Uint8Array | undefined)[]>;
+  /**
+   * The same, never exact, while the thread waits for the disk. Undefined when only `getMany` can
+   * tell.
+   */
+  getManySync?(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] | undefined;
   /** Rows in key order, in chunks of bounded size. */
   scan(range: ScanRange): AsyncIterable<readonly Row[]>;
 }

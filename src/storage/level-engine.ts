@@ -213,6 +213,10 @@ class LevelEngine implements Engine {
     return this.#reader.getMany(keys, options);
   }
 
+  getManySync(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] | undefined {
+    return this.#reader.getManySync(keys);
+  }
+
   scan(range: ScanRange): AsyncIterable<readonly Row[]> {
     return this.#reader.scan(range);
   }

@@ -52,8 +52,7 @@ export class LevelReader implements EngineReader {
       const found = stored.map((bytes, i) =>
         bytes === undefined ? undefined : openStored(keys[i] as Uint8Array, bytes),
       );
-      if (!isExact && found.some((one) => isPlaced(one) && !this.#values.has(one.file))) {
-        // LevelDB has found an earlier version of a row, whose value is gone.
+      if (!isExact && found.some(this.#isGone)) {
         return await this.getMany(keys, { isExact: true });
       }
       return await loadValues(this.#values, keys, found);
@@ -63,6 +62,25 @@ export class LevelReader implements EngineReader {
       release();
     }
   }
+
+  getManySync(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] | undefined {
+    this.#check();
+    try {
+      const found = keys.map((key) => {
+        const stored = this.#database.getSync(key, { snapshot: this.#snapshot });
+        return stored && openStored(key, stored);
+      });
+      return found.some(this.#isGone)
+        ? undefined
+        : withValues(keys, found, this.#values.readSync(found.filter(isPlaced)));
+    } catch (error) {
+      throw readFailure(`reading the store in ${this.#database.location}`, error);
+    }
+  }
+
+  /** Whether LevelDB has found an earlier version of a row, whose value is gone. */
+  readonly #isGone = (found: Found | undefined): boolean =>
+    isPlaced(found) && !this.#values.has(found.file);
 
   /** One task of the thread pool looks up its keys one after the other, so many are shared out. */
   async #getStored(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
@@ -184,7 +202,15 @@ export async function loadValues<None extends undefined>(
   found: readonly (Found | None)[],
 ): Promise<(Uint8Array | None)[]> {
   const places = found.filter(isPlaced);
-  const loaded = places.length === 0 ? [] : await log.read(places);
+  return withValues(keys, found, places.length === 0 ? [] : await log.read(places));
+}
+
+/** `loaded` has a value for each place among `found`. Throws CorruptionError. */
+function withValues<None extends undefined>(
+  keys: readonly Uint8Array[],
+  found: readonly (Found | None)[],
+  loaded: readonly Uint8Array[],
+): (Uint8Array | None)[] {
   let next = 0;
   return found.map((one, i) => {
     if (!isPlaced(one)) {

@@ -32,6 +32,11 @@ class MemoryEngine implements Engine {
     return new MemoryReader(this.#leaves).getMany(keys);
   }
 
+  getManySync(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] {
+    this.#checkUsable();
+    return new MemoryReader(this.#leaves).getManySync(keys);
+  }
+
   /** Sees one state from begin to end, as a LevelDB iterator does. */
   async *scan(range: ScanRange): AsyncIterable<readonly Row[]> {
     const view = this.view();
@@ -143,6 +148,10 @@ class MemoryReader implements EngineReader {
   }
 
   async getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+    return this.getManySync(keys);
+  }
+
+  getManySync(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] {
     return keys.map((key) => {
       const leaf = this.#leaves[leafFor(this.#leaves, key)];
       const row = leaf === undefined ? -1 : lowerBound(leaf.keys, key);

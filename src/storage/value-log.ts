@@ -13,7 +13,7 @@
 // - After a crash there may be unused bytes after the last known end of a file. They are deleted
 //   with it.
 
-import { constants, readv } from "node:fs";
+import { closeSync, constants, openSync, readSync, readv } from "node:fs";
 import { open, rm, stat } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
@@ -179,6 +179,25 @@ export class ValueLog {
     return values;
   }
 
+  /** The same while the thread waits. The files must be there (`has`). */
+  readSync(places: readonly ValuePlace[]): Uint8Array[] {
+    return places.map(({ file: number, offset, length }) => {
+      const value = new Uint8Array(length);
+      try {
+        // Those that are kept open may be on their way to be opened or closed.
+        const file = openSync(this.#path(number), constants.O_RDONLY);
+        try {
+          this.#checkLength(number, offset, readSync(file, value, 0, length, offset), length);
+        } finally {
+          closeSync(file);
+        }
+      } catch (error) {
+        throw storageFailure(`reading ${this.#path(number)}`, error);
+      }
+      return value;
+    });
+  }
+
   /** Until the returned function is called, no file that is there now goes. */
   hold(): () => void {
     const holder = {};
@@ -293,12 +312,16 @@ export class ValueLog {
     const length = totalLength(values);
     try {
       const bytesRead = await this.#use(file, ({ fd }) => readInto(fd, values, offset));
-      if (bytesRead !== length) {
-        const path = this.#path(number);
-        throw new CorruptionError(`${path} has ${bytesRead} of ${length} bytes at ${offset}`);
-      }
+      this.#checkLength(number, offset, bytesRead, length);
     } catch (error) {
       throw storageFailure(`reading ${this.#path(number)}`, error);
+    }
+  }
+
+  #checkLength(number: number, offset: number, bytesRead: number, length: number): void {
+    if (bytesRead !== length) {
+      const path = this.#path(number);
+      throw new CorruptionError(`${path} has ${bytesRead} of ${length} bytes at ${offset}`);
     }
   }
 

@@ -171,6 +171,10 @@ class RowReader implements EngineReader {
 
   async getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     await this.#device.read();
+    return this.getManySync(keys);
+  }
+
+  getManySync(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] {
     const rows = this.#rows();
     return keys.map((key) => {
       const row = rows.get(bytesToHex(key));
@@ -213,6 +217,7 @@ export class VirtualEngine implements Engine {
   readonly #device: Device;
   readonly #reader: RowReader;
   #isClosed = false;
+  #blockingReads = 0;
 
   constructor(files: EngineFiles, device: Device) {
     this.#files = files;
@@ -223,6 +228,13 @@ export class VirtualEngine implements Engine {
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     this.#checkOpen();
     return this.#reader.getMany(keys);
+  }
+
+  /** No time passes here, so it refuses ever more rarely, as if the time for that were over. */
+  getManySync(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] | undefined {
+    this.#checkOpen();
+    const isRefused = Number.isInteger(Math.log2(++this.#blockingReads));
+    return isRefused ? undefined : this.#reader.getManySync(keys);
   }
 
   scan(range: ScanRange): AsyncIterable<readonly Row[]> {

@@ -48,6 +48,8 @@ function withoutPadding(reader: EngineReader): EngineReader {
     async getMany(keys) {
       return (await reader.getMany(keys)).map((value) => value?.subarray(padding.length));
     },
+    getManySync: (keys) =>
+      reader.getManySync?.(keys)?.map((value) => value?.subarray(padding.length)),
     async *scan(range) {
       for await (const rows of reader.scan(range)) {
         yield rows.map(([key, value]) => [key, value.subarray(padding.length)]);
@@ -114,6 +116,13 @@ describe.each(engines)("the %s engine", (_name, create) => {
     );
     const found = await engine.getMany(names.map(utf8));
     expect(found.map((value) => value && fromUtf8(value))).toEqual(names);
+  });
+
+  test("reads values while the thread waits", async () => {
+    const engine = await opened();
+    await engine.write([put("a", "1"), put("b", ""), put("c", "3")], unsynced);
+    const found = engine.getManySync?.(["c", "x", "b", "a"].map(utf8));
+    expect(found?.map((value) => value && fromUtf8(value))).toEqual(["3", undefined, "", "1"]);
   });
 
   test("the last operation on a key in a batch wins", async () => {

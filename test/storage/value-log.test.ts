@@ -129,6 +129,7 @@ describe("the value log", () => {
     expect(reasons).toHaveLength(1);
     expect(reasons[0]).toBeInstanceOf(CorruptionError);
     expect(String(reasons[0])).toMatch(/value file 1, does not match its checksum/);
+    expect(() => damaged.getManySync?.(keys)).toThrow(/value file 1, does not match its checksum/);
   });
 
   test("a file that is gone or cut is found at the start", async () => {

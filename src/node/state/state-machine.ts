@@ -17,6 +17,7 @@ import type { EngineReader } from "../../storage/engine.ts";
 import { MissingRecords, nameOfRecord } from "../../mvcc/index.ts";
 import { makeLatch } from "../loop/latch.ts";
 import type { Latch } from "../loop/latch.ts";
+import { BlockingLoads } from "./blocking-loads.ts";
 import { RecordLoader } from "./record-loader.ts";
 import { type ReplicatedState, takeCheckpoint } from "./replicated-state.ts";
 import { isWideLoad, WorkingSet, WorkingSets } from "./working-sets.ts";
@@ -48,6 +49,8 @@ export class StateMachine {
   readonly #hooks: StateMachineHooks;
   #state: ReplicatedState;
   #loader: RecordLoader;
+  /** Undefined while the engine must not be read. */
+  #blocking: BlockingLoads | undefined;
   #applied: LogIndex;
   #appliedTerm: Term;
   #queue: Entry[] = [];
@@ -79,6 +82,7 @@ export class StateMachine {
     this.#appliedTerm = at.term;
     this.#clock = clock;
     this.#hooks = hooks;
+    this.#blocking = this.#makeBlockingLoads(reader);
     state.applier.onWork(hooks.onWork);
   }
 
@@ -132,6 +136,7 @@ export class StateMachine {
     state.applier.onWork(this.#hooks.onWork);
     this.#loader.retire();
     this.#loader = this.#makeLoader(reader);
+    this.#blocking = this.#makeBlockingLoads(reader);
     this.#applied = at.index;
     this.#appliedTerm = at.term;
     this.#queue = [];
@@ -186,15 +191,32 @@ export class StateMachine {
   #makeLoader(reader: EngineReader): RecordLoader {
     return new RecordLoader(this.#state.stores, reader, {
       paused: () => this.paused,
-      onRead: (recordCount) => {
-        this.recordsLoaded += recordCount;
-      },
+      onRead: (recordCount) => this.#countLoaded(recordCount),
     });
+  }
+
+  #makeBlockingLoads(reader: EngineReader): BlockingLoads {
+    return new BlockingLoads(this.#state.data, reader, this.#clock, {
+      onRead: (recordCount) => this.#countLoaded(recordCount),
+      onFatal: (error) => this.#hooks.onFatal(error),
+    });
+  }
+
+  #countLoaded(recordCount: number): void {
+    this.recordsLoaded += recordCount;
+  }
+
+  /** Executes what has missed records before. */
+  #again<T>(workingSet: WorkingSet, execute: () => T, onWork?: () => void): T {
+    return this.#blocking === undefined
+      ? execute()
+      : this.#blocking.run(workingSet, execute, onWork);
   }
 
   /** No more reads of the engine until `replace`; resolves when none is under way. */
   async quiesce(): Promise<void> {
     this.#replacing = makeLatch();
+    this.#blocking = undefined;
     await this.#loader.drain();
   }
 
@@ -227,7 +249,7 @@ export class StateMachine {
         // After a wait it may miss other records.
         await (turn ?? this.#load(missing, !isWide, workingSet).catch(this.#loadFailed));
         try {
-          return read(this.#state);
+          return this.#again(workingSet, () => read(this.#state));
         } catch (error) {
           if (!(error instanceof MissingRecords)) {
             this.#stopIfDamaged(error);
@@ -339,7 +361,10 @@ export class StateMachine {
     }
     if (entry.kind === "command") {
       const startedMs = this.#paused?.startedMs ?? nowMs;
-      const outcome = this.#state.applier.apply(entry);
+      const outcome =
+        this.#entrySet === undefined
+          ? this.#state.applier.apply(entry)
+          : this.#applyAgain(entry, this.#entrySet);
       if (outcome === undefined) {
         this.#paused ??= { startedMs, over: makeLatch() };
         return undefined;
@@ -359,6 +384,10 @@ export class StateMachine {
     this.#applied = entry.index;
     this.#appliedTerm = entry.term;
     return nowMs;
+  }
+
+  #applyAgain(entry: Entry, workingSet: WorkingSet): ApplyOutcome | undefined {
+    return this.#again(workingSet, () => this.#state.applier.apply(entry), this.#hooks.onWork);
   }
 
   /**

@@ -46,6 +46,10 @@ export class WorkingSets {
 
 /** Of one read or command. */
 export class WorkingSet {
+  /** How often it has waited for records. */
+  rounds = 0;
+  /** What its last execution took, without the time of blocking loads. */
+  executionMs = 0;
   readonly #all: WorkingSets;
   /** The names of its records. */
   readonly #loaded = new Set<string>();
@@ -55,7 +59,7 @@ export class WorkingSet {
     this.#all = all;
   }
 
-  /** The records of one round, by their names. */
+  /** Records that were loaded for it, by their names. */
   note(records: ReadonlyMap<string, { readonly value: Uint8Array | undefined }>): void {
     for (const [name, { value }] of records) {
       const sizeBytes = value?.length ?? 0;

@@ -1,0 +1,110 @@
+// Loads records in the middle of an execution, while the thread waits for the disk
+// (docs/decisions/blocking-loads.md).
+//
+// A trial run cannot tell what depends on a record that is missing, or on the command's own writes.
+// Such a command would begin anew for each record, at a cost that grows with the square of their
+// number. So one that has begun anew several times gets what it misses at once, for a limited time.
+
+import type { Clock } from "../../base/index.ts";
+import type { LoadedRecord, RecordSource, ValueStore } from "../../mvcc/contract.ts";
+import { nameOfRecord } from "../../mvcc/index.ts";
+import type { EngineReader } from "../../storage/engine.ts";
+import type { WorkingSet } from "./working-sets.ts";
+
+/** Enough for most: a group and its page, a page of the block tree and its block. */
+const plainRoundsMax = 4;
+/**
+ * For all of them in one turn of the event loop. An execution may block for as long again as its
+ * last one took: then no more time goes into repeating it than into loading.
+ */
+const turnMs = 100;
+/** Read without a look at the clock. */
+const recordsAtOnce = 32;
+
+export interface BlockingLoadHooks {
+  onRead(recordCount: number): void;
+  /** Called after the execution in which a read has failed. */
+  onFatal(error: unknown): void;
+}
+
+export class BlockingLoads {
+  readonly #store: Pick<ValueStore, "withSource">;
+  readonly #reader: Pick<EngineReader, "getManySync">;
+  readonly #clock: Pick<Clock, "monotonicMs" | "soon">;
+  readonly #hooks: BlockingLoadHooks;
+  /** Undefined until something is loaded in this turn. */
+  #spentMs: number | undefined;
+  #failure: { readonly error: unknown } | undefined;
+
+  constructor(
+    store: Pick<ValueStore, "withSource">,
+    reader: Pick<EngineReader, "getManySync">,
+    clock: Pick<Clock, "monotonicMs" | "soon">,
+    hooks: BlockingLoadHooks,
+  ) {
+    this.#store = store;
+    this.#reader = reader;
+    this.#clock = clock;
+    this.#hooks = hooks;
+  }
+
+  /** Executes the read or command of `workingSet` again. `onWork` is called after each load. */
+  run<T>(workingSet: WorkingSet, execute: () => T, onWork?: () => void): T {
+    if (++workingSet.rounds < plainRoundsMax || this.#failure !== undefined) {
+      return execute();
+    }
+    const busyMs = (): number => this.#clock.monotonicMs() - (this.#spentMs ?? 0);
+    const beganMs = busyMs();
+    const source: RecordSource = ({ keys, isRepeated }) => {
+      const records = isRepeated ? [] : this.#load(keys, turnMs + workingSet.executionMs, onWork);
+      workingSet.note(new Map(records.map((record) => [nameOfRecord(record.key), record])));
+      return records.length === 0 ? undefined : records;
+    };
+    try {
+      return this.#store.withSource(source, execute);
+    } finally {
+      workingSet.executionMs = busyMs() - beganMs;
+      this.#reportFailure();
+    }
+  }
+
+  /** The first of the records, as many as there is time for. */
+  #load(keys: readonly Uint8Array[], msMax: number, onWork?: () => void): LoadedRecord[] {
+    const records: LoadedRecord[] = [];
+    while (records.length < keys.length && (this.#spentMs ?? 0) < msMax) {
+      const some = keys.slice(records.length, records.length + recordsAtOnce);
+      const values = this.#read(some);
+      if (values === undefined) {
+        break;
+      }
+      some.forEach((key, at) => records.push({ key, value: values[at] }));
+      onWork?.();
+    }
+    return records;
+  }
+
+  #read(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] | undefined {
+    if (this.#spentMs === undefined) {
+      this.#clock.soon(() => {
+        this.#spentMs = undefined;
+      });
+    }
+    const beganMs = this.#clock.monotonicMs();
+    try {
+      const values = this.#failure === undefined ? this.#reader.getManySync?.(keys) : undefined;
+      this.#hooks.onRead(values?.length ?? 0);
+      return values;
+    } catch (error) {
+      this.#failure = { error };
+      return undefined;
+    } finally {
+      this.#spentMs = (this.#spentMs ?? 0) + this.#clock.monotonicMs() - beganMs;
+    }
+  }
+
+  #reportFailure(): void {
+    if (this.#failure !== undefined) {
+      this.#hooks.onFatal(this.#failure.error);
+    }
+  }
+}
