@@ -1,10 +1,13 @@
 // quoratectl backup: what is kept, checked and removed, in a directory and in S3's protocol.
 
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
+import { createServer } from "node:http2";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { Quorate } from "../../src/sdk/index.ts";
 import { control, printed, RunningControl } from "../support/control.ts";
 import { ClusterProcesses } from "../support/processes.ts";
@@ -155,4 +158,20 @@ test("without a member there is no backup, and nothing is left behind", async ()
   const empty = await control(["backup", "fetch", place]);
   expect(empty.err).toContain("has no backup");
   expect(await readFile(join(directory, "scheduled", "notes.db"), "utf8")).toBe("mine");
+});
+
+test("an interrupt ends the wait for a snapshot that is still being made", async () => {
+  const silent = createServer().listen(0, "127.0.0.1");
+  onTestFinished(() => void silent.close());
+  await once(silent, "listening");
+  const { port } = silent.address() as AddressInfo;
+  const place = await mkdtemp(join(directory, "interrupted-"));
+  const save = ["snapshot", "save", join(place, "backup.db")];
+  using running = new RunningControl([`--endpoints=127.0.0.1:${port}`, ...save]);
+  await once(silent, "stream");
+  running.kill("SIGINT");
+  const { exit, err } = await running.end(20_000);
+  expect(err).toContain("context canceled");
+  expect(exit).not.toBe(0);
+  expect(await readdir(place)).toEqual([]);
 });

@@ -69,10 +69,19 @@ export async function saveSnapshot(
   const file = await open(path, "w", 0o600);
   // Of this member alone: the others may not answer.
   const client = context.connectTo([endpoint]);
+  const stop = context.io.interruption();
+  // Nothing comes while the member makes the snapshot, which may take minutes.
+  const giveUp = (): void => client.close();
+  stop.addEventListener("abort", giveUp);
   try {
-    await download(client.snapshot(endpoint), context.io.interruption(), file, progress);
+    checkStop(stop);
+    await download(client.snapshot(endpoint), file, progress);
     await file.sync();
+  } catch (error) {
+    checkStop(stop);
+    throw error;
   } finally {
+    stop.removeEventListener("abort", giveUp);
     client.close();
     await file.close();
   }
@@ -95,7 +104,6 @@ function saveFailure(error: unknown, partial: string): CommandError {
 
 async function download(
   snapshot: ReturnType<Client["snapshot"]>,
-  stop: AbortSignal,
   file: FileHandle,
   progress: Progress,
 ): Promise<void> {
@@ -103,7 +111,6 @@ async function download(
   let sizeBytes = 0;
   let last = new Uint8Array(0);
   for await (const { blob, remainingBytes } of snapshot) {
-    checkStop(stop);
     // The hash is the last 32 bytes; whichever may be of it are held back.
     const held = Buffer.concat([last, blob]);
     const end = Math.max(0, held.length - hashBytes);
