@@ -38,6 +38,7 @@ import { abortedBy, errorReplyOf } from "./errors.ts";
 import { Gate, noPermission, noRefusals, type Refusals, withTransactions } from "./gate.ts";
 import { GatheredMessages } from "./gathered-messages.ts";
 import { happenedIn } from "./happened.ts";
+import { KeysInSteps, mayListInSteps } from "./keys-in-steps.ts";
 import { MemberReads, type Read, runAll } from "./member-reads.ts";
 import { redisTransaction } from "./operation.ts";
 import { writeToEnd } from "./postponed-writes.ts";
@@ -77,6 +78,7 @@ export class MemberData implements DataAccess {
   readonly #clock: Pick<Clock, "soon" | "monotonicMs">;
   #memberStart: string | undefined;
   readonly #left: LeftPlaces;
+  readonly #listings: KeysInSteps;
 
   /**
    * Only requests of few words may be larger than `requestBytesMax`. `scripts` runs those that
@@ -96,6 +98,7 @@ export class MemberData implements DataAccess {
     this.#gate = new Gate(handle, this);
     this.#reads = new MemberReads(handle, rng, scripts, large);
     this.#clock = clock;
+    this.#listings = new KeysInSteps(clock);
     this.#left = new LeftPlaces(clock, (left) => this.#tell({ left }));
     const soon = (callback: () => void): void => {
       clock.soon(callback);
@@ -298,6 +301,20 @@ export class MemberData implements DataAccess {
     onExecuted: OnExecuted | undefined,
     msMax = Number.POSITIVE_INFINITY,
   ): readonly Reply[] | Promise<readonly Reply[]> {
+    // Where replies may be left to a further call, KEYS gets one of its own.
+    const at =
+      commands.length === 1 || Number.isFinite(msMax) ? commands.findIndex(mayListInSteps) : -1;
+    if (at > 0) {
+      return this.#read(caller, commands.slice(0, at), onExecuted, msMax);
+    }
+    if (at === 0) {
+      const [command] = commands as [DataCommand];
+      return this.#listings.run(
+        command,
+        (read) => this.#readBy(caller, [command], read),
+        () => onExecuted?.(0, undefined, 0, undefined),
+      );
+    }
     return this.#readBy(caller, commands, (execution, _, reader) => {
       const untilMs = this.#clock.monotonicMs() + msMax;
       const isOver = (): boolean =>
