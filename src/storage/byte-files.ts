@@ -5,7 +5,7 @@ import { open, rm } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { StorageError } from "../base/index.ts";
-import { fileMode, storageFailure, writeFully } from "./durable-files.ts";
+import { fileMode, readFully, storageFailure, writeFully } from "./durable-files.ts";
 
 export interface ReadableFile {
   readonly sizeBytes: number;
@@ -59,13 +59,9 @@ class OpenFile implements ReadableFile {
 
   async read(position: number, length: number): Promise<Uint8Array> {
     const bytes = new Uint8Array(length);
-    let done = 0;
-    while (done < length) {
-      const { bytesRead } = await this.handle.read(bytes, done, length - done, position + done);
-      if (bytesRead === 0) {
-        throw new StorageError(`${this.path} ended at ${position + done} while it was read`);
-      }
-      done += bytesRead;
+    const bytesRead = await readFully(this.handle, bytes, position);
+    if (bytesRead < length) {
+      throw new StorageError(`${this.path} ended at ${position + bytesRead} while it was read`);
     }
     return bytes;
   }

@@ -4,6 +4,7 @@
 import { constants, write } from "node:fs";
 import type { Dirent } from "node:fs";
 import { mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
+import type { FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { StorageError } from "../base/index.ts";
 
@@ -156,4 +157,21 @@ async function fileSizeBytes(path: string): Promise<number> {
     }
     throw error;
   }
+}
+
+/** Fills `bytes` from `position` on; resolves with how many, fewer at the end of the file. */
+export async function readFully(
+  file: Pick<FileHandle, "read">,
+  bytes: Uint8Array,
+  position: number,
+): Promise<number> {
+  let done = 0;
+  while (done < bytes.length) {
+    const { bytesRead } = await file.read(bytes, done, bytes.length - done, position + done);
+    if (bytesRead === 0) {
+      break;
+    }
+    done += bytesRead;
+  }
+  return done;
 }

@@ -14,6 +14,7 @@ import {
   fileMode,
   listDirectory,
   nameDurably,
+  readFully,
   storageFailure,
   writeFully,
 } from "./durable-files.ts";
@@ -76,13 +77,7 @@ async function readPart(
   });
   try {
     const bytes = new Uint8Array(to - from);
-    let length = 0;
-    for (let isMore = true; isMore && length < bytes.length; ) {
-      const { bytesRead } = await file.read(bytes, length, bytes.length - length, from + length);
-      length += bytesRead;
-      isMore = bytesRead > 0;
-    }
-    return bytes.subarray(0, length);
+    return bytes.subarray(0, await readFully(file, bytes, from));
   } finally {
     await file.close();
   }
@@ -128,7 +123,7 @@ export async function readSegment(path: string): Promise<Uint8Array> {
     const bytes = new Uint8Array(size);
     const piece = Buffer.alloc(readPieceBytes);
     for (let at = 0; at < size; ) {
-      const { bytesRead } = await file.read(piece, 0, Math.min(piece.length, size - at), at);
+      const bytesRead = await readFully(file, piece.subarray(0, size - at), at);
       if (bytesRead === 0) {
         return bytes.slice(0, at);
       }
