@@ -11,7 +11,7 @@ import {
   QuorateError,
   system,
 } from "../base/index.ts";
-import type { Caller, LeaseId, MemberId, MetricsRegistry, Revision, Timer } from "../base/index.ts";
+import type { Caller, LeaseId, MemberId, MetricsRegistry, Revision } from "../base/index.ts";
 import { encodeOperation, newestFeatureLevel, operationsLevel } from "../apply/index.ts";
 import type { RaftStatus } from "../raft/index.ts";
 import { makeBackup } from "./state/backup.ts";
@@ -37,18 +37,18 @@ import type {
   Standing,
   StateReader,
 } from "./handle.ts";
-import { forwardedCall } from "./peers/forwarding.ts";
 import { Hasher } from "./state/hasher.ts";
 import { makeLatch } from "./loop/latch.ts";
 import type { Leadership } from "./loop/leadership.ts";
 import type { LearnerPromotion } from "./duties/learner-promotion.ts";
 import type { LeaseService } from "./duties/lease-service.ts";
 import { MemberCore } from "./loop/member-core.ts";
+import { Ticker } from "./loop/ticker.ts";
+import { makePeerExchange } from "./member-peers.ts";
 import {
   checkAgainstOthers,
   makeCorruptionCheck,
   makeDataService,
-  makeIntroductions,
   makeLeadership,
   makeLearnerPromotion,
   makeLeases,
@@ -63,7 +63,7 @@ import type { MembershipService } from "./members/membership-service.ts";
 import type { NodeMetrics } from "./node-metrics.ts";
 import { makeMetrics, statusOf } from "./loop/node-status.ts";
 import type { OnPart } from "./loop/proposals.ts";
-import { PeerExchange } from "./peers/peer-exchange.ts";
+import type { PeerExchange } from "./peers/peer-exchange.ts";
 import { publishAttributes } from "./duties/publish.ts";
 import { CallerWatches } from "./state/caller-watches.ts";
 import type { DataService } from "./state/data-service.ts";
@@ -73,8 +73,6 @@ import type { SnapshotExchange } from "./peers/snapshot-exchange.ts";
 import type { SpaceWatch } from "./duties/space-watch.ts";
 import { timed } from "./duties/work-metrics.ts";
 
-/** Housekeeping (time-outs, leases) runs about this often, milliseconds. */
-const housekeepingMs = 250;
 /** A removed member that nobody refuses stops after this many election timeouts. */
 const removedStayElections = 30;
 
@@ -102,9 +100,7 @@ export class QuorateNode implements NodeHandle {
   readonly #initialCheck: () => Promise<void>;
   readonly #corruption: readonly CorruptionCheck[];
   readonly #scrubber: Scrubber;
-  #tickTimer: Timer | undefined;
-  #lastTickMs: number;
-  #lastHousekeepingMs: number;
+  readonly #ticker: Ticker;
   #published: Promise<void> = Promise.resolve();
   #stopping: Promise<void> | undefined;
   /** Why the node stopped by itself. */
@@ -127,8 +123,7 @@ export class QuorateNode implements NodeHandle {
     this.#devices = devices;
     this.#tokenTtlMs = config.authTokenTtlMs ?? authTokenTtlMsDefault;
     this.#onStopped = onStopped;
-    this.#lastTickMs = devices.clock.monotonicMs();
-    this.#lastHousekeepingMs = devices.clock.monotonicMs();
+    this.#ticker = this.#makeTicker();
     this.#metrics = makeMetrics(config, devices, registry, () => this.#core);
     this.#core = new MemberCore(config, devices, opened, {
       metrics: this.#metrics,
@@ -146,7 +141,6 @@ export class QuorateNode implements NodeHandle {
     this.#catchUp = new CatchUp(this.#core, devices.logger, () => this.#isOver);
     this.#leadership = makeLeadership(config, devices, this.#core);
     this.#snapshots = makeSnapshotExchange(devices, this.#core, this.#fail);
-    this.#peers = this.#makePeers();
     this.#hasher = new Hasher(
       this.#core.machine,
       (restMs, step) => this.#core.steppedWork(restMs, step),
@@ -172,6 +166,14 @@ export class QuorateNode implements NodeHandle {
     this.#initialCheck = () => checkAgainstOthers(parts, this.#compared);
     this.#corruption = this.#compared.map((store) => makeCorruptionCheck(parts, store));
     this.#scrubber = makeScrubber(parts);
+    this.#peers = makePeerExchange(parts, {
+      leadership: this.#leadership,
+      snapshots: this.#snapshots,
+      membership: this.#membership,
+      leases: this.#leases,
+      data: this.data,
+      compared: this.#compared,
+    });
   }
 
   /** Opens the links and begins to take part. */
@@ -179,7 +181,7 @@ export class QuorateNode implements NodeHandle {
     this.#core.followMembership();
     await this.#devices.network.start(this.#peers);
     this.#core.start();
-    this.#tick();
+    this.#ticker.start();
     // The directory of a removed member: the others decide, for one may still need its vote.
     if (this.#core.machine.state.membership.isRemoved(this.#config.memberId)) {
       this.#leave();
@@ -371,7 +373,7 @@ export class QuorateNode implements NodeHandle {
 
   async #stop(): Promise<void> {
     await this.handOver();
-    this.#tickTimer?.cancel();
+    this.#ticker.stop();
     this.#scrubber.stop();
     this.data.upkeep.stop();
     this.#compared.forEach(({ hashes }) => hashes.stop());
@@ -394,61 +396,21 @@ export class QuorateNode implements NodeHandle {
     }
   }
 
-  #makePeers(): PeerExchange {
-    return new PeerExchange(
-      {
-        step: (message) => this.#core.step(message),
-        arriving: (from) => this.#core.driver.keepAlive.onArriving(from),
-        unreachable: (to) => {
-          this.#core.driver.reportUnreachable(to);
-          this.#leadership.unreachable(to);
-        },
-        hasRoomFor: (bytes) => this.#core.driver.raft.hasRoomFor(bytes),
-        faultOf: (proposal) => this.#core.machine.state.applier.faultOf(proposal),
-        proposalsRefused: (count) => this.#metrics.proposalsFailed.inc(count),
-        isRemoved: (id) => this.#core.isRemovedForGood(id),
-        answer: (kind, body) => this.#answer(kind, body),
-        refused: (reason) => this.#fail(reason),
-      },
-      this.#devices.network,
-      this.#snapshots,
-      makeIntroductions(this.#config, this.#devices, this.#core, this.data.upkeep.time, this.#fail),
-      this.#devices.logger,
-      this.#config.introductionIntervalMs,
-    );
-  }
-
-  async #answer(kind: number, body: Uint8Array): Promise<Uint8Array> {
-    switch (kind) {
-      case forwardedCall.memberChange:
-        return this.#membership.answer(body);
-      case forwardedCall.keysRead:
-        return this.data.hearReads(body);
-      case forwardedCall.doorNews:
-      case forwardedCall.doorQuestion:
-        return this.data.peers.answer(kind, body);
-      default: {
-        const compared = this.#compared.find(({ call }) => call === kind);
-        return compared?.hashes.answer(body) ?? this.#leases.answer(kind, body);
+  #makeTicker(): Ticker {
+    const onLate = (): void => {
+      if (this.#core.status.role === "leader") {
+        this.#metrics.heartbeatSendFailures.inc();
       }
-    }
-  }
-
-  #tick(): void {
-    const { clock } = this.#devices;
-    this.#tickTimer = clock.after(this.#config.heartbeatIntervalMs, () => this.#tick());
-    this.#core.driver.tick();
-    const nowMs = clock.monotonicMs();
-    // As etcd counts: a heartbeat that left later than the next one was due.
-    const isLate = nowMs - this.#lastTickMs > 2 * this.#config.heartbeatIntervalMs;
-    if (isLate && this.#core.status.role === "leader") {
-      this.#metrics.heartbeatSendFailures.inc();
-    }
-    this.#lastTickMs = nowMs;
-    if (nowMs - this.#lastHousekeepingMs >= housekeepingMs) {
-      this.#lastHousekeepingMs = nowMs;
-      this.#housekeeping(nowMs);
-    }
+    };
+    return new Ticker(
+      {
+        tick: () => this.#core.driver.tick(),
+        onLate,
+        housekeeping: (nowMs) => this.#housekeeping(nowMs),
+      },
+      this.#devices.clock,
+      this.#config.heartbeatIntervalMs,
+    );
   }
 
   #housekeeping(nowMs: number): void {

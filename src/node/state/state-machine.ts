@@ -215,8 +215,8 @@ export class StateMachine {
 
   /** No more reads of the engine until `replace`; resolves when none is under way. */
   async quiesce(): Promise<void> {
-    this.#replacing = makeLatch();
     this.#blocking = undefined;
+    this.#replacing = makeLatch();
     await this.#loader.drain();
   }
 
