@@ -18,6 +18,8 @@
 import {
   DecodeError,
   fromUtf8,
+  newBytes,
+  putBytes,
   readU32,
   readU64,
   utf8,
@@ -84,10 +86,10 @@ export function decodeRevision(key: Uint8Array): RevisionKey {
 }
 
 export function encodeDataRecord([key, value]: Row): Uint8Array {
-  const bytes = new Uint8Array(4 + key.length + value.length);
+  const bytes = newBytes(4 + key.length + value.length);
   writeU32(bytes, 0, key.length);
-  bytes.set(key, 4);
-  bytes.set(value, 4 + key.length);
+  putBytes(bytes, 4, key);
+  putBytes(bytes, 4 + key.length, value);
   return bytes;
 }
 

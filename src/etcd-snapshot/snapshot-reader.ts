@@ -5,7 +5,7 @@ import type { Row } from "../storage/engine.ts";
 import { KeyValue, LeaseRecord, Role, User } from "../wire/index.ts";
 import { BboltReader } from "./bbolt-reader.ts";
 import type { Bucket, Pair } from "./bbolt-reader.ts";
-import type { ByteSource } from "./bytes.ts";
+import { type ByteSource, readingAhead } from "./bytes.ts";
 import { databaseSize } from "./checked-file.ts";
 import {
   decodeDataRecord,
@@ -69,7 +69,7 @@ export class EtcdSnapshot {
       sizeBytes,
       read: (position: number, length: number) => source.read(position, length),
     };
-    const reader = await BboltReader.open(database);
+    const reader = await BboltReader.open(readingAhead(database));
     const buckets = await reader.buckets();
     const found = new EtcdSnapshot(reader, buckets);
     if (found.#bucket(bucketNames.key) === undefined) {

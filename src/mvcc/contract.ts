@@ -371,6 +371,13 @@ export interface ValueStore extends Store, ValueReader {
    */
   withSource<T>(source: RecordSource, work: () => T): T;
   /**
+   * `beginHash` for a store that does not change meanwhile. It reads the index in order, instead of
+   * searching it for each event.
+   */
+  beginCopyHash(revision: Revision): HashWalk;
+  /** As for `beginExport`, the store must not change meanwhile. */
+  beginValueExport(): ValueExport;
+  /**
    * Bytes of the pairs that exist now and of their index: a deletion lowers it at once. Only in the
    * data store.
    */
@@ -390,6 +397,29 @@ export interface HistoryExport {
   next(): readonly ExportedEvent[] | undefined;
 }
 
+/** Keys that follow each other, by the positions of their newest events. */
+export interface KeyRun {
+  readonly revisions: readonly number[];
+  readonly subs: readonly number[];
+  /** Where the next run begins; undefined behind the last one. */
+  readonly next: Uint8Array | undefined;
+}
+
+export type PutVisitor = (
+  revision: number,
+  sub: number,
+  key: Uint8Array,
+  value: Uint8Array,
+) => void;
+
+/** Both methods may throw MissingRecords, before they have shown anything. */
+export interface ValueExport {
+  /** The keys from `start` on, until there are so many or their events have so many bytes. */
+  keyRun(start: Uint8Array, keysMax: number, bytesMax: number): KeyRun;
+  /** Shows the puts of the next block of history, outdated ones too. False at the end. */
+  nextPuts(visitor: PutVisitor): boolean;
+}
+
 /**
  * A hash under way: etcd's HashKV, which is equal on all members that hold the same pairs. If
  * compaction moves meanwhile it begins anew at the new compacted revision; if that has passed the
@@ -400,5 +430,6 @@ export interface HashWalk {
   step(): boolean;
   /** Right once `step` has returned false. */
   readonly hash: number;
+  readonly eventCount: number;
   readonly compactedRevision: Revision;
 }

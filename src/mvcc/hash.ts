@@ -14,6 +14,7 @@ import type { Revision } from "../base/index.ts";
 import type { HashWalk } from "./contract.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import { messageStart } from "./key-value-codec.ts";
+import type { NewestPositions } from "./newest-positions.ts";
 import type { StoreState } from "./state.ts";
 import { isNewestAt } from "./versions.ts";
 
@@ -22,15 +23,19 @@ const underscore = 0x5f;
 const tombstoneMark = 0x74;
 
 export class KvHash implements HashWalk {
+  eventCount = 0;
   readonly #state: StoreState;
   readonly #upTo: number;
+  readonly #newest: NewestPositions | undefined;
   #compacted: number;
   #revision = 0;
   #sub = 0;
   #hash: number;
   readonly #revisionKey = new Uint8Array(18);
 
-  constructor(state: StoreState, upTo: number) {
+  /** Without `newest` each event is looked up in the index. */
+  constructor(state: StoreState, upTo: number, newest?: NewestPositions) {
+    this.#newest = newest;
     this.#state = state;
     this.#upTo = upTo;
     this.#compacted = state.compacted;
@@ -57,6 +62,9 @@ export class KvHash implements HashWalk {
     if (block === undefined || block.firstRevision > this.#upTo) {
       return false;
     }
+    if (this.#newest?.prepare(block) === false) {
+      return true;
+    }
     const from = block.lowerBound(this.#revision, this.#sub);
     let to = from;
     while (to < block.count && block.revisionAt(to) <= this.#upTo) {
@@ -68,6 +76,7 @@ export class KvHash implements HashWalk {
       hash = this.#add(hash, block, index);
     }
     this.#hash = hash;
+    this.eventCount += included.length;
     this.#revision = block.lastRevision;
     this.#sub = block.lastSub + 1;
     return to === block.count && block !== history.tail;
@@ -80,6 +89,7 @@ export class KvHash implements HashWalk {
     }
     this.#revision = 0;
     this.#sub = 0;
+    this.eventCount = 0;
     this.#hash = crc32c(bucketName);
   }
 
@@ -87,14 +97,20 @@ export class KvHash implements HashWalk {
   #choose(block: HistoryBlock, from: number, to: number): number[] {
     const { keys, pair, pager } = this.#state;
     const below = (index: number): boolean => block.revisionAt(index) <= this.#compacted;
+    const isKnownNewest = (index: number): boolean | undefined =>
+      this.#newest?.isNewest(block.revisionAt(index), block.subAt(index));
+    const isNewest = (index: number): boolean =>
+      isKnownNewest(index) ?? isNewestAt(this.#state, block, index, this.#upTo);
     for (let i = from; i < to && below(i); i++) {
-      pair.read(block.bytes, block.fieldAt(i));
-      keys.isLoaded(pair.key);
+      if (isKnownNewest(i) === undefined) {
+        pair.read(block.bytes, block.fieldAt(i));
+        keys.isLoaded(pair.key);
+      }
     }
     pager.throwIfMissing();
     const included: number[] = [];
     for (let i = from; i < to; i++) {
-      if (!below(i) || (!block.isDeleteAt(i) && isNewestAt(this.#state, block, i, this.#upTo))) {
+      if (!below(i) || (!block.isDeleteAt(i) && isNewest(i))) {
         included.push(i);
       }
     }

@@ -49,6 +49,7 @@
 // Read next: contract.ts, page.ts, page-tree.ts, history-block.ts, store.ts. In test/mvcc: the
 // scripts first, then test/mvcc/workload.ts.
 
+export { blockName as positionName } from "./block-cache.ts";
 export { MissingRecords, numberMark } from "./contract.ts";
 export { HistoryImport } from "./import.ts";
 export type { ImportedEvent } from "./import.ts";

@@ -15,15 +15,18 @@ import type {
   RecordSource,
   StoredEvent,
   Transacted,
+  ValueExport,
   ValueStore,
   ValueTransaction,
 } from "./contract.ts";
 import { Exporter } from "./export.ts";
 import { KvHash } from "./hash.ts";
+import { NewestPositions } from "./newest-positions.ts";
 import { OpenTransaction, Reader } from "./reader.ts";
 import { dataRecords } from "./record-keys.ts";
 import type { StoreState } from "./state.ts";
 import { Writer } from "./transaction.ts";
+import { ValueExporter } from "./value-export.ts";
 
 /** What the index takes for a key, where nobody adds it up, bytes. */
 const keyBytesUsual = 64;
@@ -193,8 +196,16 @@ export class MvccStore extends Reader implements ValueStore {
     return new KvHash(this.state, revision);
   }
 
+  beginCopyHash(revision: Revision): HashWalk {
+    return new KvHash(this.state, revision, new NewestPositions(this.state, revision));
+  }
+
   beginExport(): HistoryExport {
     return new Exporter(this.state);
+  }
+
+  beginValueExport(): ValueExport {
+    return new ValueExporter(this.state);
   }
 
   get keyCount(): number {

@@ -31,6 +31,7 @@
 //   compares the applied index with the log's snapshot mark, which is only written for synced
 //   batches.
 
+export { checksum } from "./checksum.ts";
 export { openFile } from "./byte-files.ts";
 export type { ReadableFile, ScratchFile } from "./byte-files.ts";
 export {

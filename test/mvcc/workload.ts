@@ -433,12 +433,15 @@ export class Workload {
     assert.equal(this.#store.keyCount, model.keyCount());
     for (const revision of [model.revision, revisions[2] as number]) {
       if (revision > 0) {
-        const walk = this.#store.beginHash(revision as Revision);
-        while (this.#attempt(() => walk.step())) {
-          // Goes on to the end.
+        const expected = model.hash(revision, encodeHashed);
+        for (const begin of ["beginHash", "beginCopyHash"] as const) {
+          const walk = this.#store[begin](revision as Revision);
+          while (this.#attempt(() => walk.step())) {
+            // Goes on to the end.
+          }
+          assert.equal(walk.hash, expected, begin);
+          assert.equal(walk.compactedRevision, model.compacted);
         }
-        assert.equal(walk.hash, model.hash(revision, encodeHashed), "hash");
-        assert.equal(walk.compactedRevision, model.compacted);
       }
     }
   }

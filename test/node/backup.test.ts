@@ -1,15 +1,26 @@
 // A backup that nobody wants any more ends where it is, and leaves nothing open. One of large
-// values holds few of them at a time.
+// values holds few of them at a time, and one of small values reads no block again and again.
 
 import { expect, test } from "vitest";
-import { noLease, toLogIndex, toTerm, totalLength, utf8 } from "../../src/base/index.ts";
+import {
+  fromUtf8,
+  noLease,
+  SeededRng,
+  toLogIndex,
+  toTerm,
+  totalLength,
+  utf8,
+} from "../../src/base/index.ts";
+import { countingReads, EtcdSnapshot } from "../../src/etcd-snapshot/index.ts";
 import { leaseRange } from "../../src/lease/index.ts";
 import { dataRecords } from "../../src/mvcc/index.ts";
 import { makeBackup } from "../../src/node/state/backup.ts";
 import { openStore } from "../../src/node/state/open-store.ts";
 import { realClock } from "../../src/node/index.ts";
 import { createMemoryEngine } from "../../src/storage/memory-engine.ts";
-import type { EngineView } from "../../src/storage/engine.ts";
+import type { Engine, EngineView } from "../../src/storage/engine.ts";
+import { MemoryFile } from "../etcd-snapshot/memory-file.ts";
+import { chosenSeed } from "../support/seed.ts";
 
 const conf = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 const meta = { index: toLogIndex(1), term: toTerm(1), conf };
@@ -93,4 +104,73 @@ test("reads some megabytes at a time, however large the values are", async () =>
   await makeBackup(source, "3.6.0", new AbortController().signal);
   expect(writtenBytes).toBeGreaterThan(60 * value.length);
   expect(mostBytes).toBeLessThan(5 * value.length);
+});
+
+/** Some are overwritten or deleted, and a few are large. Returns the engine and what it holds. */
+async function scatteredValues(): Promise<{ engine: Engine; model: Map<string, string> }> {
+  const seed = chosenSeed();
+  console.log(`seed ${seed}`);
+  const rng = new SeededRng(seed);
+  const engine = createMemoryEngine();
+  const store = await openStore(engine, { records: dataRecords });
+  const model = new Map<string, string>();
+  for (let revision = 0; revision < 600; revision++) {
+    store.transact((transaction) => {
+      for (let sub = 0; sub < 100; sub++) {
+        const key = `key ${rng.below(60_000)}`;
+        if (rng.below(10) === 0) {
+          model.delete(key);
+          transaction.delete(utf8(key), false);
+        } else {
+          const value = `${revision}.${sub}`.padEnd(rng.below(10_000) === 0 ? 300_000 : 700);
+          model.set(key, value);
+          transaction.put(utf8(key), utf8(value), noLease);
+        }
+      }
+    });
+  }
+  store.writeBack();
+  do {
+    await engine.write(store.checkpoint().operations, { sync: false });
+    store.checkpointDone();
+  } while (!store.isWrittenBack);
+  return { engine, model };
+}
+
+test("has the current ones of many small values in order, and reads the store about once", async () => {
+  const { engine, model } = await scatteredValues();
+  let readBytes = 0;
+  const view: EngineView = {
+    getMany: async (keys) => {
+      const found = await engine.getMany(keys);
+      readBytes += totalLength(found.filter((each) => each !== undefined));
+      return found;
+    },
+    scan: (range) => engine.scan(range),
+    close: () => Promise.resolve(),
+  };
+  let openFiles = 0;
+  const source = {
+    view: () => Promise.resolve({ meta, view }),
+    createFile: async () => {
+      openFiles++;
+      return Object.assign(new MemoryFile(), { close: async () => void openFiles-- });
+    },
+    clock: realClock,
+  };
+  const file = await makeBackup(source, "3.6.0", new AbortController().signal);
+  expect(openFiles).toBe(1);
+  expect(readBytes).toBeLessThan(1.5 * engine.sizeBytes());
+
+  let reads = 0;
+  const counted = countingReads(file, () => reads++);
+  const saved: string[] = [];
+  for await (const rows of (await EtcdSnapshot.open(counted, { skipHashCheck: true })).data()) {
+    saved.push(...rows.map(([key, value]) => `${fromUtf8(key)} = ${fromUtf8(value)}`));
+  }
+  const expected = [...model.keys()].sort().map((key) => `${key} = ${model.get(key)}`);
+  expect(saved.length).toBe(expected.length);
+  expect(saved.findIndex((row, at) => row !== expected[at])).toBe(-1);
+  // Not page by page.
+  expect(file.sizeBytes / reads).toBeGreaterThan(16 * 1024);
 });

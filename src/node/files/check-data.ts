@@ -141,7 +141,7 @@ class StateCheck {
     const { state } = opened;
     await this.#attempt(() => this.#checkKeys(state));
     await this.#attempt(() => this.#checkLeases(state));
-    await this.#attempt(() => this.#checkValues(state));
+    await this.#attempt(() => this.#checkDataKeys(state));
     const { onProgress } = this.#options;
     const log = this.#log;
     const replayed =
@@ -257,25 +257,22 @@ class StateCheck {
     }
   }
 
-  /** Every value of Redis and Memcached clients. */
-  async #checkValues({ data }: ReplicatedState): Promise<void> {
+  /** Every key of Redis and Memcached clients. Their values are read for the hash. */
+  async #checkDataKeys({ data }: ReplicatedState): Promise<void> {
     const end = Uint8Array.of(0xff);
     let from: Uint8Array = new Uint8Array(0);
     let seen = 0;
     for (;;) {
-      const rows = await this.#load(data, () => {
-        const count = keysInPiece(data, { key: from, rangeEnd: end }, keysAtOnce);
-        return data.rows(from, end, count, false);
-      });
-      const last = rows.at(-1);
-      seen += rows.length;
+      const keys = await this.#load(data, () => data.keys(from, end, keysAtOnce, false));
+      const last = keys.at(-1);
+      seen += keys.length;
       if (last === undefined) {
         break;
       }
       this.#options.onProgress(
         `reading data of Redis clients: ${seen} of ${data.keyCount} records`,
       );
-      from = successor(last.key);
+      from = successor(last);
       data.trim();
     }
     if (seen !== data.keyCount) {
@@ -295,7 +292,15 @@ class StateCheck {
       return counts.reduce((sum, { keyCount }) => sum + keyCount, 0);
     });
     const { revision } = data;
-    const { hash } = await hashCopy(this.#shadow.engine, data, revision, () => Promise.resolve());
+    const { hash, eventCount } = await hashCopy(this.#shadow.engine, data, revision, () =>
+      Promise.resolve(),
+    );
+    if (eventCount !== data.keyCount) {
+      throw new CorruptionError(
+        `history has the values of ${eventCount} records of Redis and Memcached clients, the ` +
+          `directory counts ${data.keyCount}`,
+      );
+    }
     return { keys, revision, hash };
   }
 

@@ -13,7 +13,7 @@ import { writeSnapshot } from "../../etcd-snapshot/index.ts";
 import type { HistoryRow, SnapshotContents } from "../../etcd-snapshot/index.ts";
 import { leaseRange } from "../../lease/index.ts";
 import { membershipKey } from "../../membership/index.ts";
-import type { Store } from "../../mvcc/contract.ts";
+import type { Store, ValueStore } from "../../mvcc/contract.ts";
 import { dataRecords } from "../../mvcc/index.ts";
 import type { ScratchFile } from "../../storage/index.ts";
 import type { EngineReader, EngineView, Row, ScanRange } from "../../storage/engine.ts";
@@ -21,12 +21,17 @@ import { AlarmRecord, AuthRecord, MembershipRecord } from "../../wire/index.ts";
 import { loading } from "./loading.ts";
 import { openStore } from "./open-store.ts";
 import { keysInPiece } from "./piece-size.ts";
+import { sortedValues, type ValueSort } from "./sorted-values.ts";
 
 /** For the pages and blocks that are looked at, bytes. */
 const memoryBudgetBytes = 16 * 1024 * 1024;
 /** After so many others get their turn. */
 const blocksAtOnce = 4;
 const dataRowsAtOnce = 200;
+/** Values that are larger on average fill much of their blocks, and are read key by key. */
+const sortedRecordBytesMax = 4 * 1024;
+
+type Pause = ValueSort["pause"];
 
 export interface BackupSource {
   /** The engine with everything applied so far, and where that stands. */
@@ -42,16 +47,12 @@ export async function makeBackup(
   storageVersion: string,
   signal: AbortSignal,
 ): Promise<ScratchFile> {
-  const creating = source.createFile();
-  if (creating === undefined) {
-    throw new QuorateError("notCapable");
-  }
-  const file = await creating;
+  const file = await createFile(source);
   try {
     const { meta, view } = await source.view();
     try {
       const reader = readerUntil(signal, view);
-      await writeSnapshot(file, await contentsOf(reader, meta, storageVersion, source.clock));
+      await writeSnapshot(file, await contentsOf(reader, meta, storageVersion, source, signal));
     } finally {
       await view.close();
     }
@@ -60,6 +61,10 @@ export async function makeBackup(
     throw error;
   }
   return file;
+}
+
+function createFile(source: BackupSource): Promise<ScratchFile> {
+  return source.createFile() ?? Promise.reject(new QuorateError("notCapable"));
 }
 
 /** Everything in a backup is read first, so that it ends where it next reads. */
@@ -82,8 +87,13 @@ async function contentsOf(
   view: EngineReader,
   meta: SnapshotMeta,
   storageVersion: string,
-  clock: Clock,
+  source: BackupSource,
+  signal: AbortSignal,
 ): Promise<SnapshotContents> {
+  const pause = async (): Promise<void> => {
+    await new Promise<void>((resolve) => source.clock.soon(resolve));
+    signal.throwIfAborted();
+  };
   const [members, alarms, auth] = await view.getMany([membershipKey, alarmsKey, authKey], {
     isExact: true,
   });
@@ -106,8 +116,8 @@ async function contentsOf(
     users: namedRows(view, userRange),
     roles: namedRows(view, roleRange),
     leases: namedRows(view, leaseRange),
-    history: historyRows(view, store, clock),
-    data: dataRows(view, clock),
+    history: historyRows(view, store, pause),
+    data: dataRows(view, source, pause),
   };
 }
 
@@ -119,8 +129,30 @@ async function* namedRows(view: EngineReader, range: ScanRange): AsyncGenerator<
 }
 
 /** Only the newest of each: nobody reads old revisions of it. */
-async function* dataRows(view: EngineReader, clock: Clock): AsyncGenerator<readonly Row[]> {
-  const data = await openStore(view, { memoryBudgetBytes, records: dataRecords });
+async function* dataRows(
+  view: EngineReader,
+  source: BackupSource,
+  pause: Pause,
+): AsyncGenerator<readonly Row[]> {
+  const store = await openStore(view, { memoryBudgetBytes, records: dataRecords });
+  const { liveBytes, keyCount, sizeInUseBytes } = store;
+  if (sizeInUseBytes < memoryBudgetBytes / 2 || liveBytes > keyCount * sortedRecordBytesMax) {
+    yield* valuesByKey(view, store, pause);
+    return;
+  }
+  const file = await createFile(source);
+  try {
+    yield* sortedValues({ view, store, file, pause });
+  } finally {
+    await file.close();
+  }
+}
+
+async function* valuesByKey(
+  view: EngineReader,
+  data: ValueStore,
+  pause: Pause,
+): AsyncGenerator<readonly Row[]> {
   const end = Uint8Array.of(0xff);
   let start: Uint8Array = emptyBytes;
   for (;;) {
@@ -135,19 +167,19 @@ async function* dataRows(view: EngineReader, clock: Clock): AsyncGenerator<reado
     yield rows.map(({ key, value }) => [key, value] as const);
     start = successor(last.key);
     data.trim();
-    await new Promise<void>((resolve) => clock.soon(resolve));
+    await pause();
   }
 }
 
 async function* historyRows(
   view: EngineReader,
   store: Store,
-  clock: Clock,
+  pause: Pause,
 ): AsyncGenerator<readonly HistoryRow[]> {
   const history = store.beginExport();
   for (let block = 1; ; block++) {
     if (block % blocksAtOnce === 0) {
-      await new Promise<void>((resolve) => clock.soon(resolve));
+      await pause();
     }
     const rows = await loading(view, store, () => history.next());
     if (rows === undefined) {

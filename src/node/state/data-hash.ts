@@ -8,7 +8,7 @@
 
 import { QuorateError, type Revision } from "../../base/index.ts";
 import { dataRecords } from "../../mvcc/index.ts";
-import type { Store } from "../../mvcc/contract.ts";
+import type { HashWalk, ValueStore } from "../../mvcc/contract.ts";
 import type { EngineReader } from "../../storage/engine.ts";
 import type { HashResult } from "../handle.ts";
 import { loading } from "./loading.ts";
@@ -18,7 +18,7 @@ import { openStore } from "./open-store.ts";
 const memoryBudgetBytes = 16 * 1024 * 1024;
 
 /**
- * `rest` is called after each block. Throws QuorateError for a revision that `reader` does not
+ * `rest` is called after each step. Throws QuorateError for a revision that `reader` does not
  * have, or has no more.
  */
 export async function hashData(
@@ -27,16 +27,17 @@ export async function hashData(
   rest: () => Promise<void>,
 ): Promise<HashResult> {
   const store = await openStore(reader, { memoryBudgetBytes, records: dataRecords });
-  return hashCopy(reader, store, revision, rest);
+  const { hash, compactedRevision } = await hashCopy(reader, store, revision, rest);
+  return { hash, compactedRevision, hashRevision: revision };
 }
 
 /** The same for a store that nobody else uses, and that is never written. */
 export async function hashCopy(
   reader: EngineReader,
-  store: Store,
+  store: ValueStore,
   revision: Revision,
   rest: () => Promise<void>,
-): Promise<HashResult> {
+): Promise<Omit<HashWalk, "step">> {
   if (revision > store.revision) {
     throw new QuorateError("futureRevision");
   }
@@ -46,10 +47,10 @@ export async function hashCopy(
   if (revision > store.compactedRevision) {
     store.compact(revision);
   }
-  const walk = store.beginHash(revision);
+  const walk = store.beginCopyHash(revision);
   while (await loading(reader, store, () => walk.step())) {
     store.trim();
     await rest();
   }
-  return { hash: walk.hash, compactedRevision: walk.compactedRevision, hashRevision: revision };
+  return walk;
 }

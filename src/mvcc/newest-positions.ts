@@ -1,0 +1,158 @@
+// Tells a walk through history which events were the newest of their keys at a revision, without a
+// search in the index for each (docs/decisions/backups.md). The store must not change meanwhile.
+//
+// The index is read in its own order, and the positions that it names are kept in sorted runs. If
+// they are too many, only the earlier ones are kept, and the index is read again for the rest.
+
+import { emptyBytes } from "../base/index.ts";
+import { blockName } from "./block-cache.ts";
+import type { BlockName } from "./cached-blocks.ts";
+import type { HistoryBlock } from "./history-block.ts";
+import { visitEntries } from "./page-walk.ts";
+import type { Page } from "./page.ts";
+import type { StoreState } from "./state.ts";
+import { seekVersion } from "./versions.ts";
+
+/** Positions may take twice the store's budget, 8 bytes each. */
+const budgetBytesPerPosition = 4;
+const runsMax = 128;
+/** Entries of the index that one step looks at, and pages that it asks for together. */
+const stepEntries = 2_048;
+const stepPages = 32;
+/** A position is one number: its revision, counted from the first one, and its sub below this. */
+const subsMax = 2 ** 20;
+
+interface Run {
+  positions: Float64Array;
+  /** The walk has passed those before. */
+  next: number;
+}
+
+export class NewestPositions {
+  readonly #state: StoreState;
+  readonly #revision: number;
+  readonly #positionsMax: number;
+  #firstRevision = 0;
+  /** Positions from `#from` to before `#end` are known, once the index is read. */
+  #from = 0;
+  #end = 0;
+  /** Where reading the index goes on; undefined when it is done. */
+  #nextKey: Uint8Array | undefined;
+  #unsorted: number[] = [];
+  #runs: Run[] = [];
+  #prepared: BlockName | undefined;
+  /** Of that block. */
+  readonly #newest = new Set<number>();
+
+  constructor(state: StoreState, revision: number) {
+    this.#state = state;
+    this.#revision = revision;
+    this.#positionsMax = state.config.memoryBudgetBytes / budgetBytesPerPosition;
+  }
+
+  /**
+   * To be called for each block in order, until it returns true: a call reads a piece of the index
+   * at most. May throw MissingRecords.
+   */
+  prepare({ firstRevision, firstSub, lastRevision, lastSub }: HistoryBlock): boolean {
+    if (this.#positionOf(firstRevision, firstSub) >= this.#end) {
+      this.#firstRevision = firstRevision;
+      this.#from = this.#positionOf(firstRevision, firstSub);
+      this.#end = Number.MAX_SAFE_INTEGER;
+      this.#nextKey = emptyBytes;
+      this.#runs = [];
+    }
+    if (this.#nextKey !== undefined) {
+      this.#readIndex(this.#nextKey);
+      return false;
+    }
+    const name = blockName(firstRevision, firstSub);
+    if (name !== this.#prepared) {
+      this.#prepared = name;
+      this.#newest.clear();
+      const beyond = this.#positionOf(lastRevision, lastSub) + 1;
+      for (const run of this.#runs) {
+        while ((run.positions[run.next] ?? beyond) < beyond) {
+          this.#newest.add(run.positions[run.next++] as number);
+        }
+      }
+    }
+    return true;
+  }
+
+  /** For an event of the block that was prepared; undefined where only a search tells. */
+  isNewest(revision: number, sub: number): boolean | undefined {
+    const position = this.#positionOf(revision, sub);
+    return sub >= subsMax - 1 || position >= this.#end ? undefined : this.#newest.has(position);
+  }
+
+  #positionOf(revision: number, sub: number): number {
+    return (revision - this.#firstRevision) * subsMax + Math.min(sub, subsMax - 1);
+  }
+
+  #readIndex(start: Uint8Array): void {
+    const { keys, entry, history, pager } = this.#state;
+    const found: number[] = [];
+    let entries = 0;
+    let nextKey: Uint8Array | undefined;
+    const take = (page: Page, from: number, to: number): boolean => {
+      if (entries >= stepEntries) {
+        nextKey = page.keyAt(from);
+        return false;
+      }
+      entries += to - from;
+      for (let slot = from; slot < to; slot++) {
+        entry.read(page, slot);
+        if (entry.mod > this.#revision) {
+          if (seekVersion(this.#state, entry, this.#revision) === "found") {
+            const { block, index } = history;
+            found.push(this.#positionOf(block.revisionAt(index), block.subAt(index)));
+          }
+        } else if (!entry.deleted) {
+          found.push(this.#positionOf(entry.mod, entry.sub));
+        }
+      }
+      return true;
+    };
+    let missing = 0;
+    visitEntries(keys, start, undefined, take, () => ++missing < stepPages);
+    pager.throwIfMissing();
+    this.#nextKey = nextKey;
+    for (const position of found) {
+      if (position >= this.#from && position < this.#end) {
+        this.#unsorted.push(position);
+      }
+    }
+    if (nextKey === undefined || this.#unsorted.length >= this.#positionsMax / runsMax) {
+      this.#endRun();
+    }
+  }
+
+  #endRun(): void {
+    this.#runs.push({ positions: Float64Array.from(this.#unsorted).sort(), next: 0 });
+    this.#unsorted = [];
+    const all = this.#runs.map(({ positions }) => positions);
+    if (all.reduce((sum, { length }) => sum + length, 0) > this.#positionsMax) {
+      // Each run is a sample of all, so this is about the median.
+      const longest = all.reduce((a, b) => (b.length > a.length ? b : a));
+      this.#end = (longest[longest.length >> 1] as number) + 1;
+      for (const run of this.#runs) {
+        run.positions = run.positions.slice(0, countBelow(run.positions, this.#end));
+      }
+    }
+  }
+}
+
+function countBelow(sorted: Float64Array, bound: number): number {
+  let low = 0;
+  let high = sorted.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((sorted[middle] as number) < bound) {
+      low = middle + 1;
+    } else {
+      high = middle;
+    }
+  }
+  return low;
+}
