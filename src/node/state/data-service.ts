@@ -25,6 +25,7 @@ import {
 import type { KeyRange } from "../../mvcc/contract.ts";
 import { commonDatabase, type DataReader, evictsByFrequency } from "../../types/index.ts";
 import { reserveBytesOf } from "../duties/eviction.ts";
+import { FallingLimit } from "./falling-limit.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
 import type { DoorExchange } from "../peers/door-exchange.ts";
 import { forwardedCall } from "../peers/forwarding.ts";
@@ -69,6 +70,7 @@ export interface DataServiceParts {
 
 export class DataService implements DataHandle {
   readonly #parts: DataServiceParts;
+  readonly #fallingLimit = new FallingLimit();
   readonly #core: MemberCore;
   readonly upkeep: DataUpkeep;
   readonly limits: DataLimits;
@@ -171,7 +173,12 @@ export class DataService implements DataHandle {
 
   hasRoomFor(sizeBytes: number): boolean {
     const { bytesMax } = this.limits;
-    return bytesMax === 0 || this.sizeInUseBytes + sizeBytes < bytesMax;
+    const afterBytes = this.sizeInUseBytes + sizeBytes;
+    return (
+      bytesMax === 0 ||
+      afterBytes < bytesMax ||
+      (afterBytes < this.#fallingLimit.bytesMax && this.isMakingRoom)
+    );
   }
 
   get isMakingRoom(): boolean {
@@ -255,7 +262,9 @@ export class DataService implements DataHandle {
     } else if (result.kind === "dataMaintenance") {
       this.#count(result);
     }
-    const hasEvicted = result.kind === "dataMaintenance" && result.evicted.length > 0;
+    // The elements of an evicted collection are swept.
+    const hasEvicted = result.kind === "dataMaintenance" && result.evicted.length + result.swept > 0;
+    this.#fallingLimit.follow(this.sizeInUseBytes, this.limits.bytesMax, hasEvicted);
     this.#parts.room.changed(hasEvicted, this.#hasRoomFor);
     for (const listener of this.#listeners) {
       try {
