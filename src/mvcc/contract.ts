@@ -336,6 +336,11 @@ export interface Store extends StoreReader {
   /** Begins HashKV of the pairs up to `revision`, which the caller has checked (not 0). */
   beginHash(revision: Revision): HashWalk;
   /**
+   * The same for a store that does not change meanwhile. It reads the index in order, instead of
+   * searching it for each event.
+   */
+  beginCopyHash(revision: Revision): HashWalk;
+  /**
    * Begins to read everything that compaction has not freed or will not free, for a backup. The
    * store must not change meanwhile: open one on a pinned view of the engine.
    */
@@ -370,11 +375,6 @@ export interface ValueStore extends Store, ValueReader {
    * for what they miss, and go on. That holds inside of transactions too.
    */
   withSource<T>(source: RecordSource, work: () => T): T;
-  /**
-   * `beginHash` for a store that does not change meanwhile. It reads the index in order, instead of
-   * searching it for each event.
-   */
-  beginCopyHash(revision: Revision): HashWalk;
   /** As for `beginExport`, the store must not change meanwhile. */
   beginValueExport(): ValueExport;
   /**
@@ -393,7 +393,7 @@ export interface ExportedEvent {
 }
 
 export interface HistoryExport {
-  /** The events of the next block, in order; undefined at the end. May throw MissingRecords. */
+  /** The next events in order, maybe none; undefined at the end. May throw MissingRecords. */
   next(): readonly ExportedEvent[] | undefined;
 }
 

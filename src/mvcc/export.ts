@@ -6,22 +6,28 @@ import type { Revision } from "../base/index.ts";
 import type { ExportedEvent, HistoryExport } from "./contract.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import { messageStart } from "./key-value-codec.ts";
+import { NewestPositions } from "./newest-positions.ts";
 import { isNewestAt } from "./versions.ts";
 import type { StoreState } from "./state.ts";
 
 export class Exporter implements HistoryExport {
   readonly #state: StoreState;
+  readonly #newest: NewestPositions;
   #revision = 0;
   #sub = 0;
 
   constructor(state: StoreState) {
     this.#state = state;
+    this.#newest = new NewestPositions(state, state.compacted);
   }
 
   next(): readonly ExportedEvent[] | undefined {
     const block = this.#state.history.blockFrom(this.#revision, this.#sub);
     if (block === undefined) {
       return undefined;
+    }
+    if (!this.#newest.prepare(block)) {
+      return [];
     }
     const from = block.lowerBound(this.#revision, this.#sub);
     const chosen = this.#choose(block, from);
@@ -34,9 +40,13 @@ export class Exporter implements HistoryExport {
   /** Indexes of the events that stay. Throws what is missing before anything is read. */
   #choose(block: HistoryBlock, from: number): number[] {
     const { compacted, keys, pair, pager } = this.#state;
+    const isKnownNewest = (index: number): boolean | undefined =>
+      this.#newest.isNewest(block.revisionAt(index), block.subAt(index));
     for (let i = from; i < block.count && block.revisionAt(i) < compacted; i++) {
-      pair.read(block.bytes, block.fieldAt(i));
-      keys.isLoaded(pair.key);
+      if (isKnownNewest(i) === undefined) {
+        pair.read(block.bytes, block.fieldAt(i));
+        keys.isLoaded(pair.key);
+      }
     }
     pager.throwIfMissing();
     const chosen: number[] = [];
@@ -44,7 +54,7 @@ export class Exporter implements HistoryExport {
       const isAfter = block.revisionAt(i) >= compacted;
       if (
         isAfter ||
-        (!block.isDeleteAt(i) && isNewestAt(this.#state, block, i, this.#state.compacted))
+        (!block.isDeleteAt(i) && (isKnownNewest(i) ?? isNewestAt(this.#state, block, i, compacted)))
       ) {
         chosen.push(i);
       }

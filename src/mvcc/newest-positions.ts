@@ -11,7 +11,7 @@ import type { HistoryBlock } from "./history-block.ts";
 import { visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
 import type { StoreState } from "./state.ts";
-import { seekVersion } from "./versions.ts";
+import { mayExistAt, seekReplacement } from "./versions.ts";
 
 /** Positions may take twice the store's budget, 8 bytes each. */
 const budgetBytesPerPosition = 4;
@@ -19,6 +19,8 @@ const runsMax = 128;
 /** Entries of the index that one step looks at, and pages that it asks for together. */
 const stepEntries = 2_048;
 const stepPages = 32;
+/** And blocks that it reads for keys which were changed later. */
+const stepHistoryBytes = 512 * 1024;
 /** A position is one number: its revision, counted from the first one, and its sub below this. */
 const subsMax = 2 ** 20;
 
@@ -55,6 +57,10 @@ export class NewestPositions {
    * at most. May throw MissingRecords.
    */
   prepare({ firstRevision, firstSub, lastRevision, lastSub }: HistoryBlock): boolean {
+    if (firstRevision > this.#state.compacted) {
+      // All of its events count, whether they are the newest or not.
+      return true;
+    }
     if (this.#positionOf(firstRevision, firstSub) >= this.#end) {
       this.#firstRevision = firstRevision;
       this.#from = this.#positionOf(firstRevision, firstSub);
@@ -91,22 +97,25 @@ export class NewestPositions {
   }
 
   #readIndex(start: Uint8Array): void {
-    const { keys, entry, history, pager } = this.#state;
+    const { keys, entry, head, pager, config } = this.#state;
     const found: number[] = [];
     let entries = 0;
+    let historyBytes = 0;
     let nextKey: Uint8Array | undefined;
     const take = (page: Page, from: number, to: number): boolean => {
-      if (entries >= stepEntries) {
-        nextKey = page.keyAt(from);
-        return false;
-      }
-      entries += to - from;
       for (let slot = from; slot < to; slot++) {
+        if (entries++ >= stepEntries || historyBytes >= stepHistoryBytes) {
+          nextKey = page.keyAt(slot);
+          return false;
+        }
         entry.read(page, slot);
         if (entry.mod > this.#revision) {
-          if (seekVersion(this.#state, entry, this.#revision) === "found") {
-            const { block, index } = history;
-            found.push(this.#positionOf(block.revisionAt(index), block.subAt(index)));
+          if (!mayExistAt(entry, this.#revision)) {
+            continue;
+          }
+          historyBytes += Math.max(entry.size, config.blockSizeBytesTarget);
+          if (seekReplacement(this.#state, entry, this.#revision) === "found") {
+            found.push(this.#positionOf(head.previousRevision, head.previousSub));
           }
         } else if (!entry.deleted) {
           found.push(this.#positionOf(entry.mod, entry.sub));

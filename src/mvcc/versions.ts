@@ -24,7 +24,7 @@ export function seekVersion(state: StoreState, entry: KeyEntry, revision: number
  * Finds the event that replaced the pair which the key had at `revision`, below its newest event:
  * "found", with the event in `head`; else as `seekVersion`.
  */
-function seekReplacement(state: StoreState, entry: KeyEntry, revision: number): SeekResult {
+export function seekReplacement(state: StoreState, entry: KeyEntry, revision: number): SeekResult {
   if (!mayExistAt(entry, revision)) {
     return "none";
   }
@@ -121,7 +121,7 @@ export function seekNewest(
 }
 
 /** False if all events of the key are known to be younger. */
-function mayExistAt(entry: KeyEntry, revision: number): boolean {
+export function mayExistAt(entry: KeyEntry, revision: number): boolean {
   return entry.create <= revision || entry.depth !== entry.version + (entry.deleted ? 1 : 0);
 }
 

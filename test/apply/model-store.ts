@@ -248,6 +248,10 @@ export class ModelStore implements Store {
     throw new Error("not part of this model");
   }
 
+  beginCopyHash(): HashWalk {
+    return this.beginHash();
+  }
+
   beginExport(): HistoryExport {
     throw new Error("not part of this model");
   }

@@ -1,10 +1,12 @@
-// The hash of a store that stands still is the usual one, and reads far fewer pages.
+// Hash and export of a store that stands still do not read a page for each event.
 
 import { expect, it } from "vitest";
 import { noLease, type Revision, SeededRng, utf8 } from "../../src/base/index.ts";
 import { dataRecords } from "../../src/mvcc/index.ts";
+import { KeyValue } from "../../src/wire/index.ts";
 import { chosenSeed } from "../support/seed.ts";
-import { ColdStore } from "./cold-store.ts";
+import { ColdStore, everything, plainQuery } from "./cold-store.ts";
+import { hex } from "./expect.ts";
 
 const keyCount = 12_000;
 
@@ -59,4 +61,29 @@ it.each([
     expect(pages).toBeLessThan(usual.pages / 2);
   }
   expect(hashOf(cold, "beginCopyHash", 200 as Revision).events).toBe(cold.store.keyCount);
+});
+
+it("exports the pairs that were current at the compacted revision", () => {
+  const cold = filled(100_000);
+  const revision = 190 as Revision;
+  const usual = hashOf(cold, "beginHash", revision);
+  const query = { ...plainQuery, ...everything, revision };
+  const { kvs } = cold.attempt(() => cold.store.range(query));
+  const existing = new Set(
+    kvs
+      .filter(({ message }) => KeyValue.decode(message).modRevision < revision)
+      .map(({ message }) => hex(message)),
+  );
+  cold.reopen();
+  cold.store.compact(revision);
+  const before = cold.loads.page;
+  const history = cold.store.beginExport();
+  const pairs = new Set<string>();
+  for (let events; (events = cold.attempt(() => history.next())); cold.store.trim()) {
+    for (const event of events.filter((each) => each.revision < revision)) {
+      pairs.add(hex(event.keyValue));
+    }
+  }
+  expect(pairs).toEqual(existing);
+  expect(cold.loads.page - before).toBeLessThan(usual.pages / 2);
 });

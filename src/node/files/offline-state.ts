@@ -51,7 +51,7 @@ export async function hashState(
         `${store.revision}`,
     );
   }
-  const walk = store.beginHash(at);
+  const walk = store.beginCopyHash(at);
   try {
     for (let blocks = 1; await loading(reader, store, () => walk.step()); blocks++) {
       store.trim();

@@ -8,7 +8,7 @@
 
 import { QuorateError, type Revision } from "../../base/index.ts";
 import { dataRecords } from "../../mvcc/index.ts";
-import type { HashWalk, ValueStore } from "../../mvcc/contract.ts";
+import type { HashWalk, Store } from "../../mvcc/contract.ts";
 import type { EngineReader } from "../../storage/engine.ts";
 import type { HashResult } from "../handle.ts";
 import { loading } from "./loading.ts";
@@ -34,7 +34,7 @@ export async function hashData(
 /** The same for a store that nobody else uses, and that is never written. */
 export async function hashCopy(
   reader: EngineReader,
-  store: ValueStore,
+  store: Store,
   revision: Revision,
   rest: () => Promise<void>,
 ): Promise<Omit<HashWalk, "step">> {

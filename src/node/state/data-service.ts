@@ -263,7 +263,8 @@ export class DataService implements DataHandle {
       this.#count(result);
     }
     // The elements of an evicted collection are swept.
-    const hasEvicted = result.kind === "dataMaintenance" && result.evicted.length + result.swept > 0;
+    const hasEvicted =
+      result.kind === "dataMaintenance" && result.evicted.length + result.swept > 0;
     this.#fallingLimit.follow(this.sizeInUseBytes, this.limits.bytesMax, hasEvicted);
     this.#parts.room.changed(hasEvicted, this.#hasRoomFor);
     for (const listener of this.#listeners) {
