@@ -99,6 +99,10 @@ export class Database {
     return this.#entry(key, false).type;
   }
 
+  get isReadOnly(): boolean {
+    return this.#store.isReadOnly;
+  }
+
   typeOf(key: Uint8Array): DataType | undefined {
     return this.#entry(key).type;
   }

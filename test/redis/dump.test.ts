@@ -1,8 +1,9 @@
 import { expect, it } from "vitest";
-import { bytesToHex, concatBytes, SeededRng } from "../../src/base/index.ts";
+import { bytesToHex, concatBytes, nobody, SeededRng } from "../../src/base/index.ts";
 import { checksumOf } from "../../src/redis/rdb/checksum.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { CommandWorld, type Plain } from "./command-world.ts";
+import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
 const ok = "OK";
 const badFormat = "ERR Bad data format";
@@ -108,4 +109,21 @@ it("survives any change of a dumped stream", () => {
     }
   }
   expect(answers.size).toBe(2);
+});
+
+it("gives the same bytes of a large collection to who only reads", async () => {
+  const redis = await RedisCluster.start(1);
+  const { leader } = redis.cluster;
+  // Lengths of one and of two bytes.
+  const names = Array.from({ length: 700 }, (_, at) => `${at}`.padEnd(at % 100, "x"));
+  const pairs = names.map((name, at) => `${at / 4} ${name}`).join(" ");
+  await redis.run(leader, `RPUSH list ${pairs}`, `SADD set ${pairs}`, `ZADD zset ${pairs}`);
+  await redis.run(leader, `HSET hash ${pairs}`, `HSET expiring ${pairs}`);
+  await redis.run(leader, "HPEXPIREAT expiring 99999999999999 FIELDS 1 0");
+  const dumps = ["list", "set", "zset", "hash", "expiring"].map((key) => commandOf(`DUMP ${key}`));
+  const read = await redis.on(leader, (data) => data.run(nobody, dumps));
+  const logged = await redis.on(leader, (data) => data.run(nobody, [...dumps, commandOf("DEL k")]));
+  expect(read.every((reply) => reply instanceof Uint8Array && reply.length > 30_000)).toBe(true);
+  const hex = (reply: unknown): string => bytesToHex(reply as Uint8Array);
+  expect(read.map(hex)).toEqual(logged.slice(0, -1).map(hex));
 });

@@ -1,8 +1,9 @@
 // Small collections as Redis packs them into one string: listpacks (since 7.0), ziplists (before),
 // and sets of integers.
 
-import { concatBytes, utf8 } from "../../base/index.ts";
+import { utf8 } from "../../base/index.ts";
 import { ByteReader, RdbFormatError } from "./byte-reader.ts";
+import { ByteWriter } from "./byte-writer.ts";
 
 const end = 0xff;
 
@@ -64,50 +65,58 @@ function readListpackElement(reader: ByteReader, code: number): Uint8Array {
 
 /** What `readListpack` reads. Numbers are written as such, in the shortest form or with 64 bits. */
 export function listpackBytes(elements: readonly (bigint | Uint8Array)[]): Uint8Array {
-  const parts = elements.flatMap((element) => {
-    const written =
-      typeof element === "bigint" ? packedInteger(element) : [packedHead(element.length), element];
-    const length = written.reduce((sum, part) => sum + part.length, 0);
-    return [...written, backwardLength(length)];
-  });
-  const packed = concatBytes([new Uint8Array(6), ...parts, Uint8Array.of(end)]);
+  const writer = new ByteWriter();
+  writer.bytes(new Uint8Array(6));
+  for (const element of elements) {
+    const start = writer.length;
+    if (typeof element === "bigint") {
+      writePackedInteger(writer, element);
+    } else {
+      writePackedText(writer, element);
+    }
+    writeBackwardLength(writer, writer.length - start);
+  }
+  writer.byte(end);
+  const packed = writer.written;
   const view = new DataView(packed.buffer, packed.byteOffset);
   view.setUint32(0, packed.length, true);
   view.setUint16(4, Math.min(elements.length, 0xffff), true);
   return packed;
 }
 
-function packedInteger(value: bigint): Uint8Array[] {
+function writePackedInteger(writer: ByteWriter, value: bigint): void {
   if (value >= 0n && value < 128n) {
-    return [Uint8Array.of(Number(value))];
+    writer.byte(Number(value));
+  } else {
+    writer.byte(0xf4);
+    writer.signed(value);
   }
-  const bytes = new Uint8Array(9);
-  bytes[0] = 0xf4;
-  new DataView(bytes.buffer).setBigInt64(1, value, true);
-  return [bytes];
 }
 
-function packedHead(length: number): Uint8Array {
+function writePackedText(writer: ByteWriter, text: Uint8Array): void {
+  const { length } = text;
   if (length < 64) {
-    return Uint8Array.of(0x80 | length);
+    writer.byte(0x80 | length);
+  } else if (length < 4096) {
+    writer.byte(0xe0 | (length >>> 8));
+    writer.byte(length & 0xff);
+  } else {
+    writer.byte(0xf0);
+    for (let shift = 0; shift < 32; shift += 8) {
+      writer.byte((length >>> shift) & 0xff);
+    }
   }
-  if (length < 4096) {
-    return Uint8Array.of(0xe0 | (length >>> 8), length & 0xff);
-  }
-  const head = new Uint8Array(5);
-  head[0] = 0xf0;
-  new DataView(head.buffer).setUint32(1, length, true);
-  return head;
+  writer.bytes(text);
 }
 
 /** The highest 7 bits first; all bytes but the first one are flagged. */
-function backwardLength(length: number): Uint8Array {
-  const bytes = [length & 0x7f];
-  for (let rest = Math.floor(length / 128); rest > 0; rest = Math.floor(rest / 128)) {
-    bytes[0] = (bytes[0] as number) | 0x80;
-    bytes.unshift(rest & 0x7f);
+function writeBackwardLength(writer: ByteWriter, length: number): void {
+  if (length < 128) {
+    writer.byte(length);
+  } else {
+    writeBackwardLength(writer, length >>> 7);
+    writer.byte(0x80 | (length & 0x7f));
   }
-  return Uint8Array.from(bytes);
 }
 
 /** The size of the whole, where the last element stands (4 bytes each), and the number of them. */

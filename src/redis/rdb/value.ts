@@ -247,8 +247,12 @@ export function rdbValueBytes(value: RdbValue): Uint8Array {
 
 /** What DUMP answers and RESTORE takes: a value, the version of its format and a checksum. */
 export function dumpOf(value: Uint8Array, version: number): Uint8Array {
-  const bytes = concatBytes([value, Uint8Array.of(version, 0)]);
-  return concatBytes([bytes, checksumOf(bytes)]);
+  const end = value.length + footBytes - checksumBytes;
+  const bytes = new Uint8Array(end + checksumBytes);
+  bytes.set(value);
+  bytes[value.length] = version;
+  bytes.set(checksumOf(bytes.subarray(0, end)), end);
+  return bytes;
 }
 
 const checksumBytes = 8;
