@@ -8,7 +8,7 @@ const other = toMemberId(2n);
 const newest = 2;
 
 /** An agreement whose level rises a turn after it was asked for; `raised` lists what was. */
-function makeAgreement(): { agreement: FeatureAgreement; raised: number[] } {
+function makeAgreement(logger = silentLogger): { agreement: FeatureAgreement; raised: number[] } {
   const raised: number[] = [];
   const node = {
     level: () => raised.at(-1) ?? 0,
@@ -20,7 +20,7 @@ function makeAgreement(): { agreement: FeatureAgreement; raised: number[] } {
       return { kind: "done", revision: toRevision(1) } as const;
     },
   };
-  return { agreement: new FeatureAgreement(newest, false, node, silentLogger), raised };
+  return { agreement: new FeatureAgreement(newest, false, node, logger), raised };
 }
 
 const work = (): Promise<string> => Promise.resolve("done");
@@ -32,6 +32,19 @@ test("who was refused during an upgrade may ask again after it", async () => {
   agreement.heard(other, newest);
   expect(await agreement.use(1, work)).toBe("done");
   expect(raised).toEqual([1]);
+});
+
+test("no field of its log lines takes the place of their own level", async () => {
+  const logged: object[] = [];
+  const log = (fields: object): void => void logged.push(fields);
+  const { agreement } = makeAgreement({ ...silentLogger, info: log, warn: log });
+  agreement.heard(other, newest);
+  await agreement.use(1, work);
+  agreement.heard(other, 0);
+  expect(logged).toEqual([
+    { "level-in-use": 1 },
+    { peer: "2", "level-known": 0, "level-in-use": 1 },
+  ]);
 });
 
 test("those who need different levels at the same time get theirs", async () => {

@@ -47,7 +47,7 @@ export class FeatureAgreement {
   heard(from: MemberId, level: number): boolean {
     if (level < this.inForce && this.#known.get(from) !== level) {
       this.#logger.warn(
-        { peer: idToHex(from), level, "level-in-use": this.inForce },
+        { peer: idToHex(from), "level-known": level, "level-in-use": this.inForce },
         "refused a member whose version does not know what the cluster uses: upgrade it",
       );
     }
@@ -108,6 +108,6 @@ export class FeatureAgreement {
     if (result.kind === "error") {
       throw new QuorateError(result.code);
     }
-    this.#logger.info({ level }, "the members use a new feature level");
+    this.#logger.info({ "level-in-use": level }, "the members use a new feature level");
   }
 }
