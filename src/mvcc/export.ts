@@ -22,6 +22,9 @@ export class Exporter implements HistoryExport {
   }
 
   next(): readonly ExportedEvent[] | undefined {
+    if (this.#newest.readOn()) {
+      return [];
+    }
     const block = this.#state.history.blockFrom(this.#revision, this.#sub);
     if (block === undefined) {
       return undefined;

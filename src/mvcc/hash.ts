@@ -57,6 +57,9 @@ export class KvHash implements HashWalk {
     if (this.#state.compacted !== this.#compacted) {
       this.#beginAnew();
     }
+    if (this.#newest?.readOn() === true) {
+      return true;
+    }
     const { history } = this.#state;
     const block = history.blockFrom(this.#revision, this.#sub);
     if (block === undefined || block.firstRevision > this.#upTo) {

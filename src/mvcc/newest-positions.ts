@@ -52,10 +52,16 @@ export class NewestPositions {
     this.#positionsMax = state.config.memoryBudgetBytes / budgetBytesPerPosition;
   }
 
-  /**
-   * To be called for each block in order, until it returns true: a call reads a piece of the index
-   * at most. May throw MissingRecords.
-   */
+  /** Reads a piece of the index if that is due; false if it is not. May throw MissingRecords. */
+  readOn(): boolean {
+    if (this.#nextKey === undefined) {
+      return false;
+    }
+    this.#readIndex(this.#nextKey);
+    return true;
+  }
+
+  /** To be called for each block in order. False: `readOn` to its end, then call this again. */
   prepare({ firstRevision, firstSub, lastRevision, lastSub }: HistoryBlock): boolean {
     if (firstRevision > this.#state.compacted) {
       // All of its events count, whether they are the newest or not.
@@ -67,9 +73,6 @@ export class NewestPositions {
       this.#end = Number.MAX_SAFE_INTEGER;
       this.#nextKey = emptyBytes;
       this.#runs = [];
-    }
-    if (this.#nextKey !== undefined) {
-      this.#readIndex(this.#nextKey);
       return false;
     }
     const name = blockName(firstRevision, firstSub);
