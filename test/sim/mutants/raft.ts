@@ -182,6 +182,11 @@ export const raftMutants: readonly Mutant[] = [
     find: 'this.#pendingConfIndex = log.append(core.term, "noop", emptyBytes).index;',
     replace:
       'this.#pendingConfIndex = log.applied;\n    log.append(core.term, "noop", emptyBytes);',
+    also: {
+      file: "src/node/members/membership-service.ts",
+      find: "    await this.#node.linearize(this.#node.deadlineMs());\n",
+      replace: "",
+    },
   },
   {
     name: "change-while-pending",
