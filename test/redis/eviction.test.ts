@@ -78,7 +78,9 @@ test.each([
   expect(await client.send(`OBJECT FREQ ${policy}read0`)).toBeGreaterThan(1);
   expect(await client.send("OBJECT FREQ missing")).toBeNull();
   await client.send("CONFIG SET maxmemory-policy allkeys-lru");
-  expect(await client.send(`OBJECT FREQ ${policy}read0`)).toMatch(/^ERR An LFU maxmemory policy/);
+  // Eviction may still be under way, and now takes the oldest keys.
+  await client.send("SET newest 1");
+  expect(await client.send("OBJECT FREQ newest")).toMatch(/^ERR An LFU maxmemory policy/);
 });
 
 test("allkeys-lru: writes that come faster than keys go wait for them", async () => {
