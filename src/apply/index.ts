@@ -49,5 +49,5 @@ export {
   operationsLevel,
   repeatedCommandsLevel,
 } from "./feature-level.ts";
-export { readTogether } from "./recording-transaction.ts";
+export { readTogether, readTogetherFrom } from "./recording-transaction.ts";
 export { readTxn } from "./txn.ts";

@@ -11,6 +11,7 @@ import type {
   Presence,
   RangeQuery,
   RangeResult,
+  RowVisitor,
   StoredKeyValue,
   StoreReader,
   ValueReader,
@@ -25,11 +26,14 @@ const noPairs: RangeResult = { kvs: [], more: false, count: 0 };
 export interface TrialLimits {
   readonly missesMax: number;
   readonly missingBytesMax: number;
+  /** Rows of one range, once something was missed. It is listed no further, without an error. */
+  readonly rowsMax: number;
 }
 
 const noLimits: TrialLimits = {
   missesMax: Number.POSITIVE_INFINITY,
   missingBytesMax: Number.POSITIVE_INFINITY,
+  rowsMax: Number.POSITIVE_INFINITY,
 };
 
 /**
@@ -40,9 +44,10 @@ export const dataTrialLimits: TrialLimits = { ...noLimits, missingBytesMax: 128 
 
 /**
  * The trial of a read ends there, also where the read waits for a key to appear. What is loaded
- * then takes the next trial further.
+ * then takes the next trial further. A collection whose size it has missed looks small, so it would
+ * list at once what the read itself takes in steps.
  */
-const readTrialLimits: TrialLimits = { ...dataTrialLimits, missesMax: 4096 };
+const readTrialLimits: TrialLimits = { ...dataTrialLimits, missesMax: 4096, rowsMax: 8192 };
 
 /** Writes in one trial run. An operation that waits to see its own writes would never end. */
 const writesMax = 10_000;
@@ -150,13 +155,32 @@ export class RecordingTransaction implements TrialTransaction {
     return this.#list(limit, (count) => this.#values.keys(start, end, count, isReverse));
   }
 
+  visit(
+    start: Uint8Array,
+    end: Uint8Array,
+    limit: number,
+    isReverse: boolean,
+    wantsValues: boolean,
+    visitor: RowVisitor,
+  ): void {
+    const count = this.#bounded(limit);
+    this.#try(
+      () => this.#values.visit?.(start, end, count, isReverse, wantsValues, visitor),
+      undefined,
+    );
+  }
+
+  #bounded(limit: number): number {
+    return this.#misses === 0 ? limit : Math.min(limit, this.#limits.rowsMax);
+  }
+
   /**
    * Who walks through a long range asks for a piece after the other, and begins anew when one was
    * missing. So as much as was listed before is loaded ahead: then the number of rounds grows with
    * the logarithm of the length.
    */
   #list<T>(limit: number, list: (count: number) => readonly T[]): readonly T[] {
-    const found = this.#try(() => list(limit), undefined);
+    const found = this.#try(() => list(this.#bounded(limit)), undefined);
     if (found === undefined && this.#listed > limit) {
       this.#try(() => list(this.#listed), undefined);
     }
@@ -210,13 +234,22 @@ export function readTogether<T>(
   data: StoreReader & ValueReader,
   read: (data: StoreReader & ValueReader) => T,
 ): T {
+  return readTogetherFrom(data, data, read);
+}
+
+/** The same on `values`, which may be a pinned revision of the store. */
+export function readTogetherFrom<T, Values extends ValueReader>(
+  data: StoreReader,
+  values: Values,
+  read: (values: Values | RecordingTransaction) => T,
+): T {
   try {
-    return read(data);
+    return read(values);
   } catch (error) {
     if (!(error instanceof MissingRecords) || error.keys.length >= namedTogetherMin) {
       throw error;
     }
-    const trial = new RecordingTransaction(data, data, readTrialLimits);
+    const trial = new RecordingTransaction(data, values, readTrialLimits);
     tryOut(() => read(trial));
     const sizeBytes = Math.max(error.sizeBytes, trial.missingBytes);
     throw new MissingRecords([...error.keys, ...trial.missing], error.isRepeated, sizeBytes);

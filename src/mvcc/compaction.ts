@@ -11,6 +11,8 @@
 //    remembers which events it has marked, it is these. Where not, as after a restart, the index
 //    decides again for each event whether it is dead.
 //
+// All of it rests while a reader has pinned a revision below C.
+//
 // After a crash some marks may be made twice, so that a block is examined in vain. None is lost,
 // since the stored `walked` never exceeds the marks on disk. Blocks that a restart would read, for
 // its pages or for a repeated walk, are not swept. All changes of a sweep are in one checkpoint.
@@ -82,7 +84,10 @@ export class Compactor {
   }
 
   get pending(): boolean {
-    const { walked, compacted, history } = this.#state;
+    const { walked, compacted, history, pinned } = this.#state;
+    if (pinned.some((revision) => revision < compacted)) {
+      return false;
+    }
     if (walked < compacted) {
       return true;
     }

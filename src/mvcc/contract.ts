@@ -227,6 +227,36 @@ export interface ValueReader {
     | undefined;
 }
 
+/**
+ * A read in steps, between which the store may change. Whoever takes a step calls it until it
+ * throws no MissingRecords, and then asks for the next. A call may be a trial run, with a reader of
+ * its own. Undefined is a pause.
+ */
+export type ReadSteps<T> = Generator<((reader: DataReader) => void) | undefined, T, undefined>;
+
+export interface DataReader extends ValueReader {
+  meta(key: Uint8Array): KeyMeta | undefined;
+  /** In a trial run: what it has found missing so far, and will have loaded. */
+  readonly missingBytes?: number;
+}
+
+/** The arguments of `ValueReader.visit`. */
+export interface RowQuery {
+  readonly start: Uint8Array;
+  readonly end: Uint8Array;
+  readonly limit: number;
+  readonly isReverse: boolean;
+  readonly wantsValues: boolean;
+}
+
+/** Reads what was the latest when it was made. `keyAt` looks at each key before its own. */
+export interface PinnedReader extends DataReader {
+  /** As `visit`, with memory and steps that are bounded however many rows there are. */
+  visitInSteps(query: RowQuery, visitor: RowVisitor): ReadSteps<void>;
+  /** To be called once, in the end. Until then compaction frees nothing of its revision. */
+  release(): void;
+}
+
 /** Open only inside `Store.transact`. Reads see the transaction's own writes. */
 export interface WriteTransaction extends StoreReader {
   /** Returns the replaced pair's metadata. Bytes are copied. */
@@ -375,6 +405,7 @@ export interface ValueStore extends Store, ValueReader {
    * for what they miss, and go on. That holds inside of transactions too.
    */
   withSource<T>(source: RecordSource, work: () => T): T;
+  pin(): PinnedReader;
   /** As for `beginExport`, the store must not change meanwhile. */
   beginValueExport(): ValueExport;
   /**

@@ -2,9 +2,11 @@
 // written together, in another order than theirs: so the walk comes back to each block again and
 // again, and would search for it in the block tree each time.
 
+import { CorruptionError } from "../base/index.ts";
 import { readBlockEntry } from "./block-entry.ts";
 import { isAtOrAfter } from "./block-starts.ts";
 import { HistoryBlock } from "./history-block.ts";
+import type { History } from "./history.ts";
 import type { Page } from "./page.ts";
 
 /** Positions from the first to the last: of a block, or of one that is not in memory. */
@@ -20,16 +22,39 @@ export class FoundBlocks {
   readonly #spans: Span[] = [];
   /** The one that was found or added last. */
   #last: Span | undefined;
-  /** What `seek` has found; any block before that. */
+  readonly #history: History;
+  /** What `find` has found; any block before that. */
   block: HistoryBlock;
   index = -1;
 
-  constructor(block: HistoryBlock) {
-    this.block = block;
+  constructor(history: History) {
+    this.#history = history;
+    this.block = history.tail;
+  }
+
+  /** Finds an event that must exist. False when a record is missing, which is wanted then. */
+  find(revision: number, sub: number): boolean {
+    const known = this.#seek(revision, sub);
+    if (known !== "none") {
+      return known === "found";
+    }
+    const history = this.#history;
+    const result = history.seek(revision, sub);
+    if (result === "none") {
+      throw new CorruptionError(`event ${revision}.${sub} is missing from history`);
+    }
+    if (result === "found") {
+      this.block = history.block;
+      this.index = history.index;
+      this.#add(history.block);
+    } else if (history.missingSlot >= 0) {
+      this.#addMissing(history.tree.page, history.missingSlot);
+    }
+    return result === "found";
   }
 
   /** "none" when the walk has not come to the block of this position yet. */
-  seek(revision: number, sub: number): "found" | "missing" | "none" {
+  #seek(revision: number, sub: number): "found" | "missing" | "none" {
     if (!has(this.#last, revision, sub)) {
       this.#last = this.#spans[this.#countUpTo(revision, sub) - 1];
     }
@@ -46,17 +71,17 @@ export class FoundBlocks {
     return this.index < 0 ? "none" : "found";
   }
 
-  add(span: Span): void {
+  #add(span: Span): void {
     this.#spans.splice(this.#countUpTo(span.firstRevision, span.firstSub), 0, span);
     this.#last = span;
   }
 
   /** The block of this entry of the block tree is wanted. */
-  addMissing(page: Page, slot: number): void {
+  #addMissing(page: Page, slot: number): void {
     if (slot + 1 < page.count) {
       const first = readBlockEntry(page, slot);
       const next = readBlockEntry(page, slot + 1);
-      this.add({
+      this.#add({
         firstRevision: first.revision,
         firstSub: first.sub,
         lastRevision: next.revision,

@@ -43,7 +43,7 @@
 //
 // Limits:
 // - An operation needs all records that it touches in memory at once, whatever the budget. Callers
-//   read long ranges in pieces.
+//   read long ranges in pieces, those of data types on a pinned revision (pinned-revision.ts).
 // - Group headers stay in memory, one for some ten thousand keys. Opening reads all of them.
 //
 // Read next: contract.ts, page.ts, page-tree.ts, history-block.ts, store.ts. In test/mvcc: the

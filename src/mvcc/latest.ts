@@ -1,4 +1,4 @@
-// Reading the latest values by key and by rank: with latest-rows.ts what the data types of other
+// Reading the latest values by key and by rank: with rows.ts what the data types of other
 // protocols are made of. Nothing is encoded; values are views of their history blocks.
 
 import { compareBytes, successor } from "../base/index.ts";
@@ -12,8 +12,8 @@ import {
   modSubAt,
   numberAt,
 } from "./key-entry.ts";
-import { countVisible } from "./page-walk.ts";
-import type { Page } from "./page.ts";
+import { countAt } from "./range.ts";
+import { latest } from "./row-walk.ts";
 import type { StoreState } from "./state.ts";
 
 /** The value of a key, or undefined. */
@@ -84,21 +84,19 @@ export function isUnchangedSince(state: StoreState, key: Uint8Array, revision: n
   return revision >= compacted && (slot < 0 || modRevisionAt(keys.page, slot) <= revision);
 }
 
-/** How many keys [start, end) has. */
-export function countKeys(state: StoreState, start: Uint8Array, end: Uint8Array): number {
+/** How many keys [start, end) has, or had at a revision. */
+export function countKeys(
+  state: StoreState,
+  start: Uint8Array,
+  end: Uint8Array,
+  revision: number = latest,
+): number {
   if (compareBytes(start, end) >= 0) {
     return 0;
   }
   state.newKeys.settleWithin(start, end);
   state.countBounds.begin();
-  const count = countVisible(
-    state.keys,
-    start,
-    end,
-    Number.POSITIVE_INFINITY,
-    state.countBounds,
-    visibleBetween,
-  );
+  const count = countAt(state, start, end, revision);
   state.pager.throwIfMissing();
   return count;
 }
@@ -146,15 +144,4 @@ export function keyAtRank(
     }
   }
   return undefined;
-}
-
-function visibleBetween(page: Page, from: number, to: number): number {
-  if (page.visible === page.count) {
-    return to - from;
-  }
-  let visible = 0;
-  for (let slot = from; slot < to; slot++) {
-    visible += isDeletedAt(page, slot) ? 0 : 1;
-  }
-  return visible;
 }

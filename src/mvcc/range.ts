@@ -54,7 +54,7 @@ export function range(state: StoreState, query: RangeQuery): RangeResult {
   const isPlainRange = !query.countOnly && isInKeyOrder(query);
   const isCounted = !isPlainRange || query.uncounted !== true;
   state.countBounds.begin(query.countPagesMax);
-  const count = isCounted ? countKeys(state, start, end, revision) : 0;
+  const count = isCounted ? countAt(state, start, end, revision) : 0;
   if (isPlainRange) {
     return plainRange(state, query, revision, start, end, count);
   }
@@ -139,7 +139,7 @@ function rangeOne(state: StoreState, query: RangeQuery, revision: number): Range
   return finish(state, query, rows.rows, 1);
 }
 
-function countKeys(
+export function countAt(
   state: StoreState,
   start: Uint8Array,
   end: Uint8Array | undefined,

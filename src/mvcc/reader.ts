@@ -23,11 +23,11 @@ import type {
   ValueTransaction,
 } from "./contract.ts";
 import { readEvent, toCommits } from "./event.ts";
-import { readKeys, readRows, visitRows } from "./latest-rows.ts";
 import { countKeys, isUnchangedSince, keyAtRank, readPresence, readValue } from "./latest.ts";
 import { visitEntries } from "./page-walk.ts";
 import { range, readAt, readMeta, readPair } from "./range.ts";
 import { rangeSizeBytes } from "./range-size.ts";
+import { readKeys, readRows, visitRows } from "./rows.ts";
 import { attachmentKey } from "./state.ts";
 import type { StoreState } from "./state.ts";
 import type { Writer } from "./transaction.ts";

@@ -105,6 +105,8 @@ export class StoreState {
   flushBefore = 0;
   /** Bounds as the last finished checkpoint left them; see compaction.ts. */
   durable: { readonly redoRevision: number; readonly walked: number };
+  /** The revisions of readers that are not released yet (`ValueStore.pin`). */
+  readonly pinned: number[] = [];
   /** See `ValueStore.withSource`. */
   source: RecordSource | undefined;
   /** Scratch, for one operation at a time. */

@@ -12,6 +12,7 @@ import type {
   HistoryExport,
   LoadedRecord,
   PendingLoad,
+  PinnedReader,
   RecordSource,
   StoredEvent,
   Transacted,
@@ -22,6 +23,7 @@ import type {
 import { Exporter } from "./export.ts";
 import { KvHash } from "./hash.ts";
 import { NewestPositions } from "./newest-positions.ts";
+import { PinnedRevision } from "./pinned-revision.ts";
 import { OpenTransaction, Reader } from "./reader.ts";
 import { dataRecords } from "./record-keys.ts";
 import type { StoreState } from "./state.ts";
@@ -147,6 +149,10 @@ export class MvccStore extends Reader implements ValueStore {
     } finally {
       this.state.source = undefined;
     }
+  }
+
+  pin(): PinnedReader {
+    return new PinnedRevision(this.whole);
   }
 
   checkpoint(): Checkpoint {

@@ -29,7 +29,7 @@ import type {
 import type { AnyOperation } from "../apply/operation.ts";
 import type { AuthReader } from "../auth/index.ts";
 import type { Member } from "../membership/index.ts";
-import type { KeyRange, StoreReader } from "../mvcc/contract.ts";
+import type { KeyRange, PinnedReader, ReadSteps, StoreReader } from "../mvcc/contract.ts";
 import type { DataReader, EvictionPolicy } from "../types/index.ts";
 import type { WatchNotice, WatchOptions, WatchStream } from "../watch/contract.ts";
 
@@ -176,6 +176,16 @@ export interface DataHandle {
     read: (data: DataReader, nowMs: number) => T,
     isOfOneKey?: boolean,
   ): T | Promise<T>;
+  /**
+   * A linearizable `read` of about so many elements that only begins in `begin`. Its steps follow
+   * in later turns, on the data as it was then. It begins anew if a snapshot replaces the data.
+   */
+  readInSteps<T>(
+    caller: Caller,
+    ranges: readonly KeyRange[],
+    elementCount: number,
+    begin: (data: DataReader, nowMs: number) => (pinned: PinnedReader) => ReadSteps<T>,
+  ): Promise<T>;
   /**
    * The data as after everything acknowledged so far, for a small read in this turn that shall not
    * cost what `read` does. Whatever it throws, `read` takes care of. Undefined where others must be

@@ -18,8 +18,8 @@ import { type ExpiringKeys, expiringKeys, KeySpace } from "../types/index.ts";
 import { type RedisPlace, RedisTransaction, type RedisWaiter } from "../wire/index.ts";
 import { LeftPlaces } from "./blocking/left-places.ts";
 import type { Command } from "./commands/command.ts";
-import { tooLarge } from "./commands/execution.ts";
 import { loggedCommands as known } from "./commands/index.ts";
+import { tooLarge } from "./commands/limits.ts";
 import { isWrite, rangeOfKey, rangesOf, refusalOfMessages, rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
 import { outOfMemory } from "./commands/script-runner.ts";
@@ -38,8 +38,7 @@ import { abortedBy, errorReplyOf } from "./errors.ts";
 import { Gate, noPermission, noRefusals, type Refusals, withTransactions } from "./gate.ts";
 import { GatheredMessages } from "./gathered-messages.ts";
 import { happenedIn } from "./happened.ts";
-import { KeysInSteps, mayListInSteps } from "./keys-in-steps.ts";
-import { MemberReads, type Read, runAll } from "./member-reads.ts";
+import { MemberReads, type Read, type Replies, runAll } from "./member-reads.ts";
 import { redisTransaction } from "./operation.ts";
 import { writeToEnd } from "./postponed-writes.ts";
 import { hasTooManyWords, reachOf } from "./reach.ts";
@@ -63,6 +62,8 @@ const noTransaction = RedisTransaction.create({});
 export class MemberData implements DataAccess {
   streamNodeEntries = 0;
   followersMin = 0;
+  /** A command that reads more keys or elements does it in steps. */
+  elementsAtOnceMax = 8_192;
   readonly #gate: Gate;
   readonly #reads: MemberReads;
   readonly #handle: NodeHandle;
@@ -78,7 +79,6 @@ export class MemberData implements DataAccess {
   readonly #clock: Pick<Clock, "soon" | "monotonicMs">;
   #memberStart: string | undefined;
   readonly #left: LeftPlaces;
-  readonly #listings: KeysInSteps;
 
   /**
    * Only requests of few words may be larger than `requestBytesMax`. `scripts` runs those that
@@ -96,9 +96,8 @@ export class MemberData implements DataAccess {
     this.#rng = rng;
     this.#requestBytesMax = requestBytesMax;
     this.#gate = new Gate(handle, this);
-    this.#reads = new MemberReads(handle, rng, scripts, large);
+    this.#reads = new MemberReads(handle, this, rng, scripts, large);
     this.#clock = clock;
-    this.#listings = new KeysInSteps(clock);
     this.#left = new LeftPlaces(clock, (left) => this.#tell({ left }));
     const soon = (callback: () => void): void => {
       clock.soon(callback);
@@ -301,32 +300,19 @@ export class MemberData implements DataAccess {
     onExecuted: OnExecuted | undefined,
     msMax = Number.POSITIVE_INFINITY,
   ): readonly Reply[] | Promise<readonly Reply[]> {
-    // Where replies may be left to a further call, KEYS gets one of its own.
-    const at =
-      commands.length === 1 || Number.isFinite(msMax) ? commands.findIndex(mayListInSteps) : -1;
-    if (at > 0) {
-      return this.#read(caller, commands.slice(0, at), onExecuted, msMax);
-    }
-    if (at === 0) {
-      const [command] = commands as [DataCommand];
-      return this.#listings.run(
-        command,
-        (read) => this.#readBy(caller, [command], read),
-        () => onExecuted?.(0, undefined, 0, undefined),
-      );
-    }
-    return this.#readBy(caller, commands, (execution, _, reader) => {
+    return this.#readBy(caller, commands, (execution) => {
       const untilMs = this.#clock.monotonicMs() + msMax;
       const isOver = (): boolean =>
         Number.isFinite(msMax) &&
         (execution.isVeryLong ||
-          (reader.missingBytes ?? 0) > loadedAheadBytesMax ||
+          execution.deferred !== undefined ||
+          (execution.keySpace.reader.missingBytes ?? 0) > loadedAheadBytesMax ||
           this.#clock.monotonicMs() > untilMs);
       return runAll(execution, commands, onExecuted, isOver);
     });
   }
 
-  #readBy<T extends readonly Reply[] | undefined>(
+  #readBy<T extends Replies>(
     caller: Caller,
     commands: readonly DataCommand[],
     read: Read<T>,
@@ -395,8 +381,10 @@ export class MemberData implements DataAccess {
     }
     if (messages.length === 0 && !commands.some(changesData)) {
       // It costs no entry of the log then.
-      return this.#readBy(caller, commands, (execution, keySpace) =>
-        areUnchanged(keySpace, watched) ? runAll(execution, commands, onExecuted) : undefined,
+      return this.#readBy(caller, commands, (execution) =>
+        areUnchanged(execution.keySpace, watched)
+          ? runAll(execution, commands, onExecuted)
+          : undefined,
       );
     }
     const outcome = await this.#execute(caller, { commands, ...rest });
@@ -423,7 +411,7 @@ export class MemberData implements DataAccess {
   }
 
   async expiringKeys(caller: Caller): Promise<ReadonlyMap<number, ExpiringKeys>> {
-    return this.#reads.run(caller, noRanges, ({ nowMs }, keySpace) =>
+    return this.#reads.run(caller, noRanges, ({ nowMs, keySpace }) =>
       expiringKeys(keySpace, nowMs),
     );
   }

@@ -6,26 +6,49 @@ import { type LargeReplies, noRoomForReply } from "../port/index.ts";
 import { type DataReader, KeySpace, KnownPlaces, notPlain } from "../types/index.ts";
 import { Execution, usualSender } from "./commands/execution.ts";
 import { KeyUses } from "./commands/key-uses.ts";
+import type { Deferring } from "./commands/long-reads.ts";
 import { rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
 import type { DataCommand, Lookups, OnExecuted } from "./data-access.ts";
+import { completeReplies, deferredElementCount } from "./deferred-reads.ts";
 import { ErrorReply, type Reply } from "./reply.ts";
 import { sizeOfReply } from "./reply-size.ts";
 
 /** Executes commands, all on one state. It may be called several times. */
-export type Read<T> = (execution: Execution, keySpace: KeySpace, reader: DataReader) => T;
+export type Read<T> = (execution: Execution) => T;
+
+export type Replies = Reply[] | undefined;
+
+/** A read to be made again: in steps for so many elements, or with room for so many bytes. */
+class Unfinished {
+  readonly needs: "steps" | "room";
+  readonly size: number;
+
+  constructor(needs: "steps" | "room", size: number) {
+    this.needs = needs;
+    this.size = size;
+  }
+}
 
 export class MemberReads {
   readonly lookups: Lookups = { hits: 0, misses: 0 };
   readonly #handle: NodeHandle;
+  readonly #limits: Pick<Deferring, "elementsAtOnceMax">;
   readonly #rng: Rng;
   readonly #scripts: ScriptEngine;
   readonly #places: KnownPlaces;
-  readonly #large: LargeReplies | undefined;
+  readonly #large: LargeReplies | null;
 
-  constructor(handle: NodeHandle, rng: Rng, scripts: ScriptEngine, large?: LargeReplies) {
-    this.#large = large;
+  constructor(
+    handle: NodeHandle,
+    limits: Pick<Deferring, "elementsAtOnceMax">,
+    rng: Rng,
+    scripts: ScriptEngine,
+    large?: LargeReplies,
+  ) {
+    this.#large = large ?? null;
     this.#handle = handle;
+    this.#limits = limits;
     this.#rng = rng;
     this.#scripts = scripts;
     this.#places = new KnownPlaces((hash, exists) => {
@@ -52,28 +75,39 @@ export class MemberReads {
     }
   }
 
-  /** As `run`. Replies for which there is no memory are read again when there is. */
-  replies<T extends readonly Reply[] | undefined>(
+  /**
+   * As `run`, and long reads go in steps. Replies for which there is no memory are read again when
+   * there is.
+   */
+  replies<T extends Replies>(
     caller: Caller,
     ranges: readonly KeyRange[],
     read: Read<T>,
     isOfOneKey: boolean,
+    large: LargeReplies | null = this.#large,
   ): T | Promise<T> {
-    const large = this.#large;
-    if (large === undefined) {
-      return this.run(caller, ranges, read, isOfOneKey);
-    }
-    // Right where they are made: reads that have waited together run one after the other.
-    const admitted: Read<T | number> = (execution, keySpace, reader) => {
-      const replies = read(execution, keySpace, reader);
-      const sizeBytes = sizeOfReply(replies);
-      return reader.missingBytes !== undefined || large.admits(sizeBytes) ? replies : sizeBytes;
+    const attempt: Read<T | Unfinished> = (execution) => {
+      const replies = read(execution);
+      if (execution.deferred !== undefined) {
+        return new Unfinished("steps", deferredElementCount(execution));
+      }
+      // Right where they are made: reads that have waited together run one after the other.
+      return execution.keySpace.reader.missingBytes === undefined
+        ? admitted(replies, large)
+        : replies;
     };
-    const result = this.run(caller, ranges, admitted, isOfOneKey);
-    const finish = (value: T | number): T | Promise<T> =>
-      typeof value === "number"
-        ? large.inTurn(value, () => this.run(caller, ranges, read), refuse)
-        : value;
+    const finish = (value: T | Unfinished): T | Promise<T> => {
+      if (!(value instanceof Unfinished)) {
+        return value;
+      }
+      if (value.needs === "steps") {
+        const replies = this.#inSteps(caller, ranges, read, value.size);
+        return replies.then((each) => finish(admitted(each, large)));
+      }
+      const again = (): T | Promise<T> => this.replies(caller, ranges, read, false, null);
+      return (large as LargeReplies).inTurn(value.size, again, refuse);
+    };
+    const result = this.run(caller, ranges, attempt, isOfOneKey);
     return result instanceof Promise ? result.then(finish) : finish(result);
   }
 
@@ -88,26 +122,57 @@ export class MemberReads {
     const seed = this.#rng.below(0x1_0000_0000);
     let uses: KeyUses | undefined;
     const execute = (data: DataReader, nowMs: number): T => {
+      const execution = this.#execution(caller, data, nowMs, seed, true);
       // Where it has been called before, something was not in memory.
-      uses = new KeyUses();
-      const places = this.#places.at(data, handle.revision);
-      const keySpace = new KeySpace(data, undefined, uses.add, places);
-      const clockMs = Math.max(nowMs, keySpace.clockMs);
-      const { auth } = this.#handle;
-      const limits = {
-        isWorkBounded: true,
-        rights: auth.enabled ? rightsOf(auth, caller) : undefined,
-      };
-      const scripts = this.#scripts;
-      const execution = new Execution(keySpace, clockMs, seed, scripts, usualSender, limits, uses);
-      return read(execution, keySpace, data);
+      uses = execution.uses;
+      return read(execution);
     };
     const result = handle.read(caller, ranges, true, execute, isOfOneKey);
     const count = (value: T): T => {
-      this.note(uses);
+      this.note(value instanceof Unfinished ? undefined : uses);
       return value;
     };
     return result instanceof Promise ? result.then(count) : count(result);
+  }
+
+  #inSteps<T extends Replies>(
+    caller: Caller,
+    ranges: readonly KeyRange[],
+    read: Read<T>,
+    elementCount: number,
+  ): Promise<T> {
+    const seed = this.#rng.below(0x1_0000_0000);
+    return this.#handle.data.readInSteps(caller, ranges, elementCount, (data, nowMs) => {
+      const execution = this.#execution(caller, data, nowMs, seed, true);
+      const replies = read(execution);
+      return (pinned) =>
+        completeReplies(execution, replies, {
+          pinned,
+          executionOn: (reader) => this.#execution(caller, reader, nowMs, seed, false),
+          onUsed: (uses) => this.note(uses),
+        });
+    });
+  }
+
+  /** `isLatest` unless `data` is of a pinned revision. */
+  #execution(
+    caller: Caller,
+    data: DataReader,
+    nowMs: number,
+    seed: number,
+    isLatest: boolean,
+  ): Execution {
+    const { auth, data: handle } = this.#handle;
+    const uses = new KeyUses();
+    const places = isLatest ? this.#places.at(data, handle.revision) : undefined;
+    const keySpace = new KeySpace(data, undefined, uses.add, places);
+    const clockMs = Math.max(nowMs, keySpace.clockMs);
+    const limits = {
+      isWorkBounded: true,
+      rights: auth.enabled ? rightsOf(auth, caller) : undefined,
+      elementsAtOnceMax: isLatest ? this.#limits.elementsAtOnceMax : undefined,
+    };
+    return new Execution(keySpace, clockMs, seed, this.#scripts, usualSender, limits, uses);
   }
 
   /** Also for what the clients of this member have done in the log. */
@@ -127,6 +192,11 @@ export class MemberReads {
   }
 }
 
+function admitted<T extends Replies>(replies: T, large: LargeReplies | null): T | Unfinished {
+  const sizeBytes = large === null ? 0 : sizeOfReply(replies);
+  return large === null || large.admits(sizeBytes) ? replies : new Unfinished("room", sizeBytes);
+}
+
 function refuse(): never {
   throw new ErrorReply(`ERR ${noRoomForReply}`);
 }
@@ -137,7 +207,7 @@ export function runAll(
   commands: readonly DataCommand[],
   onExecuted: OnExecuted | undefined,
   isOver: () => boolean = () => false,
-): readonly Reply[] {
+): Reply[] {
   const replies: Reply[] = [];
   for (const [at, { databaseIndex, name, args, touches, inTransaction }] of commands.entries()) {
     if (at > 0 && inTransaction !== "further" && isOver()) {

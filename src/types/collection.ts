@@ -19,6 +19,7 @@ import type { DataReader, DataWriter, TakePart } from "./data-store.ts";
 import { PackedMap, packedElementsMax } from "./packed-map.ts";
 import { recordKeys } from "./passing-keys.ts";
 import { abandonedKey, droppedKey, elementBound } from "./records.ts";
+import { Visit } from "./visit.ts";
 import type { Work } from "./work.ts";
 
 /** Elements that are read together where not all may be needed. */
@@ -286,29 +287,26 @@ export class Collection {
     return keys.map((key) => partOf(key, this.#prefix.length));
   }
 
-  /** Whether `visit` can be called: for a large one, by who only reads. */
+  /** Whether `visitOf` can be called: for a large one, by who only reads. */
   get isVisitable(): boolean {
     const { isReadOnly, reader } = this.#store;
     return this.#packed === undefined && isReadOnly && reader.visit !== undefined;
   }
 
-  /** Shows the elements that `rows` or `keys` would return, at a fraction of their cost. */
-  visit(
+  /** To show the elements that `rows` or `keys` would return, at a fraction of their cost. */
+  visitOf(
     visitor: RowVisitor,
     wantsValues: boolean,
     limit: number = Number.MAX_SAFE_INTEGER,
     start: Uint8Array = emptyBytes,
     end?: Uint8Array,
     isReverse = false,
-  ): void {
+  ): Visit {
     const { length } = this.#prefix;
     const { reader, work } = this.#store;
-    reader.visit?.(
-      this.#recordOf(start),
-      this.#endOf(end),
-      limit,
-      isReverse,
-      wantsValues,
+    return new Visit(
+      reader,
+      { start: this.#recordOf(start), end: this.#endOf(end), limit, isReverse, wantsValues },
       (key, keyStart, keyEnd, value, valueStart, valueEnd) => {
         work.read(1, keyEnd - keyStart + (wantsValues ? valueEnd - valueStart : 0));
         visitor(key, keyStart + length, keyEnd, value, valueStart, valueEnd);
@@ -351,7 +349,7 @@ export class Collection {
       count++;
       take(key, keyStart, keyEnd);
     };
-    this.visit(show, false, Number.MAX_SAFE_INTEGER, start, end);
+    this.visitOf(show, false, Number.MAX_SAFE_INTEGER, start, end).run();
     // As many reads as those of `walkKeys`, which earlier versions use, where they are bounded.
     writer.expendReads?.(Math.floor(count / walkedRows));
   }

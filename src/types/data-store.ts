@@ -1,16 +1,11 @@
 // What the data types need of the data store.
 
 import type { LeaseId } from "../base/index.ts";
-import type { KeyMeta, ValueReader } from "../mvcc/contract.ts";
+
+export type { DataReader } from "../mvcc/contract.ts";
 
 /** Is shown a part of some bytes, which is good only until it returns. */
 export type TakePart = (bytes: Uint8Array, start: number, end: number) => void;
-
-export interface DataReader extends ValueReader {
-  meta(key: Uint8Array): KeyMeta | undefined;
-  /** In a trial run: what it has found missing so far, and will have loaded. */
-  readonly missingBytes?: number;
-}
 
 /** The part of a transaction that changes records. */
 export interface DataWriter {

@@ -21,6 +21,7 @@ import type { Collection } from "./collection.ts";
 import type { TakePart } from "./data-store.ts";
 import { nameAt, nameOfRow, scanScattered, scatteredKey, scatteredName } from "./scattered.ts";
 import { readVarint, varintBytes, writeVarint } from "./varint.ts";
+import type { Visit } from "./visit.ts";
 
 const deadlineTag = 0x64;
 const fieldTag = 0x66;
@@ -151,13 +152,13 @@ export class HashFields {
     return rows.length <= orderedMax ? fields.sort((a, b) => a.order - b.order) : fields;
   }
 
-  /** Whether `visit` can be called. */
+  /** Whether `visitOf` can be called. */
   get isVisitable(): boolean {
     return this.#collection.isVisitable && this.#storedCount > orderedMax;
   }
 
-  /** Shows the same fields and values, of which either may be unwanted. */
-  visit(takeField?: TakePart, takeValue?: TakePart): void {
+  /** To show the same fields and values, of which either may be unwanted. */
+  visitOf(takeField?: TakePart, takeValue?: TakePart): Visit {
     // Whether a field has expired stands with its value.
     const wantsValues = takeValue !== undefined || this.#collection.dueMs !== 0;
     const show: RowVisitor = (key, start, keyEnd, record, recordStart, end) => {
@@ -173,7 +174,13 @@ export class HashFields {
         takeValue?.(record, hasDeadline ? at + 8 : at, end);
       }
     };
-    this.#collection.visit(show, wantsValues, Number.MAX_SAFE_INTEGER, fieldStart, fieldEnd);
+    return this.#collection.visitOf(
+      show,
+      wantsValues,
+      Number.MAX_SAFE_INTEGER,
+      fieldStart,
+      fieldEnd,
+    );
   }
 
   /**

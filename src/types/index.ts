@@ -37,7 +37,7 @@ export { ListElements } from "./list-elements.ts";
 export * from "./maintenance.ts";
 export { packedElementsMax } from "./packed-map.ts";
 export * from "./scored-members.ts";
-export { isDifferenceVisitable, visitDifference, visitUnion } from "./merged-members.ts";
+export { type Algebra, isWorthMerging, MergedMembers } from "./merged-members.ts";
 export { SetMembers, unionOf } from "./set-members.ts";
 export { type StreamEntry, StreamEntries, type StreamState } from "./stream-entries.ts";
 export * from "./stream-groups.ts";
@@ -48,5 +48,6 @@ export {
   streamIdMax,
   timeOfId,
 } from "./stream-ids.ts";
+export type { Visit } from "./visit.ts";
 export { TooMuchWork, Work } from "./work.ts";
 export { noMarks, type StringMarks } from "./string-marks.ts";

@@ -5,6 +5,7 @@ import type { RowVisitor, ValueRow } from "../mvcc/contract.ts";
 import type { Collection } from "./collection.ts";
 import type { TakePart } from "./data-store.ts";
 import { positionAfter, positionBefore, positionBetween } from "./positions.ts";
+import type { Visit } from "./visit.ts";
 
 export class ListElements {
   readonly #collection: Collection;
@@ -34,16 +35,16 @@ export class ListElements {
     return start === undefined ? [] : this.#collection.rows(limit, start).map(({ value }) => value);
   }
 
-  /** Whether `visit` can be called. */
+  /** Whether `visitOf` can be called. */
   get isVisitable(): boolean {
     return this.#collection.isVisitable;
   }
 
-  /** Shows the same elements to `take`. */
-  visit(index: number, limit: number, take: TakePart): void {
+  /** To show the same elements to `take`. */
+  visitOf(index: number, limit: number, take: TakePart): Visit {
     const start = this.#collection.keyAt(index);
     const show: RowVisitor = (_key, _keyStart, _keyEnd, value, from, to) => take(value, from, to);
-    this.#collection.visit(show, true, start === undefined ? 0 : limit, start);
+    return this.#collection.visitOf(show, true, start === undefined ? 0 : limit, start);
   }
 
   /** `index` is at least 0 and below `size`. */

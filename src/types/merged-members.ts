@@ -1,12 +1,15 @@
 // What very many members of sets have together and apart, without an object for each of them: that
 // would cost several times as much. For who only reads.
 
+import type { Steps } from "../base/index.ts";
 import type { TakePart } from "./data-store.ts";
 import { nameAt } from "./scattered.ts";
 import type { SetMembers } from "./set-members.ts";
+import type { Visit } from "./visit.ts";
 
 /** A look-up of a member costs as much as reading so many in order. */
 const readsPerLookup = 16;
+const stepKeys = 16_384;
 
 /** The keys of members in order, end to end. */
 class KeyRun {
@@ -31,14 +34,41 @@ class KeyRun {
   };
 }
 
-/** Shows what is in any of the sets, once, in the order of `unionOf`. */
-export function visitUnion(sets: readonly SetMembers[], take: TakePart): void {
-  const middle = sets.length >> 1;
-  merge(unionRun(sets.slice(0, middle)), unionRun(sets.slice(middle)), true, nameTo(take));
+/** Which members of two sets are wanted: of either, of the left one only, or of both. */
+export type Algebra = "union" | "difference" | "intersection";
+
+/** The first set is the left one, and all others together are the right one. */
+export class MergedMembers {
+  /** To be made before `show`. */
+  readonly visits: Visit[] = [];
+  readonly #runs: KeyRun[];
+  readonly #algebra: Algebra;
+
+  constructor(sets: readonly SetMembers[], algebra: Algebra) {
+    this.#algebra = algebra;
+    this.#runs = sets.map((set) => {
+      const run = new KeyRun();
+      if (set.isVisitable) {
+        this.visits.push(set.visitOfKeys(run.add));
+      } else {
+        set.keys().forEach((key) => run.add(key, 0, key.length));
+      }
+      return run;
+    });
+  }
+
+  /** Shows the members once, in the order that a set has. */
+  *show(take: TakePart): Steps<void> {
+    const algebra = this.#algebra;
+    const [first = new KeyRun(), ...others] = this.#runs;
+    const right = yield* mergeAll(others, algebra === "intersection" ? algebra : "union");
+    const show: TakePart = (bytes, start, end) => take(bytes, start + nameAt, end);
+    yield* merge(first, right, others.length === 0 ? "union" : algebra, show);
+  }
 }
 
-/** Whether `visitDifference` costs less than to look the members of the first set up in the others. */
-export function isDifferenceVisitable([first, ...others]: readonly SetMembers[]): boolean {
+/** Whether merging costs less than to look the members of the first set up in the others. */
+export function isWorthMerging([first, ...others]: readonly SetMembers[]): boolean {
   if (first?.isVisitable !== true) {
     return false;
   }
@@ -46,32 +76,28 @@ export function isDifferenceVisitable([first, ...others]: readonly SetMembers[])
   return others.reduce((reads, set) => reads + set.size, 0) <= readsMax;
 }
 
-/** Shows what only the first set has, in its order. */
-export function visitDifference(sets: readonly SetMembers[], take: TakePart): void {
-  merge(unionRun(sets.slice(0, 1)), unionRun(sets.slice(1)), false, nameTo(take));
-}
-
-function nameTo(take: TakePart): TakePart {
-  return (bytes, start, end) => take(bytes, start + nameAt, end);
-}
-
 /** Merges halves, so that a key is compared as often as the number of sets can be halved. */
-function unionRun(sets: readonly SetMembers[]): KeyRun {
-  const run = new KeyRun();
-  if (sets.length < 2) {
-    sets[0]?.visitKeys(run.add);
-  } else {
-    const middle = sets.length >> 1;
-    merge(unionRun(sets.slice(0, middle)), unionRun(sets.slice(middle)), true, run.add);
+function* mergeAll(runs: readonly KeyRun[], algebra: Algebra): Steps<KeyRun> {
+  if (runs.length < 2) {
+    return runs[0] ?? new KeyRun();
   }
+  const middle = runs.length >> 1;
+  const left = yield* mergeAll(runs.slice(0, middle), algebra);
+  const right = yield* mergeAll(runs.slice(middle), algebra);
+  const run = new KeyRun();
+  yield* merge(left, right, algebra, run.add);
   return run;
 }
 
-/** Shows the keys of both, once; or those that only `left` has. */
-function merge(left: KeyRun, right: KeyRun, wantsBoth: boolean, take: TakePart): void {
+function* merge(left: KeyRun, right: KeyRun, algebra: Algebra, take: TakePart): Steps<void> {
+  const wantsRight = algebra === "union";
+  const [wantsLeft, wantsShared] = [algebra !== "intersection", algebra !== "difference"];
   const [leftCount, rightCount] = [left.ends.length, right.ends.length];
   let [l, r, leftStart, rightStart] = [0, 0, 0, 0];
-  while (l < leftCount || (wantsBoth && r < rightCount)) {
+  for (let turn = 1; l < leftCount || (wantsRight && r < rightCount); turn++) {
+    if (turn % stepKeys === 0) {
+      yield;
+    }
     const leftEnd = left.ends[l] ?? leftStart;
     const rightEnd = right.ends[r] ?? rightStart;
     const order =
@@ -80,9 +106,9 @@ function merge(left: KeyRun, right: KeyRun, wantsBoth: boolean, take: TakePart):
         : r === rightCount
           ? -1
           : compareParts(left.bytes, leftStart, leftEnd, right.bytes, rightStart, rightEnd);
-    if (order < 0 || (order === 0 && wantsBoth)) {
+    if (order < 0 ? wantsLeft : order === 0 && wantsShared) {
       take(left.bytes, leftStart, leftEnd);
-    } else if (order > 0 && wantsBoth) {
+    } else if (order > 0 && wantsRight) {
       take(right.bytes, rightStart, rightEnd);
     }
     if (order <= 0) {

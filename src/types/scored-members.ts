@@ -11,6 +11,7 @@ import type { Collection } from "./collection.ts";
 import { elementKeys } from "./passing-keys.ts";
 import { newRecord } from "./records.ts";
 import { scanScattered, scatteredKey, scatteredName } from "./scattered.ts";
+import type { Visit } from "./visit.ts";
 
 const memberTag = 0x6d;
 const scoreTag = 0x73;
@@ -205,25 +206,24 @@ export class ScoredMembers {
     return this.#collection.keys(limit, part.start, part.end, isReverse).map(parseOrdered);
   }
 
-  /** Whether `visit` can be called. */
+  /** Whether `visitOf` can be called. */
   get isVisitable(): boolean {
     return this.#collection.isVisitable;
   }
 
-  /** Shows the same members with their scores to `take`. */
-  visit(
+  /** To show the same members with their scores to `take`. */
+  visitOf(
     range: ScoreRange,
     offset: number,
     limit: number,
     isReverse: boolean,
     take: (member: Uint8Array, start: number, end: number, score: number) => void,
-  ): void {
+  ): Visit {
     const part = offset === 0 ? range : this.#skip(range, offset, isReverse);
-    if (part !== undefined) {
-      const show: RowVisitor = (key, start, end) =>
-        take(key, start + orderedNameAt, end, readScore(key, start + 1));
-      this.#collection.visit(show, false, limit, part.start, part.end, isReverse);
-    }
+    const show: RowVisitor = (key, start, end) =>
+      take(key, start + orderedNameAt, end, readScore(key, start + 1));
+    const count = part === undefined ? 0 : limit;
+    return this.#collection.visitOf(show, false, count, part?.start, part?.end, isReverse);
   }
 
   #skip({ start, end }: ScoreRange, offset: number, isReverse: boolean): ScoreRange | undefined {

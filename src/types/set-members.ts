@@ -4,6 +4,7 @@ import { compareBytes, emptyBytes } from "../base/index.ts";
 import type { Collection } from "./collection.ts";
 import type { TakePart } from "./data-store.ts";
 import { nameAt, scanNames, scatteredKey, scatteredName } from "./scattered.ts";
+import type { Visit } from "./visit.ts";
 
 const memberTag = 0x6d;
 
@@ -59,23 +60,19 @@ export class SetMembers {
     return this.keys().map(scatteredName);
   }
 
-  /** Whether `visit` can be called. */
+  /** Whether `visitOf` can be called. */
   get isVisitable(): boolean {
     return this.#collection.isVisitable;
   }
 
-  /** Shows the same members to `take`. */
-  visit(take: TakePart): void {
-    this.#collection.visit((key, start, end) => take(key, start + nameAt, end), false);
+  /** To show the same members to `take`. */
+  visitOf(take: TakePart): Visit {
+    return this.#collection.visitOf((key, start, end) => take(key, start + nameAt, end), false);
   }
 
-  /** Shows `keys` to `take`. */
-  visitKeys(take: TakePart): void {
-    if (this.isVisitable) {
-      this.#collection.visit((key, start, end) => take(key, start, end), false);
-    } else {
-      this.keys().forEach((key) => take(key, 0, key.length));
-    }
+  /** The same for `keys`. */
+  visitOfKeys(take: TakePart): Visit {
+    return this.#collection.visitOf((key, start, end) => take(key, start, end), false);
   }
 
   /** What the members are stored under, in order. A member has the same key in every set. */

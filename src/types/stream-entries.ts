@@ -8,6 +8,7 @@
 // The second one is there as long as the key is, so that a stream may be without entries.
 
 import { putBytes } from "../base/index.ts";
+import type { RowVisitor } from "../mvcc/contract.ts";
 import type { Collection, CollectionState } from "./collection.ts";
 import {
   readStreamId,
@@ -17,6 +18,7 @@ import {
   writeStreamId,
 } from "./stream-ids.ts";
 import { readVarint, varintBytes, writeVarint } from "./varint.ts";
+import type { Visit } from "./visit.ts";
 
 const entryTag = 0x65;
 const stateKey = Uint8Array.of(0x73);
@@ -204,6 +206,26 @@ export class StreamEntries implements CollectionState {
       : this.#collection
           .rows(limit, this.#startKey(first), endKey(last), isReverse)
           .map(({ key, value }) => ({ id: readStreamId(key, 1), fields: decodeFields(value) }));
+  }
+
+  /** To show the same entries to `take`. Undefined where they must be listed. */
+  visitOf(
+    first: StreamId,
+    last: StreamId,
+    limit: number,
+    isReverse: boolean,
+    take: (entry: StreamEntry) => void,
+  ): Visit | undefined {
+    if (!this.#collection.isVisitable || first > last || last <= this.#state.trimmedId) {
+      return undefined;
+    }
+    const show: RowVisitor = (key, keyStart, _keyEnd, value, start, end) =>
+      take({
+        id: readStreamId(key, keyStart + 1),
+        fields: decodeFields(value.subarray(start, end)),
+      });
+    const [start, end] = [this.#startKey(first), endKey(last)];
+    return this.#collection.visitOf(show, true, limit, start, end, isReverse);
   }
 }
 

@@ -76,6 +76,7 @@ export const noData: DataHandle = {
   read: () => {
     throw new QuorateError("stopped");
   },
+  readInSteps: () => Promise.reject(new QuorateError("stopped")),
   current: () => undefined,
   follow: () => () => undefined,
   revision: toRevision(1),

@@ -1,10 +1,11 @@
 // Comparing what the store gives with what the model says, byte by byte.
 
 import { strict as assert } from "node:assert";
+import type { Revision } from "../../src/base/index.ts";
 import { MissingRecords } from "../../src/mvcc/contract.ts";
 import type { Commit, RangeQuery, Store } from "../../src/mvcc/contract.ts";
 import { everything, plainQuery } from "./cold-store.ts";
-import { encodePair } from "./encode.ts";
+import { encodeHashed, encodePair } from "./encode.ts";
 import type { Model, ModelEvent } from "./model.ts";
 
 export function hex(bytes: Uint8Array): string {
@@ -88,4 +89,22 @@ export function expectClosed(store: Store, revision: number): void {
     assert.throws(intrude, MissingRecords);
   }
   assert.throws(() => store.checkpoint(), /to itself/);
+}
+
+/** `attempt` runs its argument until nothing is missing. */
+export function expectHash(
+  store: Store,
+  model: Model,
+  revision: number,
+  attempt: <T>(work: () => T) => T,
+): void {
+  const expected = model.hash(revision, encodeHashed);
+  for (const begin of ["beginHash", "beginCopyHash"] as const) {
+    const walk = store[begin](revision as Revision);
+    while (attempt(() => walk.step())) {
+      // Goes on to the end.
+    }
+    assert.equal(walk.hash, expected, begin);
+    assert.equal(walk.compactedRevision, model.compacted);
+  }
 }

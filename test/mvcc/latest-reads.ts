@@ -3,8 +3,8 @@
 
 import { strict as assert } from "node:assert";
 import { expect } from "vitest";
-import { bytesToHex as hex, compareBytes, readU64 } from "../../src/base/index.ts";
-import type { LeaseId, SeededRng } from "../../src/base/index.ts";
+import { bytesToHex as hex, compareBytes, emptyBytes, readU64 } from "../../src/base/index.ts";
+import type { LeaseId, Revision, SeededRng } from "../../src/base/index.ts";
 import {
   numberMark,
   type Presence,
@@ -12,7 +12,16 @@ import {
   type ValueReader,
 } from "../../src/mvcc/contract.ts";
 import { plainQuery } from "./cold-store.ts";
-import type { Model } from "./model.ts";
+import type { Model, ModelEvent } from "./model.ts";
+
+export function pairsAt(
+  model: Model,
+  revision: number,
+  key: Uint8Array,
+  rangeEnd: Uint8Array,
+): readonly ModelEvent[] {
+  return model.range({ ...plainQuery, key, rangeEnd, revision: revision as Revision }).pairs;
+}
 
 /** `attempt` runs its argument until nothing is missing. Returns what `presence` has told. */
 export function readLatest(
@@ -21,10 +30,11 @@ export function readLatest(
   bounds: readonly [Uint8Array, Uint8Array],
   chance: SeededRng,
   attempt: <T>(work: () => T) => T,
+  revision: number = model.revision,
 ): Presence {
   const [start, end] = bounds.toSorted(compareBytes) as [Uint8Array, Uint8Array];
   const isEmpty = compareBytes(start, end) === 0;
-  const pairs = isEmpty ? [] : model.range({ ...plainQuery, key: start, rangeEnd: end }).pairs;
+  const pairs = isEmpty ? [] : pairsAt(model, revision, start, end);
   const limit = 1 + chance.below(5);
   const isReverse = chance.below(2) === 0;
   const rank = chance.below(pairs.length + 1);
@@ -40,8 +50,8 @@ export function readLatest(
   const at = attempt(() => store.keyAt(start, end, rank));
   assert.equal(at && hex(at), pairs[rank] && hex(pairs[rank].key));
   const value = attempt(() => store.value(start));
-  const latest = model.latest(start);
-  assert.equal(value && hex(value), latest?.deleted === false ? hex(latest.value) : undefined);
+  const [pair] = pairsAt(model, revision, start, emptyBytes);
+  assert.equal(value && hex(value), pair && hex(pair.value));
   const presence = attempt(() => store.presence(start));
   if (typeof presence === "number") {
     assert.equal(value?.[0], numberMark);

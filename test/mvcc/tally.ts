@@ -15,6 +15,8 @@ export interface Tally {
   patches: number;
   /** Values whose number was told without reading them. */
   numbers: number;
+  /** Of a pinned revision that was compacted since. */
+  compactedVisits: number;
 }
 
 export function emptyTally(): Tally {
@@ -32,5 +34,6 @@ export function emptyTally(): Tally {
     lateRecords: 0,
     patches: 0,
     numbers: 0,
+    compactedVisits: 0,
   };
 }

@@ -22,11 +22,11 @@ import { checkDirectory, checkHistory } from "./check-records.ts";
 import { plainQuery } from "./cold-store.ts";
 import { Draw, leases } from "./draw.ts";
 import type { Step } from "./draw.ts";
-import { encodeHashed } from "./encode.ts";
-import { expectClosed, expectEvents, expectRange, hex, hexPair } from "./expect.ts";
+import { expectClosed, expectEvents, expectHash, expectRange, hex, hexPair } from "./expect.ts";
 import { FakeEngine } from "./fake-engine.ts";
 import { Model } from "./model.ts";
 import type { ModelEvent } from "./model.ts";
+import { PinnedReads } from "./pinned-reads.ts";
 import { emptyTally } from "./tally.ts";
 
 type Operation =
@@ -55,6 +55,7 @@ export class Workload {
   /** For questions that do not change what the life is. */
   readonly #aside: Draw;
   readonly #chance: SeededRng;
+  readonly #pinned: PinnedReads;
 
   constructor(seed: number) {
     this.#rng = new SeededRng(seed);
@@ -72,12 +73,14 @@ export class Workload {
     this.#draw = new Draw(rng, isOfData);
     this.#aside = new Draw(new SeededRng(seed + 1_000_000), isOfData);
     this.#chance = new SeededRng(seed + 2_000_000);
+    this.#pinned = new PinnedReads(this.#model, this.#aside, this.#chance, this.tally);
     this.#store = this.#open();
   }
 
   run(steps: number): void {
     for (let i = 0; i < steps; i++) {
       this.#step();
+      this.#pinned.step(this.#store, (work) => this.#attempt(work));
     }
     this.#settle();
     this.#readEverything();
@@ -267,6 +270,7 @@ export class Workload {
 
   /** Lets compaction come to its end. */
   #settle(): void {
+    this.#pinned.release();
     for (let rounds = 0; rounds < 200; rounds++) {
       this.#compactSteps(10_000);
       if (!this.#store.compactionPending && this.#store.pendingBytes === 0) {
@@ -292,6 +296,7 @@ export class Workload {
   }
 
   #crash(): void {
+    this.#pinned.release();
     const inFlight = this.#inFlight;
     if (inFlight !== undefined && this.#rng.below(2) === 0) {
       this.#engine.write(inFlight.operations, inFlight.tag, false);
@@ -432,17 +437,7 @@ export class Workload {
     }
     assert.equal(this.#store.keyCount, model.keyCount());
     for (const revision of [model.revision, revisions[2] as number]) {
-      if (revision > 0) {
-        const expected = model.hash(revision, encodeHashed);
-        for (const begin of ["beginHash", "beginCopyHash"] as const) {
-          const walk = this.#store[begin](revision as Revision);
-          while (this.#attempt(() => walk.step())) {
-            // Goes on to the end.
-          }
-          assert.equal(walk.hash, expected, begin);
-          assert.equal(walk.compactedRevision, model.compacted);
-        }
-      }
+      expectHash(this.#store, model, revision, (work) => this.#attempt(work));
     }
   }
 

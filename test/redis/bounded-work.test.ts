@@ -4,7 +4,8 @@
 import { describe, expect, it } from "vitest";
 import { transactInParts } from "../../src/apply/data-operation.ts";
 import { nobody, utf8 } from "../../src/base/index.ts";
-import { Execution, tooLarge } from "../../src/redis/commands/execution.ts";
+import { Execution } from "../../src/redis/commands/execution.ts";
+import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { postponed, redisTransactionWith } from "../../src/redis/commands/transaction.ts";
 import type { Reply } from "../../src/redis/reply.ts";
 import { LuaEngine, luaEngine } from "../../src/redis/scripts/engine.ts";

@@ -7,8 +7,8 @@
 //   then. It is a byte, so the time itself need not be in the log before each command.
 // - Between entries each member counts on by itself (data-clock.ts), and the next leader continues
 //   from there.
-// - Nobody reads old revisions of this store. They are compacted once they may take half as much
-//   space as what is current, and some time after the last change.
+// - No client asks for old revisions of this store. They are compacted once they may take half as
+//   much space as what is current, and some time after the last change.
 
 import { type Clock, StorageError, type Term, type Timer } from "../../base/index.ts";
 import {

@@ -152,6 +152,10 @@ export class MemberCore {
     return this.#status;
   }
 
+  get isStopped(): boolean {
+    return this.#stopped;
+  }
+
   get engine(): Engine {
     return this.#opened.engine;
   }

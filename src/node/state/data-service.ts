@@ -13,6 +13,7 @@ import {
   readSettings,
   readTogether,
 } from "../../apply/index.ts";
+import type { AuthReader } from "../../auth/index.ts";
 import {
   type Caller,
   type Clock,
@@ -22,7 +23,7 @@ import {
   type Revision,
   type Rng,
 } from "../../base/index.ts";
-import type { KeyRange } from "../../mvcc/contract.ts";
+import type { KeyRange, PinnedReader, ReadSteps } from "../../mvcc/contract.ts";
 import { commonDatabase, type DataReader, evictsByFrequency } from "../../types/index.ts";
 import { reserveBytesOf } from "../duties/eviction.ts";
 import { FallingLimit } from "./falling-limit.ts";
@@ -39,12 +40,20 @@ import { IdleTimes } from "./idle-times.ts";
 import { KeyFrequencies } from "./key-frequencies.ts";
 import type { KeyReads } from "./key-reads.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
+import { type PinnedRead, SteppedReads } from "./stepped-reads.ts";
 
 const newsTimeoutMs = 1_000;
 
 /** For each database of clients. */
 function noCounts(): number[] {
   return Array.from({ length: commonDatabase + 1 }, () => 0);
+}
+
+function permitRanges(auth: AuthReader, caller: Caller, ranges: readonly KeyRange[]): void {
+  if (auth.enabled) {
+    permit(auth.checkLogin(caller));
+    ranges.forEach(({ key, rangeEnd }) => permit(auth.checkRead(caller, key, rangeEnd)));
+  }
 }
 
 export interface DataServiceParts {
@@ -55,7 +64,7 @@ export interface DataServiceParts {
   readonly reads: KeyReads;
   readonly room: EvictedRoom;
   readonly metrics: Pick<NodeMetrics, "fault" | "evictedKeys">;
-  readonly clock: Pick<Clock, "monotonicMs">;
+  readonly clock: Pick<Clock, "monotonicMs" | "soon">;
   readonly rng: Rng;
   readonly network: Pick<PeerNetwork, "links" | "request">;
   readonly proposer: {
@@ -80,6 +89,7 @@ export class DataService implements DataHandle {
     this.#parts.reads.note(hash);
   };
   readonly #idleTimes: IdleTimes;
+  readonly #steppedReads: SteppedReads;
   readonly evictedKeys: number[] = noCounts();
   readonly expiredKeys: number[] = noCounts();
   readonly #listeners = new Set<(result: DataResult) => void>();
@@ -91,6 +101,7 @@ export class DataService implements DataHandle {
     this.limits = parts.limits;
     this.peers = parts.peers;
     this.#idleTimes = new IdleTimes(parts.clock.monotonicMs());
+    this.#steppedReads = new SteppedReads(parts.core, parts.clock, this.#guard);
     this.#readSettings();
   }
 
@@ -125,27 +136,53 @@ export class DataService implements DataHandle {
     // A key's page names its block, so a trial run would find nothing to load with them.
     let plainRuns = isOfOneKey ? 2 : 0;
     const permitted = ({ auth, data }: ReplicatedState): T => {
-      if (auth.enabled) {
-        permit(auth.checkLogin(caller));
-        ranges.forEach(({ key, rangeEnd }) => permit(auth.checkRead(caller, key, rangeEnd)));
-      }
+      permitRanges(auth, caller, ranges);
       try {
         return plainRuns-- > 0
           ? read(data, this.upkeep.readMs)
           : readTogether(data, (reader) => read(reader, this.upkeep.readMs));
       } catch (error) {
-        if (isOfThisMember(error)) {
-          throw error;
-        }
-        // As for commands that write, it concerns nobody but the client.
-        this.#parts.metrics.fault("read", error, this.#parts.clock.monotonicMs());
-        throw new InternalError("a read has failed", { cause: error });
+        throw this.#failureOf(error);
       }
     };
     const { machine } = this.#core;
     const readHere = (): T | Promise<T> => machine.read(permitted);
     return linearizable ? this.#core.currentReads.read(readHere) : readHere();
   }
+
+  #failureOf(error: unknown): unknown {
+    if (isOfThisMember(error)) {
+      return error;
+    }
+    // As for commands that write, it concerns nobody but the client.
+    this.#parts.metrics.fault("read", error, this.#parts.clock.monotonicMs());
+    return new InternalError("a read has failed", { cause: error });
+  }
+
+  readInSteps<T>(
+    caller: Caller,
+    ranges: readonly KeyRange[],
+    elementCount: number,
+    begin: (data: DataReader, nowMs: number) => (pinned: PinnedReader) => ReadSteps<T>,
+  ): Promise<T> {
+    const pin = ({ auth, data }: ReplicatedState): PinnedRead<T> => {
+      permitRanges(auth, caller, ranges);
+      const { readMs } = this.upkeep;
+      const stepsOf = this.#guard(() => readTogether(data, (reader) => begin(reader, readMs)));
+      const pinned = data.pin();
+      return { store: data, pinned, steps: stepsOf(pinned) };
+    };
+    const { currentReads, machine } = this.#core;
+    return this.#steppedReads.run(elementCount, () => currentReads.read(() => machine.read(pin)));
+  }
+
+  readonly #guard = <T>(work: () => T): T => {
+    try {
+      return work();
+    } catch (error) {
+      throw this.#failureOf(error);
+    }
+  };
 
   current(): DataReader | undefined {
     const { auth, data } = this.#core.machine.state;

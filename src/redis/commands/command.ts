@@ -5,6 +5,7 @@ import type { KeyRange } from "../../mvcc/contract.ts";
 import type { Database, KeySpace, Work } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
 import type { ScriptSurroundings } from "./script-runner.ts";
+import type { Deferring } from "./long-reads.ts";
 
 /** As COMMAND tells them, and ACL categories follow from them. */
 export type CommandFlag =
@@ -58,6 +59,8 @@ export interface CommandContext {
   readonly notify: Notify;
   /** Whether a script has called the command. */
   readonly isInScript: boolean;
+  /** Undefined where the reply must be made at once: in scripts, and in the log. */
+  readonly deferring: Deferring | undefined;
   /** For scripts, whose commands belong to the same transaction. */
   readonly scripts: ScriptSurroundings;
 }

@@ -1,22 +1,30 @@
 // What DUMP makes of a large collection, written while that is read. The bytes are those of
 // `rdbValueBytes`.
 
-import { concatBytes } from "../../base/index.ts";
+import type { Steps } from "../../base/index.ts";
 import {
   allScores,
-  type Database,
   ListElements,
   ScoredMembers,
   SetMembers,
+  type Visit,
 } from "../../types/index.ts";
 import { ByteWriter } from "../rdb/byte-writer.ts";
 import { lengthBytes } from "../rdb/strings.ts";
-import { kinds } from "../rdb/value.ts";
+import { dumpInSteps, kinds } from "../rdb/value.ts";
+import type { Reply } from "../reply.ts";
+import type { CommandContext } from "./command.ts";
+import { filledBy } from "./long-reads.ts";
 
 const all = Number.MAX_SAFE_INTEGER;
 
 /** For who only reads. Undefined for other values, whose elements must be listed. */
-export function largeValueBytes(database: Database, key: Uint8Array): Uint8Array | undefined {
+export function dumpLarge(
+  context: CommandContext,
+  key: Uint8Array,
+  version: number,
+): Reply | undefined {
+  const { database, work } = context;
   const type = database.typeOf(key);
   if (type === undefined || type === "string" || type === "stream") {
     return undefined;
@@ -32,19 +40,24 @@ export function largeValueBytes(database: Database, key: Uint8Array): Uint8Array
     count++;
     elements.string(bytes, start, end);
   };
+  const addScored = (bytes: Uint8Array, start: number, end: number, score: number): void => {
+    add(bytes, start, end);
+    elements.double(score);
+  };
+  let visit: Visit;
   if (type === "list") {
-    new ListElements(collection).visit(0, all, add);
+    visit = new ListElements(collection).visitOf(0, all, add);
   } else if (type === "set") {
-    new SetMembers(collection).visit(add);
+    visit = new SetMembers(collection).visitOf(add);
   } else if (type === "zset") {
-    new ScoredMembers(collection).visit(allScores, 0, all, false, (bytes, start, end, score) => {
-      add(bytes, start, end);
-      elements.double(score);
-    });
+    visit = new ScoredMembers(collection).visitOf(allScores, 0, all, false, addScored);
   } else if (database.hash(key).isVisitable) {
-    database.hash(key).visit(add, elements.string);
+    visit = database.hash(key).visitOf(add, elements.string);
   } else {
     return undefined;
   }
-  return concatBytes([Uint8Array.of(kinds[type]), lengthBytes(count), elements.written]);
+  return filledBy(context, [visit], (): Steps<Reply> => {
+    work.keep(0, elements.length);
+    return dumpInSteps([Uint8Array.of(kinds[type]), lengthBytes(count), elements.written], version);
+  });
 }

@@ -6,7 +6,7 @@ import { contentOfDump, dumpOf, type RdbValue, rdbValueBytes, readRdbValue } fro
 import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
-import { largeValueBytes } from "./dump-large.ts";
+import { dumpLarge } from "./dump-large.ts";
 import { streamOf } from "./streams-access.ts";
 import { storeStream, streamValue } from "./streams-dump.ts";
 
@@ -50,11 +50,10 @@ function versionOf(value: RdbValue): number {
 
 function dump(context: CommandContext, args: Args): Reply {
   const large = context.database.isReadOnly
-    ? largeValueBytes(context.database, args[0] as Uint8Array)
+    ? dumpLarge(context, args[0] as Uint8Array, formatVersion)
     : undefined;
   if (large !== undefined) {
-    context.work.keep(0, large.length);
-    return dumpOf(large, formatVersion);
+    return large;
   }
   const value = valueOf(context, args[0] as Uint8Array);
   if (value === undefined) {

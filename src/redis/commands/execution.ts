@@ -7,6 +7,8 @@ import { CalledCommands } from "./called-commands.ts";
 import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
 import { commands, loggedCommands } from "./index.ts";
 import { KeyUses, useKindOf } from "./key-uses.ts";
+import { readStepsMax, stepsMax, tooLarge } from "./limits.ts";
+import type { Deferring, LongRead } from "./long-reads.ts";
 import type { KeyRights } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
 import type { ScriptSurroundings } from "./script-runner.ts";
@@ -16,15 +18,6 @@ export const wrongType: ErrorReply = new ErrorReply(
   "WRONGTYPE Operation against a key holding the wrong kind of value",
 );
 
-/** Beyond what one command may read or write. */
-export const tooLarge: ErrorReply = new ErrorReply(
-  "ERR too many elements or bytes for one command, and nothing was changed. Do it in several steps",
-);
-
-/** Steps of one command or script. After as many an entry of the log begins no further command. */
-const stepsMax = 50_000_000;
-/** Those of a command that only reads, and so keeps no other member busy. */
-const readStepsMax = 500_000_000;
 /** Steps after which others have their turn before the next command of a pipeline. */
 const togetherStepsMax = 200_000;
 /** And after which other entries of the log come before it: some twenty milliseconds. */
@@ -51,20 +44,34 @@ interface Limits {
   readonly isWorkBounded: boolean;
   readonly areScriptsExact?: boolean;
   readonly rights?: KeyRights | undefined;
+  /** Given by a read that goes on with what its commands defer. */
+  readonly elementsAtOnceMax?: number | undefined;
 }
 
-export class Execution implements ScriptSurroundings {
+export interface DeferredRead {
+  readonly read: LongRead;
+  /** How many commands were run before its own. */
+  readonly at: number;
+  readonly databaseIndex: number;
+  /** As in `KeyUses`. */
+  readonly touches: boolean;
+}
+
+export class Execution implements ScriptSurroundings, Deferring {
   readonly events: KeyEvent[] = [];
   readonly messages: PlacedMessage[] = [];
   readonly commands: ReadonlyMap<string, Command> = commands;
+  readonly keySpace: KeySpace;
   readonly nowMs: number;
   readonly engine: ScriptEngine;
   readonly areScriptsExact: boolean;
   readonly rights: KeyRights | undefined;
   /** Is told of keys by the key space, and here of the commands that use them. */
   readonly uses: KeyUses;
+  readonly elementsAtOnceMax: number;
+  deferred: DeferredRead[] | undefined;
+  #commandCount = 0;
   readonly #sender: Sender;
-  readonly #keySpace: KeySpace;
   /** Of the last command; the next one mostly finds the same. */
   #context: CommandContext | undefined;
   #called: CalledCommands | undefined;
@@ -83,13 +90,16 @@ export class Execution implements ScriptSurroundings {
     seed: number,
     engine: ScriptEngine,
     sender: Sender = usualSender,
-    { isWorkBounded, areScriptsExact = true, rights }: Limits = { isWorkBounded: true },
+    { isWorkBounded, areScriptsExact = true, rights, elementsAtOnceMax }: Limits = {
+      isWorkBounded: true,
+    },
     uses: KeyUses = new KeyUses(),
   ) {
     this.uses = uses;
     this.rights = rights;
+    this.elementsAtOnceMax = elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
     this.#isWorkBounded = isWorkBounded;
-    this.#keySpace = keySpace;
+    this.keySpace = keySpace;
     this.nowMs = nowMs;
     this.areScriptsExact = areScriptsExact;
     this.engine = areScriptsExact ? engine : engine.earlier;
@@ -119,12 +129,20 @@ export class Execution implements ScriptSurroundings {
     this.messages.push({ ...message, eventCount: this.events.length });
   }
 
+  defer(read: LongRead): Reply {
+    const { databaseIndex } = this.#context as CommandContext;
+    const { touches } = this.uses;
+    this.deferred ??= [];
+    this.deferred.push({ read, at: this.#commandCount - 1, databaseIndex, touches });
+    return null;
+  }
+
   took(steps: number): void {
     this.#scriptSteps += steps;
   }
 
   get work(): Work {
-    return this.#keySpace.work;
+    return this.keySpace.work;
   }
 
   get #steps(): number {
@@ -151,11 +169,12 @@ export class Execution implements ScriptSurroundings {
    * transaction it throws TooMuchWork, since what it has written must be taken back.
    */
   run(databaseIndex: number, name: string, args: readonly Uint8Array[]): Reply {
+    this.#commandCount++;
     const command = loggedCommands.get(name);
     if (command === undefined) {
       return new ErrorReply(`ERR unknown command '${name}'`);
     }
-    const { isReadOnly, work } = this.#keySpace;
+    const { isReadOnly, work } = this.keySpace;
     if (this.#isWorkBounded) {
       work.allow(isReadOnly && command.group !== "scripting" ? readStepsMax : stepsMax);
     }
@@ -206,7 +225,7 @@ export class Execution implements ScriptSurroundings {
       last === undefined ||
       last.databaseIndex !== databaseIndex ||
       last.isInScript !== isInScript ||
-      last.database !== this.#keySpace.database(databaseIndex)
+      last.database !== this.keySpace.database(databaseIndex)
     ) {
       this.#context = this.#makeContext(databaseIndex, isInScript);
     }
@@ -215,21 +234,22 @@ export class Execution implements ScriptSurroundings {
 
   #makeContext(databaseIndex: number, isInScript: boolean): CommandContext {
     const notify: Notify = (eventClass, event, key, index = databaseIndex) => {
-      if (eventClass !== "-" && this.#keySpace.database(index).hasAppeared(key)) {
+      if (eventClass !== "-" && this.keySpace.database(index).hasAppeared(key)) {
         this.events.push({ eventClass: "n", event: "new", key, databaseIndex: index });
       }
       this.events.push({ eventClass, event, key, databaseIndex: index });
     };
     return {
-      keySpace: this.#keySpace,
+      keySpace: this.keySpace,
       work: this.work,
-      database: this.#keySpace.database(databaseIndex),
+      database: this.keySpace.database(databaseIndex),
       databaseIndex,
       nowMs: this.nowMs,
       random: this.random,
       streamNodeEntries: this.#sender.streamNodeEntries,
       notify,
       isInScript,
+      deferring: isInScript || !Number.isFinite(this.elementsAtOnceMax) ? undefined : this,
       scripts: this,
     };
   }

@@ -1,7 +1,7 @@
 // Hashes: fields and their values.
 
 import { utf8 } from "../../base/index.ts";
-import type { HashField, HashFields } from "../../types/index.ts";
+import type { HashField, HashFields, Visit } from "../../types/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, MapReply, PairsReply, type Reply } from "../reply.ts";
 import {
@@ -17,6 +17,7 @@ import { addDecimals } from "./decimal.ts";
 import { changedHash, hashOf, notifyRemoval } from "./hash-access.ts";
 import { fieldExpiryCommands } from "./hashes-expiry.ts";
 import { parseRandomCount, randomRanks } from "./random-ranks.ts";
+import { filledBy, inSlices } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -110,6 +111,11 @@ function hrandfield(context: CommandContext, args: Args): Reply {
     : new PairsReply(fields.flatMap(({ field, value }) => [field, value]));
 }
 
+function hmget(context: CommandContext, [key, ...fields]: Args): Reply {
+  const hash = hashOf(context, key);
+  return fields.map((field) => hash.get(field)?.value ?? null);
+}
+
 function read(name: string, execute: Command["execute"]): Command {
   const flags = ["readonly", "fast"] as const;
   return { name, arity: 3, group: "hash", flags, keys: [1, 1, 1], execute };
@@ -117,7 +123,7 @@ function read(name: string, execute: Command["execute"]): Command {
 
 function readAll(
   name: string,
-  visit: (hash: HashFields, add: BulkStrings["add"]) => void,
+  visitOf: (hash: HashFields, add: BulkStrings["add"]) => Visit,
   reply: (fields: readonly HashField[]) => Reply,
 ): Command {
   const shape = name === "hgetall" ? "map" : "array";
@@ -133,8 +139,7 @@ function readAll(
         return reply(hash.all());
       }
       const strings = new BulkStrings(shape);
-      visit(hash, strings.add);
-      return strings;
+      return filledBy(context, [visitOf(hash, strings.add)], strings);
     },
   };
 }
@@ -169,17 +174,11 @@ export const hashCommands: readonly Command[] = [
   read("hstrlen", (context, [key, field]) => {
     return hashOf(context, key).get(field as Uint8Array)?.value.length ?? 0;
   }),
-  {
-    ...read("hmget", (context, [key, ...fields]) => {
-      const hash = hashOf(context, key);
-      return fields.map((field) => hash.get(field)?.value ?? null);
-    }),
-    arity: -3,
-  },
+  { ...read("hmget", inSlices("hmget", 1, hmget)), arity: -3 },
   { ...read("hlen", (context, [key]) => hashOf(context, key).size), arity: 2 },
   readAll(
     "hgetall",
-    (hash, add) => hash.visit(add, add),
+    (hash, add) => hash.visitOf(add, add),
     (fields) => {
       const items: Reply[] = [];
       for (const { field, value } of fields) {
@@ -190,12 +189,12 @@ export const hashCommands: readonly Command[] = [
   ),
   readAll(
     "hkeys",
-    (hash, add) => hash.visit(add, undefined),
+    (hash, add) => hash.visitOf(add, undefined),
     (fields) => fields.map(({ field }) => field),
   ),
   readAll(
     "hvals",
-    (hash, add) => hash.visit(undefined, add),
+    (hash, add) => hash.visitOf(undefined, add),
     (fields) => fields.map(({ value }) => value),
   ),
   {

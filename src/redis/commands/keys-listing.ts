@@ -1,16 +1,25 @@
 // Which keys there are: SCAN, KEYS, RANDOMKEY, DBSIZE.
 
-import { utf8 } from "../../base/index.ts";
+import { totalLength, utf8 } from "../../base/index.ts";
+import type { ReadSteps } from "../../mvcc/contract.ts";
 import type { Database } from "../../types/index.ts";
 import { Glob } from "../glob.ts";
+import { BulkStrings } from "../bulk-strings.ts";
 import type { Reply } from "../reply.ts";
+import { latin1 } from "./arguments.ts";
+import { tooLarge } from "./limits.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { parseCursor, parseScanOptions } from "./scan.ts";
+import type { Moment } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
 /** Keys that KEYS reads in one go. */
 const pageKeys = 1000;
+/** And in one step. */
+const stepKeys = utf8("4096");
+/** Of the keys that it finds in steps. */
+const foundBytesMax = 256 * 1024 * 1024;
 /** Draws of RANDOMKEY, each of which may meet a key that has just expired. */
 const drawsMax = 100;
 
@@ -24,10 +33,14 @@ function scan({ database, work }: CommandContext, args: Args): Reply {
   return [utf8(String(scanned.cursor)), keys];
 }
 
-function keys({ database, work }: CommandContext, args: Args): Reply {
+function keys({ database, work, deferring }: CommandContext, args: Args): Reply {
   const glob = new Glob(args[0] as Uint8Array, work);
   if (glob.literal !== undefined) {
     return database.has(glob.literal) ? [glob.literal] : [];
+  }
+  if (deferring !== undefined && database.keyCount > deferring.elementsAtOnceMax) {
+    const steps = (moment: Moment): ReadSteps<Reply> => keysInSteps(moment, args[0] as Uint8Array);
+    return deferring.defer({ elementCount: database.keyCount, steps });
   }
   const found: Uint8Array[] = [];
   for (const key of allKeys(database)) {
@@ -35,6 +48,24 @@ function keys({ database, work }: CommandContext, args: Args): Reply {
       found.push(key);
     }
   }
+  return found;
+}
+
+function* keysInSteps(moment: Moment, pattern: Uint8Array): ReadSteps<Reply> {
+  const found = new BulkStrings("array");
+  const options = [utf8("MATCH"), pattern, utf8("COUNT"), stepKeys];
+  let foundBytes = 0;
+  let cursor = utf8("0");
+  do {
+    const reply = yield* moment.run("scan", [cursor, ...options]);
+    const [next, names] = reply as [Uint8Array, Uint8Array[]];
+    names.forEach((name) => found.add(name, 0, name.length));
+    foundBytes += totalLength(names);
+    if (foundBytes > foundBytesMax) {
+      return tooLarge;
+    }
+    cursor = next;
+  } while (latin1(cursor) !== "0");
   return found;
 }
 

@@ -7,6 +7,7 @@ import { mustBePositive, noSuchKey, optionOf, parseCount, syntaxError } from "./
 import type { Command, CommandContext } from "./command.ts";
 import { listSearchCommands } from "./lists-search.ts";
 import { numberedKeysAt, parseNumberedKeys, parsePopCount } from "./numbered-keys.ts";
+import { filledBy } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -88,8 +89,7 @@ function lrange(context: CommandContext, [key, ...bounds]: Args): Reply {
     return list.slice(from, to - from);
   }
   const strings = new BulkStrings("array");
-  list.visit(from, to - from, strings.add);
-  return strings;
+  return filledBy(context, [list.visitOf(from, to - from, strings.add)], strings);
 }
 
 function ltrim(context: CommandContext, [key, ...bounds]: Args): Reply {

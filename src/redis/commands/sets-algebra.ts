@@ -1,23 +1,27 @@
 // What sets have in common, together, and apart: SINTER, SUNION, SDIFF, and what stores the result.
 
+import { utf8 } from "../../base/index.ts";
+import type { ReadSteps } from "../../mvcc/contract.ts";
 import {
-  isDifferenceVisitable,
+  type Algebra,
+  isWorthMerging,
+  MergedMembers,
   SetMembers,
   unionOf,
-  visitDifference,
-  visitUnion,
 } from "../../types/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, type Reply, SetReply } from "../reply.ts";
-import { optionOf, parseCount, syntaxError } from "./arguments.ts";
+import { latin1, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { filledBy, type Moment } from "./long-reads.ts";
 import { numberedKeysAt, parseNumberedKeys } from "./numbered-keys.ts";
 
 type Args = readonly Uint8Array[];
 type Sets = readonly SetMembers[];
 type Combine = (sets: Sets) => Uint8Array[];
 /** Writes very many members while the sets are read; undefined when there is no such way. */
-type Write = (sets: Sets) => BulkStrings | undefined;
+
+const scanOptions = [utf8("COUNT"), utf8("1024")];
 
 function setsOf({ database }: CommandContext, keys: Args): SetMembers[] {
   return keys.map((key) => new SetMembers(database.collection(key, "set")));
@@ -42,22 +46,58 @@ function difference([first, ...others]: readonly SetMembers[]): Uint8Array[] {
   return (first as SetMembers).all().filter((member) => !others.some((set) => set.has(member)));
 }
 
-function writtenUnion(sets: Sets): BulkStrings | undefined {
-  if (!sets.some((set) => set.isVisitable)) {
+/** What only reads, for sets of which some are large. Undefined where `Combine` does as well. */
+function readLarge(context: CommandContext, keys: Args, algebra: Algebra): Reply | undefined {
+  const sets = setsOf(context, keys);
+  if (context.isInScript || !sets.some((set) => set.isVisitable)) {
     return undefined;
   }
+  const named = sets.map((set, at) => ({ set, size: set.size, key: keys[at] as Uint8Array }));
+  if (algebra === "intersection") {
+    named.sort((a, b) => a.size - b.size);
+  }
+  const ordered = named.map(({ set }) => set);
   const strings = new BulkStrings("set");
-  visitUnion(sets, strings.add);
-  return strings;
+  if (algebra === "union" || isWorthMerging(ordered)) {
+    const merged = new MergedMembers(ordered, algebra);
+    return filledBy(context, merged.visits, function* () {
+      yield* merged.show(strings.add);
+      return strings;
+    });
+  }
+  const { deferring } = context;
+  const elementCount = named[0]?.size ?? 0;
+  if (deferring === undefined || elementCount <= deferring.elementsAtOnceMax) {
+    return undefined;
+  }
+  const orderedKeys = named.map(({ key }) => key);
+  return deferring.defer({
+    elementCount,
+    *steps(moment) {
+      yield* lookUp(moment, orderedKeys, algebra === "intersection" ? 1 : 0, strings);
+      return strings;
+    },
+  });
 }
 
-function writtenDifference(sets: Sets): BulkStrings | undefined {
-  if (!isDifferenceVisitable(sets)) {
-    return undefined;
-  }
-  const strings = new BulkStrings("set");
-  visitDifference(sets, strings.add);
-  return strings;
+/** Adds the members of the first set for which SISMEMBER of all others is `wanted`. */
+function* lookUp(
+  moment: Moment,
+  [first, ...others]: Args,
+  wanted: 0 | 1,
+  found: BulkStrings,
+): ReadSteps<void> {
+  let cursor = utf8("0");
+  do {
+    const scanned = yield* moment.run("sscan", [first as Uint8Array, cursor, ...scanOptions]);
+    let members: Args;
+    [cursor, members] = scanned as [Uint8Array, Args];
+    for (const key of others) {
+      const answers = (yield* moment.run("smismember", [key, ...members])) as readonly number[];
+      members = members.filter((_, at) => answers[at] === wanted);
+    }
+    members.forEach((member) => found.add(member, 0, member.length));
+  } while (latin1(cursor) !== "0");
 }
 
 function sintercard(context: CommandContext, args: Args): Reply {
@@ -77,7 +117,7 @@ function sintercard(context: CommandContext, args: Args): Reply {
   return intersection(setsOf(context, keys), limit === 0 ? undefined : limit).length;
 }
 
-function commandsOf(name: string, combine: Combine, write?: Write): Command[] {
+function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[] {
   const read: Command = {
     name,
     arity: -2,
@@ -85,8 +125,8 @@ function commandsOf(name: string, combine: Combine, write?: Write): Command[] {
     flags: ["readonly"],
     keys: [1, -1, 1],
     execute(context, keys) {
-      const sets = setsOf(context, keys);
-      return (context.isInScript ? undefined : write?.(sets)) ?? new SetReply(combine(sets));
+      const large = readLarge(context, keys, algebra);
+      return large === undefined ? new SetReply(combine(setsOf(context, keys))) : large;
     },
   };
   const store: Command = {
@@ -112,9 +152,9 @@ function commandsOf(name: string, combine: Combine, write?: Write): Command[] {
 }
 
 export const setAlgebraCommands: readonly Command[] = [
-  ...commandsOf("sinter", (sets) => intersection(sets)),
-  ...commandsOf("sunion", unionOf, writtenUnion),
-  ...commandsOf("sdiff", difference, writtenDifference),
+  ...commandsOf("sinter", (sets) => intersection(sets), "intersection"),
+  ...commandsOf("sunion", unionOf, "union"),
+  ...commandsOf("sdiff", difference, "difference"),
   {
     name: "sintercard",
     arity: -3,

@@ -8,6 +8,7 @@ import { mustBePositive, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { parseRandomCount, randomRank, randomRanks } from "./random-ranks.ts";
 import { setAlgebraCommands } from "./sets-algebra.ts";
+import { filledBy, inSlices } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -153,10 +154,10 @@ export const setCommands: readonly Command[] = [
     group,
     flags: fastRead,
     keys: one,
-    execute(context, [key, ...members]) {
+    execute: inSlices("smismember", 1, (context, [key, ...members]) => {
       const set = setOf(context, key);
       return members.map((member) => (set.has(member) ? 1 : 0));
-    },
+    }),
   },
   {
     name: "smembers",
@@ -170,8 +171,7 @@ export const setCommands: readonly Command[] = [
         return new SetReply(set.all());
       }
       const strings = new BulkStrings("set");
-      set.visit(strings.add);
-      return strings;
+      return filledBy(context, [set.visitOf(strings.add)], strings);
     },
   },
   { name: "smove", arity: 4, group, flags: fastWrite, keys: [1, 2, 1], execute: smove },

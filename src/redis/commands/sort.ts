@@ -165,14 +165,14 @@ function forEachElement(
   if (isAlone && type === "list") {
     const list = new ListElements(database.collection(key, type));
     if (list.isVisitable) {
-      list.visit(0, all, take);
+      list.visitOf(0, all, take).run();
       return;
     }
   }
   if (isAlone && type === "zset") {
     const members = scoredMembers(database, key);
     if (members.isVisitable) {
-      members.visit(allScores, 0, all, false, take);
+      members.visitOf(allScores, 0, all, false, take).run();
       return;
     }
   }

@@ -16,6 +16,7 @@ import {
   type RangeKind,
   type RangeQuery,
 } from "./sorted-sets-ranges.ts";
+import { filledBy } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -29,30 +30,42 @@ function rangeCommand(name: string, form: RangeForm): Command {
     group,
     flags: ["readonly"],
     keys: one,
-    execute({ database, isInScript }, [key, ...rest]) {
+    execute(context, [key, ...rest]) {
       const query = parseRangeQuery(rest, form);
-      const members = scoredMembers(database, key as Uint8Array);
-      const strings = isInScript ? undefined : writePart(members, query);
-      return strings ?? membersReply(listPart(members, query), query.withScores);
+      const members = scoredMembers(context.database, key as Uint8Array);
+      const written = context.isInScript ? undefined : writePart(context, members, query);
+      return written === undefined
+        ? membersReply(listPart(members, query), query.withScores)
+        : written;
     },
   };
 }
 
 /** Undefined for a part that is small or must be listed. */
-function writePart(members: ScoredMembers, query: RangeQuery): BulkStrings | undefined {
+function writePart(
+  context: CommandContext,
+  members: ScoredMembers,
+  query: RangeQuery,
+): Reply | undefined {
   const { find, isReverse, withScores } = query;
   const part = members.isVisitable ? find(members) : undefined;
   if (part === undefined || countPart(members, part) <= listedMax) {
     return undefined;
   }
   const strings = new BulkStrings(withScores ? "pairs" : "array");
-  members.visit(part.range, part.offset, part.limit, isReverse, (name, start, end, score) => {
-    strings.add(name, start, end);
-    if (withScores) {
-      strings.addText(formatDouble(score));
-    }
-  });
-  return strings;
+  const visit = members.visitOf(
+    part.range,
+    part.offset,
+    part.limit,
+    isReverse,
+    (name, start, end, score) => {
+      strings.add(name, start, end);
+      if (withScores) {
+        strings.addText(formatDouble(score));
+      }
+    },
+  );
+  return filledBy(context, [visit], strings);
 }
 
 function zrangestore(context: CommandContext, [target, source, ...rest]: Args): Reply {

@@ -8,6 +8,7 @@ import { notifyRemoval, scoredMembers } from "./sorted-sets-access.ts";
 import { rangeCommands } from "./sorted-sets-by-range.ts";
 import { combiningCommands } from "./sorted-sets-combined.ts";
 import { sampleCommands } from "./sorted-sets-sample.ts";
+import { inSlices } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -217,10 +218,10 @@ export const sortedSetCommands: readonly Command[] = [
     group,
     flags: fastRead,
     keys: one,
-    execute({ database }, [key, ...names]) {
+    execute: inSlices("zmscore", 1, ({ database }, [key, ...names]) => {
       const members = scoredMembers(database, key as Uint8Array);
       return names.map((member) => scoreReply(members.scoreOf(member)));
-    },
+    }),
   },
   { name: "zrank", arity: -3, group, flags: fastRead, keys: one, execute: rank(false) },
   { name: "zrevrank", arity: -3, group, flags: fastRead, keys: one, execute: rank(true) },

@@ -11,9 +11,12 @@ import {
   type StreamId,
   streamId,
   streamIdMax,
+  type Visit,
 } from "../../types/index.ts";
+import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { latin1 } from "./arguments.ts";
+import type { CommandContext } from "./command.ts";
 
 const invalidId = "ERR Invalid stream ID specified as stream command argument";
 const idBytesMax = 127;
@@ -82,4 +85,33 @@ export function idReply(id: StreamId): Uint8Array {
 
 export function entryReply({ id, fields }: StreamEntry): Reply {
   return [idReply(id), fields];
+}
+
+export interface ListedEntries {
+  readonly reply: Reply;
+  readonly isEmpty: boolean;
+  /** Fills `reply`, if it has very many entries. */
+  readonly visits: readonly Visit[];
+}
+
+/** The arguments behind the stream are those of its `list`. */
+export function listEntries(
+  { deferring }: CommandContext,
+  entries: StreamEntries,
+  ...part: [first: StreamId, last: StreamId, limit: number, isReverse: boolean]
+): ListedEntries {
+  if (deferring !== undefined && part[2] > deferring.elementsAtOnceMax) {
+    const reply = new BulkStrings("array");
+    const visit = entries.visitOf(...part, ({ id, fields }) => {
+      reply.beginArray(2);
+      reply.addText(formatStreamId(id));
+      reply.beginArray(fields.length);
+      fields.forEach((field) => reply.add(field, 0, field.length));
+    });
+    if (visit !== undefined && visit.elementCount > deferring.elementsAtOnceMax) {
+      return { reply, isEmpty: false, visits: [visit] };
+    }
+  }
+  const found = entries.list(...part);
+  return { reply: found.map(entryReply), isEmpty: found.length === 0, visits: [] };
 }

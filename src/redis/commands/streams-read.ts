@@ -13,8 +13,9 @@ import {
 import { ErrorReply, KeyedReply, MapReply, nullArray, type Reply } from "../reply.ts";
 import { latin1, noSuchKey, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext, Wait } from "./command.ts";
-import { entryReply, idReply, parseStreamId, streamOf } from "./streams-access.ts";
+import { entryReply, idReply, listEntries, parseStreamId, streamOf } from "./streams-access.ts";
 import { ReadCounter } from "./streams-reads.ts";
+import { filledBy } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -135,11 +136,17 @@ function xread(context: CommandContext, args: Args): Reply {
     const { entries } = streamOf(database, key);
     return { key, entries, known: knownId(entries, read.ids[at] as Uint8Array) };
   });
-  return keyedReply(
-    parts.flatMap(({ key, entries, known }) => {
-      const found = entries.list(known + 1n, streamIdMax, limitOf(read));
-      return found.length === 0 ? [] : [key, found.map(entryReply)];
-    }),
+  const found = parts
+    .map(({ key, entries, known }) => ({
+      key,
+      ...listEntries(context, entries, known + 1n, streamIdMax, limitOf(read), false),
+    }))
+    .filter(({ isEmpty }) => !isEmpty);
+  const reply = keyedReply(found.flatMap((each) => [each.key, each.reply]));
+  return filledBy(
+    context,
+    found.flatMap(({ visits }) => visits),
+    reply,
   );
 }
 

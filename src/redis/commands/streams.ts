@@ -12,7 +12,7 @@ import { ErrorReply, nullArray, type Reply } from "../reply.ts";
 import { latin1, mayBeOption, noSuchKey, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import {
-  entryReply,
+  listEntries,
   idReply,
   parseStreamBound,
   parseStreamId,
@@ -23,6 +23,7 @@ import { infoCommand } from "./streams-info.ts";
 import { pendingCommands } from "./streams-pending.ts";
 import { readCommands } from "./streams-read.ts";
 import { type Trimming, TrimmingParser, trimStream } from "./streams-trimming.ts";
+import { filledBy } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -151,7 +152,7 @@ function parseRangeCount(options: Args): number | undefined {
 }
 
 function range(isReverse: boolean) {
-  return ({ database }: CommandContext, args: Args): Reply => {
+  return (context: CommandContext, args: Args): Reply => {
     const [key, one, other, ...options] = args as [
       Uint8Array,
       Uint8Array,
@@ -161,13 +162,16 @@ function range(isReverse: boolean) {
     const first = parseStreamBound(isReverse ? other : one, false);
     const last = parseStreamBound(isReverse ? one : other, true);
     const count = parseRangeCount(options);
-    const { entries } = streamOf(database, key);
+    const { entries } = streamOf(context.database, key);
     if (!entries.exists) {
       return [];
     }
-    return count === 0
-      ? nullArray
-      : entries.list(first, last, count ?? Number.MAX_SAFE_INTEGER, isReverse).map(entryReply);
+    if (count === 0) {
+      return nullArray;
+    }
+    const limit = count ?? Number.MAX_SAFE_INTEGER;
+    const { visits, reply } = listEntries(context, entries, first, last, limit, isReverse);
+    return filledBy(context, visits, reply);
   };
 }
 

@@ -17,6 +17,7 @@ import type { Command, CommandContext } from "./command.ts";
 import { positiveDeadlineOf, timeOptions } from "./deadline.ts";
 import { addDecimals } from "./decimal.ts";
 import { digestOf, isValueCondition, meets, type ValueCondition } from "./value-conditions.ts";
+import { inSlices } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -364,7 +365,7 @@ export const stringCommands: readonly Command[] = [
     group,
     flags: ["readonly", "fast"],
     keys: [1, -1, 1],
-    execute: mget,
+    execute: inSlices("mget", 0, mget),
   },
   { name: "mset", arity: -3, group, flags: write1, keys: [1, -1, 2], execute: mset },
   { name: "msetnx", arity: -3, group, flags: write1, keys: [1, -1, 2], execute: msetnx },

@@ -16,7 +16,8 @@ import {
 import { ErrorReply, type Reply } from "../reply.ts";
 import type { Command } from "./command.ts";
 import type { CalledCommands } from "./called-commands.ts";
-import { Execution, type KeyEvent, type PlacedMessage, tooLarge } from "./execution.ts";
+import { Execution, type KeyEvent, type PlacedMessage } from "./execution.ts";
+import { tooLarge } from "./limits.ts";
 import { loggedCommands } from "./index.ts";
 import { KeyUses } from "./key-uses.ts";
 import { refusalOf, refusalOfMessages } from "./rights.ts";

@@ -2,7 +2,7 @@
 
 import { Output } from "../../port/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
-import { formatDouble, parseDouble } from "../commands/arguments.ts";
+import { formatDouble } from "../commands/arguments.ts";
 import {
   DoubleReply,
   ErrorReply,
@@ -96,18 +96,11 @@ export class ReplyWriter extends Output {
   }
 
   #strings(strings: BulkStrings, isNew: boolean): void {
-    const { shape, count, chunks } = strings;
-    if (isNew && shape === "pairs") {
-      // Their scores have a form of their own there.
-      const items = strings.items.map((item, at) =>
-        at % 2 === 0 ? item : new DoubleReply(parseDouble(item)),
-      );
-      this.#pairs(items, true);
-      return;
-    }
+    const { shape, count } = strings;
+    const isNested = isNew && shape === "pairs";
     const marker = isNew && shape !== "pairs" ? markers[shape] : markers.array;
-    this.decimalLine(marker, isNew && shape === "map" ? count / 2 : count);
-    for (const chunk of chunks) {
+    this.decimalLine(marker, isNested || (isNew && shape === "map") ? count / 2 : count);
+    for (const chunk of isNested ? strings.nestedChunks : strings.chunks) {
       this.bytes(chunk);
     }
   }

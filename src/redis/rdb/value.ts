@@ -2,11 +2,11 @@
 // to 7.4, but for what modules keep. The plainest ones are written: every Redis since 4.0 reads
 // them, one since 7.0 streams, and one since 7.4 a hash whose fields have deadlines.
 
-import { concatBytes, equalBytes, utf8, writeU32 } from "../../base/index.ts";
+import { concatBytes, equalBytes, utf8, writeU32, finish, type Steps } from "../../base/index.ts";
 import type { HashField, ScoredMember } from "../../types/index.ts";
 import { floatOf } from "../commands/arguments.ts";
 import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
-import { checksumOf } from "./checksum.ts";
+import { Checksum, checksumOf } from "./checksum.ts";
 import { readIntegerSet, readListpack, readZiplist } from "./packed-elements.ts";
 import { type RdbStream, rdbStreamBytes, readRdbStream, streamKinds } from "./stream.ts";
 import { lengthBytes, readLength, readMany, readString, stringBytes } from "./strings.ts";
@@ -247,14 +247,25 @@ export function rdbValueBytes(value: RdbValue): Uint8Array {
 
 /** What DUMP answers and RESTORE takes: a value, the version of its format and a checksum. */
 export function dumpOf(value: Uint8Array, version: number): Uint8Array {
-  const end = value.length + footBytes - checksumBytes;
-  const bytes = new Uint8Array(end + checksumBytes);
-  bytes.set(value);
-  bytes[value.length] = version;
-  bytes.set(checksumOf(bytes.subarray(0, end)), end);
+  return finish(dumpInSteps([value], version));
+}
+
+/** The same for a value in parts. */
+export function* dumpInSteps(parts: readonly Uint8Array[], version: number): Steps<Uint8Array> {
+  const foot = new Uint8Array(footBytes);
+  foot[0] = version;
+  const bytes = concatBytes([...parts, foot]);
+  const end = bytes.length - checksumBytes;
+  const checksum = new Checksum();
+  for (let at = 0; at < end; at += stepBytes) {
+    yield;
+    checksum.update(bytes.subarray(at, Math.min(end, at + stepBytes)));
+  }
+  bytes.set(checksum.bytes, end);
   return bytes;
 }
 
+const stepBytes = 1024 * 1024;
 const checksumBytes = 8;
 /** The version of the format (2 bytes, little endian) and the checksum of all before it. */
 const footBytes = 2 + checksumBytes;

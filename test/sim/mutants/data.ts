@@ -42,6 +42,14 @@ export const dataMutants: readonly Mutant[] = [
       "this.#text = this.#store.reader.value(this.head, textAt > 1)?.subarray(textAt) ?? emptyBytes;",
   },
   {
+    name: "steps-see-changes",
+    bug: "the steps of a long read see what was written between them",
+    file: "src/node/state/stepped-reads.ts",
+    find: "readTogetherFrom(data, pinned, step)",
+    replace: "readTogetherFrom(data, data, step)",
+    flags: ["--redis"],
+  },
+  {
     name: "piece-cut",
     bug: "the last byte of a long string is lost",
     file: "src/types/long-string.ts",

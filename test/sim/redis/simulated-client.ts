@@ -43,6 +43,8 @@ export class MemberDoors {
     let door = this.#doors.get(process);
     if (door === undefined) {
       const data = new MemberData(node, this.#rng, process.clock, undefined, scripts);
+      // Then the few keys of these clients are read in steps, too.
+      data.elementsAtOnceMax = this.#rng.below(2) === 0 ? 1 : data.elementsAtOnceMax;
       door = { data, blocked: new BlockedClients(data, process.clock) };
       this.#doors.set(process, door);
     }

@@ -1,0 +1,150 @@
+// Reading ranges of values, in either direction. Values are views of their blocks.
+
+import type { RowVisitor, ValueRow } from "./contract.ts";
+import { FoundBlocks } from "./found-blocks.ts";
+import type { PairReader } from "./key-value-codec.ts";
+import type { Page } from "./page.ts";
+import { collect, Collector, latest } from "./row-walk.ts";
+import type { StoreState } from "./state.ts";
+
+/**
+ * Up to `limit` keys of [start, end) with their values: the first ones in order, or the last ones
+ * backwards. Wants what it misses together, and throws.
+ */
+export function readRows(
+  state: StoreState,
+  start: Uint8Array,
+  end: Uint8Array,
+  limit: number,
+  isReverse: boolean,
+  revision: number = latest,
+): ValueRow[] {
+  const rows = new RowCollector(state, limit, revision);
+  collect(state, rows, start, end, isReverse);
+  return rows.list;
+}
+
+/** The same without the values, which are not read. */
+export function readKeys(
+  state: StoreState,
+  start: Uint8Array,
+  end: Uint8Array,
+  limit: number,
+  isReverse: boolean,
+  revision: number = latest,
+): Uint8Array[] {
+  const keys = new KeyCollector(state, limit, revision);
+  collect(state, keys, start, end, isReverse);
+  return keys.list;
+}
+
+/** Shows the latest of the same rows one after the other. */
+export function visitRows(
+  state: StoreState,
+  start: Uint8Array,
+  end: Uint8Array,
+  limit: number,
+  isReverse: boolean,
+  wantsValues: boolean,
+  visitor: RowVisitor,
+): void {
+  const Kind = wantsValues ? ShownRows : ShownKeys;
+  collect(state, new Kind(state, limit, latest, visitor), start, end, isReverse);
+}
+
+class KeyCollector extends Collector {
+  readonly list: Uint8Array[] = [];
+
+  protected take(page: Page, slot: number): void {
+    this.list.push(page.keyAt(slot));
+  }
+}
+
+/** Makes views when asked for them: they cost most of a read, and lists are read without keys. */
+class StoredRow implements ValueRow {
+  readonly #bytes: Uint8Array;
+  readonly #keyStart: number;
+  readonly #keyEnd: number;
+  readonly #valueStart: number;
+  readonly #valueEnd: number;
+
+  constructor({ bytes, keyStart, keyEnd, valueStart, valueEnd }: PairReader) {
+    this.#bytes = bytes;
+    this.#keyStart = keyStart;
+    this.#keyEnd = keyEnd;
+    this.#valueStart = valueStart;
+    this.#valueEnd = valueEnd;
+  }
+
+  get key(): Uint8Array {
+    return this.keyFrom(0);
+  }
+
+  keyFrom(offset: number): Uint8Array {
+    return this.#bytes.subarray(this.#keyStart + offset, this.#keyEnd);
+  }
+
+  get value(): Uint8Array {
+    return this.#bytes.subarray(this.#valueStart, this.#valueEnd);
+  }
+}
+
+abstract class PairCollector extends Collector {
+  #found = new FoundBlocks(this.state.history);
+
+  override goBack(): Uint8Array | undefined {
+    this.#found = new FoundBlocks(this.state.history);
+    return super.goBack();
+  }
+
+  /** Reads the pair into the state's `pair`. */
+  protected override find(page: Page, slot: number): boolean {
+    const found = this.#found;
+    const isFound = found.find(this.revisionAt(page, slot), this.subAt(page, slot));
+    if (isFound) {
+      this.state.pair.read(found.block.bytes, found.block.fieldAt(found.index));
+    }
+    return isFound;
+  }
+}
+
+class RowCollector extends PairCollector {
+  readonly list: ValueRow[] = [];
+
+  protected take(): void {
+    this.list.push(new StoredRow(this.state.pair));
+  }
+}
+
+class ShownRows extends PairCollector {
+  readonly #visitor: RowVisitor;
+
+  constructor(state: StoreState, limit: number, revision: number, visitor: RowVisitor) {
+    super(state, limit, revision);
+    this.#visitor = visitor;
+  }
+
+  protected take(): void {
+    const { bytes, keyStart, keyEnd, valueStart, valueEnd } = this.state.pair;
+    this.#visitor(bytes, keyStart, keyEnd, bytes, valueStart, valueEnd);
+  }
+}
+
+export class ShownKeys extends Collector {
+  readonly #visitor: RowVisitor;
+  #key = new Uint8Array(256);
+
+  constructor(state: StoreState, limit: number, revision: number, visitor: RowVisitor) {
+    super(state, limit, revision);
+    this.#visitor = visitor;
+  }
+
+  protected take(page: Page, slot: number): void {
+    const length = page.keyLengthAt(slot);
+    if (length > this.#key.length) {
+      this.#key = new Uint8Array(2 * length);
+    }
+    page.copyKey(slot, this.#key);
+    this.#visitor(this.#key, 0, length, this.#key, 0, 0);
+  }
+}

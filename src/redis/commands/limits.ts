@@ -1,0 +1,13 @@
+// How much one command may do, in the steps of types/work.ts.
+
+import { ErrorReply } from "../reply.ts";
+
+/** Beyond what one command may read or write. */
+export const tooLarge: ErrorReply = new ErrorReply(
+  "ERR too many elements or bytes for one command, and nothing was changed. Do it in several steps",
+);
+
+/** Steps of one command or script. After as many an entry of the log begins no further command. */
+export const stepsMax = 50_000_000;
+/** Those of a command that only reads, and so keeps no other member busy. */
+export const readStepsMax = 500_000_000;

@@ -1,0 +1,75 @@
+// What the commands of one read have left for later steps (commands/long-reads.ts).
+
+import type { PinnedReader, ReadSteps } from "../mvcc/contract.ts";
+import type { DataReader } from "../types/index.ts";
+import type { DeferredRead, Execution } from "./commands/execution.ts";
+import type { KeyUses } from "./commands/key-uses.ts";
+import { readStepsMax, tooLarge } from "./commands/limits.ts";
+import { ErrorReply, type Reply } from "./reply.ts";
+
+export interface StepParts {
+  readonly pinned: PinnedReader;
+  /** As the one that has deferred the reads, but it defers nothing. */
+  executionOn(reader: DataReader): Execution;
+  onUsed(uses: KeyUses): void;
+}
+
+export function deferredElementCount({ deferred = [] }: Execution): number {
+  return deferred.reduce((sum, { read }) => sum + read.elementCount, 0);
+}
+
+/** `replies` are those of the commands of `execution`, with nothing yet for the deferred ones. */
+export function* completeReplies<T extends Reply[] | undefined>(
+  execution: Execution,
+  replies: T,
+  parts: StepParts,
+): ReadSteps<T> {
+  parts.onUsed(execution.uses);
+  for (const deferred of execution.deferred ?? []) {
+    (replies as Reply[])[deferred.at] = yield* replyOf(execution, deferred, parts);
+  }
+  return replies;
+}
+
+function* replyOf({ work }: Execution, deferred: DeferredRead, parts: StepParts): ReadSteps<Reply> {
+  const { read, databaseIndex, touches } = deferred;
+  const stepsEnd = work.steps + readStepsMax;
+  function* run(name: string, args: readonly Uint8Array[]): ReadSteps<Reply> {
+    let last: { readonly execution: Execution; readonly reply: Reply } | undefined;
+    yield (reader) => {
+      const execution = parts.executionOn(reader);
+      execution.uses.touches = touches;
+      last = { execution, reply: execution.run(databaseIndex, name, args) };
+    };
+    const { execution, reply } = last as NonNullable<typeof last>;
+    parts.onUsed(execution.uses);
+    work.spend(execution.work.steps);
+    if (reply instanceof ErrorReply) {
+      throw reply;
+    }
+    return reply;
+  }
+  const steps = read.steps({ pinned: parts.pinned, run });
+  for (;;) {
+    const next = nextOf(steps);
+    if (work.steps > stepsEnd) {
+      return tooLarge;
+    }
+    if (next.done === true) {
+      return next.value;
+    }
+    yield next.value;
+  }
+}
+
+/** An error that is thrown is the reply, as for any command. */
+function nextOf(steps: ReadSteps<Reply>): ReturnType<ReadSteps<Reply>["next"]> {
+  try {
+    return steps.next();
+  } catch (error) {
+    if (error instanceof ErrorReply) {
+      return { done: true, value: error };
+    }
+    throw error;
+  }
+}

@@ -1,0 +1,204 @@
+// Long reads leave the member to others between their steps, and see none of what these do.
+
+import { expect, it, vi } from "vitest";
+import { nobody } from "../../src/base/index.ts";
+import type { QuorateNode } from "../../src/node/index.ts";
+import { tooLarge } from "../../src/redis/commands/limits.ts";
+import type { MemberData } from "../../src/redis/index.ts";
+import { ReplyWriter } from "../../src/redis/protocol/reply-writer.ts";
+import type { Reply } from "../../src/redis/reply.ts";
+import { plain } from "./command-world.ts";
+import { commandOf, RedisCluster } from "./redis-cluster.ts";
+
+const size = 1_000;
+const numbers = Array.from({ length: size }, (_, at) => at);
+const each = (word: (at: number) => string): string => numbers.map(word).join(" ");
+
+const filling = [
+  `MSET ${each((at) => `key${at} v${at}`)}`,
+  `HSET hash ${each((at) => `f${at} v${at}`)}`,
+  `RPUSH list ${each((at) => `e${at}`)}`,
+  `SADD set ${each((at) => `m${at}`)}`,
+  `SADD even ${each((at) => `m${2 * at}`)}`,
+  `SADD few ${numbers
+    .slice(0, 140)
+    .map((at) => `m${9 * at}`)
+    .join(" ")}`,
+  "SADD tiny m18 m4 other",
+  `ZADD zset ${each((at) => `${at / 4} m${at}`)} inf last`,
+  ...numbers.map((at) => `XADD stream ${at + 1}-0 f v${at} g ${"w".repeat(at % 3)}`),
+];
+
+const changes = [
+  `MSET ${each((at) => `key${2 * at} other`)}`,
+  `DEL ${each((at) => `key${3 * at}`)}`,
+  `HSET hash ${each((at) => `f${2 * at} other`)}`,
+  `HDEL hash ${each((at) => `f${3 * at}`)}`,
+  "LPOP list 400",
+  "LSET list 500 other",
+  "DEL set",
+  "ZPOPMAX zset 300",
+  "XTRIM stream MAXLEN 100",
+];
+
+const reads = [
+  "KEYS key*",
+  `MGET ${each((at) => `key${at}`)} missing hash`,
+  "HGETALL hash",
+  "HKEYS hash",
+  "HVALS hash",
+  `HMGET hash ${each((at) => `f${at + 5}`)}`,
+  `HMGET list ${each((at) => `f${at}`)}`,
+  "LRANGE list 3 -4",
+  "SMEMBERS set",
+  `SMISMEMBER set ${each((at) => `m${at + 5}`)}`,
+  ...["SUNION", "SINTER", "SDIFF"].map((name) => `${name} set even few`),
+  "SUNION tiny set",
+  // The others are too large to be merged with the first.
+  "SINTER set few even even",
+  "SDIFF few set even even",
+  "ZRANGE zset 0 -1 WITHSCORES",
+  "ZRANGE zset +inf 2 BYSCORE REV LIMIT 7 900",
+  `ZMSCORE zset ${each((at) => `m${at + 5}`)}`,
+  "XRANGE stream - +",
+  "XREVRANGE stream 990 - COUNT 900",
+  "XREAD STREAMS stream missing 5 0",
+  ...["hash", "list", "set", "zset"].map((key) => `DUMP ${key}`),
+];
+
+async function filled(): Promise<RedisCluster> {
+  const redis = await RedisCluster.start(1, { memoryBudgetBytes: 100_000, stepKeysMax: 2 });
+  await runEach(redis, filling);
+  return redis;
+}
+
+async function runEach(redis: RedisCluster, lines: readonly string[]): Promise<void> {
+  await redis.on(redis.cluster.leader, (data) =>
+    Promise.all(lines.map(async (line) => data.run(nobody, [commandOf(line)]))),
+  );
+}
+
+/** In both versions of the protocol. */
+function encoded(reply: Reply): string[] {
+  return ([2, 3] as const).map((version) => {
+    const writer = new ReplyWriter();
+    writer.version = version;
+    writer.write(reply);
+    return Buffer.from(writer.take()).toString("latin1");
+  });
+}
+
+async function ask(data: MemberData, line: string, elementsAtOnceMax: number): Promise<Reply> {
+  data.elementsAtOnceMax = elementsAtOnceMax;
+  return (await data.run(nobody, [commandOf(line)]))[0] as Reply;
+}
+
+/** Calls `meanwhile` when the next long read has begun, whose steps wait for its end. */
+function interrupt(redis: RedisCluster, meanwhile: () => Promise<unknown>): void {
+  const { data } = redis.cluster.leader.node as QuorateNode;
+  const readInSteps = data.readInSteps.bind(data);
+  vi.spyOn(data, "readInSteps").mockImplementationOnce((caller, ranges, count, begin) =>
+    readInSteps(caller, ranges, count, (reader, nowMs) => {
+      const stepsOf = begin(reader, nowMs);
+      return function* (pinned) {
+        const state = { isOver: false };
+        void meanwhile().then(() => Object.assign(state, { isOver: true }));
+        while (!state.isOver) {
+          yield;
+        }
+        return yield* stepsOf(pinned);
+      };
+    }),
+  );
+}
+
+const named = reads.map((line) => [line.slice(0, 30), line]);
+
+it.each(named)("answers %s as in one step at its beginning", async (_, line) => {
+  const redis = await filled();
+  const { leader } = redis.cluster;
+  const atOnce = await redis.on(leader, (data) => ask(data, line, 1e9));
+  const inSteps = await redis.on(leader, (data) => {
+    interrupt(redis, async () => data.run(nobody, changes.map(commandOf)));
+    return ask(data, line, 100);
+  });
+  expect(encoded(inSteps)).toEqual(encoded(atOnce));
+  expect(await redis.run(leader, "EXISTS set")).toEqual([0]);
+});
+
+it.each([1e9, 100])("combines sets (at most %d members at once)", async (atOnce) => {
+  const redis = await filled();
+  const members = (line: string): Promise<number[]> =>
+    redis.on(redis.cluster.leader, async (data) => {
+      const names = plain(await ask(data, line, atOnce)) as string[];
+      return names.map((name) => Number(name.slice(1))).sort((a, b) => a - b);
+    });
+  const few = numbers.slice(0, 140).map((at) => 9 * at);
+  const shared = few.filter((at) => at < size && at % 2 === 0);
+  expect(await members("SINTER set even few")).toEqual(shared);
+  expect(await members("SINTER set few even even")).toEqual(shared);
+  expect(await members("SINTER set")).toEqual(numbers);
+  expect(await members("SINTER set missing")).toEqual([]);
+  expect(await members("SDIFF few set even even")).toEqual(
+    few.filter((at) => at >= size && at % 2 === 1),
+  );
+  expect(await members("SDIFF set even few")).toEqual(
+    numbers.filter((at) => at % 2 === 1 && at % 9 > 0),
+  );
+  expect(await members("SUNION few set")).toEqual([...numbers, ...few.filter((at) => at >= size)]);
+});
+
+it("writes scores as doubles in pairs for version 3", async () => {
+  const redis = await filled();
+  const reply = await redis.on(redis.cluster.leader, (data) =>
+    ask(data, "ZRANGE zset 0 -1 WITHSCORES", 100),
+  );
+  const pairs = [...numbers.map((at) => [`m${at}`, at / 4] as const), ["last", "inf"] as const];
+  const text = pairs.map(([name, score]) => `*2\r\n$${name.length}\r\n${name}\r\n,${score}\r\n`);
+  expect(encoded(reply)[1]).toBe(`*${pairs.length}\r\n${text.join("")}`);
+});
+
+it("reads all commands of a transaction at one moment, and counts each key once", async () => {
+  const redis = await filled();
+  const { leader } = redis.cluster;
+  const commands = ["LLEN list", "SMEMBERS set", reads[1] as string, "GET key0"].map(commandOf);
+  const transact = async (data: MemberData): Promise<unknown> => {
+    const replies = await data.transact(nobody, commands, []);
+    return { replies: replies?.map(plain), lookups: data.lookups };
+  };
+  const atOnce = await redis.on(leader, transact);
+  const inSteps = await redis.on(leader, (data) => {
+    data.elementsAtOnceMax = 100;
+    interrupt(redis, async () => data.run(nobody, changes.map(commandOf)));
+    return transact(data);
+  });
+  expect(inSteps).toEqual(atOnce);
+  expect(await redis.run(leader, "EXISTS set")).toEqual([0]);
+});
+
+it("leaves the rest of a pipeline for later, so that one long reply is made at a time", async () => {
+  const redis = await filled();
+  const replies = await redis.on(redis.cluster.leader, (data) => {
+    data.elementsAtOnceMax = 100;
+    const commands = ["GET key1", "KEYS key99?", "SMEMBERS set"].map(commandOf);
+    return data.run(nobody, commands, undefined, 10);
+  });
+  const [value, found, ...rest] = replies.map(plain);
+  const keys = numbers.slice(990).map((at) => `key${at}`);
+  expect([value, (found as string[]).toSorted(), rest]).toEqual(["v1", keys, []]);
+});
+
+it("gives a script its elements at once", async () => {
+  const redis = await filled();
+  const line =
+    "EVAL_RO return\t#redis.call('keys','key*')+#redis.call('xrange','stream','-','+') 0";
+  expect(await redis.on(redis.cluster.leader, (data) => ask(data, line, 100))).toBe(2 * size);
+});
+
+it("refuses a reply beyond the bound of one command", async () => {
+  const redis = await RedisCluster.start(1, { memoryBudgetBytes: 1 << 28 });
+  const { leader } = redis.cluster;
+  await redis.run(leader, `SET large ${"x".repeat(500_000)}`);
+  const line = `MGET${" large".repeat(9_000)}`;
+  expect(await redis.on(leader, (data) => ask(data, line, 1_000))).toBe(tooLarge);
+});
