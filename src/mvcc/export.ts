@@ -5,9 +5,9 @@
 import type { Revision } from "../base/index.ts";
 import type { ExportedEvent, HistoryExport } from "./contract.ts";
 import type { HistoryBlock } from "./history-block.ts";
+import { keptEvents } from "./kept-events.ts";
 import { messageStart } from "./key-value-codec.ts";
 import { NewestPositions } from "./newest-positions.ts";
-import { isNewestAt } from "./versions.ts";
 import type { StoreState } from "./state.ts";
 
 export class Exporter implements HistoryExport {
@@ -33,36 +33,13 @@ export class Exporter implements HistoryExport {
       return [];
     }
     const from = block.lowerBound(this.#revision, this.#sub);
-    const chosen = this.#choose(block, from);
+    const { compacted } = this.#state;
+    const keeping = { allFrom: compacted, newestAt: compacted, newest: this.#newest };
+    const chosen = keptEvents(this.#state, block, [from, block.count], keeping);
     const events = chosen.map((index) => this.#eventAt(block, index));
     this.#revision = block.lastRevision;
     this.#sub = block.lastSub + 1;
     return events;
-  }
-
-  /** Indexes of the events that stay. Throws what is missing before anything is read. */
-  #choose(block: HistoryBlock, from: number): number[] {
-    const { compacted, keys, pair, pager } = this.#state;
-    const isKnownNewest = (index: number): boolean | undefined =>
-      this.#newest.isNewest(block.revisionAt(index), block.subAt(index));
-    for (let i = from; i < block.count && block.revisionAt(i) < compacted; i++) {
-      if (isKnownNewest(i) === undefined) {
-        pair.read(block.bytes, block.fieldAt(i));
-        keys.isLoaded(pair.key);
-      }
-    }
-    pager.throwIfMissing();
-    const chosen: number[] = [];
-    for (let i = from; i < block.count; i++) {
-      const isAfter = block.revisionAt(i) >= compacted;
-      if (
-        isAfter ||
-        (!block.isDeleteAt(i) && (isKnownNewest(i) ?? isNewestAt(this.#state, block, i, compacted)))
-      ) {
-        chosen.push(i);
-      }
-    }
-    return chosen;
   }
 
   #eventAt(block: HistoryBlock, index: number): ExportedEvent {

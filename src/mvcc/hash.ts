@@ -13,10 +13,10 @@ import { crc32c, partOf, QuorateError, utf8, writeU64 } from "../base/index.ts";
 import type { Revision } from "../base/index.ts";
 import type { HashWalk } from "./contract.ts";
 import type { HistoryBlock } from "./history-block.ts";
+import { keptEvents } from "./kept-events.ts";
 import { messageStart } from "./key-value-codec.ts";
 import type { NewestPositions } from "./newest-positions.ts";
 import type { StoreState } from "./state.ts";
-import { isNewestAt } from "./versions.ts";
 
 const bucketName = utf8("key");
 const underscore = 0x5f;
@@ -53,6 +53,14 @@ export class KvHash implements HashWalk {
   }
 
   step(): boolean {
+    const goesOn = this.#step();
+    if (!goesOn) {
+      this.#newest?.checkKeys();
+    }
+    return goesOn;
+  }
+
+  #step(): boolean {
     this.#state.throwIfHalfWritten();
     if (this.#state.compacted !== this.#compacted) {
       this.#beginAnew();
@@ -73,10 +81,12 @@ export class KvHash implements HashWalk {
     while (to < block.count && block.revisionAt(to) <= this.#upTo) {
       to++;
     }
-    const included = this.#choose(block, from, to);
+    const keeping = { allFrom: this.#compacted + 1, newestAt: this.#upTo, newest: this.#newest };
+    const included = keptEvents(this.#state, block, [from, to], keeping);
     let hash = this.#hash;
     for (const index of included) {
       hash = this.#add(hash, block, index);
+      this.#newest?.noteKept(block, index);
     }
     this.#hash = hash;
     this.eventCount += included.length;
@@ -94,30 +104,6 @@ export class KvHash implements HashWalk {
     this.#sub = 0;
     this.eventCount = 0;
     this.#hash = crc32c(bucketName);
-  }
-
-  /** Indexes of the events that count. Throws what is missing before anything is hashed. */
-  #choose(block: HistoryBlock, from: number, to: number): number[] {
-    const { keys, pair, pager } = this.#state;
-    const below = (index: number): boolean => block.revisionAt(index) <= this.#compacted;
-    const isKnownNewest = (index: number): boolean | undefined =>
-      this.#newest?.isNewest(block.revisionAt(index), block.subAt(index));
-    const isNewest = (index: number): boolean =>
-      isKnownNewest(index) ?? isNewestAt(this.#state, block, index, this.#upTo);
-    for (let i = from; i < to && below(i); i++) {
-      if (isKnownNewest(i) === undefined) {
-        pair.read(block.bytes, block.fieldAt(i));
-        keys.isLoaded(pair.key);
-      }
-    }
-    pager.throwIfMissing();
-    const included: number[] = [];
-    for (let i = from; i < to; i++) {
-      if (!below(i) || (!block.isDeleteAt(i) && isNewest(i))) {
-        included.push(i);
-      }
-    }
-    return included;
   }
 
   #add(hash: number, block: HistoryBlock, index: number): number {

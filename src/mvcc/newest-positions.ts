@@ -4,7 +4,7 @@
 // The index is read in its own order, and the positions that it names are kept in sorted runs. If
 // they are too many, only the earlier ones are kept, and the index is read again for the rest.
 
-import { emptyBytes } from "../base/index.ts";
+import { CorruptionError, crc32c, emptyBytes, lowerBound } from "../base/index.ts";
 import { blockName } from "./block-cache.ts";
 import type { BlockName } from "./cached-blocks.ts";
 import type { HistoryBlock } from "./history-block.ts";
@@ -45,6 +45,10 @@ export class NewestPositions {
   #prepared: BlockName | undefined;
   /** Of that block. */
   readonly #newest = new Set<number>();
+  #passes = 0;
+  /** Sums over the compacted events and their keys: as the index names them, and as history has. */
+  #indexSum = 0;
+  #historySum = 0;
 
   constructor(state: StoreState, revision: number) {
     this.#state = state;
@@ -73,6 +77,7 @@ export class NewestPositions {
       this.#end = Number.MAX_SAFE_INTEGER;
       this.#nextKey = emptyBytes;
       this.#runs = [];
+      this.#passes++;
       return false;
     }
     const name = blockName(firstRevision, firstSub);
@@ -95,6 +100,25 @@ export class NewestPositions {
     return sub >= subsMax - 1 || position >= this.#end ? undefined : this.#newest.has(position);
   }
 
+  /** For `checkKeys`: to be called once for each event that was kept. */
+  noteKept(block: HistoryBlock, index: number): void {
+    const { pair } = this.#state;
+    pair.read(block.bytes, block.fieldAt(index));
+    const checksum = this.#checksumOf(pair.key, block.revisionAt(index), block.subAt(index));
+    this.#historySum = (this.#historySum + checksum) >>> 0;
+  }
+
+  /** In the end. Positions alone do not tell whether an entry stands under the key of its event. */
+  checkKeys(): void {
+    if (this.#indexSum !== this.#historySum) {
+      throw new CorruptionError("the index has other keys than the events that it names");
+    }
+  }
+
+  #checksumOf(key: Uint8Array, revision: number, sub: number): number {
+    return revision > this.#state.compacted ? 0 : crc32c(key, (revision * 31 + sub) % 2 ** 32);
+  }
+
   #positionOf(revision: number, sub: number): number {
     return (revision - this.#firstRevision) * subsMax + Math.min(sub, subsMax - 1);
   }
@@ -105,6 +129,13 @@ export class NewestPositions {
     let entries = 0;
     let historyBytes = 0;
     let nextKey: Uint8Array | undefined;
+    let sum = this.#indexSum;
+    const add = (page: Page, slot: number, revision: number, sub: number): void => {
+      found.push(this.#positionOf(revision, sub));
+      if (this.#passes === 1) {
+        sum = (sum + this.#checksumOf(page.keyAt(slot), revision, sub)) >>> 0;
+      }
+    };
     const take = (page: Page, from: number, to: number): boolean => {
       for (let slot = from; slot < to; slot++) {
         if (entries++ >= stepEntries || historyBytes >= stepHistoryBytes) {
@@ -118,10 +149,10 @@ export class NewestPositions {
           }
           historyBytes += Math.max(entry.size, config.blockSizeBytesTarget);
           if (seekReplacement(this.#state, entry, this.#revision) === "found") {
-            found.push(this.#positionOf(head.previousRevision, head.previousSub));
+            add(page, slot, head.previousRevision, head.previousSub);
           }
         } else if (!entry.deleted) {
-          found.push(this.#positionOf(entry.mod, entry.sub));
+          add(page, slot, entry.mod, entry.sub);
         }
       }
       return true;
@@ -130,6 +161,7 @@ export class NewestPositions {
     visitEntries(keys, start, undefined, take, () => ++missing < stepPages);
     pager.throwIfMissing();
     this.#nextKey = nextKey;
+    this.#indexSum = sum;
     for (const position of found) {
       if (position >= this.#from && position < this.#end) {
         this.#unsorted.push(position);
@@ -149,22 +181,8 @@ export class NewestPositions {
       const longest = all.reduce((a, b) => (b.length > a.length ? b : a));
       this.#end = (longest[longest.length >> 1] as number) + 1;
       for (const run of this.#runs) {
-        run.positions = run.positions.slice(0, countBelow(run.positions, this.#end));
+        run.positions = run.positions.slice(0, lowerBound(run.positions, this.#end));
       }
     }
   }
-}
-
-function countBelow(sorted: Float64Array, bound: number): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] as number) < bound) {
-      low = middle + 1;
-    } else {
-      high = middle;
-    }
-  }
-  return low;
 }

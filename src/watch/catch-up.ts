@@ -1,7 +1,7 @@
 // Reads the missed events of watchers that are behind. One read of history serves all watchers
 // that need events from there on. The hub delivers them.
 
-import { CorruptionError } from "../base/index.ts";
+import { CorruptionError, lowerBound } from "../base/index.ts";
 import type { Revision, Rng } from "../base/index.ts";
 import { MissingRecords } from "../mvcc/index.ts";
 import type { Commit, StoredEvent, StoreReader } from "../mvcc/contract.ts";
@@ -128,21 +128,6 @@ export class CatchUpReading {
     const sizeBytes = this.#eventBytes + this.#views.previousBytes;
     return { covered: this.#covered, deliveries, sizeBytes };
   }
-}
-
-/** Index of the first of the rising `positions` that is not below `position`. */
-function lowerBound(positions: readonly number[], position: number): number {
-  let low = 0;
-  let high = positions.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((positions[middle] as number) < position) {
-      low = middle + 1;
-    } else {
-      high = middle;
-    }
-  }
-  return low;
 }
 
 /** A watcher's promise has no gaps, so what is read must have none either. */

@@ -1,8 +1,9 @@
 // Hash and export of a store that stands still do not read a page for each event.
 
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { noLease, type Revision, SeededRng, utf8 } from "../../src/base/index.ts";
 import { dataRecords } from "../../src/mvcc/index.ts";
+import { parseRecordKey } from "../../src/mvcc/record-keys.ts";
 import { KeyValue } from "../../src/wire/index.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { ColdStore, everything, plainQuery } from "./cold-store.ts";
@@ -86,4 +87,25 @@ it("exports the pairs that were current at the compacted revision", () => {
   }
   expect(pairs).toEqual(existing);
   expect(cold.loads.page - before).toBeLessThan(usual.pages / 2);
+});
+
+it("finds an entry of the index whose key alone is wrong", () => {
+  const cold = new ColdStore({ records: dataRecords });
+  ["apple", "melon", "zucchini"].forEach((key) => cold.put(key, "value"));
+  cold.store.writeBack();
+  do {
+    cold.checkpoint();
+  } while (!cold.store.isWrittenBack);
+  const { revision } = cold.store;
+  expect(hashOf(cold, "beginCopyHash", revision).events).toBe(3);
+  const get = cold.engine.get.bind(cold.engine);
+  vi.spyOn(cold.engine, "get").mockImplementation((key) => {
+    const record = get(key);
+    const isPage = record !== undefined && parseRecordKey(key).kind === "page";
+    const text = isPage ? Buffer.from(record).toString("latin1") : undefined;
+    return text === undefined
+      ? record
+      : Uint8Array.from(Buffer.from(text.replace("melon", "melot"), "latin1"));
+  });
+  expect(() => hashOf(cold, "beginCopyHash", revision)).toThrow("the index has other keys");
 });
