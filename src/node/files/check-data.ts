@@ -153,8 +153,8 @@ class StateCheck {
             ),
           );
     const hashed = await this.#attempt(() =>
-      hashState(opened.engine, state.store, 0, (blocks) =>
-        onProgress(`reading history: ${blocks} blocks`),
+      hashState(opened.engine, state.store, 0, (eventCount) =>
+        onProgress(`reading history: ${eventCount} events`),
       ),
     );
     const data = await this.#attempt(() => this.#summarizeData(state));

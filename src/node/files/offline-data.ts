@@ -45,8 +45,8 @@ async function hashDirectory(path: string, options: OfflineHashOptions): Promise
     }
     const opened = await open(shadow.engine, options);
     await replayLog(opened, log, (done, total) => onProgress(`replaying ${done} of ${total}`));
-    return await hashState(shadow.engine, opened.state.store, revision, (blocks) =>
-      onProgress(`${blocks} blocks of history`),
+    return await hashState(shadow.engine, opened.state.store, revision, (eventCount) =>
+      onProgress(`${eventCount} events of history`),
     );
   } finally {
     await close();
@@ -76,8 +76,8 @@ async function hashSnapshot(path: string, options: OfflineHashOptions): Promise<
     const disk = await openDataDirectory(dataDirectory);
     try {
       const { state } = await open(disk.engine, options);
-      return await hashState(disk.engine, state.store, revision, (blocks) =>
-        onProgress(`${blocks} blocks of history`),
+      return await hashState(disk.engine, state.store, revision, (eventCount) =>
+        onProgress(`${eventCount} events of history`),
       );
     } finally {
       await disk.close();

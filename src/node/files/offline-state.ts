@@ -42,7 +42,7 @@ export async function hashState(
   reader: EngineReader,
   store: Store,
   revision: number,
-  onProgress: (blocks: number) => void = () => {},
+  onProgress: (eventCount: number) => void = () => {},
 ): Promise<HashResult> {
   const at = (revision === 0 ? store.revision : revision) as Revision;
   if (at > store.revision || at < store.compactedRevision) {
@@ -53,9 +53,9 @@ export async function hashState(
   }
   const walk = store.beginCopyHash(at);
   try {
-    for (let blocks = 1; await loading(reader, store, () => walk.step()); blocks++) {
+    while (await loading(reader, store, () => walk.step())) {
       store.trim();
-      onProgress(blocks);
+      onProgress(walk.eventCount);
     }
   } catch (error) {
     throw error instanceof QuorateError
