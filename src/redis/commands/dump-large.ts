@@ -9,7 +9,7 @@ import {
   SetMembers,
   type Visit,
 } from "../../types/index.ts";
-import { ByteWriter } from "../rdb/byte-writer.ts";
+import { ByteWriter } from "../byte-writer.ts";
 import { lengthBytes } from "../rdb/strings.ts";
 import { dumpInSteps, kinds } from "../rdb/value.ts";
 import type { Reply } from "../reply.ts";
@@ -36,13 +36,17 @@ export function dumpLarge(
   }
   const elements = new ByteWriter();
   let count = 0;
+  const write = (bytes: Uint8Array, start: number, end: number): void => {
+    elements.bytes(lengthBytes(end - start));
+    elements.bytes(bytes, start, end);
+  };
   const add = (bytes: Uint8Array, start: number, end: number): void => {
     count++;
-    elements.string(bytes, start, end);
+    write(bytes, start, end);
   };
   const addScored = (bytes: Uint8Array, start: number, end: number, score: number): void => {
     add(bytes, start, end);
-    elements.double(score);
+    elements.float(score, 8, true);
   };
   let visit: Visit;
   if (type === "list") {
@@ -52,7 +56,7 @@ export function dumpLarge(
   } else if (type === "zset") {
     visit = new ScoredMembers(collection).visitOf(allScores, 0, all, false, addScored);
   } else if (database.hash(key).isVisitable) {
-    visit = database.hash(key).visitOf(add, elements.string);
+    visit = database.hash(key).visitOf(add, write);
   } else {
     return undefined;
   }

@@ -3,7 +3,7 @@
 
 import { utf8 } from "../../base/index.ts";
 import { ByteReader, RdbFormatError } from "./byte-reader.ts";
-import { ByteWriter } from "./byte-writer.ts";
+import { ByteWriter } from "../byte-writer.ts";
 
 const end = 0xff;
 

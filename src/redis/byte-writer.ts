@@ -1,14 +1,13 @@
 // Bytes that are written one after the other. An array for each element of a large value would cost
 // several times as much.
 
-import { putBytes } from "../../base/index.ts";
-import { lengthBytes } from "./strings.ts";
+import { putBytes } from "../base/index.ts";
 
 /** A loop copies a few bytes faster than a call. */
 const shortBytesMax = 48;
 
 export class ByteWriter {
-  #bytes = new Uint8Array(1024);
+  #bytes = new Uint8Array(256);
   #view = new DataView(this.#bytes.buffer);
   #length = 0;
 
@@ -22,12 +21,12 @@ export class ByteWriter {
   }
 
   byte(value: number): void {
-    const at = this.#extend(1);
+    const at = this.extend(1);
     this.#bytes[at] = value;
   }
 
   bytes(source: Uint8Array, start = 0, end: number = source.length): void {
-    const at = this.#extend(end - start);
+    const at = this.extend(end - start);
     const target = this.#bytes;
     if (end - start > shortBytesMax) {
       putBytes(target, at, source.subarray(start, end));
@@ -38,26 +37,41 @@ export class ByteWriter {
     }
   }
 
-  /** With its length. */
-  readonly string = (source: Uint8Array, start: number, end: number): void => {
-    this.bytes(lengthBytes(end - start));
-    this.bytes(source, start, end);
-  };
-
-  /** Little endian, as is `signed`. */
-  double(value: number): void {
-    const at = this.#extend(8);
-    this.#view.setFloat64(at, value, true);
+  /** Text of ASCII characters. */
+  ascii(value: string): void {
+    const at = this.extend(value.length);
+    for (let i = 0; i < value.length; i++) {
+      this.#bytes[at + i] = value.charCodeAt(i);
+    }
   }
 
-  /** Of 8 bytes. */
+  /** The lower `size` bytes of an integer. */
+  integer(value: number | bigint, size: number, isLittleEndian: boolean): void {
+    const at = this.extend(size);
+    let rest = BigInt.asUintN(64, BigInt(value));
+    for (let i = 0; i < size; i++) {
+      this.#bytes[isLittleEndian ? at + i : at + size - 1 - i] = Number(rest & 0xffn);
+      rest >>= 8n;
+    }
+  }
+
+  /** Of 8 bytes, little endian. */
   signed(value: bigint): void {
-    const at = this.#extend(8);
+    const at = this.extend(8);
     this.#view.setBigInt64(at, value, true);
   }
 
+  float(value: number, size: 4 | 8, isLittleEndian: boolean): void {
+    const at = this.extend(size);
+    if (size === 4) {
+      this.#view.setFloat32(at, value, isLittleEndian);
+    } else {
+      this.#view.setFloat64(at, value, isLittleEndian);
+    }
+  }
+
   /** Returns where the room for so many bytes begins. */
-  #extend(count: number): number {
+  protected extend(count: number): number {
     const at = this.#length;
     this.#length += count;
     if (this.#length > this.#bytes.length) {
