@@ -188,6 +188,21 @@ it("leaves the rest of a pipeline for later, so that one long reply is made at a
   expect([value, (found as string[]).toSorted(), rest]).toEqual(["v1", keys, []]);
 });
 
+it("searches in steps for the random key that has not expired with all others", async () => {
+  const redis = await RedisCluster.start(1);
+  const { leader } = redis.cluster;
+  const script = "for\ti=1,20000\tdo\tredis.call('set',i,1,'px',1000)\tend";
+  await redis.run(leader, `EVAL ${script} 0`, "SET lasting 1");
+  for (let waitedMs = 0; (await redis.run(leader, "GET 1"))[0] !== null; waitedMs++) {
+    expect(waitedMs).toBeLessThan(2_000);
+  }
+  const key = await redis.on(leader, (data) => {
+    interrupt(redis, async () => data.run(nobody, [commandOf("DEL lasting")]));
+    return ask(data, "RANDOMKEY", 100);
+  });
+  expect([plain(key), ...(await redis.run(leader, "EXISTS lasting"))]).toEqual(["lasting", 0]);
+});
+
 it("gives a script its elements at once", async () => {
   const redis = await filled();
   const line =

@@ -13,6 +13,7 @@ import { parseCursor, parseScanOptions } from "./scan.ts";
 import type { Moment } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
+type Scanned = [cursor: Uint8Array, keys: Args];
 
 /** Keys that KEYS reads in one go. */
 const pageKeys = 1000;
@@ -53,12 +54,10 @@ function keys({ database, work, deferring }: CommandContext, args: Args): Reply 
 
 function* keysInSteps(moment: Moment, pattern: Uint8Array): ReadSteps<Reply> {
   const found = new BulkStrings("array");
-  const options = [utf8("MATCH"), pattern, utf8("COUNT"), stepKeys];
   let foundBytes = 0;
   let cursor = utf8("0");
   do {
-    const reply = yield* moment.run("scan", [cursor, ...options]);
-    const [next, names] = reply as [Uint8Array, Uint8Array[]];
+    const [next, names] = yield* scanStep(moment, cursor, utf8("MATCH"), pattern);
     names.forEach((name) => found.add(name, 0, name.length));
     foundBytes += totalLength(names);
     if (foundBytes > foundBytesMax) {
@@ -78,7 +77,7 @@ function* allKeys(database: Database): Generator<Uint8Array> {
   } while (cursor !== 0);
 }
 
-function randomkey({ database, random }: CommandContext): Reply {
+function randomkey({ database, random, deferring }: CommandContext): Reply {
   const { keyCount } = database;
   for (let draw = 0; draw < drawsMax && keyCount > 0; draw++) {
     const key = database.keyAt(Math.floor(random() * keyCount));
@@ -87,8 +86,27 @@ function randomkey({ database, random }: CommandContext): Reply {
     }
   }
   // Nearly all have expired, and will soon be removed.
+  if (deferring !== undefined && keyCount > deferring.elementsAtOnceMax) {
+    return deferring.defer({ elementCount: keyCount, steps: firstKeyInSteps });
+  }
   const first = allKeys(database).next();
   return first.done === true ? null : first.value;
+}
+
+function* firstKeyInSteps(moment: Moment): ReadSteps<Reply> {
+  let cursor = utf8("0");
+  do {
+    const [next, [first]] = yield* scanStep(moment, cursor);
+    if (first !== undefined) {
+      return first;
+    }
+    cursor = next;
+  } while (latin1(cursor) !== "0");
+  return null;
+}
+
+function* scanStep(moment: Moment, cursor: Uint8Array, ...options: Args): ReadSteps<Scanned> {
+  return (yield* moment.run("scan", [cursor, utf8("COUNT"), stepKeys, ...options])) as Scanned;
 }
 
 const group = "generic";
