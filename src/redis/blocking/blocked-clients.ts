@@ -198,9 +198,10 @@ export class BlockedClients {
   }
 
   #startTimer(waiter: Waiter, dueMs: number): void {
-    const leftMs = dueMs - this.#clock.monotonicMs();
+    const leftMs = Math.ceil(dueMs - this.#clock.monotonicMs());
     waiter.timer = this.#clock.after(Math.min(leftMs, timerMsMax), () => {
-      if (leftMs > timerMsMax) {
+      // Timers may fire a little early.
+      if (this.#clock.monotonicMs() < dueMs) {
         this.#startTimer(waiter, dueMs);
       } else {
         this.#end(waiter, nullArray);

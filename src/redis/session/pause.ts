@@ -15,11 +15,17 @@ export class Pause {
 
   /** A pause under way is never shortened, nor does it let through what it has stopped. */
   begin(durationMs: number, isForAll: boolean): void {
-    const nowMs = performance.now();
     this.#isForAll = isForAll || (this.#isForAll && this.#timer !== undefined);
-    this.#untilMs = Math.max(this.#untilMs, nowMs + durationMs);
+    this.#untilMs = Math.max(this.#untilMs, performance.now() + durationMs);
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.end(), Math.min(this.#untilMs - nowMs, pauseMsMax)).unref();
+    this.#startTimer();
+  }
+
+  #startTimer(): void {
+    const leftMs = Math.ceil(this.#untilMs - performance.now());
+    // Timers may fire a little early.
+    const look = (): void => (performance.now() < this.#untilMs ? this.#startTimer() : this.end());
+    this.#timer = setTimeout(look, Math.max(0, Math.min(leftMs, pauseMsMax))).unref();
   }
 
   end(): void {
