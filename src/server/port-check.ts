@@ -2,14 +2,22 @@
 // failed start leaves nothing behind. If another program takes an address afterwards, listening
 // fails.
 
-import { createServer } from "node:net";
+import { lookup } from "node:dns/promises";
+import { connect, createServer } from "node:net";
 import { clearStaleSocket } from "../port/index.ts";
 import { clientListenUrls, type ServerConfig } from "./config.ts";
 import { isUnixSocket } from "./urls.ts";
 
+const connectMsMax = 100;
+
+interface Place {
+  readonly host: string;
+  readonly port: number;
+}
+
 /** Rejects with the system's error for the first address that cannot be listened on. */
 export async function checkPorts(config: ServerConfig): Promise<void> {
-  const places = new Map<string, { readonly host: string; readonly port: number }>();
+  const places = new Map<string, Place>();
   for (const url of [...config.listenPeerUrls, ...clientListenUrls(config)]) {
     const { host, port } = url;
     if (isUnixSocket(url)) {
@@ -20,10 +28,40 @@ export async function checkPorts(config: ServerConfig): Promise<void> {
     }
   }
   for (const place of places.values()) {
-    await new Promise<void>((resolve, reject) => {
-      const server = createServer();
-      server.once("error", reject);
-      server.listen(place, () => server.close(() => resolve()));
-    });
+    if (!(await canBind(place))) {
+      await listenOnce(place);
+    }
   }
+}
+
+/**
+ * Without listening: a program that waits for the port to open would connect, and be reset. Node.js
+ * binds only to listen or to connect, so the socket connects to itself.
+ */
+async function canBind({ host, port }: Place): Promise<boolean> {
+  const found = await lookup(host).catch(() => undefined);
+  if (found === undefined) {
+    return false;
+  }
+  return new Promise((resolve) => {
+    const { address } = found;
+    const socket = connect({ host: address, port, localAddress: address, localPort: port });
+    let isBound = true;
+    // A firewall may drop even that.
+    socket.setTimeout(connectMsMax, () => socket.destroy());
+    socket.once("connect", () => socket.resetAndDestroy());
+    socket.on("error", ({ syscall }: NodeJS.ErrnoException) => {
+      isBound = syscall !== "bind";
+    });
+    socket.once("close", () => resolve(isBound));
+  });
+}
+
+/** Fails as the server would. */
+function listenOnce(place: Place): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const server = createServer();
+    server.once("error", reject);
+    server.listen(place, () => server.close(() => resolve()));
+  });
 }
