@@ -25,6 +25,10 @@ async function ask(...commands: readonly string[]): Promise<Value> {
   return reply;
 }
 
+test.each(["DOCTOR", "MALLOC-STATS"])("MEMORY %s tells where the figures are", async (name) => {
+  expect(await ask(`MEMORY ${name}`)).toContain("/metrics");
+});
+
 test("INFO counts calls, failures, refusals and errors", async () => {
   await ask("CONFIG RESETSTAT", "SET text a", "GET text", "GET text", "INCR text", "GET", "FOO");
   await ask("MULTI", "SET text b", "EXEC", "CLIENT ID");

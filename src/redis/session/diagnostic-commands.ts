@@ -9,6 +9,8 @@ import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../reply.ts";
 import { type Answer, container, type SessionCommand, type Subcommand } from "./command.ts";
 import type { Session } from "./session.ts";
 
+const seeMetrics = new VerbatimReply("Figures of the memory are under /metrics.\n");
+
 function nothing(name: string, answer: Reply, arity = -2): Subcommand {
   return { name, arity, doc: "Accepted, with nothing to do or tell.", execute: () => answer };
 }
@@ -67,7 +69,8 @@ export const diagnosticCommands: readonly SessionCommand[] = [
         execute: usage,
       },
       nothing("purge", "OK", 2),
-      nothing("doctor", new VerbatimReply("Figures of the memory are under /metrics.\n"), 2),
+      nothing("doctor", seeMetrics, 2),
+      nothing("malloc-stats", seeMetrics, 2),
       {
         name: "stats",
         arity: 2,
