@@ -223,6 +223,17 @@ it("gives new entries of a stream to every reader, and to one of a group", async
   expect(world.served).toEqual(["e null", 'e ["k","1"]']);
 });
 
+it("answers each mention of a stream that a waiting reader names twice", async () => {
+  const world = await WaitingCluster.start(1);
+  const { leader } = world.redis.cluster;
+  await world.run(leader, "XADD s 1 f old");
+  await world.wait(leader, "a", "XREAD BLOCK 0 STREAMS s s 0 1");
+  await world.wait(leader, "b", "XREAD BLOCK 0 STREAMS s none s $ 0 1");
+  await world.run(leader, "XADD s 2 f new");
+  const added = '"s",[["2-0",["f","new"]]]';
+  expect(world.served).toEqual(['a ["s",[["1-0",["f","old"]]]]', `b [${added},${added}]`]);
+});
+
 it("waits on a connection as Redis does", async () => {
   const world = await DoorWorld.open();
   onTestFinished(() => world[Symbol.asyncDispose]());

@@ -289,17 +289,26 @@ function waits(isGroupRead: boolean) {
 /** `options` are the arguments up to STREAMS. */
 function waitOf(read: StreamRead, blockMs: number, options: Args): Wait {
   const { keys, ids, group: reader } = read;
-  const idOf = new Map(keys.map((key, at) => [latin1(key), ids[at] as Uint8Array]));
+  const mentionsOf = new Map<string, number[]>();
+  for (const [at, key] of keys.entries()) {
+    // For a group one counts, on members of all versions: the ids are the same.
+    const earlier = reader === undefined ? mentionsOf.get(latin1(key)) : undefined;
+    const mentions = earlier ?? [];
+    mentions.push(at);
+    mentionsOf.set(latin1(key), mentions);
+  }
   const wait: Wait = {
     timeoutMs: blockMs === 0 ? Number.POSITIVE_INFINITY : blockMs,
     keys,
     type: "stream",
     wanted: limitOf(read),
-    argsFor: (some) => [
-      ...options,
-      ...some,
-      ...some.map((key) => idOf.get(latin1(key)) as Uint8Array),
-    ],
+    argsFor: (some) => {
+      const mentions = some.flatMap((key) => mentionsOf.get(latin1(key)) as number[]);
+      return [
+        ...options,
+        ...[keys, ids].flatMap((all) => mentions.map((at) => all[at] as Uint8Array)),
+      ];
+    },
   };
   if (reader !== undefined) {
     return { ...wait, consumerGroup: latin1(reader.name) };
