@@ -3,11 +3,12 @@
 // Values lie in history in the order of their writing, which is not that of their keys. Read in the
 // order of the keys, each value of a range that is not in memory would cost a whole block. So rows
 // are taken in large batches: their positions from the index, then their pairs in the order of
-// history, and these are copied to where the order of the keys has them.
+// history. Only then are they shown.
 
-import { type Steps, successor } from "../base/index.ts";
+import { copyBytes, type Steps, successor } from "../base/index.ts";
 import type { ReadSteps, RowQuery, RowVisitor } from "./contract.ts";
 import { FoundBlocks } from "./found-blocks.ts";
+import type { HistoryBlock } from "./history-block.ts";
 import { PairReader } from "./key-value-codec.ts";
 import type { Page } from "./page.ts";
 import { collect, Collector } from "./row-walk.ts";
@@ -38,9 +39,9 @@ export function* visitInSteps(
     while (!walk.isDone && !batch.isFull) {
       yield () => walk.step((limit) => new Positions(state, limit, revision, batch));
     }
-    const pairs = new CopiedPairs(state, batch, yield* batch.inOrderOfHistory());
-    while (!pairs.areCopied) {
-      yield () => pairs.copy();
+    const pairs = new FoundPairs(state, batch, yield* batch.inOrderOfHistory());
+    while (!pairs.areFound) {
+      yield () => pairs.find();
     }
     while (!pairs.areShown) {
       yield () => pairs.show(visitor);
@@ -97,12 +98,8 @@ class IndexWalk {
 class Batch {
   readonly revisions: number[] = [];
   readonly subs: number[] = [];
-  /** Where the copy of each begins, and where the last one ends. */
-  readonly offsets: number[] = [0];
-
-  get sizeBytes(): number {
-    return this.offsets[this.subs.length] as number;
-  }
+  readonly sizes: number[] = [];
+  sizeBytes = 0;
 
   get isFull(): boolean {
     return this.subs.length >= batchRows || this.sizeBytes >= batchBytes;
@@ -111,9 +108,12 @@ class Batch {
   /** Rows in about the order of history: those that lie close together may come in any. */
   *inOrderOfHistory(): Steps<Uint32Array> {
     const { revisions, subs } = this;
-    const first = revisions.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
-    const last = revisions.reduce((a, b) => Math.max(a, b), 0);
-    const subCount = subs.reduce((a, b) => Math.max(a, b), 0) + 1;
+    let [first, last, subCount] = [Number.POSITIVE_INFINITY, 0, 1];
+    for (let row = 0; row < subs.length; row++) {
+      first = Math.min(first, revisions[row] as number);
+      last = Math.max(last, revisions[row] as number);
+      subCount = Math.max(subCount, (subs[row] as number) + 1);
+    }
     const scale = Math.min(1, placesMax / ((last - first + 1) * subCount));
     // Numbers are sorted many times faster than a function could compare rows.
     const places = new Float64Array(subs.length);
@@ -143,64 +143,86 @@ class Positions extends Collector {
 
   protected take(page: Page, slot: number): void {
     const batch = this.#batch;
-    batch.offsets.push(batch.sizeBytes + this.sizeAt(page, slot));
+    const sizeBytes = this.sizeAt(page, slot);
+    batch.sizes.push(sizeBytes);
+    batch.sizeBytes += sizeBytes;
     batch.revisions.push(this.revisionAt(page, slot));
     batch.subs.push(this.subAt(page, slot));
   }
 }
 
-class CopiedPairs {
+class FoundPairs {
   readonly #state: StoreState;
   readonly #batch: Batch;
   readonly #order: Uint32Array;
-  readonly #bytes: Uint8Array;
+  /** For each row its block, or a copy of its pair; and where the pair begins there. */
+  readonly #sources: Uint8Array[];
+  readonly #offsets: Uint32Array;
+  /** Of the blocks among them. */
+  #heldBytes = 0;
+  #held: Uint8Array | undefined;
   readonly #pair = new PairReader();
-  #copied = 0;
+  #found = 0;
   #shown = 0;
 
   constructor(state: StoreState, batch: Batch, order: Uint32Array) {
     this.#state = state;
     this.#batch = batch;
     this.#order = order;
-    this.#bytes = new Uint8Array(batch.sizeBytes);
+    this.#sources = new Array<Uint8Array>(order.length);
+    this.#offsets = new Uint32Array(order.length);
   }
 
-  get areCopied(): boolean {
-    return this.#copied === this.#order.length;
+  get areFound(): boolean {
+    return this.#found === this.#order.length;
   }
 
   get areShown(): boolean {
     return this.#shown === this.#order.length;
   }
 
-  /** Copies pairs until one is missing. From then on it only finds others that are. */
-  copy(): void {
+  /** Takes pairs until one is missing. From then on it only finds others that are. */
+  find(): void {
     const { history, pager } = this.#state;
-    const { revisions, subs, offsets } = this.#batch;
+    const { revisions, subs, sizes } = this.#batch;
     this.#state.throwIfHalfWritten();
-    const end = Math.min(this.#order.length, this.#copied + stepRowsOf(this.#state));
-    const found = new FoundBlocks(history);
+    const end = Math.min(this.#order.length, this.#found + stepRowsOf(this.#state));
+    const blocks = new FoundBlocks(history);
     let bytes = 0;
-    for (let at = this.#copied; at < end && bytes < stepBytes && !pager.wantsEnough; at++) {
+    for (let at = this.#found; at < end && bytes < stepBytes && !pager.wantsEnough; at++) {
       const row = this.#order[at] as number;
-      bytes += (offsets[row + 1] as number) - (offsets[row] as number);
-      if (found.find(revisions[row] as number, subs[row] as number) && at === this.#copied) {
-        const { block, index } = found;
-        const field = block.bytes.subarray(block.fieldAt(index), block.endAt(index));
-        this.#bytes.set(field, offsets[row]);
-        this.#copied++;
+      bytes += sizes[row] as number;
+      if (blocks.find(revisions[row] as number, subs[row] as number) && at === this.#found) {
+        this.#take(row, blocks.block, blocks.index);
+        this.#found++;
       }
     }
     pager.throwIfMissing();
   }
 
+  /** Pairs that are scattered over history must not keep all of their blocks in memory. */
+  #take(row: number, block: HistoryBlock, index: number): void {
+    const { bytes } = block;
+    if (bytes !== this.#held && this.#heldBytes < batchBytes) {
+      this.#held = bytes;
+      this.#heldBytes += bytes.length;
+    }
+    if (bytes === this.#held) {
+      this.#sources[row] = bytes;
+      this.#offsets[row] = block.fieldAt(index);
+    } else {
+      this.#sources[row] = copyBytes(bytes.subarray(block.fieldAt(index), block.endAt(index)));
+    }
+  }
+
   show(visitor: RowVisitor): void {
-    const { offsets } = this.#batch;
-    const [bytes, pair] = [this.#bytes, this.#pair];
+    const pair = this.#pair;
     const end = Math.min(this.#order.length, this.#shown + stepRowsOf(this.#state));
-    const bytesEnd = (offsets[this.#shown] as number) + stepBytes;
-    while (this.#shown < end && (offsets[this.#shown] as number) < bytesEnd) {
-      pair.read(bytes, offsets[this.#shown++] as number);
+    for (let shownBytes = 0; this.#shown < end && shownBytes < stepBytes; ) {
+      const row = this.#shown++;
+      const bytes = this.#sources[row] as Uint8Array;
+      pair.read(bytes, this.#offsets[row] as number);
+      shownBytes += pair.valueEnd - pair.keyStart;
       visitor(bytes, pair.keyStart, pair.keyEnd, bytes, pair.valueStart, pair.valueEnd);
     }
   }

@@ -17,6 +17,10 @@ class KeyRun {
   readonly ends: number[] = [];
   #end = 0;
 
+  startOf(index: number): number {
+    return index === 0 ? 0 : (this.ends[index - 1] as number);
+  }
+
   readonly add: TakePart = (bytes, start, end) => {
     const from = this.#end;
     const to = from + end - start;
@@ -90,13 +94,32 @@ function* mergeAll(runs: readonly KeyRun[], algebra: Algebra): Steps<KeyRun> {
 }
 
 function* merge(left: KeyRun, right: KeyRun, algebra: Algebra, take: TakePart): Steps<void> {
+  const places: Places = [0, 0];
+  while (mergeSome(left, right, algebra, take, places)) {
+    yield;
+  }
+}
+
+/** How many keys of the left run are done, and of the right one. */
+type Places = [left: number, right: number];
+
+/** Returns whether more is left. Apart from the generator, in which its loop would be slow. */
+function mergeSome(
+  left: KeyRun,
+  right: KeyRun,
+  algebra: Algebra,
+  take: TakePart,
+  places: Places,
+): boolean {
   const wantsRight = algebra === "union";
   const [wantsLeft, wantsShared] = [algebra !== "intersection", algebra !== "difference"];
   const [leftCount, rightCount] = [left.ends.length, right.ends.length];
-  let [l, r, leftStart, rightStart] = [0, 0, 0, 0];
-  for (let turn = 1; l < leftCount || (wantsRight && r < rightCount); turn++) {
-    if (turn % stepKeys === 0) {
-      yield;
+  let [l, r] = places;
+  let [leftStart, rightStart] = [left.startOf(l), right.startOf(r)];
+  for (let keys = 0; l < leftCount || (wantsRight && r < rightCount); keys++) {
+    if (keys === stepKeys) {
+      [places[0], places[1]] = [l, r];
+      return true;
     }
     const leftEnd = left.ends[l] ?? leftStart;
     const rightEnd = right.ends[r] ?? rightStart;
@@ -120,6 +143,7 @@ function* merge(left: KeyRun, right: KeyRun, algebra: Algebra, take: TakePart): 
       rightStart = rightEnd;
     }
   }
+  return false;
 }
 
 /** As `compareBytes`. */

@@ -1,7 +1,7 @@
 // Ranges of a pinned revision that are far larger than the caches.
 
 import { expect, it } from "vitest";
-import { fromUtf8, noLease, utf8 } from "../../src/base/index.ts";
+import { fromUtf8, noLease, totalLength, utf8 } from "../../src/base/index.ts";
 import { dataRecords } from "../../src/mvcc/index.ts";
 import { ColdStore } from "./cold-store.ts";
 
@@ -19,11 +19,15 @@ function coldStore(keyCount: number, valueBytes: number): ColdStore {
     );
     cold.checkpoint();
   }
-  while (!cold.store.isWrittenBack) {
+  return reopened(cold, 300_000);
+}
+
+function reopened(cold: ColdStore, memoryBudgetBytes: number): ColdStore {
+  do {
     cold.store.writeBack();
     cold.checkpoint();
-  }
-  return new ColdStore({ records: dataRecords, memoryBudgetBytes: 300_000 }, cold.engine);
+  } while (!cold.store.isWrittenBack);
+  return new ColdStore({ ...cold.config, memoryBudgetBytes }, cold.engine);
 }
 
 function keyOf(number: number): string {
@@ -31,15 +35,20 @@ function keyOf(number: number): string {
 }
 
 /** The beginnings of the values, and how many of them the longest step has shown. */
-function visitAll(cold: ColdStore, isReverse: boolean): { shown: string[]; atOnce: number } {
+function visitAll(
+  cold: ColdStore,
+  isReverse: boolean,
+  onSource?: (bytes: Uint8Array) => void,
+): { shown: string[]; atOnce: number } {
   const pinned = cold.store.pin();
   const [start, end] = [utf8("a"), utf8("z")];
   const query = { start, end, limit: Number.MAX_SAFE_INTEGER, isReverse, wantsValues: true };
   const shown: string[] = [];
   let atOnce = 0;
-  const steps = pinned.visitInSteps(query, (_key, _start, _end, value, from) =>
-    shown.push(fromUtf8(value.subarray(from, from + 9))),
-  );
+  const steps = pinned.visitInSteps(query, (_key, _start, _end, value, from) => {
+    shown.push(fromUtf8(value.subarray(from, from + 9)));
+    onSource?.(value);
+  });
   for (const step of steps) {
     const { length } = shown;
     cold.attempt(() => step?.(pinned));
@@ -65,4 +74,17 @@ it.each([false, true])("takes large values in several batches (backwards: %s)", 
   const keys = Array.from({ length: 300 }, (_, at) => keyOf(at));
   expect(shown).toEqual(isReverse ? keys.toReversed() : keys);
   expect(atOnce).toBeLessThan(10);
+});
+
+it("copies pairs where their blocks would take too much memory", () => {
+  const cold = new ColdStore({ records: dataRecords, blockSizeBytesTarget: 1_000_000 });
+  const filling = new Uint8Array(900_000);
+  for (let at = 0; at < 100; at++) {
+    cold.put(keyOf(99 - at), keyOf(99 - at));
+    cold.put("~outside", filling);
+  }
+  const blocks = new Set<Uint8Array>();
+  const { shown } = visitAll(reopened(cold, 1 << 28), false, (bytes) => blocks.add(bytes));
+  expect(shown).toEqual(Array.from({ length: 100 }, (_, at) => keyOf(at)));
+  expect(totalLength([...blocks])).toBeLessThan(70_000_000);
 });

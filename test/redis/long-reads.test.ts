@@ -148,6 +148,20 @@ it.each([1e9, 100])("combines sets (at most %d members at once)", async (atOnce)
   expect(await members("SUNION few set")).toEqual([...numbers, ...few.filter((at) => at >= size)]);
 });
 
+it("merges sets that take several steps", async () => {
+  const redis = await RedisCluster.start(1, {
+    memoryBudgetBytes: 1 << 28,
+    pageSizeBytesMax: 8_192,
+  });
+  const { leader } = redis.cluster;
+  const multiples = (factor: number): number[] =>
+    Array.from({ length: 12_000 }, (_, at) => factor * at);
+  await redis.run(leader, `SADD a ${multiples(2).join(" ")}`, `SADD b ${multiples(3).join(" ")}`);
+  const [union] = (await redis.run(leader, "SUNION a b")) as [string[]];
+  const expected = [...new Set([...multiples(2), ...multiples(3)])];
+  expect(union.toSorted().join()).toBe(expected.map(String).toSorted().join());
+});
+
 it("writes scores as doubles in pairs for version 3", async () => {
   const redis = await filled();
   const reply = await redis.on(redis.cluster.leader, (data) =>
