@@ -19,7 +19,6 @@ import { numberedKeysAt, parseNumberedKeys } from "./numbered-keys.ts";
 type Args = readonly Uint8Array[];
 type Sets = readonly SetMembers[];
 type Combine = (sets: Sets) => Uint8Array[];
-/** Writes very many members while the sets are read; undefined when there is no such way. */
 
 const scanOptions = [utf8("COUNT"), utf8("1024")];
 
