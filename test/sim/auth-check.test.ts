@@ -20,11 +20,11 @@ function check(operation: Operation): void {
 }
 
 /** Answered in the state that they were asked in, so that one verdict alone is right. */
-function steady(kinds: readonly string[], refusal: string | undefined): Operation[] {
-  return life.history.operations.filter((operation) => {
+function steady(kinds: readonly string[], refusal: string | undefined, of = life): Operation[] {
+  return of.history.operations.filter((operation) => {
     const { asked, answer, kind } = operation;
     const states = [asked?.fromIndex, asked?.toIndex].map(
-      (index) => life.ledger.at(index ?? -1)?.auth,
+      (index) => of.ledger.at(index ?? -1)?.auth,
     );
     return (
       kinds.includes(kind) &&
@@ -36,18 +36,21 @@ function steady(kinds: readonly string[], refusal: string | undefined): Operatio
   });
 }
 
-/** The first life in which a member restarted while authentication was on. */
+/** The first life in which a member restarted while authentication was on, and logins failed. */
 async function findLife(): Promise<Life> {
   const wanted = { faults, members: 3, faultSecs: 20, thinkMs: 50, clients: 4, auth: true };
   for (let seed = 1; seed <= seedsTried; seed++) {
     const candidate = new Life(chooseOptions(seed, wanted));
     const { failure, marks } = await candidate.play();
     expect(failure).toBeUndefined();
-    if ((marks.get("start with auth on") ?? 0) > 0) {
+    const hasWrongPasswords = steady(["login"], "authFailed", candidate).length > 5;
+    if ((marks.get("start with auth on") ?? 0) > 0 && hasWrongPasswords) {
       return candidate;
     }
   }
-  throw new Error(`no life of ${seedsTried} had a restart while authentication was on`);
+  throw new Error(
+    `no life of ${seedsTried} had wrong passwords, and a restart with authentication`,
+  );
 }
 
 beforeAll(async () => {
