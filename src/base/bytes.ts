@@ -12,6 +12,8 @@ const shortTextLength = 64;
 
 /** Up to here a loop copies bytes faster than a call. */
 const shortBytesMax = 48;
+/** The same where a view would have to be made first. */
+const shortPartBytesMax = 96;
 
 /** V8 keeps arrays up to this size in its own heap. Others cost a call of the allocator each. */
 const heapBytesMax = 64;
@@ -140,6 +142,23 @@ export function putBytes(target: Uint8Array, at: number, source: Uint8Array): vo
   }
   for (let i = 0; i < length; i++) {
     target[at + i] = source[i] as number;
+  }
+}
+
+/** The same for `length` bytes from `from` on. */
+export function putPart(
+  target: Uint8Array,
+  at: number,
+  source: Uint8Array,
+  from: number,
+  length: number,
+): void {
+  if (length > shortPartBytesMax) {
+    target.set(source.subarray(from, from + length), at);
+    return;
+  }
+  for (let i = 0; i < length; i++) {
+    target[at + i] = source[from + i] as number;
   }
 }
 

@@ -14,7 +14,7 @@
 // Flag bit 0 hides an entry from the `visible` count (a tombstone), 4 to 6 count extras, 1 and 2 are
 // free for the tree.
 
-import { commonLength, CorruptionError } from "../base/index.ts";
+import { commonLength, CorruptionError, putPart } from "../base/index.ts";
 import type { JoinedPairs } from "./joined-pairs.ts";
 import { getU24, getU32, getU48, headOf, setU24, setU32, setU48 } from "./numbers.ts";
 import {
@@ -143,14 +143,8 @@ export class Page {
     const b = this.bytes;
     const entry = this.#entryAt(slot);
     const prefix = this.#prefixBytes;
-    const length = getU24(b, entry);
-    for (let i = 0; i < prefix; i++) {
-      key[i] = b[headerBytes + i] as number;
-    }
-    const suffix = this.#suffixAt(entry);
-    for (let i = 0; i < length; i++) {
-      key[prefix + i] = b[suffix + i] as number;
-    }
+    putPart(key, 0, b, headerBytes, prefix);
+    putPart(key, prefix, b, this.#suffixAt(entry), getU24(b, entry));
   }
 
   /** Bytes that an entry would take with its whole key; the page's prefix makes no difference. */
@@ -444,6 +438,9 @@ export class Page {
     const prefix = from === to ? undefined : this.#commonPrefix(from, to, key);
     const prefixBytes = prefix === undefined ? 0 : prefix.length;
     const shift = oldPrefix - prefixBytes;
+    // Bytes of each key that leave the prefix, or enter it.
+    const gained = Math.max(0, shift);
+    const lost = Math.max(0, -shift);
     let size = headerBytes + prefixBytes + slack;
     for (let slot = from; slot < to; slot++) {
       size += this.weightAt(slot) - prefixBytes;
@@ -468,12 +465,9 @@ export class Page {
       for (let i = entry + 3; i < suffix; i++) {
         b[at++] = old[i] as number;
       }
-      for (let i = prefixBytes; i < oldPrefix; i++) {
-        b[at++] = old[headerBytes + i] as number;
-      }
-      for (let i = suffix - (shift < 0 ? shift : 0); i < suffix + length; i++) {
-        b[at++] = old[i] as number;
-      }
+      putPart(b, at, old, headerBytes + prefixBytes, gained);
+      putPart(b, at + gained, old, suffix + lost, length - lost);
+      at += length + shift;
       setU32(b, slotAt + 3, headOf(b, at - length - shift, at));
       slotAt += slotBytes;
     }

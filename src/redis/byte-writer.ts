@@ -1,10 +1,7 @@
 // Bytes that are written one after the other. An array for each element of a large value would cost
 // several times as much.
 
-import { putBytes } from "../base/index.ts";
-
-/** A loop copies a few bytes faster than a call. */
-const shortBytesMax = 48;
+import { putPart } from "../base/index.ts";
 
 export class ByteWriter {
   #bytes = new Uint8Array(256);
@@ -27,14 +24,7 @@ export class ByteWriter {
 
   bytes(source: Uint8Array, start = 0, end: number = source.length): void {
     const at = this.extend(end - start);
-    const target = this.#bytes;
-    if (end - start > shortBytesMax) {
-      putBytes(target, at, source.subarray(start, end));
-      return;
-    }
-    for (let from = start; from < end; from++) {
-      target[at + from - start] = source[from] as number;
-    }
+    putPart(this.#bytes, at, source, start, end - start);
   }
 
   /** Text of ASCII characters. */
