@@ -15,6 +15,7 @@ import {
   deadlinesRange,
   hashOfHead,
   headsRange,
+  isHead,
   nameOfHead,
   parseDeadline,
   spaceOfHead,
@@ -189,7 +190,8 @@ export function evict(
   revision: Revision,
 ): EvictedKey[] {
   const evicted: EvictedKey[] = [];
-  for (const head of heads) {
+  // A command that a faulty member has forwarded may name anything.
+  for (const head of heads.filter(isHead)) {
     const changed = reader.meta(head)?.modRevision;
     const databaseIndex = keySpace.indexOf(spaceOfHead(head));
     if (changed !== undefined && changed <= revision && databaseIndex !== undefined) {

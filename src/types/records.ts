@@ -125,6 +125,10 @@ export function headBound(space: number, hash: number): Uint8Array {
   return key;
 }
 
+export function isHead(key: Uint8Array): boolean {
+  return key.length >= nameAt && key[0] === headPrefix;
+}
+
 export function nameOfHead(key: Uint8Array): Uint8Array {
   return partOf(key, nameAt);
 }

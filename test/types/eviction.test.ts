@@ -115,6 +115,16 @@ test("neither a key that was changed meanwhile nor a script is evicted", () => {
   expect(world.read((database) => database.has(utf8("k0")))).toBe(true);
 });
 
+test("what is not the record of a key is passed over", () => {
+  const { store } = worldOf(1, () => 0);
+  const others = [new Uint8Array(0), Uint8Array.of(1, 0, 0)];
+  const { value } = store.transact((transaction) => {
+    const keySpace = new KeySpace(transaction, transaction);
+    return evict(transaction, transaction, keySpace, others, store.revision);
+  });
+  expect(value).toEqual([]);
+});
+
 test("what exists counts, and a deletion lowers it at once", () => {
   const world = worldOf(100, () => 0);
   const full = world.store.liveBytes;
