@@ -1,7 +1,7 @@
 // A reply of very many strings, written as they are sent while a collection is read. An object for
 // each of them would cost several times as much.
 
-import { concatBytes, emptyBytes, utf8 } from "../base/index.ts";
+import { concatBytes, emptyBytes, putPart, utf8 } from "../base/index.ts";
 import { latin1 } from "./commands/arguments.ts";
 
 type Item = Uint8Array | readonly Item[];
@@ -15,8 +15,6 @@ export const listedMax = 256;
 const chunkBytes = 64 * 1024;
 /** Of a length, with the marker and the ends of both lines. */
 const overheadBytes = 20;
-/** A loop copies a few bytes faster than a call. */
-const shortBytesMax = 48;
 
 const [dollar, star, comma, zero, carriageReturn, lineFeed] = [0x24, 0x2a, 0x2c, 0x30, 0x0d, 0x0a];
 const pairHead = utf8("*2\r\n");
@@ -91,14 +89,7 @@ export class BulkStrings {
   readonly add = (bytes: Uint8Array, start: number, end: number): void => {
     const length = end - start;
     const at = this.#begin(dollar, length, length);
-    const chunk = this.#chunk;
-    if (length > shortBytesMax) {
-      chunk.set(bytes.subarray(start, end), at);
-    } else {
-      for (let i = 0; i < length; i++) {
-        chunk[at + i] = bytes[start + i] as number;
-      }
-    }
+    putPart(this.#chunk, at, bytes, start, length);
     this.#end(at + length);
   };
 

@@ -27,11 +27,14 @@ export interface LongRead {
 export interface Deferring {
   /** A command that looks at no more is executed in one step. */
   readonly elementsAtOnceMax: number;
-  /** Returns what the command returns in place of its reply. */
+  /** Returns a placeholder. The command returns it, and the result of `read` replaces it. */
   defer(read: LongRead): Reply;
 }
 
-/** Has `visits` fill the reply, now or later; or what steps that read nothing make it of. */
+/**
+ * Makes the visits, at once if they are short and else in steps. `reply` is what they fill, or a
+ * function that makes the reply of what they have found.
+ */
 export function filledBy(
   { deferring }: CommandContext,
   visits: readonly Visit[],

@@ -291,7 +291,7 @@ function waitOf(read: StreamRead, blockMs: number, options: Args): Wait {
   const { keys, ids, group: reader } = read;
   const mentionsOf = new Map<string, number[]>();
   for (const [at, key] of keys.entries()) {
-    // For a group one counts, on members of all versions: the ids are the same.
+    // XREADGROUP keeps only the last mention: it is in the log, where all versions must agree.
     const earlier = reader === undefined ? mentionsOf.get(latin1(key)) : undefined;
     const mentions = earlier ?? [];
     mentions.push(at);
