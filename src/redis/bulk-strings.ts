@@ -7,7 +7,7 @@ import { latin1 } from "./commands/arguments.ts";
 type Item = Uint8Array | readonly Item[];
 
 /** How version 3 of the protocol tells them apart; in version 2 all are arrays. */
-export type Shape = "array" | "set" | "map" | "pairs";
+export type Shape = "array" | "set" | "map" | "pairs" | "scores";
 
 /** Fewer strings are listed one by one. */
 export const listedMax = 256;
@@ -51,26 +51,27 @@ export class BulkStrings {
     return Array.from({ length: this.count }, next);
   }
 
-  /** For "pairs", as version 3 has them: an array for each, of a string and a double. */
+  /** For pairs, as version 3 has them: an array for each. Scores are doubles there. */
   get nestedChunks(): readonly Uint8Array[] {
-    let isScore = false;
+    const hasScores = this.shape === "scores";
+    let isSecond = false;
     return this.chunks.map((chunk) => {
       // The shortest string has six bytes.
       const nested = new Uint8Array(2 * chunk.length);
       let to = 0;
-      for (let at = 0; at < chunk.length; isScore = !isScore) {
+      for (let at = 0; at < chunk.length; isSecond = !isSecond) {
         let length = 0;
         let start = at + 1;
         for (; chunk[start] !== carriageReturn; start++) {
           length = 10 * length + (chunk[start] as number) - zero;
         }
         const end = start + length + 4;
-        if (isScore) {
-          nested[to++] = comma;
-          at = start + 2;
-        } else {
+        if (!isSecond) {
           nested.set(pairHead, to);
           to += pairHead.length;
+        } else if (hasScores) {
+          nested[to++] = comma;
+          at = start + 2;
         }
         while (at < end) {
           nested[to++] = chunk[at++] as number;

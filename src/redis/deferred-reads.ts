@@ -34,22 +34,28 @@ export function* completeReplies<T extends Reply[] | undefined>(
 function* replyOf({ work }: Execution, deferred: DeferredRead, parts: StepParts): ReadSteps<Reply> {
   const { read, databaseIndex, touches } = deferred;
   const stepsEnd = work.steps + readStepsMax;
-  function* run(name: string, args: readonly Uint8Array[]): ReadSteps<Reply> {
-    let last: { readonly execution: Execution; readonly reply: Reply } | undefined;
+  function* step<T>(call: (execution: Execution) => T | ErrorReply): ReadSteps<T> {
+    let last: { readonly execution: Execution; readonly result: T | ErrorReply } | undefined;
     yield (reader) => {
       const execution = parts.executionOn(reader);
       execution.uses.touches = touches;
-      last = { execution, reply: execution.run(databaseIndex, name, args) };
+      last = { execution, result: call(execution) };
     };
-    const { execution, reply } = last as NonNullable<typeof last>;
+    const { execution, result } = last as NonNullable<typeof last>;
     parts.onUsed(execution.uses);
     work.spend(execution.work.steps);
-    if (reply instanceof ErrorReply) {
-      throw reply;
+    if (result instanceof ErrorReply) {
+      throw result;
     }
-    return reply;
+    return result;
   }
-  const steps = read.steps({ pinned: parts.pinned, run });
+  const steps = read.steps({
+    pinned: parts.pinned,
+    work,
+    run: (name, args) => step((execution) => execution.run(databaseIndex, name, args)),
+    read: (keys, part) =>
+      step((execution) => execution.read(databaseIndex, keys === "own" ? "none" : "read", part)),
+  });
   for (;;) {
     const next = nextOf(steps);
     if (work.steps > stepsEnd) {

@@ -15,6 +15,7 @@
 // - A transaction keeps the keys that it uses as objects and writes each once, in the end.
 // - Elements and bytes are counted as they are used, so that a command can be bounded (work.ts).
 
+export { ByteRun, compareParts } from "./byte-run.ts";
 export type { Collection } from "./collection.ts";
 export { Database, type ScannedKeys, WrongTypeError } from "./database.ts";
 export { hashOf, settingsKey } from "./records.ts";
@@ -37,7 +38,12 @@ export { ListElements } from "./list-elements.ts";
 export * from "./maintenance.ts";
 export { packedElementsMax } from "./packed-map.ts";
 export * from "./scored-members.ts";
-export { type Algebra, isWorthMerging, MergedMembers } from "./merged-members.ts";
+export {
+  type Algebra,
+  isWorthMerging,
+  isWorthReadingAll,
+  MergedMembers,
+} from "./merged-members.ts";
 export { SetMembers, unionOf } from "./set-members.ts";
 export { type StreamEntry, StreamEntries, type StreamState } from "./stream-entries.ts";
 export * from "./stream-groups.ts";

@@ -40,11 +40,13 @@ export class ListElements {
     return this.#collection.isVisitable;
   }
 
-  /** To show the same elements to `take`. */
-  visitOf(index: number, limit: number, take: TakePart): Visit {
-    const start = this.#collection.keyAt(index);
+  /** To show the same elements to `take`. If reverse, `index` is below `size` and counts backwards. */
+  visitOf(index: number, limit: number, take: TakePart, isReverse = false): Visit {
+    const edge = this.#collection.keyAt(isReverse ? this.size - index : index);
     const show: RowVisitor = (_key, _keyStart, _keyEnd, value, from, to) => take(value, from, to);
-    return this.#collection.visitOf(show, true, start === undefined ? 0 : limit, start);
+    return isReverse
+      ? this.#collection.visitOf(show, true, limit, emptyBytes, edge, true)
+      : this.#collection.visitOf(show, true, edge === undefined ? 0 : limit, edge);
   }
 
   /** `index` is at least 0 and below `size`. */

@@ -2,6 +2,7 @@
 // would cost several times as much. For who only reads.
 
 import type { Steps } from "../base/index.ts";
+import { ByteRun, compareParts } from "./byte-run.ts";
 import type { TakePart } from "./data-store.ts";
 import { nameAt } from "./scattered.ts";
 import type { SetMembers } from "./set-members.ts";
@@ -11,33 +12,6 @@ import type { Visit } from "./visit.ts";
 const readsPerLookup = 16;
 const stepKeys = 16_384;
 
-/** The keys of members in order, end to end. */
-class KeyRun {
-  bytes: Uint8Array = new Uint8Array(4096);
-  readonly ends: number[] = [];
-  #end = 0;
-
-  startOf(index: number): number {
-    return index === 0 ? 0 : (this.ends[index - 1] as number);
-  }
-
-  readonly add: TakePart = (bytes, start, end) => {
-    const from = this.#end;
-    const to = from + end - start;
-    if (to > this.bytes.length) {
-      const grown = new Uint8Array(2 * to);
-      grown.set(this.bytes.subarray(0, from));
-      this.bytes = grown;
-    }
-    const own = this.bytes;
-    for (let at = from, other = start; at < to; at++, other++) {
-      own[at] = bytes[other] as number;
-    }
-    this.#end = to;
-    this.ends.push(to);
-  };
-}
-
 /** Which members of two sets are wanted: of either, of the left one only, or of both. */
 export type Algebra = "union" | "difference" | "intersection";
 
@@ -45,13 +19,14 @@ export type Algebra = "union" | "difference" | "intersection";
 export class MergedMembers {
   /** To be made before `show`. */
   readonly visits: Visit[] = [];
-  readonly #runs: KeyRun[];
+  /** The keys of the members of each set, in order. */
+  readonly #runs: ByteRun[];
   readonly #algebra: Algebra;
 
   constructor(sets: readonly SetMembers[], algebra: Algebra) {
     this.#algebra = algebra;
     this.#runs = sets.map((set) => {
-      const run = new KeyRun();
+      const run = new ByteRun();
       if (set.isVisitable) {
         this.visits.push(set.visitOfKeys(run.add));
       } else {
@@ -64,7 +39,7 @@ export class MergedMembers {
   /** Shows the members once, in the order that a set has. */
   *show(take: TakePart): Steps<void> {
     const algebra = this.#algebra;
-    const [first = new KeyRun(), ...others] = this.#runs;
+    const [first = new ByteRun(), ...others] = this.#runs;
     const right = yield* mergeAll(others, algebra === "intersection" ? algebra : "union");
     const show: TakePart = (bytes, start, end) => take(bytes, start + nameAt, end);
     yield* merge(first, right, others.length === 0 ? "union" : algebra, show);
@@ -73,27 +48,31 @@ export class MergedMembers {
 
 /** Whether merging costs less than to look the members of the first set up in the others. */
 export function isWorthMerging([first, ...others]: readonly SetMembers[]): boolean {
-  if (first?.isVisitable !== true) {
-    return false;
-  }
-  const readsMax = readsPerLookup * first.size;
-  return others.reduce((reads, set) => reads + set.size, 0) <= readsMax;
+  return first?.isVisitable === true && isWorthReadingAll(first.size, others);
+}
+
+/** Whether reading all of these collections costs less than so many look-ups in them. */
+export function isWorthReadingAll(
+  lookupCount: number,
+  collections: readonly { readonly size: number }[],
+): boolean {
+  return collections.reduce((reads, { size }) => reads + size, 0) <= readsPerLookup * lookupCount;
 }
 
 /** Merges halves, so that a key is compared as often as the number of sets can be halved. */
-function* mergeAll(runs: readonly KeyRun[], algebra: Algebra): Steps<KeyRun> {
+function* mergeAll(runs: readonly ByteRun[], algebra: Algebra): Steps<ByteRun> {
   if (runs.length < 2) {
-    return runs[0] ?? new KeyRun();
+    return runs[0] ?? new ByteRun();
   }
   const middle = runs.length >> 1;
   const left = yield* mergeAll(runs.slice(0, middle), algebra);
   const right = yield* mergeAll(runs.slice(middle), algebra);
-  const run = new KeyRun();
+  const run = new ByteRun();
   yield* merge(left, right, algebra, run.add);
   return run;
 }
 
-function* merge(left: KeyRun, right: KeyRun, algebra: Algebra, take: TakePart): Steps<void> {
+function* merge(left: ByteRun, right: ByteRun, algebra: Algebra, take: TakePart): Steps<void> {
   const places: Places = [0, 0];
   while (mergeSome(left, right, algebra, take, places)) {
     yield;
@@ -105,8 +84,8 @@ type Places = [left: number, right: number];
 
 /** Returns whether more is left. Apart from the generator, in which its loop would be slow. */
 function mergeSome(
-  left: KeyRun,
-  right: KeyRun,
+  left: ByteRun,
+  right: ByteRun,
   algebra: Algebra,
   take: TakePart,
   places: Places,
@@ -144,22 +123,4 @@ function mergeSome(
     }
   }
   return false;
-}
-
-/** As `compareBytes`. */
-function compareParts(
-  a: Uint8Array,
-  aStart: number,
-  aEnd: number,
-  b: Uint8Array,
-  bStart: number,
-  bEnd: number,
-): number {
-  for (let [i, j] = [aStart, bStart]; i < aEnd && j < bEnd; i++, j++) {
-    const difference = (a[i] as number) - (b[j] as number);
-    if (difference !== 0) {
-      return difference;
-    }
-  }
-  return aEnd - aStart - (bEnd - bStart);
 }

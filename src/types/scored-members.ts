@@ -23,6 +23,9 @@ export interface ScoredMember {
   readonly score: number;
 }
 
+/** As `TakePart`, with the score of the member. */
+export type TakeMember = (bytes: Uint8Array, start: number, end: number, score: number) => void;
+
 /** A part of the order, [start, end). */
 export interface ScoreRange {
   readonly start: Uint8Array;
@@ -217,7 +220,7 @@ export class ScoredMembers {
     offset: number,
     limit: number,
     isReverse: boolean,
-    take: (member: Uint8Array, start: number, end: number, score: number) => void,
+    take: TakeMember,
   ): Visit {
     const part = offset === 0 ? range : this.#skip(range, offset, isReverse);
     const show: RowVisitor = (key, start, end) =>
@@ -236,7 +239,7 @@ export class ScoredMembers {
   }
 
   /** Shows all members in order. Nothing may be written meanwhile. */
-  visitAll(take: (bytes: Uint8Array, start: number, end: number, score: number) => void): void {
+  visitAll(take: TakeMember): void {
     this.#collection.visitKeys(
       (key, start, end) => take(key, start + orderedNameAt, end, readScore(key, start + 1)),
       allScores.start,

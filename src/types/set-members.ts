@@ -65,9 +65,10 @@ export class SetMembers {
     return this.#collection.isVisitable;
   }
 
-  /** To show the same members to `take`. */
-  visitOf(take: TakePart): Visit {
-    return this.#collection.visitOf((key, start, end) => take(key, start + nameAt, end), false);
+  /** To show the same members to `take`, or the first of them. */
+  visitOf(take: TakePart, limit?: number): Visit {
+    const show: TakePart = (key, start, end) => take(key, start + nameAt, end);
+    return this.#collection.visitOf(show, false, limit);
   }
 
   /** The same for `keys`. */

@@ -6,7 +6,7 @@ import type { QuorateNode } from "../../src/node/index.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import type { MemberData } from "../../src/redis/index.ts";
 import { ReplyWriter } from "../../src/redis/protocol/reply-writer.ts";
-import type { Reply } from "../../src/redis/reply.ts";
+import { ErrorReply, type Reply } from "../../src/redis/reply.ts";
 import { plain } from "./command-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
@@ -26,7 +26,12 @@ const filling = [
     .join(" ")}`,
   "SADD tiny m18 m4 other",
   `ZADD zset ${each((at) => `${at / 4} m${at}`)} inf last`,
+  `RPUSH ids ${each((at) => String((at * 7) % 900))}`,
+  `MSET ${each((at) => `weight${at % 950} ${at % 13}`)}`,
+  `GEOADD geo ${each((at) => `${(at % 40) / 10} ${Math.floor(at / 40) / 10} p${at}`)}`,
   ...numbers.map((at) => `XADD stream ${at + 1}-0 f v${at} g ${"w".repeat(at % 3)}`),
+  "XGROUP CREATE stream group 0",
+  "XREADGROUP GROUP group consumer COUNT 150 STREAMS stream >",
 ];
 
 const changes = [
@@ -39,6 +44,11 @@ const changes = [
   "DEL set",
   "ZPOPMAX zset 300",
   "XTRIM stream MAXLEN 100",
+  "XGROUP DESTROY stream group",
+  "LTRIM ids 100 700",
+  `MSET ${each((at) => `weight${at} 0`)}`,
+  "ZPOPMIN geo 500",
+  "SADD even m1 m3",
 ];
 
 const reads = [
@@ -63,7 +73,48 @@ const reads = [
   "XRANGE stream - +",
   "XREVRANGE stream 990 - COUNT 900",
   "XREAD STREAMS stream missing 5 0",
-  ...["hash", "list", "set", "zset"].map((key) => `DUMP ${key}`),
+  ...["hash", "list", "set", "zset", "stream"].map((key) => `DUMP ${key}`),
+  "XINFO STREAM stream FULL COUNT 0",
+  `EXISTS ${each((at) => `key${at + 5}`)} key7`,
+  "LPOS ids 800",
+  "LPOS ids 800 RANK -1",
+  ...["RANK 2", "COUNT 0 MAXLEN 950", "RANK -1 COUNT 0"].map(
+    (options) => `LPOS ids 350 ${options}`,
+  ),
+  "LPOS ids 7 RANK 2",
+  "LPOS ids 63 RANK -2",
+  "LPOS list missing MAXLEN 101",
+  "SORT ids",
+  "SORT ids DESC LIMIT 10 30",
+  "SORT list",
+  "SORT_RO list ALPHA DESC",
+  "SORT ids BY weight* GET # GET key* GET hash->*",
+  "SORT ids ALPHA BY key*9 DESC",
+  "SORT set ALPHA LIMIT 990 20",
+  ...["list", "set", "zset"].flatMap((key) => [
+    `SORT ${key} BY none LIMIT 7 800`,
+    `SORT ${key} BY none DESC LIMIT 7 999`,
+  ]),
+  "ZUNION 4 zset tiny even missing WEIGHTS 0 2 -1 1 WITHSCORES",
+  "ZUNION 2 geo set AGGREGATE MAX",
+  "ZINTER 3 zset set even WEIGHTS 0.5 2 3 WITHSCORES",
+  "ZINTER 1 zset WEIGHTS 0 WITHSCORES",
+  "ZDIFF 3 zset tiny even WITHSCORES",
+  // The others are too large to be read whole.
+  "ZINTER 4 few zset set even WEIGHTS 1 -2 3 4 AGGREGATE MIN WITHSCORES",
+  "ZDIFF 5 few tiny even even zset",
+  "ZINTERCARD 2 zset even",
+  "ZINTERCARD 3 zset set few LIMIT 110",
+  "SINTERCARD 2 set even",
+  "SINTERCARD 2 set even LIMIT 90",
+  "SRANDMEMBER set 1000",
+  "HRANDFIELD hash 5000 WITHVALUES",
+  "ZRANDMEMBER zset 5000 WITHSCORES",
+  "GEOSEARCH geo FROMLONLAT 2 1 BYRADIUS 150 km",
+  "GEOSEARCH geo FROMMEMBER p500 BYBOX 200 100 km DESC COUNT 20 WITHDIST WITHCOORD",
+  "GEORADIUS_RO geo 2 1 150 km COUNT 200 ANY WITHHASH",
+  `GEOPOS geo ${each((at) => `p${at + 5}`)}`,
+  `GEOHASH geo ${each((at) => `p${at + 5}`)}`,
 ];
 
 async function filled(): Promise<RedisCluster> {
@@ -112,7 +163,7 @@ function interrupt(redis: RedisCluster, meanwhile: () => Promise<unknown>): void
   );
 }
 
-const named = reads.map((line) => [line.slice(0, 30), line]);
+const named = reads.map((line) => [line.slice(0, 45), line]);
 
 it.each(named)("answers %s as in one step at its beginning", async (_, line) => {
   const redis = await filled();
@@ -146,6 +197,59 @@ it.each([1e9, 100])("combines sets (at most %d members at once)", async (atOnce)
     numbers.filter((at) => at % 2 === 1 && at % 9 > 0),
   );
   expect(await members("SUNION few set")).toEqual([...numbers, ...few.filter((at) => at >= size)]);
+});
+
+it.each([
+  "LPOS list e50",
+  "LPOS list e950 RANK -1",
+  "SINTERCARD 2 set even LIMIT 5",
+  "GEOSEARCH geo FROMLONLAT 2 1 BYRADIUS 150 km COUNT 2 ANY",
+  "SORT list BY none LIMIT 500 10",
+])("answers %s in one step, since it ends soon", async (line) => {
+  const redis = await filled();
+  const { leader } = redis.cluster;
+  const inSteps = vi.spyOn((leader.node as QuorateNode).data, "readInSteps");
+  expect(await redis.on(leader, (data) => ask(data, line, 100))).not.toBeInstanceOf(ErrorReply);
+  expect(inSteps).not.toHaveBeenCalled();
+});
+
+it.each([
+  ["SRANDMEMBER set", "", (at: number) => `m${at}`],
+  ["HRANDFIELD hash", "WITHVALUES", (at: number) => `f${at} v${at}`],
+  ["ZRANDMEMBER ranked", "WITHSCORES", (at: number) => `m${at} ${at}`],
+])("draws evenly in %s", async (command, option, elementOf) => {
+  const redis = await filled();
+  const { leader } = redis.cluster;
+  await redis.run(leader, `ZADD ranked ${each((at) => `${at} m${at}`)}`);
+  const indexes = new Map(numbers.map((at) => [elementOf(at), at]));
+  const draw = async (count: number): Promise<number[]> => {
+    const line = `${command} ${count} ${option}`.trim();
+    const items = plain(await redis.on(leader, (data) => ask(data, line, 100))) as string[];
+    const elements = option === "" ? items : (items.join(" ").match(/\S+ \S+/g) as string[]);
+    return elements.map((element) => indexes.get(element) ?? Number.NaN);
+  };
+  const mean = (drawn: number[]): number => drawn.reduce((sum, at) => sum + at) / drawn.length;
+  const [distinct, repeated] = [await draw(600), await draw(-20_000)];
+  expect([distinct.length, new Set(distinct).size]).toEqual([600, 600]);
+  expect([repeated.length, new Set(repeated).size]).toEqual([20_000, size]);
+  // Five standard deviations. The first of those with repetition are a sample, too.
+  expect(Math.abs(mean(distinct) - size / 2)).toBeLessThan(38);
+  expect(Math.abs(mean(repeated.slice(0, 600)) - size / 2)).toBeLessThan(60);
+  expect(new Set(repeated.slice(0, 600)).size).toBeGreaterThan(400);
+});
+
+it("repeats the elements of a small collection in steps", async () => {
+  const redis = await filled();
+  const { leader } = redis.cluster;
+  await redis.run(leader, "HSET small a 1 b 2", "ZADD ranked 1 a 2 b");
+  const drawn = async (line: string): Promise<string[]> => {
+    const items = plain(await redis.on(leader, (data) => ask(data, line, 100))) as string[];
+    expect(items).toHaveLength(400);
+    return [...new Set(items.join(" ").match(/\S+( \d)?/g))].sort();
+  };
+  expect(await drawn("SRANDMEMBER tiny -400")).toEqual(["m18", "m4", "other"]);
+  expect(await drawn("HRANDFIELD small -200 WITHVALUES")).toEqual(["a 1", "b 2"]);
+  expect(await drawn("ZRANDMEMBER ranked -200 WITHSCORES")).toEqual(["a 1", "b 2"]);
 });
 
 it("merges sets that take several steps", async () => {

@@ -8,7 +8,7 @@ import { optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { dumpLarge } from "./dump-large.ts";
 import { streamOf } from "./streams-access.ts";
-import { storeStream, streamValue } from "./streams-dump.ts";
+import { dumpLongStream, storeStream, streamValue } from "./streams-dump.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -48,9 +48,15 @@ function versionOf(value: RdbValue): number {
   return hasDeadlines ? versionWithFieldDeadlines : formatVersion;
 }
 
+function dumpOfRead(context: CommandContext, key: Uint8Array): Reply | undefined {
+  return context.database.typeOf(key) === "stream"
+    ? dumpLongStream(context, key, versionWithStreamCounters)
+    : dumpLarge(context, key, formatVersion);
+}
+
 function dump(context: CommandContext, args: Args): Reply {
   const large = context.database.isReadOnly
-    ? dumpLarge(context, args[0] as Uint8Array, formatVersion)
+    ? dumpOfRead(context, args[0] as Uint8Array)
     : undefined;
   if (large !== undefined) {
     return large;

@@ -6,7 +6,7 @@ import { ErrorReply, type Reply } from "../reply.ts";
 import { CalledCommands } from "./called-commands.ts";
 import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
 import { commands, loggedCommands } from "./index.ts";
-import { KeyUses, useKindOf } from "./key-uses.ts";
+import { KeyUses, type UseKind, useKindOf } from "./key-uses.ts";
 import { readStepsMax, stepsMax, tooLarge } from "./limits.ts";
 import type { Deferring, LongRead } from "./long-reads.ts";
 import type { KeyRights } from "./rights.ts";
@@ -189,6 +189,24 @@ export class Execution implements ScriptSurroundings, Deferring {
       throw error;
     } finally {
       work.allow(Number.POSITIVE_INFINITY);
+    }
+  }
+
+  /** A step of a long read. */
+  read<T>(
+    databaseIndex: number,
+    kind: UseKind,
+    read: (context: CommandContext) => T,
+  ): T | ErrorReply {
+    this.uses.kind = kind;
+    this.work.allow(readStepsMax);
+    try {
+      return read(this.#contextOf(databaseIndex, false));
+    } catch (error) {
+      if (error instanceof TooMuchWork) {
+        return tooLarge;
+      }
+      throw error;
     }
   }
 

@@ -1,41 +1,22 @@
 // GEOSEARCH, GEOSEARCHSTORE and the older forms of them that begin with GEORADIUS.
 
 import { utf8 } from "../../base/index.ts";
-import type { ScoredMembers } from "../../types/index.ts";
 import { DoubleReply, type Reply } from "../reply.ts";
 import { targetOf } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { findMembers, type FoundMember, listMembers } from "./geo-found.ts";
+import { positionOf } from "./geo-hash.ts";
 import { parseSearch, type SearchForm, type SearchOptions } from "./geo-options.ts";
-import { type FoundMember, findMembers } from "./geo-search.ts";
 import { scoredMembers, storeMembers } from "./sorted-sets-access.ts";
 
 type Args = readonly Uint8Array[];
-
-function search(members: ScoredMembers, options: SearchOptions): FoundMember[] {
-  const { center, shape, count, isAny, order } = options;
-  if (center === undefined || shape === undefined || members.size === 0) {
-    return [];
-  }
-  const found: FoundMember[] = [];
-  for (const member of findMembers(members, center, shape)) {
-    if (found.push(member) === count && isAny) {
-      break;
-    }
-  }
-  // A count means the nearest ones, unless any will do.
-  if (order !== undefined || (count > 0 && !isAny)) {
-    const sign = order === "DESC" ? -1 : 1;
-    found.sort((a, b) => sign * (a.distance - b.distance));
-  }
-  return count === 0 ? found : found.slice(0, count);
-}
 
 function rowOf(found: FoundMember, options: SearchOptions): Reply {
   const { withDistance, withHash, withPosition, unit } = options;
   if (!withDistance && !withHash && !withPosition) {
     return found.member;
   }
-  const { longitude, latitude } = found.position;
+  const { longitude, latitude } = positionOf(found.score);
   return [
     found.member,
     ...(withDistance ? [utf8((found.distance / unit).toFixed(4))] : []),
@@ -53,12 +34,11 @@ function run(form: SearchForm) {
     ];
     const members = scoredMembers(context.database, key);
     const options = parseSearch(args, members, form);
-    const found = search(members, options);
     const stored = target ?? options.target;
     if (stored === undefined) {
-      return found.map((member) => rowOf(member, options));
+      return listMembers(context, members, options, (found) => rowOf(found, options));
     }
-    const scored = found.map(({ member, score, distance }) => ({
+    const scored = findMembers(members, options, ({ member, score, distance }) => ({
       member,
       score: options.storesDistance ? distance / options.unit : score,
     }));

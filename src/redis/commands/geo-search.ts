@@ -2,7 +2,7 @@
 // of a grid: the one of its center, and those around it that the shape can reach into. The cells
 // are chosen as large as the shape needs.
 
-import { type ScoredMembers, scoreRange } from "../../types/index.ts";
+import { type ScoreRange, scoreRange } from "../../types/index.ts";
 import {
   angleOf,
   arcsine,
@@ -26,14 +26,6 @@ import {
 export type Shape =
   | { readonly radius: number }
   | { readonly width: number; readonly height: number };
-
-export interface FoundMember {
-  readonly member: Uint8Array;
-  readonly score: number;
-  readonly position: Position;
-  /** In meters, from the center. */
-  readonly distance: number;
-}
 
 const bitsMax = 26;
 /** Redis looks at the cells in this order; [columns to the east, rows to the north]. */
@@ -142,22 +134,16 @@ function isInside(center: Position, position: Position, shape: Shape, distance: 
   );
 }
 
-export function* findMembers(
-  members: ScoredMembers,
-  center: Position,
-  shape: Shape,
-): Generator<FoundMember, void, undefined> {
-  for (const [start, end] of cellsOf(center, shape)) {
-    const range = scoreRange(
-      { score: start, isExclusive: false },
-      { score: end, isExclusive: true },
-    );
-    for (const { member, score } of members.walk(range)) {
-      const position = positionOf(score);
-      const distance = distanceOf(center, position);
-      if (isInside(center, position, shape, distance)) {
-        yield { member, score, position, distance };
-      }
-    }
-  }
+/** Where the members of the shape are in a sorted set, among others. */
+export function rangesOf(center: Position, shape: Shape): ScoreRange[] {
+  return cellsOf(center, shape).map(([start, end]) =>
+    scoreRange({ score: start, isExclusive: false }, { score: end, isExclusive: true }),
+  );
+}
+
+/** In meters, from the center to the member of this score. Undefined outside of the shape. */
+export function distanceWithin(center: Position, shape: Shape, score: number): number | undefined {
+  const position = positionOf(score);
+  const distance = distanceOf(center, position);
+  return isInside(center, position, shape, distance) ? distance : undefined;
 }

@@ -9,6 +9,7 @@ import { distanceOf } from "./geo-distance.ts";
 import { geohashText, type Position, positionOf, scoreOf } from "./geo-hash.ts";
 import { parsePosition, parseUnit } from "./geo-options.ts";
 import { geoSearchCommands } from "./geo-search-commands.ts";
+import { inSlices } from "./long-reads.ts";
 import { type AddOptions, addMembers } from "./sorted-sets.ts";
 import { scoredMembers } from "./sorted-sets-access.ts";
 
@@ -72,20 +73,22 @@ export const geoCommands: readonly Command[] = [
     name: "geopos",
     arity: -2,
     ...read,
-    execute: (context, args) =>
+    execute: inSlices("geopos", 1, (context, args) =>
       positionsOf(context, args).map((position) =>
         position === undefined
           ? nullArray
           : [new DoubleReply(position.longitude), new DoubleReply(position.latitude)],
       ),
+    ),
   },
   {
     name: "geohash",
     arity: -2,
     ...read,
-    execute: (context, args) =>
+    execute: inSlices("geohash", 1, (context, args) =>
       positionsOf(context, args).map((position) =>
         position === undefined ? null : utf8(geohashText(position)),
       ),
+    ),
   },
 ];

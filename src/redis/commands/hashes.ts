@@ -1,7 +1,7 @@
 // Hashes: fields and their values.
 
 import { utf8 } from "../../base/index.ts";
-import type { HashField, HashFields, Visit } from "../../types/index.ts";
+import type { HashField, HashFields, TakePart, Visit } from "../../types/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, MapReply, PairsReply, type Reply } from "../reply.ts";
 import {
@@ -16,6 +16,7 @@ import type { Command, CommandContext } from "./command.ts";
 import { addDecimals } from "./decimal.ts";
 import { changedHash, hashOf, notifyRemoval } from "./hash-access.ts";
 import { fieldExpiryCommands } from "./hashes-expiry.ts";
+import { type Sample, sampleLong } from "./random-long.ts";
 import { parseRandomCount, randomRanks } from "./random-ranks.ts";
 import { filledBy, inSlices } from "./long-reads.ts";
 
@@ -93,6 +94,29 @@ function hincrbyfloat(context: CommandContext, args: Args): Reply {
   return value;
 }
 
+function showFields(hash: HashFields, sample: Sample, withValues: boolean): Visit | undefined {
+  let isWanted = false;
+  const takeValue: TakePart = (bytes, start, end) => {
+    if (isWanted) {
+      sample.add(bytes, start, end);
+    }
+  };
+  const takeField: TakePart = (bytes, start, end) => {
+    isWanted = sample.wantsNext();
+    takeValue(bytes, start, end);
+  };
+  if (hash.isVisitable) {
+    return hash.visitOf(takeField, withValues ? takeValue : undefined);
+  }
+  for (const { field, value } of hash.all()) {
+    takeField(field, 0, field.length);
+    if (withValues) {
+      takeValue(value, 0, value.length);
+    }
+  }
+  return undefined;
+}
+
 function hrandfield(context: CommandContext, args: Args): Reply {
   const [key, limit, option] = args as [Uint8Array, Uint8Array?, Uint8Array?];
   const count = limit === undefined ? 1 : parseRandomCount(limit);
@@ -101,6 +125,13 @@ function hrandfield(context: CommandContext, args: Args): Reply {
   }
   const hash = hashOf(context, key);
   const { size } = hash;
+  const shape = option === undefined ? "array" : "pairs";
+  const long = sampleLong(context, count, size, shape, (sample) =>
+    showFields(hash, sample, option !== undefined),
+  );
+  if (long !== undefined) {
+    return long;
+  }
   const ranksOf = (stored: number) => randomRanks(stored, count, context);
   const fields = size === 0 ? [] : count >= size ? hash.all() : hash.choose(ranksOf, count < 0);
   if (limit === undefined) {

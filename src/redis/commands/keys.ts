@@ -6,6 +6,7 @@ import { databasesMax } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { integerOf, noSuchKey, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { inSlices } from "./long-reads.ts";
 import { rangeOfKey } from "./rights.ts";
 import { expiryCommands } from "./keys-expiry.ts";
 import { objectCommand } from "./keys-object.ts";
@@ -166,8 +167,22 @@ export const keyCommands: readonly Command[] = [
   objectCommand,
   { name: "del", arity: -2, group, flags: ["write"], keys: all, execute: del },
   { name: "unlink", arity: -2, group, flags: ["write", "fast"], keys: all, execute: del },
-  { name: "exists", arity: -2, group, flags: ["readonly", "fast"], keys: all, execute: exists },
-  { name: "touch", arity: -2, group, flags: ["readonly", "fast"], keys: all, execute: exists },
+  {
+    name: "exists",
+    arity: -2,
+    group,
+    flags: ["readonly", "fast"],
+    keys: all,
+    execute: inSlices("exists", 0, exists),
+  },
+  {
+    name: "touch",
+    arity: -2,
+    group,
+    flags: ["readonly", "fast"],
+    keys: all,
+    execute: inSlices("touch", 0, exists),
+  },
   {
     name: "type",
     arity: 2,

@@ -1,10 +1,11 @@
 // Commands that look for elements of a list by value: LPOS, LREM, LINSERT.
 
 import { equalBytes } from "../../base/index.ts";
-import { ListElements } from "../../types/index.ts";
+import { compareParts, ListElements, type TakePart, type Visit } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { type LongRead, visitUntil } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -45,29 +46,87 @@ function parseSearchOptions(args: Args): SearchOptions {
   return options;
 }
 
-function lpos({ database }: CommandContext, args: Args): Reply {
-  const [key, wanted, ...rest] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
-  const { rank, count, comparisonsMax } = parseSearchOptions(rest);
-  const list = new ListElements(database.collection(key, "list"));
-  const { size } = list;
-  const isReverse = rank < 0;
-  const indexes: number[] = [];
-  let index = isReverse ? size - 1 : 0;
-  let skipped = Math.abs(rank) - 1;
-  let comparisons = 0;
-  for (const { value } of list.rows(isReverse)) {
-    if (equalBytes(value, wanted) && skipped-- <= 0) {
-      indexes.push(index);
-      if (indexes.length === (count ?? 1)) {
-        break;
-      }
+/** Is shown the elements in the order in which LPOS looks at them. */
+class Search {
+  readonly isReverse: boolean;
+  readonly size: number;
+  comparisons = 0;
+  isOver = false;
+  readonly #wanted: Uint8Array;
+  readonly #options: SearchOptions;
+  readonly #indexes: number[] = [];
+  #skipped: number;
+
+  constructor(wanted: Uint8Array, options: SearchOptions, size: number) {
+    this.isReverse = options.rank < 0;
+    this.size = size;
+    this.#wanted = wanted;
+    this.#options = options;
+    this.#skipped = Math.abs(options.rank) - 1;
+  }
+
+  /** How many elements it may still look at. */
+  get leftCount(): number {
+    return Math.min(this.size, this.#options.comparisonsMax || this.size) - this.comparisons;
+  }
+
+  get reply(): Reply {
+    return this.#options.count === undefined ? (this.#indexes[0] ?? null) : this.#indexes;
+  }
+
+  readonly see: TakePart = (bytes, start, end) => {
+    if (this.isOver) {
+      return;
     }
-    index += isReverse ? -1 : 1;
-    if (++comparisons === comparisonsMax) {
+    const { count = 1, comparisonsMax } = this.#options;
+    const wanted = this.#wanted;
+    const at = this.comparisons++;
+    const isEqual =
+      end - start === wanted.length &&
+      compareParts(bytes, start, end, wanted, 0, end - start) === 0;
+    if (isEqual && this.#skipped-- <= 0) {
+      this.isOver = this.#indexes.push(this.isReverse ? this.size - 1 - at : at) === count;
+    }
+    this.isOver ||= this.comparisons === comparisonsMax;
+  };
+}
+
+function lpos({ database, deferring }: CommandContext, args: Args): Reply {
+  const [key, wanted, ...rest] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
+  const options = parseSearchOptions(rest);
+  const list = new ListElements(database.collection(key, "list"));
+  const search = new Search(wanted, options, list.size);
+  for (const { value } of list.rows(search.isReverse)) {
+    search.see(value, 0, value.length);
+    if (search.isOver) {
       break;
     }
+    if (search.comparisons === deferring?.elementsAtOnceMax && list.isVisitable) {
+      return deferring.defer(restOf(search, list));
+    }
   }
-  return count === undefined ? (indexes[0] ?? null) : indexes;
+  return search.reply;
+}
+
+/** A visit reads far ahead, so each is only as long as all that was searched before it. */
+function restOf(search: Search, list: ListElements): LongRead {
+  const { comparisons, leftCount, isReverse, see } = search;
+  const end = comparisons + leftCount;
+  const visits: Visit[] = [];
+  for (let index = comparisons; index < end; index *= 2) {
+    visits.push(list.visitOf(index, Math.min(index, end - index), see, isReverse));
+  }
+  return {
+    elementCount: leftCount,
+    *steps(moment) {
+      for (const visit of visits) {
+        if (yield* visitUntil(moment, visit, () => search.isOver)) {
+          break;
+        }
+      }
+      return search.reply;
+    },
+  };
 }
 
 function lrem({ database, notify }: CommandContext, args: Args): Reply {

@@ -4,12 +4,14 @@
 
 import { copyBytes, finish, type Steps } from "../../base/index.ts";
 import type { PinnedReader, ReadSteps } from "../../mvcc/contract.ts";
-import type { Visit } from "../../types/index.ts";
+import type { Visit, Work } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
 import type { Command, CommandContext } from "./command.ts";
 
 /** Keys or elements that a command names, in one step. */
 const sliceArgumentsMax = 1_024;
+/** Elements in memory that are worked on in one step. */
+const stepElements = 4_096;
 const copiedBytesMax = 1_024;
 
 /** The data as it was when a command was executed. */
@@ -17,6 +19,13 @@ export interface Moment {
   readonly pinned: PinnedReader;
   /** Executes another command in one step. Throws its error. */
   run(name: string, args: readonly Uint8Array[]): ReadSteps<Reply>;
+  /**
+   * Takes a step. `read` may be called several times, and must change nothing. Keys that it opens
+   * count as used if they are `"other"` than those of the command.
+   */
+  read<T>(keys: "own" | "other", read: (context: CommandContext) => T): ReadSteps<T>;
+  /** Counts towards the bound of the command, which holds from the next pause on. */
+  readonly work: Work;
 }
 
 export interface LongRead {
@@ -57,7 +66,58 @@ export function filledBy(
   });
 }
 
-/** For a command whose reply has an item for each argument behind its first `leadingCount`. */
+/** Makes the visit, and goes on with `after` behind each step, until that returns true. */
+export function* visitUntil(
+  { pinned }: Moment,
+  visit: Visit,
+  after: () => ReadSteps<boolean> | boolean,
+): ReadSteps<boolean> {
+  for (const step of visit.inSteps(pinned)) {
+    yield step;
+    const next = after();
+    if (typeof next === "boolean" ? next : yield* next) {
+      return true;
+    }
+  }
+  return false;
+}
+
+export function* forEachInSteps(count: number, take: (index: number) => void): Steps<void> {
+  for (let first = 0; first < count; first += stepElements) {
+    forEachOf(first, Math.min(count, first + stepElements), take);
+    yield;
+  }
+}
+
+/** Apart from the generator, in which its loop would be slow. */
+function forEachOf(first: number, end: number, take: (index: number) => void): void {
+  for (let index = first; index < end; index++) {
+    take(index);
+  }
+}
+
+/** Gives `keep` what is found in other keys for each index below `count`, in order. */
+export function* lookUpInSteps(
+  moment: Moment,
+  count: number,
+  lookUp: (context: CommandContext, index: number) => Uint8Array | undefined,
+  keep: (value: Uint8Array | undefined) => void,
+): ReadSteps<void> {
+  for (let first = 0; first < count; first += sliceArgumentsMax) {
+    const length = Math.min(sliceArgumentsMax, count - first);
+    const values = yield* moment.read("other", (context) =>
+      Array.from({ length }, (_, at) => lookUp(context, first + at)),
+    );
+    values.forEach((value) => moment.work.keep(0, value?.length ?? 0));
+    yield;
+    values.forEach((value) => keep(value));
+  }
+}
+
+/**
+ * For a command whose reply has an item for each argument behind its first `leadingCount`, or is
+ * the number of such arguments that something holds for.
+ */
 export function inSlices(
   name: string,
   leadingCount: number,
@@ -75,18 +135,23 @@ export function inSlices(
       elementCount,
       *steps(moment) {
         const items: Reply[] = [];
+        let count = 0;
         for (let at = leadingCount; at < args.length; at += sliceCount) {
           const slice = [...leading, ...args.slice(at, at + sliceCount)];
           const reply = yield* moment.run(name, slice);
-          items.push(...(reply as readonly Reply[]).map(detached));
+          if (typeof reply === "number") {
+            count += reply;
+          } else {
+            items.push(...(reply as readonly Reply[]).map(detached));
+          }
         }
-        return items;
+        return items.length === 0 ? count : items;
       },
     });
   };
 }
 
 /** A short value would keep the whole block in memory of which it is a view. */
-function detached(item: Reply): Reply {
+export function detached(item: Reply): Reply {
   return item instanceof Uint8Array && item.length <= copiedBytesMax ? copyBytes(item) : item;
 }

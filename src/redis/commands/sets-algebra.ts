@@ -12,6 +12,8 @@ import {
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, type Reply, SetReply } from "../reply.ts";
 import { latin1, optionOf, parseCount, syntaxError } from "./arguments.ts";
+import { countInSteps } from "./combined-long.ts";
+import { membersOf, withWeights } from "./combined-sources.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { filledBy, type Moment } from "./long-reads.ts";
 import { numberedKeysAt, parseNumberedKeys } from "./numbered-keys.ts";
@@ -113,7 +115,12 @@ function sintercard(context: CommandContext, args: Args): Reply {
       throw new ErrorReply(fault);
     }
   }
-  return intersection(setsOf(context, keys), limit === 0 ? undefined : limit).length;
+  const sets = setsOf(context, keys);
+  const long =
+    context.deferring !== undefined && sets.every((set) => set.isVisitable)
+      ? countInSteps(context, withWeights(keys.map((key) => membersOf(context, key))), limit)
+      : undefined;
+  return long === undefined ? intersection(sets, limit === 0 ? undefined : limit).length : long;
 }
 
 function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[] {

@@ -1,11 +1,12 @@
 // Sets: members one by one, and at random.
 
 import { equalBytes } from "../../base/index.ts";
-import { SetMembers } from "../../types/index.ts";
+import { SetMembers, type TakePart, type Visit } from "../../types/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, type Reply, SetReply } from "../reply.ts";
 import { mustBePositive, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { type Sample, sampleLong } from "./random-long.ts";
 import { parseRandomCount, randomRank, randomRanks } from "./random-ranks.ts";
 import { setAlgebraCommands } from "./sets-algebra.ts";
 import { filledBy, inSlices } from "./long-reads.ts";
@@ -100,6 +101,19 @@ function popFrom(set: SetMembers, count: number, random: () => number): Uint8Arr
   });
 }
 
+function showMembers(set: SetMembers, { wantsNext, add }: Sample): Visit | undefined {
+  const take: TakePart = (bytes, start, end) => {
+    if (wantsNext()) {
+      add(bytes, start, end);
+    }
+  };
+  if (set.isVisitable) {
+    return set.visitOf(take);
+  }
+  set.visitAll(take);
+  return undefined;
+}
+
 function srandmember(context: CommandContext, args: Args): Reply {
   const [key, limit] = args as [Uint8Array, Uint8Array?];
   if (args.length > 2) {
@@ -110,6 +124,10 @@ function srandmember(context: CommandContext, args: Args): Reply {
   const { size } = set;
   if (size === 0) {
     return limit === undefined ? null : [];
+  }
+  const long = sampleLong(context, count, size, "array", (sample) => showMembers(set, sample));
+  if (long !== undefined) {
+    return long;
   }
   const members =
     count >= size ? set.all() : randomRanks(size, count, context).map((rank) => set.at(rank));

@@ -52,7 +52,7 @@ function writePart(
   if (part === undefined || countPart(members, part) <= listedMax) {
     return undefined;
   }
-  const strings = new BulkStrings(withScores ? "pairs" : "array");
+  const strings = new BulkStrings(withScores ? "scores" : "array");
   const visit = members.visitOf(
     part.range,
     part.offset,

@@ -2,40 +2,30 @@
 // ZINTER, ZDIFF, what stores their results, and ZINTERCARD.
 
 import { compareBytes, greatestOf } from "../../base/index.ts";
-import { packedElementsMax, type ScoredMember, SetMembers } from "../../types/index.ts";
+import { type Algebra, packedElementsMax, type ScoredMember } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, parseDouble, syntaxError } from "./arguments.ts";
+import { combinedInSteps, countInSteps } from "./combined-long.ts";
+import {
+  type Aggregate,
+  membersOf,
+  numberOr0,
+  smallestFirst,
+  type Sources,
+  weighted,
+  withWeights,
+} from "./combined-sources.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { FoundMembers } from "./found-members.ts";
 import { numberedKeysAt } from "./numbered-keys.ts";
-import { membersReply, scoredMembers, storeMembers } from "./sorted-sets-access.ts";
+import { membersReply, storeMembers } from "./sorted-sets-access.ts";
 
 type Args = readonly Uint8Array[];
 
-type TakeMember = (bytes: Uint8Array, start: number, end: number, score: number) => void;
-
-interface Source {
-  readonly size: number;
-  scoreOf(member: Uint8Array): number | undefined;
-  walk(): Iterable<ScoredMember>;
-  /** Shows what `walk` gives. */
-  visitAll(take: TakeMember): void;
-}
-
-interface WeightedSource extends Source {
-  readonly weight: number;
-}
-
-type Aggregate = (first: number, second: number) => number;
-type Combine = (sources: readonly WeightedSource[], aggregate: Aggregate) => ScoredMember[];
+type Combine = (sources: Sources, aggregate: Aggregate) => ScoredMember[];
 
 const notAWeight = "ERR weight value is not a float";
 const negativeLimit = "ERR LIMIT can't be negative";
-
-/** Infinities that cancel each other out make 0. */
-function numberOr0(value: number): number {
-  return Number.isNaN(value) ? 0 : value;
-}
 
 const aggregates: Readonly<Record<string, Aggregate>> = {
   SUM: (first, second) => numberOr0(first + second),
@@ -43,24 +33,6 @@ const aggregates: Readonly<Record<string, Aggregate>> = {
   MIN: (first, second) => (second < first ? second : first),
   MAX: (first, second) => (second > first ? second : first),
 };
-
-/** Throws WrongTypeError. */
-function sourceOf({ database }: CommandContext, key: Uint8Array): Source {
-  if (database.typeOf(key) !== "set") {
-    return scoredMembers(database, key);
-  }
-  const set = new SetMembers(database.collection(key, "set"));
-  return {
-    size: set.size,
-    scoreOf: (member) => (set.has(member) ? 1 : undefined),
-    *walk() {
-      for (const member of set.walk()) {
-        yield { member, score: 1 };
-      }
-    },
-    visitAll: (take) => set.visitAll((bytes, start, end) => take(bytes, start, end, 1)),
-  };
-}
 
 /** The number of keys stands first, the keys follow. */
 function parseSources(context: CommandContext, args: Args, command: string) {
@@ -71,7 +43,7 @@ function parseSources(context: CommandContext, args: Args, command: string) {
   if (count > args.length - 1) {
     throw new ErrorReply(syntaxError);
   }
-  const sources = args.slice(1, 1 + count).map((key) => sourceOf(context, key));
+  const sources = args.slice(1, 1 + count).map((key) => membersOf(context, key));
   return { sources, options: args.slice(1 + count) };
 }
 
@@ -112,16 +84,8 @@ function parseOptions(
   return { weights, aggregate, withScores };
 }
 
-function weighted({ weight }: WeightedSource, score: number): number {
-  return numberOr0(weight * score);
-}
-
-function bySize(a: Source, b: Source): number {
-  return a.size - b.size;
-}
-
 /** A union reads all members, and none is lost. Those of small sets cost nothing to read. */
-function expectUnion({ keySpace }: CommandContext, sources: readonly Source[], isStored: boolean) {
+function expectUnion({ keySpace }: CommandContext, sources: Sources, isStored: boolean) {
   const sizes = sources.map(({ size }) => (size > packedElementsMax ? size : 0));
   const all = sizes.reduce((sum, size) => sum + size, 0);
   keySpace.expect(all, isStored ? 2 * greatestOf(sizes) : 0);
@@ -129,7 +93,7 @@ function expectUnion({ keySpace }: CommandContext, sources: readonly Source[], i
 
 const union: Combine = (sources, aggregate) => {
   const found = new FoundMembers();
-  for (const source of [...sources].sort(bySize)) {
+  for (const source of smallestFirst(sources)) {
     source.visitAll((bytes, start, end, score) =>
       found.add(bytes, start, end, weighted(source, score), aggregate),
     );
@@ -138,8 +102,8 @@ const union: Combine = (sources, aggregate) => {
 };
 
 /** Goes through the smallest one, and looks its members up in the others. */
-function* shared(sources: readonly WeightedSource[], aggregate: Aggregate): Iterable<ScoredMember> {
-  const [smallest, ...others] = [...sources].sort(bySize) as [WeightedSource, ...WeightedSource[]];
+function* shared(sources: Sources, aggregate: Aggregate): Iterable<ScoredMember> {
+  const [smallest, ...others] = smallestFirst(sources);
   for (const { member, score } of smallest.walk()) {
     let value: number | undefined = weighted(smallest, score);
     for (const other of others) {
@@ -160,7 +124,7 @@ function* shared(sources: readonly WeightedSource[], aggregate: Aggregate): Iter
 const intersection: Combine = (sources, aggregate) => [...shared(sources, aggregate)];
 
 const difference: Combine = ([first, ...others]) =>
-  [...(first as WeightedSource).walk()].filter(({ member }) =>
+  [...first.walk()].filter(({ member }) =>
     others.every((other) => other.scoreOf(member) === undefined),
   );
 
@@ -181,8 +145,12 @@ function zintercard(context: CommandContext, args: Args): Reply {
       throw new ErrorReply(negativeLimit);
     }
   }
+  const weightedSources = withWeights(sources);
+  const long = countInSteps(context, weightedSources, limit);
+  if (long !== undefined) {
+    return long;
+  }
   let count = 0;
-  const weightedSources = sources.map((source) => withWeight(source, 1));
   for (const _ of shared(weightedSources, Math.min)) {
     if (++count === limit) {
       break;
@@ -191,33 +159,20 @@ function zintercard(context: CommandContext, args: Args): Reply {
   return count;
 }
 
-function withWeight(source: Source, weight: number): WeightedSource {
-  return {
-    weight,
-    size: source.size,
-    scoreOf: (member) => source.scoreOf(member),
-    walk: () => source.walk(),
-    visitAll: (take) => source.visitAll(take),
-  };
-}
+const combines: Readonly<Record<Algebra, Combine>> = { union, intersection, difference };
 
-function commandsOf(name: string, combine: Combine): Command[] {
-  const isWeighted = name !== "zdiff";
-  const run = (context: CommandContext, args: Args, command: string) => {
+function commandsOf(name: string, algebra: Algebra): Command[] {
+  const parse = (context: CommandContext, args: Args, command: string) => {
     const { sources, options } = parseSources(context, args, command);
     const isStored = command !== name;
-    const { weights, aggregate, withScores } = parseOptions(
-      options,
-      sources.length,
-      isWeighted,
-      isStored,
-    );
-    const weightedSources = sources.map((source, at) => withWeight(source, weights[at] ?? 1));
-    if (combine === union) {
+    const parsed = parseOptions(options, sources.length, algebra !== "difference", isStored);
+    const weightedSources = withWeights(sources, parsed.weights);
+    if (algebra === "union") {
       expectUnion(context, weightedSources, isStored);
     }
-    return { members: combine(weightedSources, aggregate).sort(byScore), withScores };
+    return { ...parsed, sources: weightedSources };
   };
+  const combine: Combine = (...parts) => combines[algebra](...parts).sort(byScore);
   const store = `${name}store`;
   return [
     {
@@ -228,8 +183,12 @@ function commandsOf(name: string, combine: Combine): Command[] {
       keys: [0, 0, 0],
       keysOf: numberedKeysAt(0),
       execute(context, args) {
-        const { members, withScores } = run(context, args, name);
-        return membersReply(members, withScores);
+        const { sources, aggregate, withScores } = parse(context, args, name);
+        const { deferring } = context;
+        const long = combinedInSteps(sources, algebra, aggregate, withScores);
+        return deferring !== undefined && long.elementCount > deferring.elementsAtOnceMax
+          ? deferring.defer(long)
+          : membersReply(combine(sources, aggregate), withScores);
       },
     },
     {
@@ -240,17 +199,17 @@ function commandsOf(name: string, combine: Combine): Command[] {
       keys: [1, 1, 1],
       keysOf: (args) => [...args.slice(0, 1), ...numberedKeysAt(1)(args)],
       execute(context, [target, ...args]) {
-        const { members } = run(context, args, store);
-        return storeMembers(context, target as Uint8Array, members, store);
+        const { sources, aggregate } = parse(context, args, store);
+        return storeMembers(context, target as Uint8Array, combine(sources, aggregate), store);
       },
     },
   ];
 }
 
 export const combiningCommands: readonly Command[] = [
-  ...commandsOf("zunion", union),
-  ...commandsOf("zinter", intersection),
-  ...commandsOf("zdiff", difference),
+  ...commandsOf("zunion", "union"),
+  ...commandsOf("zinter", "intersection"),
+  ...commandsOf("zdiff", "difference"),
   {
     name: "zintercard",
     arity: -3,

@@ -1,10 +1,17 @@
 // Sorted sets: the first, the last and random members: ZPOPMIN, ZPOPMAX, ZMPOP, ZRANDMEMBER.
 
-import { allScores, type ScoredMember } from "../../types/index.ts";
+import {
+  allScores,
+  type ScoredMember,
+  type ScoredMembers,
+  type TakeMember,
+  type Visit,
+} from "../../types/index.ts";
 import { DoubleReply, ErrorReply, nullArray, type Reply } from "../reply.ts";
-import { mustBePositive, optionOf, parseCount, syntaxError } from "./arguments.ts";
+import { doubleBytes, mustBePositive, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { numberedKeysAt, parseNumberedKeys, parsePopCount } from "./numbered-keys.ts";
+import { type Sample, sampleLong } from "./random-long.ts";
 import { parseRandomCount, randomRanks } from "./random-ranks.ts";
 import { membersReply, notifyRemoval, scoredMembers } from "./sorted-sets-access.ts";
 
@@ -75,6 +82,31 @@ export function zmpop(context: CommandContext, args: Args): Reply {
   return [key, popped.map(({ member, score }) => [member, new DoubleReply(score)])];
 }
 
+/** From the last to the first, as Redis answers when all are asked for. */
+function showMembers(
+  members: ScoredMembers,
+  { wantsNext, add }: Sample,
+  withScores: boolean,
+): Visit | undefined {
+  const take: TakeMember = (bytes, start, end, score) => {
+    if (!wantsNext()) {
+      return;
+    }
+    add(bytes, start, end);
+    if (withScores) {
+      const text = doubleBytes(score);
+      add(text, 0, text.length);
+    }
+  };
+  const all = Number.MAX_SAFE_INTEGER;
+  if (members.isVisitable) {
+    return members.visitOf(allScores, 0, all, true, take);
+  }
+  const listed = members.list(allScores, 0, all, true);
+  listed.forEach(({ member, score }) => take(member, 0, member.length, score));
+  return undefined;
+}
+
 function zrandmember(context: CommandContext, args: Args): Reply {
   const [key, limit] = args as [Uint8Array, Uint8Array?];
   const withScores = args.length === 3 && optionOf(args[2]) === "WITHSCORES";
@@ -86,6 +118,12 @@ function zrandmember(context: CommandContext, args: Args): Reply {
   const { size } = members;
   if (size === 0) {
     return limit === undefined ? null : [];
+  }
+  const long = sampleLong(context, count, size, withScores ? "scores" : "array", (sample) =>
+    showMembers(members, sample, withScores),
+  );
+  if (long !== undefined) {
+    return long;
   }
   const chosen =
     count >= size

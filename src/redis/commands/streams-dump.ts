@@ -1,8 +1,12 @@
 // Streams from and to the form of DUMP.
 
+import { totalLength } from "../../base/index.ts";
 import { type StreamGroup, type StreamId, streamIdMax } from "../../types/index.ts";
-import type { RdbGroup, RdbStream } from "../rdb/stream.ts";
-import type { Stream } from "./streams-access.ts";
+import { type RdbGroup, type RdbStream, RdbStreamWriter } from "../rdb/stream.ts";
+import { dumpInSteps } from "../rdb/value.ts";
+import type { Reply } from "../reply.ts";
+import type { CommandContext } from "./command.ts";
+import { type Stream, streamOf } from "./streams-access.ts";
 import { ReadCounter } from "./streams-reads.ts";
 
 function groupValue(group: StreamGroup): RdbGroup {
@@ -32,6 +36,36 @@ export function streamValue({ entries, groups }: Stream): RdbStream {
     groups: groups.all().map(groupValue),
     hasCounters: true,
   };
+}
+
+/** DUMP for who only reads. Undefined for a stream that is written in one step. */
+export function dumpLongStream(
+  { deferring, database }: CommandContext,
+  key: Uint8Array,
+  version: number,
+): Reply | undefined {
+  const { entries } = streamOf(database, key);
+  if (deferring === undefined || entries.length <= deferring.elementsAtOnceMax) {
+    return undefined;
+  }
+  const writer = new RdbStreamWriter();
+  const visit = entries.visitOf(0n, streamIdMax, Number.MAX_SAFE_INTEGER, false, writer.add);
+  if (visit === undefined) {
+    return undefined;
+  }
+  const { state, length } = entries;
+  return deferring.defer({
+    elementCount: length,
+    *steps(moment) {
+      const groups = yield* moment.read("own", (context) =>
+        streamOf(context.database, key).groups.all().map(groupValue),
+      );
+      yield* visit.inSteps(moment.pinned);
+      const parts = writer.end(state, groups);
+      moment.work.keep(0, totalLength(parts));
+      return yield* dumpInSteps(parts, version);
+    },
+  });
 }
 
 /** The stream does not exist. */

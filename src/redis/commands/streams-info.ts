@@ -5,7 +5,8 @@ import { type StreamGroup, streamIdMax } from "../../types/index.ts";
 import { ErrorReply, MapReply, type Reply } from "../reply.ts";
 import { noSuchKey, optionOf, parseCount } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
-import { entryReply, idReply, type Stream, streamOf } from "./streams-access.ts";
+import { filledBy } from "./long-reads.ts";
+import { entryReply, idReply, listEntries, type Stream, streamOf } from "./streams-access.ts";
 import { ReadCounter } from "./streams-reads.ts";
 import { parseSubcommand, subcommandSyntaxError } from "./subcommands.ts";
 
@@ -110,7 +111,7 @@ function parseFull(args: Args): number | undefined {
   return count < 0 ? shownDefault : count === 0 ? Number.MAX_SAFE_INTEGER : count;
 }
 
-function streamFacts({ entries, groups }: Stream, args: Args): Reply {
+function streamFacts(context: CommandContext, { entries, groups }: Stream, args: Args): Reply {
   const shown = parseFull(args);
   const { lastId, maxDeletedId, added } = entries.state;
   const { length } = entries;
@@ -136,14 +137,13 @@ function streamFacts({ entries, groups }: Stream, args: Args): Reply {
     });
   }
   const counter = new ReadCounter(entries);
-  return named({
-    ...common,
-    entries: entries.list(0n, streamIdMax, shown).map(entryReply),
-    groups: groups.all().map((group) => fullGroup(group, counter, shown)),
-  });
+  const { reply, visits } = listEntries(context, entries, 0n, streamIdMax, shown, false);
+  const full = groups.all().map((group) => fullGroup(group, counter, shown));
+  return filledBy(context, visits, named({ ...common, entries: reply, groups: full }));
 }
 
-function xinfo({ database, nowMs }: CommandContext, args: Args): Reply {
+function xinfo(context: CommandContext, args: Args): Reply {
+  const { database, nowMs } = context;
   const subcommand = parseSubcommand("XINFO", args, arities);
   if (subcommand === "HELP") {
     return help;
@@ -154,7 +154,7 @@ function xinfo({ database, nowMs }: CommandContext, args: Args): Reply {
     throw new ErrorReply(noSuchKey);
   }
   if (subcommand === "STREAM") {
-    return streamFacts(stream, args);
+    return streamFacts(context, stream, args);
   }
   if (subcommand === "GROUPS") {
     return groupsOf(stream);

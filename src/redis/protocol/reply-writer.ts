@@ -97,8 +97,9 @@ export class ReplyWriter extends Output {
 
   #strings(strings: BulkStrings, isNew: boolean): void {
     const { shape, count } = strings;
-    const isNested = isNew && shape === "pairs";
-    const marker = isNew && shape !== "pairs" ? markers[shape] : markers.array;
+    const hasPairs = shape === "pairs" || shape === "scores";
+    const isNested = isNew && hasPairs;
+    const marker = isNew && !hasPairs ? markers[shape] : markers.array;
     this.decimalLine(marker, isNested || (isNew && shape === "map") ? count / 2 : count);
     for (const chunk of isNested ? strings.nestedChunks : strings.chunks) {
       this.bytes(chunk);

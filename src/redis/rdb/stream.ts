@@ -9,6 +9,7 @@ import {
   streamId,
   timeOfId,
 } from "../../types/index.ts";
+import { ByteWriter } from "../byte-writer.ts";
 import { integerOf } from "../commands/arguments.ts";
 import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { listpackBytes, readListpack } from "./packed-elements.ts";
@@ -234,21 +235,49 @@ function groupBytes({ name, lastId, read, pending, consumers }: RdbGroup): Uint8
   ];
 }
 
-/** The kind, then what `readRdbStream` reads. */
+/** Writes the kind, then what `readRdbStream` reads. */
+export class RdbStreamWriter {
+  readonly #nodes = new ByteWriter();
+  #entries: StreamEntry[] = [];
+  #count = 0;
+  #firstId: StreamId = 0n;
+
+  readonly add = (entry: StreamEntry): void => {
+    if (this.#count++ === 0) {
+      this.#firstId = entry.id;
+    }
+    if (this.#entries.push(entry) === nodeEntries) {
+      this.#endNode();
+    }
+  };
+
+  #endNode(): void {
+    nodeBytes(this.#entries).forEach((part) => this.#nodes.bytes(part));
+    this.#entries = [];
+  }
+
+  /** The parts of the value, once all entries were added. */
+  end(state: StreamState, groups: readonly RdbGroup[]): Uint8Array[] {
+    if (this.#entries.length > 0) {
+      this.#endNode();
+    }
+    return [
+      Uint8Array.of(streamKinds.withCounters),
+      lengthBytes(Math.ceil(this.#count / nodeEntries)),
+      this.#nodes.written,
+      lengthBytes(this.#count),
+      ...idAsLengths(state.lastId),
+      ...idAsLengths(this.#firstId),
+      ...idAsLengths(state.maxDeletedId),
+      lengthBytes(state.added),
+      lengthBytes(groups.length),
+      ...groups.flatMap(groupBytes),
+    ];
+  }
+}
+
 export function rdbStreamBytes({ entries, state, groups }: RdbStream): Uint8Array {
-  const nodes = Array.from({ length: Math.ceil(entries.length / nodeEntries) }, (_, at) =>
-    nodeBytes(entries.slice(at * nodeEntries, (at + 1) * nodeEntries)),
-  );
-  return concatBytes([
-    Uint8Array.of(streamKinds.withCounters),
-    lengthBytes(nodes.length),
-    ...nodes.flat(),
-    lengthBytes(entries.length),
-    ...idAsLengths(state.lastId),
-    ...idAsLengths(entries[0]?.id ?? 0n),
-    ...idAsLengths(state.maxDeletedId),
-    lengthBytes(state.added),
-    lengthBytes(groups.length),
-    ...groups.flatMap(groupBytes),
-  ]);
+  const writer = new RdbStreamWriter();
+  entries.forEach(writer.add);
+  return concatBytes(writer.end(state, groups));
 }

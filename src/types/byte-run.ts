@@ -1,0 +1,69 @@
+// Very many strings end to end. An array of its own for each would take ten times the memory, and
+// longer than all else that is done with them.
+
+import { putPart } from "../base/index.ts";
+import type { TakePart } from "./data-store.ts";
+
+export class ByteRun {
+  bytes: Uint8Array = new Uint8Array(4096);
+  readonly ends: number[] = [];
+  #end = 0;
+
+  get count(): number {
+    return this.ends.length;
+  }
+
+  startOf(index: number): number {
+    return index === 0 ? 0 : (this.ends[index - 1] as number);
+  }
+
+  readonly add: TakePart = (bytes, start, end) => {
+    const from = this.#end;
+    const to = from + end - start;
+    if (to > this.bytes.length) {
+      const grown = new Uint8Array(2 * to);
+      grown.set(this.bytes.subarray(0, from));
+      this.bytes = grown;
+    }
+    putPart(this.bytes, from, bytes, start, end - start);
+    this.#end = to;
+    this.ends.push(to);
+  };
+
+  /** A view. */
+  at(index: number): Uint8Array {
+    return this.bytes.subarray(this.startOf(index), this.ends[index]);
+  }
+
+  show(index: number, take: TakePart): void {
+    take(this.bytes, this.startOf(index), this.ends[index] as number);
+  }
+
+  /** As `compareBytes`, of two of its strings. */
+  compare(first: number, second: number): number {
+    return this.compareWith(first, this.bytes, this.startOf(second), this.ends[second] as number);
+  }
+
+  compareWith(index: number, bytes: Uint8Array, start: number, end: number): number {
+    const ownEnd = this.ends[index] as number;
+    return compareParts(this.bytes, this.startOf(index), ownEnd, bytes, start, end);
+  }
+}
+
+/** As `compareBytes`. */
+export function compareParts(
+  a: Uint8Array,
+  aStart: number,
+  aEnd: number,
+  b: Uint8Array,
+  bStart: number,
+  bEnd: number,
+): number {
+  for (let [i, j] = [aStart, bStart]; i < aEnd && j < bEnd; i++, j++) {
+    const difference = (a[i] as number) - (b[j] as number);
+    if (difference !== 0) {
+      return difference;
+    }
+  }
+  return aEnd - aStart - (bEnd - bStart);
+}
