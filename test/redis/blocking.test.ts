@@ -223,6 +223,26 @@ it("gives new entries of a stream to every reader, and to one of a group", async
   expect(world.served).toEqual(["e null", 'e ["k","1"]']);
 });
 
+it.each(["BLPOP k 0", "XREAD BLOCK 0 STREAMS k $"])(
+  "unblocks %s before it is known that there is nothing",
+  async (line) => {
+    const world = await WaitingCluster.start(2);
+    const { follower } = world.redis.cluster;
+    const [blocked, client, command] = [
+      world.blockedOn(follower),
+      { caller: nobody },
+      commandOf(line),
+    ];
+    const outcomes = await world.redis.on(follower, () =>
+      Promise.all([
+        blocked.run(client, command, waitOf(command)),
+        blocked.unblock(client, "ended"),
+      ]),
+    );
+    expect(outcomes).toEqual(["ended", true]);
+  },
+);
+
 it("answers each mention of a stream that a waiting reader names twice", async () => {
   const world = await WaitingCluster.start(1);
   const { leader } = world.redis.cluster;

@@ -170,10 +170,10 @@ export class BlockedClients {
     }
   }
 
-  /** Ends its wait with `reply`. Resolves with whether it did not get something meanwhile. */
+  /** Ends its wait with `reply`, also in its first try. Resolves with whether that was its reply. */
   async unblock(client: BlockedClient, reply: Reply): Promise<boolean> {
     const waiter = this.#waiters.get(client);
-    if (waiter?.isBlocked !== true) {
+    if (waiter === undefined) {
       return false;
     }
     this.#end(waiter, reply);
