@@ -54,6 +54,8 @@ export class Connection implements Holder, Sender {
   #parser: Parser | undefined;
   /** What follows the requests that are executed together. */
   #next: Turn | undefined;
+  /** Of the last request. */
+  #rest: Request["rest"];
   #isWaiting = false;
   /** The client has closed its side. */
   #hasLeft = false;
@@ -168,8 +170,11 @@ export class Connection implements Holder, Sender {
         this.#next = next;
       } else {
         requests.push(next);
-        // One by one: a line may name more keys than a function takes arguments.
-        next.commands.forEach((command) => commands.push(command));
+        commands.push(...next.commands);
+        this.#rest = next.rest;
+      }
+      if (this.#rest !== undefined) {
+        break;
       }
     }
     if (requests.length > 0) {
@@ -179,7 +184,9 @@ export class Connection implements Holder, Sender {
     const turn = this.#next;
     this.#next = undefined;
     if (turn !== undefined) {
-      this.#settle(turn.run(this.#session, this.#output), (following) => {
+      const done = turn.run(this.#session, this.#output);
+      // It may end without a turn of the event loop, as may those that follow.
+      this.#settle(done && done.then((following) => setImmediate(following)), (following) => {
         this.#next = following ?? undefined;
       });
     }
@@ -187,6 +194,11 @@ export class Connection implements Holder, Sender {
   }
 
   #parse(): Request | Turn | undefined {
+    const rest = this.#rest?.();
+    this.#rest = undefined;
+    if (rest !== undefined) {
+      return rest;
+    }
     if (this.#parser === undefined) {
       const { first } = this.#input;
       if (first === undefined) {

@@ -3,6 +3,8 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
 import { RawClient } from "../redis/door-world.ts";
+import { packet } from "./compare/binary-requests.ts";
+import { Peer } from "./compare/peers.ts";
 
 let node: EmbeddedNode;
 
@@ -57,6 +59,57 @@ it("stores, reads and deletes", async () => {
 
 it("reads as many keys as a line may name", async () => {
   await talk([[`get${" k".repeat(200_000)}`, "END"]]);
+});
+
+it("answers a long line of keys in order, and what follows it", async () => {
+  const keys = Array.from({ length: 3_000 }, (_, at) => `long${at}`);
+  const stored = keys.filter((_, at) => at % 3 !== 1);
+  const values = stored.map((key) => `VALUE ${key} 0 1\nx\n`).join("");
+  await talk([
+    [stored.map((key) => `set ${key} 0 0 1 noreply\nx`).join("\n"), ""],
+    [`get none\nget ${keys.join(" ")}\ndelete long2999`, `END\n${values}END\nDELETED`],
+  ]);
+});
+
+it("deletes the value that one too large was to replace", async () => {
+  const large = "x".repeat(1_048_576);
+  const tooLarge = "SERVER_ERROR object too large for cache";
+  const [gone, kept] = ["END", "VALUE old 0 1\n1\nEND"];
+  const cases = [
+    ["set old 0 0 1048576", `${tooLarge}\n${gone}`],
+    ["set old 0 0 1048576 noreply", gone],
+    ["ms old 1048576 T5", `${tooLarge}\n${gone}`],
+    ...["add", "replace", "append"].map((name) => [
+      `${name} old 0 0 1048576`,
+      `${tooLarge}\n${kept}`,
+    ]),
+    ...["cas old 0 0 1048576 1", "ms old 1048576 ME", "ms old 1048576 C1"].map((line) => [
+      line,
+      `${tooLarge}\n${kept}`,
+    ]),
+  ];
+  await talk(
+    cases.map(([line, answer]) => [
+      `set old 0 0 1 noreply\n1\n${line}\n${large}\nget old`,
+      answer as string,
+    ]),
+  );
+});
+
+it("does the same for a set of the binary protocol", async () => {
+  const peer = await Peer.connect(Number(new URL(node.clientUrl).port));
+  const [noop, end] = [packet(0x80, 0x0a, {}), packet(0x81, 0x0a, {})];
+  const isKept = async (opcode: number): Promise<boolean> => {
+    await talk([["set old 0 0 4\nkept", "STORED"]]);
+    const parts = { extras: "\0".repeat(8), key: "old", value: "x".repeat(1_048_576) };
+    const requests = [packet(0x80, opcode, parts), packet(0x80, 0x00, { key: "old" }), noop];
+    const answers = await peer.ask(requests.join(""), end);
+    expect(answers).toContain("Too large.");
+    return answers.includes("kept");
+  };
+  const [set, quietSet, add] = [await isKept(0x01), await isKept(0x11), await isKept(0x02)];
+  expect({ set, quietSet, add }).toEqual({ set: false, quietSet: false, add: true });
+  peer.close();
 });
 
 it("counts", async () => {

@@ -48,7 +48,9 @@ test("the text protocol logs in with its first set", async () => {
     ["set x 0 0 11;app apppass;set app:a 0 0 1;1", "STORED;STORED;"],
     ["get app:a", "VALUE app:a 0 1;1;END;"],
     ["get app:a other", `${denied};`],
+    [`get${" app:b".repeat(1_500)} other${" app:a".repeat(1_500)}`, `${denied};`],
     ["set other 0 0 1;1", `${denied};`],
+    [`set other 0 0 1048576;${"x".repeat(1_048_576)}`, `${denied};`],
     ["flush_all", `${denied};`],
     ["incr app:a 1", "2;"],
   ]);

@@ -1,16 +1,20 @@
 // Reads requests of the binary protocol: a header of 24 bytes, then extras, key and value.
 
 import { readU32, readU64 } from "../../base/index.ts";
+import type { Output } from "../../port/index.ts";
 import { fitsItem } from "../commands/execution.ts";
+import type { Refusal } from "../commands/result.ts";
 import { outOfMemory, statuses } from "../refusals.ts";
 import type { Session } from "../session/session.ts";
 import { headerBytes, writeError, writeRefusal } from "./binary-answer.ts";
 import { binaryCommands, type BinaryRequest, loginOpcodes } from "./binary-commands.ts";
 import type { Input } from "./input.ts";
-import { answerOnly, type Parser, type Request, Turn } from "./request.ts";
+import { answerOnly, dropOutdated, type Parser, type Request, Turn } from "./request.ts";
 
 const requestMagic = 0x80;
 const keyBytesMax = 250;
+/** Set, and its quiet form. */
+const setOpcodes: ReadonlySet<number> = new Set([0x01, 0x11]);
 
 interface Header {
   readonly opcode: number;
@@ -72,6 +76,9 @@ export class BinaryParser implements Parser {
       this.#header = header;
     }
     const header = this.#header;
+    if (!fits(header)) {
+      return this.#refuseLarge(header);
+    }
     const body = this.#input.take(header.bodyBytes);
     if (body === undefined) {
       return undefined;
@@ -92,16 +99,34 @@ export class BinaryParser implements Parser {
     if (keyBytes > keyBytesMax) {
       return refuseAndEnd(header, statuses.invalidArguments);
     }
-    if (!fitsItem(keyBytes, bodyBytes - keyBytes - extrasBytes)) {
-      this.#input.skip(bodyBytes);
-      return answerOnly((output) => writeError(output, header, statuses.tooLarge));
-    }
-    if (session.member.buffered.refuses(bodyBytes)) {
+    if (fits(header) && session.member.buffered.refuses(bodyBytes)) {
       this.#input.skip(bodyBytes);
       return answerOnly((output) => writeRefusal(output, header, outOfMemory));
     }
     return undefined;
   }
+
+  /** Said when the key has come. The value is dropped. */
+  #refuseLarge(header: Header): Request | undefined {
+    const { opcode, keyBytes, extrasBytes, bodyBytes, cas } = header;
+    const head = this.#input.take(extrasBytes + keyBytes);
+    if (head === undefined) {
+      return undefined;
+    }
+    this.#header = undefined;
+    this.#input.skip(bodyBytes - head.length);
+    const tell = (output: Output, refusal?: Refusal): void =>
+      refusal === undefined
+        ? writeError(output, header, statuses.tooLarge)
+        : writeRefusal(output, header, refusal);
+    return setOpcodes.has(opcode) && keyBytes > 0 && cas === 0
+      ? dropOutdated(head.subarray(extrasBytes), tell)
+      : answerOnly((output) => tell(output));
+  }
+}
+
+function fits({ keyBytes, extrasBytes, bodyBytes }: Header): boolean {
+  return fitsItem(keyBytes, bodyBytes - keyBytes - extrasBytes);
 }
 
 function parse(header: Header, body: Buffer): Request | Turn {

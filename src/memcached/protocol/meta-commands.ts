@@ -225,7 +225,8 @@ const set: TextCommand["parse"] = (words) => {
     const flags = new MetaFlags(rest);
     const key = flags.keyOf(word);
     const complete = storage({ flags, key, reply: new Reply(flags, word, true) });
-    return new PendingValue(sizeBytes, false, complete, key.length);
+    const isReplaced = storageModes[flags.mode()] === action.SET && !flags.has("C");
+    return new PendingValue(sizeBytes, false, complete, { key, isReplaced });
   } catch (error) {
     // The value follows all the same.
     return new PendingValue(sizeBytes, false, () => refuse(error));

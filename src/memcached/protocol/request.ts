@@ -1,8 +1,8 @@
 // What a parser makes of the bytes of one request.
 
 import type { Output } from "../../port/index.ts";
-import type { MemcachedCommand } from "../../wire/index.ts";
-import type { Answer } from "../commands/result.ts";
+import { MemcachedCommand, MemcachedCommandAction } from "../../wire/index.ts";
+import { type Answer, Refusal } from "../commands/result.ts";
 import type { AccessTimes } from "../session/access-times.ts";
 import type { Session } from "../session/session.ts";
 
@@ -13,6 +13,8 @@ export interface Request {
   answer(output: Output, answers: readonly Answer[], from: number, accessTimes: AccessTimes): void;
   /** Its reads do not count as accesses. */
   readonly isUnnoticed?: boolean;
+  /** What is left of it, to be asked for once it is answered. */
+  readonly rest?: (() => Request | undefined) | undefined;
 }
 
 /** Resolves with what is to be run next, when the client has read most of the answer so far. */
@@ -34,6 +36,23 @@ export interface Parser {
 
 export function answerOnly(answer: (output: Output) => void): Request {
   return { commands: [], answer };
+}
+
+/**
+ * For a value that is too large. As in Memcached, the one that it was to replace is deleted: it is
+ * outdated now. `answer` is given the refusal of that, if there is one.
+ */
+export function dropOutdated(
+  key: Uint8Array,
+  answer: (output: Output, refusal: Refusal | undefined) => void,
+): Request {
+  return {
+    commands: [MemcachedCommand.create({ action: MemcachedCommandAction.DELETE, key })],
+    answer(output, answers, from) {
+      const given = answers[from];
+      answer(output, given instanceof Refusal ? given : undefined);
+    },
+  };
 }
 
 /** For requests whose client wants no answer. */

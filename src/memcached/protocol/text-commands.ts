@@ -10,38 +10,50 @@ import type { Session } from "../session/session.ts";
 import { version } from "../session/version.ts";
 import { describeForCachedump, describeForMetadump, listKeys, sizeClass } from "./key-lists.ts";
 import { countOf, integerOf, unsigned64Of } from "./numbers.ts";
-import { answerOnly, type Request, silence, Turn } from "./request.ts";
+import { answerOnly, dropOutdated, type Request, silence, Turn } from "./request.ts";
+import { Retrieval } from "./retrieval.ts";
 import { textOf } from "./words.ts";
 
 export const keyBytesMax = 250;
 
 const lineEnd = "\r\n";
+const tooLarge = "SERVER_ERROR object too large for cache";
+
+/** The key that a value is for. */
+interface Target {
+  readonly key: Buffer;
+  /** Whatever it holds now. */
+  readonly isReplaced: boolean;
+}
 
 /** A request whose value is still to come. */
 export class PendingValue {
   readonly sizeBytes: number;
   readonly complete: (value: Buffer) => Request | Turn;
   readonly badChunk: Request;
-  readonly #keyBytes: number;
+  readonly #target: Target | undefined;
   readonly #isQuiet: boolean;
 
   constructor(
     sizeBytes: number,
     isQuiet: boolean,
     complete: (value: Buffer) => Request | Turn,
-    keyBytes = 0,
+    target?: Target,
   ) {
     this.sizeBytes = sizeBytes;
     this.complete = complete;
-    this.#keyBytes = keyBytes;
+    this.#target = target;
     this.#isQuiet = isQuiet;
     this.badChunk = this.#refuse("CLIENT_ERROR bad data chunk");
   }
 
   /** Said before the value has come, which is then dropped. */
   refusalIn({ member }: Session): Request | undefined {
-    if (!fitsItem(this.#keyBytes, this.sizeBytes)) {
-      return this.#refuse("SERVER_ERROR object too large for cache");
+    const target = this.#target;
+    if (!fitsItem(target?.key.length ?? 0, this.sizeBytes)) {
+      const tell = (output: Output, refusal: Refusal | undefined): void =>
+        output.ascii(this.#isQuiet ? "" : (refusal?.text ?? tooLarge) + lineEnd);
+      return target?.isReplaced === true ? dropOutdated(target.key, tell) : this.#refuse(tooLarge);
     }
     return member.buffered.refuses(this.sizeBytes)
       ? this.#refuse("SERVER_ERROR out of memory storing object")
@@ -154,69 +166,23 @@ function storage(storing: number, comparesCas = false): TextCommand {
           isQuiet,
           endings,
         );
-      return new PendingValue(sizeBytes, isQuiet, complete, key.length);
+      const isReplaced = storing === action.SET && !comparesCas;
+      return new PendingValue(sizeBytes, isQuiet, complete, { key, isReplaced });
     },
   };
 }
 
-/** GET commands and how their items are told. */
-function retrieval(
-  keys: readonly Buffer[],
-  returnsCas: boolean,
-  expirySeconds: number | undefined,
-): Request {
-  if (keys.some((key) => key.length > keyBytesMax)) {
-    return badFormat;
-  }
-  const changesExpiry = expirySeconds !== undefined;
-  return {
-    commands: keys.map((key) =>
-      MemcachedCommand.create({
-        action: action.GET,
-        key,
-        returnsCas,
-        changesExpiry,
-        expirySeconds: expirySeconds ?? 0,
-      }),
-    ),
-    answer(output, answers, from) {
-      const own = answers.slice(from, from + keys.length);
-      const refusal = own.find((answer) => answer instanceof Refusal);
-      if (refusal !== undefined) {
-        output.ascii(refusal.text + lineEnd);
-        return;
-      }
-      for (let at = 0; at < keys.length; at++) {
-        const answer = own[at];
-        if (answer instanceof Item) {
-          writeItem(output, keys[at] as Buffer, answer, returnsCas);
-        }
-      }
-      output.ascii("END\r\n");
-    },
-  };
-}
-
-function writeItem(output: Output, key: Buffer, item: Item, returnsCas: boolean): void {
-  output.ascii("VALUE ");
-  output.bytes(key);
-  output.ascii(" ");
-  output.decimal(item.flags);
-  output.ascii(" ");
-  output.decimal(item.value.length);
-  if (returnsCas) {
-    output.ascii(" ");
-    output.decimal(item.cas);
-  }
-  output.ascii(lineEnd);
-  output.bytesLine(item.value);
+function retrieval(keys: readonly Buffer[], returnsCas: boolean, expirySeconds?: number): Request {
+  return keys.some((key) => key.length > keyBytesMax)
+    ? badFormat
+    : new Retrieval(keys, returnsCas, expirySeconds).partFrom(0);
 }
 
 function get(returnsCas: boolean): TextCommand {
   return {
     wordsMin: 2,
     wordsMax: Number.POSITIVE_INFINITY,
-    parse: (words) => retrieval(words.slice(1), returnsCas, undefined),
+    parse: (words) => retrieval(words.slice(1), returnsCas),
   };
 }
 

@@ -38,7 +38,7 @@ interface Parts {
   readonly cas?: string;
 }
 
-function packet(magic: number, opcode: number, parts: Parts): string {
+export function packet(magic: number, opcode: number, parts: Parts): string {
   const { extras = "", key = "", value = "", opaque = 0, cas = noCas } = parts;
   const head = Buffer.alloc(16);
   head.writeUInt8(magic, 0);
