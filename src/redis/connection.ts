@@ -62,6 +62,8 @@ export class Connection implements Link, Holder {
   #hasLeft = false;
   #isEnding = false;
   #readBytes = 0;
+  /** When it last went on after it had left the turn to others. */
+  #resumedMs = 0;
 
   constructor(socket: Socket, member: RedisMember, watched: WatchedSocket) {
     const { address, certificateCommonName, isEncrypted = false } = peerOf(socket);
@@ -187,7 +189,7 @@ export class Connection implements Link, Holder {
       nowMs = performance.now();
       const isOver = nowMs > sinceMs + turnMsMax || this.#rest !== undefined;
       if (!this.#isWaiting && isOver) {
-        this.#settle(() => setImmediate(), ignore, ignore);
+        this.#giveWay();
       }
       if (this.#outgoing.isFull) {
         this.#outgoing.flush();
@@ -197,6 +199,13 @@ export class Connection implements Link, Holder {
     this.#finish();
     pipeline.regulate(requests.isHeldBack ? Number.POSITIVE_INFINITY : requests.waitingBytes);
     this.#count();
+  }
+
+  #giveWay(): void {
+    const resume = (): void => {
+      this.#resumedMs = performance.now();
+    };
+    this.#settle(() => setImmediate(), resume, ignore);
   }
 
   /** Closes the connection when it shall end and nothing is under way. */
@@ -412,7 +421,12 @@ export class Connection implements Link, Holder {
     const goOn = (): void => {
       this.#isWaiting = false;
       this.#isHeld = false;
-      this.#work();
+      const nowMs = performance.now();
+      // An answer may have come without a turn of the event loop, as may those that follow.
+      if (nowMs > Math.max(this.paceMs, this.#resumedMs) + turnMsMax) {
+        this.#giveWay();
+      }
+      this.#work(nowMs);
     };
     value.then(
       (later) => {
