@@ -1,7 +1,7 @@
 // CLUSTER and its companions, so that cluster clients work as plain ones do. All slots belong to
 // the leader; no command moves any.
 
-import { utf8 } from "../../base/index.ts";
+import { fromUtf8, utf8 } from "../../base/index.ts";
 import { mustBePositive, notAnInteger, parseCount } from "../commands/arguments.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../reply.ts";
 import { type Answer, container, type SessionCommand } from "./command.ts";
@@ -45,16 +45,31 @@ function shards({ leader, followers, offset }: ClusterView): Reply {
   return [new MapReply([utf8("slots"), [0, lastSlot], utf8("nodes"), nodes])];
 }
 
-function nodes({ leader, followers, term }: ClusterView): Reply {
-  const line = ({ id, host, port, isLeader, isSelf, isDown }: ClusterMember): string => {
-    const flags = `${isSelf ? "myself," : ""}${isLeader ? "master" : "slave"}${isDown ? ",fail" : ""}`;
-    const master = isLeader ? "-" : leader.id;
-    const owned = isLeader ? ` 0-${lastSlot}` : "";
-    const place = `${host}:${port}@${port + busPortDistance}`;
-    const link = isDown ? "disconnected" : "connected";
-    return `${id} ${place} ${flags} ${master} 0 0 ${term} ${link}${owned}\n`;
-  };
-  return new VerbatimReply([leader, ...followers].map(line).join(""));
+function lineOf({ leader, term }: ClusterView, member: ClusterMember): string {
+  const { id, host, port, isLeader, isSelf, isDown } = member;
+  const flags = `${isSelf ? "myself," : ""}${isLeader ? "master" : "slave"}${isDown ? ",fail" : ""}`;
+  const master = isLeader ? "-" : leader.id;
+  const owned = isLeader ? ` 0-${lastSlot}` : "";
+  const place = `${host}:${port}@${port + busPortDistance}`;
+  const link = isDown ? "disconnected" : "connected";
+  return `${id} ${place} ${flags} ${master} 0 0 ${term} ${link}${owned}`;
+}
+
+function nodes(view: ClusterView): Reply {
+  const members = [view.leader, ...view.followers];
+  return new VerbatimReply(members.map((member) => `${lineOf(view, member)}\n`).join(""));
+}
+
+async function replicas(session: Session, [named]: readonly Uint8Array[]): Promise<Answer> {
+  const view = await viewCluster(session);
+  const id = fromUtf8(named as Uint8Array);
+  if (id !== view.leader.id) {
+    const isKnown = view.followers.some((follower) => follower.id === id);
+    throw new ErrorReply(
+      isKnown ? "ERR The specified node is not a master" : `ERR Unknown node ${id}`,
+    );
+  }
+  return view.followers.map((follower) => utf8(lineOf(view, follower)));
 }
 
 function info({ followers, term }: ClusterView): Reply {
@@ -99,6 +114,13 @@ const clusterCommand = container(
       doc: "Return the members as lines of text.",
       execute: shown(nodes),
     },
+    ...["replicas", "slaves"].map((name) => ({
+      name,
+      arity: 3,
+      usage: "<node-id>",
+      doc: "Return the lines of the leader's followers.",
+      execute: replicas,
+    })),
     { name: "info", arity: 2, doc: "Return the state of the cluster.", execute: shown(info) },
     {
       name: "myid",
