@@ -45,6 +45,7 @@ export {
   leaseReadsLevel,
   frequencyEvictionLevel,
   mixedPipelinesLevel,
+  scriptReceiversLevel,
   newestFeatureLevel,
   operationsLevel,
   repeatedCommandsLevel,

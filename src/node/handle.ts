@@ -201,6 +201,8 @@ export interface DataHandle {
   readonly areRightsExact: boolean;
   /** Whether members know transactions and messages within a pipeline. */
   readonly mixesPipelines: boolean;
+  /** Whether members tell a script how many have heard its message. */
+  readonly countsScriptReceivers: boolean;
   /** Of the last change that listeners were told of. */
   readonly revision: Revision;
   /** Whether that much more stays within the limits of this data. */

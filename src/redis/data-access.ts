@@ -3,7 +3,7 @@
 import type { Caller } from "../base/index.ts";
 import type { OnReplies } from "../requests/index.ts";
 import type { ExpiringKeys } from "../types/index.ts";
-import type { RedisPlace } from "../wire/index.ts";
+import type { RedisCommand, RedisPlace, RedisReceivers } from "../wire/index.ts";
 import type { CalledCommands } from "./commands/called-commands.ts";
 import type { KeyEvent, PlacedMessage } from "./commands/execution.ts";
 import type { LineNews } from "./commands/waiting-lines.ts";
@@ -90,6 +90,8 @@ export interface DataAccess {
   streamNodeEntries: number;
   /** Writes are refused unless the cluster has so many other members. */
   followersMin: number;
+  /** Tells the scripts among commands how many would hear their messages. */
+  receiversOf?: (commands: readonly RedisCommand[]) => RedisReceivers[];
   /** Whether `run` takes transactions and messages among its commands. */
   readonly mixesPipelines: boolean;
   /**

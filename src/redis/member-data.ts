@@ -62,6 +62,7 @@ const noTransaction = RedisTransaction.create({});
 export class MemberData implements DataAccess {
   streamNodeEntries = 0;
   followersMin = 0;
+  receiversOf: NonNullable<DataAccess["receiversOf"]> = () => [];
   /** A command that reads more keys or elements does it in steps. */
   elementsAtOnceMax = 8_192;
   readonly #gate: Gate;
@@ -336,7 +337,9 @@ export class MemberData implements DataAccess {
     const { data } = this.#handle;
     const isFull = !data.hasRoomFor(0) && !data.isMakingRoom;
     const { streamNodeEntries } = this;
-    const own = { seed, isFull, streamNodeEntries, lacksFollowers: this.#gate.lacksFollowers };
+    const { lacksFollowers } = this.#gate;
+    const receivers = data.countsScriptReceivers ? this.receiversOf(request.commands ?? []) : [];
+    const own = { seed, isFull, streamNodeEntries, lacksFollowers, receivers };
     const transaction = { ...noTransaction, ...request, ...own };
     const noted = (outcome: RedisOutcome): RedisOutcome => {
       this.#reads.note(outcome.uses);

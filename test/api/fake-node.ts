@@ -84,6 +84,7 @@ export const noData: DataHandle = {
   isMakingRoom: false,
   areRightsExact: true,
   mixesPipelines: true,
+  countsScriptReceivers: true,
   roomFor: () => undefined,
   sizeInUseBytes: 0,
   limits: { evictionPolicy: "noeviction", settings: { maxBytes: 0 }, bytesMax: 0 },

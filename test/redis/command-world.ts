@@ -59,6 +59,7 @@ export class CommandWorld {
   called: CalledCommands | undefined;
   /** Whether the quota is reached, for scripts. */
   isFull = false;
+  readonly receivers = [];
   streamNodeEntries = 0;
   lacksFollowers = false;
   #seed = 1;

@@ -53,6 +53,37 @@ describe("on three members", () => {
     await countOn(await clientOf(three)).toEqual(["news", 1]);
   });
 
+  it("tells a script how many hear the channels that it is given", async () => {
+    await using cluster = await startTestCluster(3);
+    const [one, two, three] = cluster.members as [TestMember, TestMember, TestMember];
+    await clientOf(one, "SUBSCRIBE news");
+    await clientOf(two, "PSUBSCRIBE n*");
+    await clientOf(three, "SSUBSCRIBE other");
+    const asking = await clientOf(two);
+    await expect.poll(() => asking.send("PUBLISH news x")).toBe(2);
+    await expect.poll(() => asking.send("SPUBLISH other x")).toBe(1);
+    const counts = [
+      ...["KEYS[2]", "ARGV[1]", "ARGV[2]"].map((word) => `redis.call('publish',${word},'x')`),
+      ...["KEYS[2]", "ARGV[2]"].map((word) => `redis.call('spublish',${word},'x')`),
+    ];
+    const script = `return(redis.call('set',KEYS[1],table.concat({${counts.join()}})))`;
+    await asking.send(`EVAL ${script} 2 counts news now other`);
+    for (const member of cluster.members) {
+      expect(await (await clientOf(member)).send("GET counts")).toBe("21001");
+    }
+  });
+
+  it("names the followers as replicas of the leader", async () => {
+    await using cluster = await startTestCluster(3);
+    const client = await clientOf(await cluster.leader());
+    const ids = (lines: Value): string[] => String(lines).match(/\b[\da-f]{40}(?= 127)/g) ?? [];
+    const [leader, ...followers] = ids(await client.send("CLUSTER NODES"));
+    expect(followers).toHaveLength(2);
+    expect(ids(await client.send(`CLUSTER REPLICAS ${leader}`))).toEqual(followers);
+    expect(await client.send(`CLUSTER SLAVES ${followers[0]}`)).toMatch(/node is not a master$/);
+    expect(await client.send("CLUSTER REPLICAS nobody")).toBe("ERR Unknown node nobody");
+  });
+
   it("takes the id of a client on another member for none of its own", async () => {
     await using cluster = await startTestCluster(3);
     const [one, two] = cluster.members as [TestMember, TestMember];

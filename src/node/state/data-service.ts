@@ -9,6 +9,7 @@ import {
   isOfThisMember,
   frequencyEvictionLevel,
   mixedPipelinesLevel,
+  scriptReceiversLevel,
   operationsLevel,
   readSettings,
   readTogether,
@@ -200,6 +201,10 @@ export class DataService implements DataHandle {
 
   get mixesPipelines(): boolean {
     return this.#core.machine.state.features.value >= mixedPipelinesLevel;
+  }
+
+  get countsScriptReceivers(): boolean {
+    return this.#core.machine.state.features.value >= scriptReceiversLevel;
   }
 
   get revision(): Revision {

@@ -9,6 +9,7 @@ import { commands, loggedCommands } from "./index.ts";
 import { KeyUses, type UseKind, useKindOf } from "./key-uses.ts";
 import { readStepsMax, stepsMax, tooLarge } from "./limits.ts";
 import type { Deferring, LongRead } from "./long-reads.ts";
+import { channelKey } from "./publishing.ts";
 import type { KeyRights } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
 import type { ScriptSurroundings } from "./script-runner.ts";
@@ -36,8 +37,16 @@ export interface PlacedMessage extends RedisMessage {
 }
 
 /** What the member says that has sent the commands. */
-export type Sender = Pick<RedisTransaction, "isFull" | "streamNodeEntries" | "lacksFollowers">;
-export const usualSender: Sender = { isFull: false, streamNodeEntries: 0, lacksFollowers: false };
+export type Sender = Pick<
+  RedisTransaction,
+  "isFull" | "streamNodeEntries" | "lacksFollowers" | "receivers"
+>;
+export const usualSender: Sender = {
+  isFull: false,
+  streamNodeEntries: 0,
+  lacksFollowers: false,
+  receivers: [],
+};
 
 /** As in `OperationContext`. */
 interface Limits {
@@ -75,6 +84,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   /** Of the last command; the next one mostly finds the same. */
   #context: CommandContext | undefined;
   #called: CalledCommands | undefined;
+  #receivers: ReadonlyMap<string, number> | undefined;
   /** Lua's, which it counts by itself. */
   #scriptSteps = 0;
   readonly #isWorkBounded: boolean;
@@ -127,6 +137,15 @@ export class Execution implements ScriptSurroundings, Deferring {
 
   publish(message: RedisMessage): void {
     this.messages.push({ ...message, eventCount: this.events.length });
+  }
+
+  receiversOf(message: RedisMessage): number {
+    const { receivers } = this.#sender;
+    if (receivers.length === 0) {
+      return 0;
+    }
+    this.#receivers ??= new Map(receivers.map((each) => [channelKey(each), each.count]));
+    return this.#receivers.get(channelKey(message)) ?? 0;
   }
 
   defer(read: LongRead): Reply {

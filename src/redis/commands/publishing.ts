@@ -2,10 +2,17 @@
 // heard a message is for the member of its client to tell.
 
 import { totalLength } from "../../base/index.ts";
+import type { RedisMessage } from "../../wire/index.ts";
+import { latin1 } from "./arguments.ts";
 import type { Command } from "./command.ts";
 
 export function isPublishing(name: string | undefined): boolean {
   return name === "publish" || name === "spublish";
+}
+
+/** Tells channels apart, those of SPUBLISH from the others too. */
+export function channelKey({ channel, isSharded }: Omit<RedisMessage, "text">): string {
+  return `${isSharded} ${latin1(channel)}`;
 }
 
 export const publishingCommands: readonly Command[] = ["publish", "spublish"].map((name) => ({

@@ -77,6 +77,8 @@ export interface ScriptSurroundings {
   /** Takes note of what scripts call. */
   readonly called: CalledCommands;
   publish(message: RedisMessage): void;
+  /** As the member of the client has counted them; 0 for a channel that it has not. */
+  receiversOf(message: RedisMessage): number;
   /** Hears how many steps each script, or loading a library, has taken. */
   took(steps: number): void;
   runInScript(databaseIndex: number, command: Command, args: readonly Uint8Array[]): Reply;
@@ -306,13 +308,9 @@ function publish(isSharded: boolean): OwnCommand {
     }
     const [channel, text] = args;
     surroundings.work.keep(1, totalLength(args));
-    surroundings.publish({
-      channel: channel as Uint8Array,
-      text: text as Uint8Array,
-      isSharded,
-    });
-    // How many hear it differs from member to member.
-    return 0;
+    const message = { channel: channel as Uint8Array, text: text as Uint8Array, isSharded };
+    surroundings.publish(message);
+    return surroundings.receiversOf(message);
   };
 }
 

@@ -71,6 +71,10 @@ export class RemoteSubscribers {
     this.#members.clear();
   }
 
+  has(kind: SubscriptionKind): boolean {
+    return [...this.#members.values()].some(({ counts }) => counts[kind].size > 0);
+  }
+
   /** Some more than once. */
   *names(kind: SubscriptionKind): Generator<string, void, undefined> {
     for (const { counts } of this.#members.values()) {

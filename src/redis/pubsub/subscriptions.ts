@@ -114,6 +114,13 @@ export class Subscriptions {
     return this.#audiences[kind].get(latin1(name))?.sessions.size ?? 0;
   }
 
+  /** On any member. */
+  isAnybodyListening(isSharded: boolean): boolean {
+    const has = (kind: SubscriptionKind): boolean =>
+      this.#audiences[kind].size > 0 || this.remote.has(kind);
+    return isSharded ? has("shardChannels") : has("channels") || has("patterns");
+  }
+
   /** How many clients of all members a message would reach now. */
   allReceivers(message: Omit<Message, "text">): number {
     return this.receivers(message) + this.remote.receivers(message);

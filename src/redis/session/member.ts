@@ -6,6 +6,7 @@ import type { Requests } from "../../requests/index.ts";
 import { BlockedClients } from "../blocking/blocked-clients.ts";
 import { commands } from "../commands/index.ts";
 import type { DataAccess } from "../data-access.ts";
+import { scriptReceivers } from "../pubsub/script-receivers.ts";
 import { Subscriptions } from "../pubsub/subscriptions.ts";
 import { CommandStatistics } from "../statistics/command-statistics.ts";
 import { LatencyMonitor } from "../statistics/latency-monitor.ts";
@@ -104,6 +105,7 @@ export class RedisMember {
     this.tracking = new Tracking(data, this.settings, clock);
     this.missingKeys = new MissingKeys(data);
     this.subscriptions = new Subscriptions(data, requests.handle, this.settings, clock);
+    data.receiversOf = (sent) => scriptReceivers(this.subscriptions, sent);
     this.failoverNews = new FailoverNews(requests.handle, clock);
   }
 

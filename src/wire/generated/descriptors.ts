@@ -891,6 +891,15 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 11, name: "stream_node_entries", jsonName: "streamNodeEntries", property: "streamNodeEntries", type: "uint32", repeated: false },
       { number: 12, name: "lacks_followers", jsonName: "lacksFollowers", property: "lacksFollowers", type: "bool", repeated: false },
       { number: 13, name: "joined", jsonName: "joined", property: "joined", type: "uint32", repeated: true },
+      { number: 14, name: "receivers", jsonName: "receivers", property: "receivers", type: "quoratepb.RedisReceivers", repeated: true },
+    ],
+  },
+  "quoratepb.RedisReceivers": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "channel", jsonName: "channel", property: "channel", type: "bytes", repeated: false },
+      { number: 2, name: "is_sharded", jsonName: "isSharded", property: "isSharded", type: "bool", repeated: false },
+      { number: 3, name: "count", jsonName: "count", property: "count", type: "uint32", repeated: false },
     ],
   },
   "quoratepb.RedisCommand": {

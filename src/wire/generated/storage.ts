@@ -678,6 +678,7 @@ export interface RedisTransaction {
   readonly streamNodeEntries: number;
   readonly lacksFollowers: boolean;
   readonly joined: readonly number[];
+  readonly receivers: readonly RedisReceivers[];
 }
 
 const redisTransactionFields: KnownFields = {
@@ -696,6 +697,7 @@ const redisTransactionFields: KnownFields = {
     11: "StreamNodeEntries",
     12: "LacksFollowers",
     13: "Joined",
+    14: "Receivers",
   },
 };
 
@@ -715,6 +717,7 @@ export const RedisTransaction = {
       streamNodeEntries: partial.streamNodeEntries ?? 0,
       lacksFollowers: partial.lacksFollowers ?? false,
       joined: partial.joined ?? [],
+      receivers: partial.receivers ?? [],
     };
   },
   encode(message: RedisTransaction): Uint8Array {
@@ -723,6 +726,12 @@ export const RedisTransaction = {
     return sharedWriter.finish();
   },
   encodeTo(message: RedisTransaction, writer: Writer): void {
+    for (let i = message.receivers.length - 1; i >= 0; i--) {
+      const mark = writer.mark();
+      RedisReceivers.encodeTo(message.receivers[i] as RedisReceivers, writer);
+      writer.lengthSince(mark);
+      writer.tag(114);
+    }
     if (message.joined.length > 0) {
       const mark = writer.mark();
       for (let i = message.joined.length - 1; i >= 0; i--) {
@@ -810,6 +819,7 @@ export const RedisTransaction = {
     let streamNodeEntries: RedisTransaction["streamNodeEntries"] = 0;
     let lacksFollowers: RedisTransaction["lacksFollowers"] = false;
     const joined: number[] = [];
+    const receivers: RedisReceivers[] = [];
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -878,11 +888,88 @@ export const RedisTransaction = {
           reader.leave(outer);
           break;
         }
+        case 114: {
+          const outer = reader.enter();
+          receivers.push(RedisReceivers.decodeFrom(reader));
+          reader.leave(outer);
+          break;
+        }
         default:
           reader.unknown(tag, redisTransactionFields);
       }
     }
-    return { commands, watched, seed, messages, isFull, waiters, left, passed, isPipeline, mayEndEarly, streamNodeEntries, lacksFollowers, joined };
+    return { commands, watched, seed, messages, isFull, waiters, left, passed, isPipeline, mayEndEarly, streamNodeEntries, lacksFollowers, joined, receivers };
+  },
+};
+
+/** quoratepb.RedisReceivers */
+export interface RedisReceivers {
+  readonly channel: Uint8Array;
+  readonly isSharded: boolean;
+  readonly count: number;
+}
+
+const redisReceiversFields: KnownFields = {
+  message: "RedisReceivers",
+  names: {
+    1: "Channel",
+    2: "IsSharded",
+    3: "Count",
+  },
+};
+
+export const RedisReceivers = {
+  create(partial: Partial<RedisReceivers> = {}): RedisReceivers {
+    return {
+      channel: partial.channel ?? emptyBytes,
+      isSharded: partial.isSharded ?? false,
+      count: partial.count ?? 0,
+    };
+  },
+  encode(message: RedisReceivers): Uint8Array {
+    sharedWriter.begin();
+    RedisReceivers.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: RedisReceivers, writer: Writer): void {
+    if (message.count !== 0) {
+      writer.uint64(message.count);
+      writer.tag(24);
+    }
+    if (message.isSharded) {
+      writer.bool(message.isSharded);
+      writer.tag(16);
+    }
+    if (message.channel.length > 0) {
+      writer.bytes(message.channel);
+      writer.tag(10);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): RedisReceivers {
+    return RedisReceivers.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): RedisReceivers {
+    let channel: RedisReceivers["channel"] = emptyBytes;
+    let isSharded: RedisReceivers["isSharded"] = false;
+    let count: RedisReceivers["count"] = 0;
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 10:
+          channel = reader.bytes();
+          break;
+        case 16:
+          isSharded = reader.bool();
+          break;
+        case 24:
+          count = reader.uint32();
+          break;
+        default:
+          reader.unknown(tag, redisReceiversFields);
+      }
+    }
+    return { channel, isSharded, count };
   },
 };
 

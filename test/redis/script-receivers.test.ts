@@ -1,0 +1,31 @@
+// What PUBLISH answers in a script. spread-clients.test.ts has it with subscribers.
+
+import { expect, it } from "vitest";
+import { nobody, utf8 } from "../../src/base/index.ts";
+import { scriptReceivers } from "../../src/redis/pubsub/script-receivers.ts";
+import { commandOf, RedisCluster } from "./redis-cluster.ts";
+
+const everybody = { isAnybodyListening: (isSharded: boolean) => !isSharded, allReceivers: () => 3 };
+
+it("is 0 until all members know the counts, since they must agree", async () => {
+  const redis = await RedisCluster.startUnused(3, {});
+  const script = commandOf("EVAL return(redis.call('publish',ARGV[1],'x')) 0 news");
+  const answers = await redis.on(redis.cluster.leader, async (data) => {
+    data.receiversOf = (commands) => scriptReceivers(everybody, commands);
+    // The first write raises the feature level.
+    return [await data.run(nobody, [script]), await data.run(nobody, [script])];
+  });
+  expect(answers).toEqual([[0], [3]]);
+});
+
+it("is counted once for each of the first words that a script is given", () => {
+  const words = Array.from({ length: 40 }, (_, at) => `w${at}`);
+  const lines = [
+    "SET a b",
+    `EVALSHA digits 2 ${words.join(" ")}`,
+    `FCALL f 0 w0 ${"x".repeat(513)}`,
+  ];
+  expect(scriptReceivers(everybody, lines.map(commandOf))).toEqual(
+    words.slice(0, 32).map((word) => ({ channel: utf8(word), isSharded: false, count: 3 })),
+  );
+});
