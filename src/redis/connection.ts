@@ -423,7 +423,7 @@ export class Connection implements Link, Holder {
       this.#isHeld = false;
       const nowMs = performance.now();
       // An answer may have come without a turn of the event loop, as may those that follow.
-      if (nowMs > Math.max(this.paceMs, this.#resumedMs) + turnMsMax) {
+      if (nowMs > Math.max(this.#session.lastMs, this.#resumedMs) + turnMsMax) {
         this.#giveWay();
       }
       this.#work(nowMs);
