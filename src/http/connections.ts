@@ -16,6 +16,8 @@ import {
 
 /** Bodies up to this are written whole, also when nothing larger may wait. */
 const pieceBytes = 64 * 1024;
+/** While so many requests of a connection wait for their answers, no more is read from it. */
+const waitingRequestsMax = 64;
 
 export interface ConnectionBounds {
   readonly buffered: BufferedTotal;
@@ -23,17 +25,38 @@ export interface ConnectionBounds {
 }
 
 class HttpConnection {
+  readonly #socket: Socket;
   readonly #watched: WatchedSocket;
   #lastAnswer: Promise<void> = Promise.resolve();
+  #waitingCount = 0;
 
-  constructor(watched: WatchedSocket) {
+  constructor(socket: Socket, watched: WatchedSocket) {
+    this.#socket = socket;
     this.#watched = watched;
+    // node:http resumes the socket behind each request.
+    socket.on("resume", () => this.#pauseIfFull());
+  }
+
+  #pauseIfFull(): void {
+    if (this.#waitingCount >= waitingRequestsMax) {
+      this.#socket.pause();
+    }
   }
 
   /** Resolves when all answers before this one have gone; never when the client has first. */
   turn(response: ServerResponse): Promise<void> {
     const before = this.#lastAnswer;
-    this.#lastAnswer = new Promise((resolve) => response.once("finish", resolve));
+    this.#waitingCount++;
+    this.#pauseIfFull();
+    this.#lastAnswer = new Promise((resolve) => {
+      response.once("finish", () => {
+        if (this.#waitingCount-- === waitingRequestsMax) {
+          this.#socket.resume();
+        }
+        // An answer may need no turn of the event loop, and then others would never have theirs.
+        setImmediate(resolve);
+      });
+    });
     return before;
   }
 
@@ -67,7 +90,7 @@ export class HttpConnections {
     this.#total = buffered;
     const unread = new UnreadWatch(buffered, limits);
     server.on("connection", (socket: Socket) => {
-      this.#connections.set(socket, new HttpConnection(unread.watch(socket)));
+      this.#connections.set(socket, new HttpConnection(socket, unread.watch(socket)));
       socket.once("close", () => this.#connections.delete(socket));
     });
   }

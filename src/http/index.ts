@@ -18,6 +18,7 @@
 // Limits: bodies are read completely, within the request limit. WebSockets (gateway/websocket.ts)
 // work only over HTTP/1.1.
 
+import { setImmediate } from "node:timers/promises";
 import type { Server } from "node:http";
 import type { Logger, MetricsRegistry } from "../base/index.ts";
 import type { HttpReply, HttpRequest } from "../grpc/contract.ts";
@@ -89,12 +90,22 @@ export interface HttpDoor extends HttpEntrance {
 /** The text format of Prometheus that base/metrics.ts writes. */
 const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
+/** Rendering takes milliseconds, so the requests of one turn share it. */
+function metricsHandler(metrics: MetricsRegistry): HttpHandler {
+  let next: Promise<HttpReply> | undefined;
+  const render = (): HttpReply => {
+    next = undefined;
+    return reply(200, metricsContentType, metrics.render());
+  };
+  return () => (next ??= setImmediate().then(render));
+}
+
 export function createHttpDoor(options: HttpOptions): HttpDoor {
   registerVersions(options.metrics, options.versions);
   const stopSampling = registerProcessMetrics(options.metrics);
   const monitoring = new Map<string, HttpHandler>([
     ...new HealthChecks(options.handle, options.metrics, options.logger).routes(),
-    ["/metrics", () => reply(200, metricsContentType, options.metrics.render())],
+    ["/metrics", metricsHandler(options.metrics)],
   ]);
   const routes = new Map<string, HttpHandler>([
     ...monitoring,

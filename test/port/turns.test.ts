@@ -1,6 +1,11 @@
 // One connection of a door leaves turns to others, whatever it asks for.
 
+import { once } from "node:events";
+import { ServerResponse } from "node:http";
+import { connect } from "node:http2";
 import { afterEach, expect, it, vi } from "vitest";
+import { MetricsRegistry } from "../../src/base/index.ts";
+import { HttpConnections } from "../../src/http/connections.ts";
 import { MemberData } from "../../src/memcached/member-data.ts";
 import { startNode } from "../../src/server/start-node.ts";
 import { Peer } from "../memcached/compare/peers.ts";
@@ -69,4 +74,45 @@ it("in a long line of keys to get", async () => {
     1_024, 50_000,
   ]);
   peer.close();
+});
+
+it("in a pipeline of HTTP/1.1, of which no more is read than can be answered soon", async () => {
+  await using node = await startNode({ memory: true });
+  const { host, port } = new URL(node.clientUrl);
+  const peer = await Peer.connect(Number(port));
+  const get = (path: string): string =>
+    `GET ${path} HTTP/1.1\r\nHost: ${host}\r\nPadding: ${"x".repeat(1_000)}\r\n\r\n`;
+  const read = vi.spyOn(HttpConnections.prototype, "turn");
+  const answered = vi.spyOn(ServerResponse.prototype, "end");
+  const most = { answeredInTurn: 0, waiting: 0 };
+  const look = (before: number): void => {
+    const { length } = answered.mock.calls;
+    most.answeredInTurn = Math.max(most.answeredInTurn, length - before);
+    most.waiting = Math.max(most.waiting, read.mock.calls.length - length);
+    if (length <= 1_000) {
+      setImmediate(look, length);
+    }
+  };
+  look(0);
+  const answers = await peer.ask(get("/version").repeat(1_000) + get("/none"), "not found\n");
+  expect(answers.match(/200 OK/g)).toHaveLength(1_000);
+  expect(most.answeredInTurn).toBeLessThan(4);
+  // The bound, and what one read of 64 KiB brings.
+  expect(most.waiting).toBeLessThan(64 + 64);
+  peer.close();
+});
+
+it("in many requests for the metrics over HTTP/2", async () => {
+  await using node = await startNode({ memory: true });
+  const session = connect(node.clientUrl);
+  await once(session, "remoteSettings");
+  const render = vi.spyOn(MetricsRegistry.prototype, "render");
+  const statuses = Array.from({ length: 50 }, async () => {
+    const stream = session.request({ ":path": "/metrics" }).resume();
+    const [[headers]] = await Promise.all([once(stream, "response"), once(stream, "end")]);
+    return (headers as Record<string, number>)[":status"];
+  });
+  expect(new Set(await Promise.all(statuses))).toEqual(new Set([200]));
+  expect(render.mock.calls.length).toBeLessThan(10);
+  session.close();
 });
