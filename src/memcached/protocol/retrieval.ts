@@ -5,27 +5,43 @@ import type { Output } from "../../port/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../../wire/index.ts";
 import { type Answer, Item, Refusal } from "../commands/result.ts";
 import type { Request } from "./request.ts";
+import { splitLine } from "./words.ts";
 
 const partKeysMax = 1_024;
 const lineEnd = "\r\n";
 
 export class Retrieval {
-  readonly #keys: readonly Buffer[];
   readonly #returnsCas: boolean;
   readonly #expirySeconds: number | undefined;
   /** An error has ended the answer. */
   #hasFailed = false;
 
-  constructor(keys: readonly Buffer[], returnsCas: boolean, expirySeconds: number | undefined) {
-    this.#keys = keys;
+  constructor(returnsCas: boolean, expirySeconds: number | undefined) {
     this.#returnsCas = returnsCas;
     this.#expirySeconds = expirySeconds;
   }
 
-  partFrom(first: number): Request {
-    const end = first + partKeysMax;
-    const isLast = end >= this.#keys.length;
-    const keys = first === 0 && isLast ? this.#keys : this.#keys.slice(first, end);
+  /** `keys` are words of one line. */
+  requestOf(keys: readonly Buffer[]): Request {
+    const [next, last] = [keys[partKeysMax], keys.at(-1) as Buffer];
+    if (next === undefined) {
+      return this.#part(keys, undefined);
+    }
+    // The rest stays text: an object for each key would take a hundred times the memory.
+    const restBytes = last.byteOffset + last.length - next.byteOffset;
+    const rest = Buffer.from(next.buffer, next.byteOffset, restBytes);
+    return this.#part(keys.slice(0, partKeysMax), rest);
+  }
+
+  #partOf(text: Buffer): Request {
+    const keys = splitLine(text, partKeysMax + 1);
+    const next = keys[partKeysMax];
+    const rest = next && text.subarray(next.byteOffset - text.byteOffset);
+    return this.#part(keys.slice(0, partKeysMax), rest);
+  }
+
+  #part(keys: readonly Buffer[], rest: Buffer | undefined): Request {
+    const isLast = rest === undefined;
     return {
       commands: keys.map((key) =>
         MemcachedCommand.create({
@@ -36,7 +52,7 @@ export class Retrieval {
           expirySeconds: this.#expirySeconds ?? 0,
         }),
       ),
-      rest: isLast ? undefined : () => (this.#hasFailed ? undefined : this.partFrom(end)),
+      rest: isLast ? undefined : () => (this.#hasFailed ? undefined : this.#partOf(rest)),
       answer: (output, answers, from) =>
         this.#answer(output, keys, answers.slice(from, from + keys.length), isLast),
     };

@@ -175,7 +175,7 @@ function storage(storing: number, comparesCas = false): TextCommand {
 function retrieval(keys: readonly Buffer[], returnsCas: boolean, expirySeconds?: number): Request {
   return keys.some((key) => key.length > keyBytesMax)
     ? badFormat
-    : new Retrieval(keys, returnsCas, expirySeconds).partFrom(0);
+    : new Retrieval(returnsCas, expirySeconds).requestOf(keys);
 }
 
 function get(returnsCas: boolean): TextCommand {

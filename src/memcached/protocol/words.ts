@@ -3,10 +3,10 @@
 const blank = 0x20;
 
 /** At blanks, of which several count as one. */
-export function splitLine(line: Buffer): readonly Buffer[] {
+export function splitLine(line: Buffer, wordsMax = Number.POSITIVE_INFINITY): readonly Buffer[] {
   const words: Buffer[] = [];
   let start = 0;
-  while (start < line.length) {
+  while (start < line.length && words.length < wordsMax) {
     const found = line.indexOf(blank, start);
     const end = found < 0 ? line.length : found;
     if (end > start) {
