@@ -5,13 +5,16 @@ import { nobody, utf8 } from "../../src/base/index.ts";
 import { scriptReceivers } from "../../src/redis/pubsub/script-receivers.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
-const everybody = { isAnybodyListening: (isSharded: boolean) => !isSharded, allReceivers: () => 3 };
+function listeners(patterns: number): Parameters<typeof scriptReceivers>[0] {
+  const counts = { channels: 1, patterns, shardChannels: 0 };
+  return { allNameCount: (kind) => counts[kind], allReceivers: () => 3 };
+}
 
 it("is 0 until all members know the counts, since they must agree", async () => {
   const redis = await RedisCluster.startUnused(3, {});
   const script = commandOf("EVAL return(redis.call('publish',ARGV[1],'x')) 0 news");
   const answers = await redis.on(redis.cluster.leader, async (data) => {
-    data.receiversOf = (commands) => scriptReceivers(everybody, commands);
+    data.receiversOf = (commands) => scriptReceivers(listeners(0), commands);
     // The first write raises the feature level.
     return [await data.run(nobody, [script]), await data.run(nobody, [script])];
   });
@@ -25,7 +28,10 @@ it("is counted once for each of the first words that a script is given", () => {
     `EVALSHA digits 2 ${words.join(" ")}`,
     `FCALL f 0 w0 ${"x".repeat(513)}`,
   ];
-  expect(scriptReceivers(everybody, lines.map(commandOf))).toEqual(
+  expect(scriptReceivers(listeners(0), lines.map(commandOf))).toEqual(
     words.slice(0, 32).map((word) => ({ channel: utf8(word), isSharded: false, count: 3 })),
   );
+  const countWith = (patterns: number): number =>
+    scriptReceivers(listeners(patterns), lines.map(commandOf)).length;
+  expect([32, 100, 5_000].map(countWith)).toEqual([32, 10, 0]);
 });

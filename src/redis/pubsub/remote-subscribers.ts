@@ -71,15 +71,20 @@ export class RemoteSubscribers {
     this.#members.clear();
   }
 
-  has(kind: SubscriptionKind): boolean {
-    return [...this.#members.values()].some(({ counts }) => counts[kind].size > 0);
-  }
-
   /** Some more than once. */
   *names(kind: SubscriptionKind): Generator<string, void, undefined> {
     for (const { counts } of this.#members.values()) {
       yield* counts[kind].keys();
     }
+  }
+
+  /** How many `names` gives. */
+  nameCount(kind: SubscriptionKind): number {
+    let count = 0;
+    for (const { counts } of this.#members.values()) {
+      count += counts[kind].size;
+    }
+    return count;
   }
 
   count(kind: SubscriptionKind, name: Uint8Array): number {

@@ -6,8 +6,9 @@ import type { RedisCommand, RedisReceivers } from "../../wire/index.ts";
 import { channelKey } from "../commands/publishing.ts";
 import type { Subscriptions } from "./subscriptions.ts";
 
-/** Of each call. The others cost nothing, however many patterns are subscribed to. */
+/** Of each call. Most scripts publish nothing, so this must cost little. */
 const wordsMax = 32;
+const patternMatchesMax = 1_024;
 const channelBytesMax = 512;
 /** The script, and the number of its keys. */
 const leadingCount = 2;
@@ -16,13 +17,16 @@ const callers: ReadonlySet<string> = new Set(["eval", "evalsha", "fcall"]);
 
 /** Only channels that somebody hears, each once. */
 export function scriptReceivers(
-  subscriptions: Pick<Subscriptions, "isAnybodyListening" | "allReceivers">,
+  subscriptions: Pick<Subscriptions, "allNameCount" | "allReceivers">,
   commands: readonly RedisCommand[],
 ): RedisReceivers[] {
   const counts = new Map<string, RedisReceivers>();
+  const patternCount = subscriptions.allNameCount("patterns");
   for (const isSharded of [false, true]) {
-    const calls = subscriptions.isAnybodyListening(isSharded) ? commands : [];
-    for (const channel of calls.flatMap(wordsOf)) {
+    const patterns = isSharded ? 0 : patternCount;
+    const names = patterns + subscriptions.allNameCount(isSharded ? "shardChannels" : "channels");
+    const wordCount = Math.min(wordsMax, Math.floor(patternMatchesMax / patterns));
+    for (const channel of names === 0 ? [] : commands.flatMap((each) => wordsOf(each, wordCount))) {
       const count = subscriptions.allReceivers({ channel, isSharded });
       if (count > 0) {
         counts.set(channelKey({ channel, isSharded }), { channel, isSharded, count });
@@ -32,7 +36,7 @@ export function scriptReceivers(
   return [...counts.values()];
 }
 
-function wordsOf({ name, args }: RedisCommand): readonly Uint8Array[] {
-  const words = callers.has(name) ? args.slice(leadingCount, leadingCount + wordsMax) : [];
+function wordsOf({ name, args }: RedisCommand, count: number): readonly Uint8Array[] {
+  const words = callers.has(name) ? args.slice(leadingCount, leadingCount + count) : [];
   return words.filter(({ length }) => length <= channelBytesMax);
 }

@@ -109,16 +109,14 @@ export class Subscriptions {
     return this.#audiences[kind].size;
   }
 
+  /** The sum of that for all members. */
+  allNameCount(kind: SubscriptionKind): number {
+    return this.nameCount(kind) + this.remote.nameCount(kind);
+  }
+
   /** Of subscribers on this member. */
   count(kind: SubscriptionKind, name: Uint8Array): number {
     return this.#audiences[kind].get(latin1(name))?.sessions.size ?? 0;
-  }
-
-  /** On any member. */
-  isAnybodyListening(isSharded: boolean): boolean {
-    const has = (kind: SubscriptionKind): boolean =>
-      this.#audiences[kind].size > 0 || this.remote.has(kind);
-    return isSharded ? has("shardChannels") : has("channels") || has("patterns");
   }
 
   /** How many clients of all members a message would reach now. */
