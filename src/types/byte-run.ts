@@ -35,8 +35,17 @@ export class ByteRun {
     return this.bytes.subarray(this.startOf(index), this.ends[index]);
   }
 
-  show(index: number, take: TakePart): void {
-    take(this.bytes, this.startOf(index), this.ends[index] as number);
+  /** Returns its length. */
+  show(index: number, take: TakePart): number {
+    const [start, end] = [this.startOf(index), this.ends[index] as number];
+    take(this.bytes, start, end);
+    return end - start;
+  }
+
+  /** Keeps the first `count`. Views of the others become void. */
+  truncate(count: number): void {
+    this.#end = this.startOf(count);
+    this.ends.length = count;
   }
 
   /** As `compareBytes`, of two of its strings. */

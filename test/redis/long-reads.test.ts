@@ -6,7 +6,7 @@ import type { QuorateNode } from "../../src/node/index.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import type { MemberData } from "../../src/redis/index.ts";
 import { ReplyWriter } from "../../src/redis/protocol/reply-writer.ts";
-import { ErrorReply, type Reply } from "../../src/redis/reply.ts";
+import { ErrorReply, type PairsReply, type Reply } from "../../src/redis/reply.ts";
 import { plain } from "./command-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
@@ -334,4 +334,26 @@ it("refuses a reply beyond the bound of one command", async () => {
   await redis.run(leader, `SET large ${"x".repeat(500_000)}`);
   const line = `MGET${" large".repeat(9_000)}`;
   expect(await redis.on(leader, (data) => ask(data, line, 1_000))).toBe(tooLarge);
+});
+
+it("keeps an element once that it draws again and again, and refuses too many bytes", async () => {
+  const redis = await RedisCluster.start(1, { memoryBudgetBytes: 1 << 28 });
+  const { leader } = redis.cluster;
+  await redis.run(leader, `HSET hash field ${"x".repeat(500_000)}`);
+  const draw = (count: number): Promise<Reply> =>
+    redis.on(leader, (data) => ask(data, `HRANDFIELD hash -${count} WITHVALUES`, 100));
+  expect(new Set(((await draw(200)) as PairsReply).items).size).toBe(2);
+  expect(await draw(10_000)).toBe(tooLarge);
+});
+
+it.each([
+  ["SINTERCARD 2 set even", 2],
+  [`GEOHASH geo ${each((at) => `p${at}`)}`, 1],
+])("counts each key of a read once (%#)", async (line, hits) => {
+  const redis = await filled();
+  const lookups = await redis.on(redis.cluster.leader, async (data) => {
+    await ask(data, line, 100);
+    return data.lookups;
+  });
+  expect(lookups).toEqual({ hits, misses: 0 });
 });

@@ -27,8 +27,8 @@ import { FoundMembers } from "./found-members.ts";
 import { forEachInSteps, type LongRead, type Moment, visitUntil } from "./long-reads.ts";
 import { orderOf } from "./ordering.ts";
 
-/** The score of a member after a look into another source; undefined if it is not wanted. */
-type Rescore = (score: number, other: Source, otherScore: number | undefined) => number | undefined;
+/** Members that all others have are wanted, with such scores; or those that none of them has. */
+type Rule = Aggregate | "difference";
 
 /** Members that are looked up in one step. */
 const lookedUpMax = 1_024;
@@ -54,15 +54,12 @@ export function combinedInSteps(
       },
     };
   }
-  const rescore: Rescore =
-    algebra === "difference"
-      ? (score, _other, otherScore) => (otherScore === undefined ? score : undefined)
-      : sharedScore(aggregate);
+  const rule = algebra === "difference" ? algebra : aggregate;
   return {
     elementCount: ordered[0].size,
     *steps(moment) {
       const [names, scores]: [ByteRun, number[]] = [new ByteRun(), []];
-      yield* filter(moment, ordered, rescore, (bytes, start, end, score) => {
+      yield* filter(moment, ordered, rule, (bytes, start, end, score) => {
         names.add(bytes, start, end);
         scores.push(score);
       });
@@ -92,10 +89,9 @@ export function countInSteps(
     elementCount: smallest.size,
     *steps(moment) {
       let count = 0;
-      const rescore = sharedScore(Math.min);
       yield* limit === 0
-        ? filter(moment, ordered, rescore, () => count++)
-        : filterByLookups(moment, ordered, rescore, () => ++count === limit);
+        ? filter(moment, ordered, Math.min, () => count++)
+        : filterByLookups(moment, ordered, Math.min, () => ++count === limit);
       return count;
     },
   });
@@ -113,21 +109,11 @@ function reaches(first: Source, others: readonly Source[], limit: number, looked
   return count === limit;
 }
 
-function sharedScore(aggregate: Aggregate): Rescore {
-  return (score, { weight }, otherScore) =>
-    otherScore === undefined ? undefined : aggregate(score, weight * otherScore);
-}
-
 /** Gives `take` the members of the first source that the others let through. */
-function* filter(
-  moment: Moment,
-  sources: Sources,
-  rescore: Rescore,
-  take: TakeMember,
-): ReadSteps<void> {
+function* filter(moment: Moment, sources: Sources, rule: Rule, take: TakeMember): ReadSteps<void> {
   const [first, ...others] = sources;
   if (!isWorthReadingAll(first.size, others)) {
-    yield* filterByLookups(moment, sources, rescore, ({ member, score }) => {
+    yield* filterByLookups(moment, sources, rule, ({ member, score }) => {
       take(member, 0, member.length, score);
       return false;
     });
@@ -138,36 +124,34 @@ function* filter(
   yield* show(moment, first, (bytes, start, end, score) =>
     found.add(bytes, start, end, weighted(first, score), Math.min),
   );
-  // No score is NaN, so that stands for a member that is missing or not wanted.
+  /** How many of the others have each. */
+  const holders = new Uint32Array(scores.length);
   for (const other of others) {
-    const otherScores = new Float64Array(scores.length).fill(Number.NaN);
     yield* show(moment, other, (bytes, start, end, score) => {
       const index = found.indexOf(bytes, start, end);
       if (index >= 0) {
-        otherScores[index] = score;
-      }
-    });
-    yield* forEachInSteps(scores.length, (index) => {
-      const [score, otherScore] = [scores[index] as number, otherScores[index] as number];
-      if (!Number.isNaN(score)) {
-        const known = Number.isNaN(otherScore) ? undefined : otherScore;
-        scores[index] = rescore(score, other, known) ?? Number.NaN;
+        holders[index] = (holders[index] as number) + 1;
+        scores[index] = rescored(rule, scores[index] as number, other, score);
       }
     });
   }
-  yield* forEachInSteps(scores.length, (index) => {
-    const score = scores[index] as number;
-    if (!Number.isNaN(score)) {
-      take(names.bytes, names.startOf(index), names.ends[index] as number, score);
-    }
-  });
+  const wantedHolders = rule === "difference" ? 0 : others.length;
+  yield* forEachInSteps(scores.length, (index) =>
+    holders[index] === wantedHolders
+      ? names.show(index, (bytes, start, end) => take(bytes, start, end, scores[index] as number))
+      : 0,
+  );
+}
+
+function rescored(rule: Rule, score: number, { weight }: Source, otherScore: number): number {
+  return rule === "difference" ? score : rule(score, weight * otherScore);
 }
 
 /** The same without reading the others whole, and only until `take` says true. */
 function* filterByLookups(
   moment: Moment,
   [first, ...others]: Sources,
-  rescore: Rescore,
+  rule: Rule,
   take: (member: ScoredMember) => boolean,
 ): ReadSteps<void> {
   const shown: ScoredMember[] = [];
@@ -178,7 +162,7 @@ function* filterByLookups(
     while (shown.length > 0) {
       let members = shown.splice(0, lookedUpMax);
       for (const other of others) {
-        members = members.length === 0 ? members : yield* lookUp(moment, members, other, rescore);
+        members = members.length === 0 ? members : yield* lookUp(moment, members, other, rule);
       }
       if (members.some(take)) {
         return true;
@@ -192,13 +176,15 @@ function* lookUp(
   moment: Moment,
   members: readonly ScoredMember[],
   other: Source,
-  rescore: Rescore,
+  rule: Rule,
 ): ReadSteps<ScoredMember[]> {
   const names = members.map(({ member }) => member);
   const found = yield* moment.read("own", (context) => scoresOf(context, other.key, names));
-  return members
-    .map(({ member, score }, at) => ({ member, score: rescore(score, other, found[at]) }))
-    .filter((each): each is ScoredMember => each.score !== undefined);
+  return members.flatMap(({ member, score }, at) => {
+    const otherScore = found[at];
+    const isWanted = (otherScore === undefined) === (rule === "difference");
+    return isWanted ? [{ member, score: rescored(rule, score, other, otherScore ?? 0) }] : [];
+  });
 }
 
 /** `after` is as for `visitUntil`. */
@@ -232,10 +218,11 @@ function* replyOf(names: ByteRun, scores: readonly number[], withScores: boolean
   const strings = new BulkStrings(withScores ? "scores" : "array");
   yield* forEachInSteps(order.length, (at) => {
     const index = order[at] as number;
-    names.show(index, strings.add);
+    const length = names.show(index, strings.add);
     if (withScores) {
       strings.addText(formatDouble(scores[index] as number));
     }
+    return length;
   });
   return strings;
 }

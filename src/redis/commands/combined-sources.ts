@@ -47,6 +47,10 @@ export function membersOf(context: CommandContext, key: Uint8Array): Members {
         scored.isVisitable ? scored.visitOf(allScores, 0, all, false, take) : undefined,
     };
   }
+  return membersOfSet(key, set);
+}
+
+export function membersOfSet(key: Uint8Array, set: SetMembers): Members {
   return {
     key,
     size: set.size,

@@ -12,6 +12,7 @@ import type { Command, CommandContext } from "./command.ts";
 const sliceArgumentsMax = 1_024;
 /** Elements in memory that are worked on in one step. */
 const stepElements = 4_096;
+const stepBytes = 2 * 1024 * 1024;
 const copiedBytesMax = 1_024;
 
 /** The data as it was when a command was executed. */
@@ -82,18 +83,23 @@ export function* visitUntil(
   return false;
 }
 
-export function* forEachInSteps(count: number, take: (index: number) => void): Steps<void> {
-  for (let first = 0; first < count; first += stepElements) {
-    forEachOf(first, Math.min(count, first + stepElements), take);
+/** `take` returns how many bytes it has copied, if they may be many. */
+export function* forEachInSteps(count: number, take: Take): Steps<void> {
+  for (let done = 0; done < count; ) {
+    done = takeSome(done, Math.min(count, done + stepElements), take);
     yield;
   }
 }
 
-/** Apart from the generator, in which its loop would be slow. */
-function forEachOf(first: number, end: number, take: (index: number) => void): void {
-  for (let index = first; index < end; index++) {
-    take(index);
+type Take = (index: number) => number | void;
+
+/** Returns where it has ended. Apart from the generator, in which its loop would be slow. */
+function takeSome(first: number, end: number, take: Take): number {
+  let index = first;
+  for (let bytes = 0; index < end && bytes < stepBytes; index++) {
+    bytes += take(index) ?? 0;
   }
+  return index;
 }
 
 /** Gives `keep` what is found in other keys for each index below `count`, in order. */
@@ -101,16 +107,14 @@ export function* lookUpInSteps(
   moment: Moment,
   count: number,
   lookUp: (context: CommandContext, index: number) => Uint8Array | undefined,
-  keep: (value: Uint8Array | undefined) => void,
+  keep: (value: Uint8Array | undefined, index: number) => void,
 ): ReadSteps<void> {
   for (let first = 0; first < count; first += sliceArgumentsMax) {
     const length = Math.min(sliceArgumentsMax, count - first);
     const values = yield* moment.read("other", (context) =>
       Array.from({ length }, (_, at) => lookUp(context, first + at)),
     );
-    values.forEach((value) => moment.work.keep(0, value?.length ?? 0));
-    yield;
-    values.forEach((value) => keep(value));
+    values.forEach((value, at) => keep(value && detached(value), first + at));
   }
 }
 
@@ -138,7 +142,10 @@ export function inSlices(
         let count = 0;
         for (let at = leadingCount; at < args.length; at += sliceCount) {
           const slice = [...leading, ...args.slice(at, at + sliceCount)];
-          const reply = yield* moment.run(name, slice);
+          // The key in front counts as used once.
+          const reply = yield* leadingCount === 0 || at === leadingCount
+            ? moment.run(name, slice)
+            : moment.read("own", (pinned) => execute(pinned, slice));
           if (typeof reply === "number") {
             count += reply;
           } else {
@@ -152,6 +159,6 @@ export function inSlices(
 }
 
 /** A short value would keep the whole block in memory of which it is a view. */
-export function detached(item: Reply): Reply {
+function detached<Item extends Reply>(item: Item): Item | Uint8Array {
   return item instanceof Uint8Array && item.length <= copiedBytesMax ? copyBytes(item) : item;
 }

@@ -1,9 +1,11 @@
 // SRANDMEMBER, HRANDFIELD and ZRANDMEMBER of very many elements, in steps (long-reads.ts). All
 // elements are read in order, and the chosen ones kept.
 
-import { ByteRun, type TakePart, type Visit } from "../../types/index.ts";
+import { copyBytes, type Steps } from "../../base/index.ts";
+import type { TakePart, Visit } from "../../types/index.ts";
 import { BulkStrings, type Shape } from "../bulk-strings.ts";
-import type { Reply } from "../reply.ts";
+import { DoubleReply, PairsReply, type Reply } from "../reply.ts";
+import { formatDouble } from "./arguments.ts";
 import type { CommandContext } from "./command.ts";
 import { forEachInSteps } from "./long-reads.ts";
 import { randomRanks } from "./random-ranks.ts";
@@ -14,8 +16,14 @@ const readsPerLookup = 64;
 export interface Sample {
   /** To be asked once for each element. */
   readonly wantsNext: () => boolean;
-  /** For an element that is wanted, and then for its value or score if the reply has pairs. */
+  /** For an element that is wanted, and then for its value if the reply has pairs. */
   readonly add: TakePart;
+  readonly addScore: (score: number) => void;
+}
+
+interface Drawing extends Sample {
+  /** Once all elements were shown. */
+  reply(): Steps<Reply>;
 }
 
 /**
@@ -35,62 +43,70 @@ export function sampleLong(
   if (!isLong || size === 0 || chosenCount * readsPerLookup < size) {
     return undefined;
   }
-  const strings = new BulkStrings(shape);
-  const { sample, end } =
+  const drawing =
     count < 0
-      ? withRepetition(context, size, count, strings)
-      : { sample: distinct(context, size, chosenCount, strings.add), end: () => [] };
-  const visit = show(sample);
+      ? withRepetition(context, size, count, shape)
+      : distinct(context, size, chosenCount, shape);
+  const visit = show(drawing);
   return deferring.defer({
     elementCount: Math.max(size, chosenCount),
     *steps({ pinned }) {
       yield* visit?.inSteps(pinned) ?? [];
-      yield* end();
-      return strings;
+      return yield* drawing.reply();
     },
   });
 }
 
 /** Selection sampling: every choice of `count` elements is as likely as the others. */
-function distinct({ random }: CommandContext, size: number, count: number, add: TakePart): Sample {
+function distinct({ random }: CommandContext, size: number, count: number, shape: Shape): Drawing {
+  const strings = new BulkStrings(shape);
   let [leftCount, wantedCount] = [size, count];
-  const wantsNext = (): boolean => {
-    const isWanted = random() * leftCount-- < wantedCount;
-    wantedCount -= Number(isWanted);
-    return isWanted;
+  return {
+    wantsNext() {
+      const isWanted = random() * leftCount-- < wantedCount;
+      wantedCount -= Number(isWanted);
+      return isWanted;
+    },
+    add: strings.add,
+    addScore: (score) => strings.addText(formatDouble(score)),
+    *reply() {
+      yield;
+      return strings;
+    },
   };
-  return { wantsNext, add };
 }
 
+/** An element is in memory once, however often it is drawn. */
 function withRepetition(
   context: CommandContext,
   size: number,
   count: number,
-  strings: BulkStrings,
-) {
-  const { add, shape } = strings;
+  shape: Shape,
+): Drawing {
   const ranks = randomRanks(size, count, context);
-  const kept = new ByteRun();
+  const kept: (Uint8Array | DoubleReply)[] = [];
   /** For each rank that is drawn, where its element stands in `kept`; until then -1. */
   const places = new Int32Array(size);
   ranks.forEach((rank) => (places[rank] = -1));
   let rank = 0;
-  const wantsNext = (): boolean => {
-    const isWanted = places[rank] === -1;
-    places[rank++] = kept.count;
-    return isWanted;
+  return {
+    wantsNext() {
+      const isWanted = places[rank] === -1;
+      places[rank++] = kept.length;
+      return isWanted;
+    },
+    add: (bytes, start, end) => kept.push(copyBytes(bytes.subarray(start, end))),
+    addScore: (score) => kept.push(new DoubleReply(score)),
+    *reply() {
+      const items: Reply[] = [];
+      const width = shape === "array" ? 1 : 2;
+      yield* forEachInSteps(width * ranks.length, (at) => {
+        const place = places[ranks[Math.floor(at / width)] as number] as number;
+        const item = kept[place + (at % width)] as (typeof kept)[number];
+        context.work.read(0, item instanceof Uint8Array ? item.length : 0);
+        items.push(item);
+      });
+      return shape === "array" ? items : new PairsReply(items);
+    },
   };
-  const addCounted: TakePart = (bytes, start, end) => {
-    context.work.keep(0, end - start);
-    add(bytes, start, end);
-  };
-  const end = () =>
-    forEachInSteps(ranks.length, (at) => {
-      const place = places[ranks[at] as number] as number;
-      kept.show(place, addCounted);
-      if (shape !== "array") {
-        kept.show(place + 1, addCounted);
-      }
-    });
-  return { sample: { wantsNext, add: kept.add }, end };
 }

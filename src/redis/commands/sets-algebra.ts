@@ -13,7 +13,7 @@ import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, type Reply, SetReply } from "../reply.ts";
 import { latin1, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import { countInSteps } from "./combined-long.ts";
-import { membersOf, withWeights } from "./combined-sources.ts";
+import { membersOfSet, withWeights } from "./combined-sources.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { filledBy, type Moment } from "./long-reads.ts";
 import { numberedKeysAt, parseNumberedKeys } from "./numbered-keys.ts";
@@ -118,7 +118,11 @@ function sintercard(context: CommandContext, args: Args): Reply {
   const sets = setsOf(context, keys);
   const long =
     context.deferring !== undefined && sets.every((set) => set.isVisitable)
-      ? countInSteps(context, withWeights(keys.map((key) => membersOf(context, key))), limit)
+      ? countInSteps(
+          context,
+          withWeights(sets.map((set, at) => membersOfSet(keys[at] as Uint8Array, set))),
+          limit,
+        )
       : undefined;
   return long === undefined ? intersection(sets, limit === 0 ? undefined : limit).length : long;
 }

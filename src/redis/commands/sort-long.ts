@@ -3,6 +3,7 @@
 import type { ReadSteps } from "../../mvcc/contract.ts";
 import {
   allScores,
+  ByteRun,
   ListElements,
   SetMembers,
   type TakePart,
@@ -11,7 +12,7 @@ import {
 import { BulkStrings } from "../bulk-strings.ts";
 import type { Reply } from "../reply.ts";
 import type { CommandContext } from "./command.ts";
-import { detached, forEachInSteps, lookUpInSteps, type Moment } from "./long-reads.ts";
+import { forEachInSteps, lookUpInSteps, type Moment, visitUntil } from "./long-reads.ts";
 import { type KeyPattern, listPart, lookUp, type SortOptions } from "./sort-options.ts";
 import { SortRows } from "./sort-rows.ts";
 import { scoredMembers } from "./sorted-sets-access.ts";
@@ -30,8 +31,7 @@ export function sortLong(
   if (deferring === undefined || !isSortable || !database.collection(key, type).isVisitable) {
     return undefined;
   }
-  const rows = new SortRows(options);
-  const { elements } = rows;
+  const elements = new ByteRun();
   const visit = visitOf(context, key, type, options, (bytes, start, end) => {
     work.keep(0, end - start);
     elements.add(bytes, start, end);
@@ -43,15 +43,16 @@ export function sortLong(
   return deferring.defer({
     elementCount,
     *steps(moment) {
-      yield* visit.inSteps(moment.pinned);
       if (options.isSorted) {
-        yield* weigh(moment, rows, options.by);
-        return yield* replyOf(moment, rows, yield* rows.order(), options.get);
+        const rows = new SortRows(options);
+        yield* visitUntil(moment, visit, () => weigh(moment, elements, rows, options.by));
+        return yield* replyOf(moment, rows.elements, yield* rows.order(), options.get);
       }
+      yield* visit.inSteps(moment.pinned);
       const stored = new Uint32Array(elements.count).map((_, index) => index);
       const part = type === "set" ? stored.subarray(options.offset) : stored;
       const order = type === "list" && options.isDescending ? part.reverse() : part;
-      return yield* replyOf(moment, rows, order, options.get);
+      return yield* replyOf(moment, elements, order, options.get);
     },
   });
 }
@@ -77,23 +78,33 @@ function visitOf(
   return list.visitOf(start, Math.max(0, end - start), take);
 }
 
-function* weigh(moment: Moment, rows: SortRows, by: KeyPattern | undefined): ReadSteps<void> {
-  const { elements } = rows;
+/** Moves the elements that a step has shown into `rows`. */
+function* weigh(
+  moment: Moment,
+  shown: ByteRun,
+  rows: SortRows,
+  by: KeyPattern | undefined,
+): ReadSteps<false> {
   if (by === undefined) {
-    yield* forEachInSteps(elements.count, (index) => rows.addWeight(elements.at(index)));
-    return;
+    yield* forEachInSteps(shown.count, (index) => {
+      const element = shown.at(index);
+      rows.add(element, element);
+    });
+  } else {
+    yield* lookUpInSteps(
+      moment,
+      shown.count,
+      (context, index) => lookUp(context, by, shown.at(index)),
+      (weight, index) => rows.add(shown.at(index), weight),
+    );
   }
-  yield* lookUpInSteps(
-    moment,
-    elements.count,
-    (context, index) => lookUp(context, by, elements.at(index)),
-    (weight) => rows.addWeight(weight),
-  );
+  shown.truncate(0);
+  return false;
 }
 
 function* replyOf(
   moment: Moment,
-  { elements }: SortRows,
+  elements: ByteRun,
   order: Uint32Array,
   patterns: readonly KeyPattern[],
 ): ReadSteps<Reply> {
@@ -111,7 +122,7 @@ function* replyOf(
       const element = elements.at(order[Math.floor(at / length)] as number);
       return lookUp(context, patterns[at % length] as KeyPattern, element);
     },
-    (value) => values.push(detached(value ?? null)),
+    (value) => values.push(value ?? null),
   );
   return values;
 }

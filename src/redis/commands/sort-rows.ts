@@ -1,6 +1,6 @@
 // The elements of a SORT with their weights, and the order that these give them.
 
-import { emptyBytes, type Steps } from "../../base/index.ts";
+import { compareBytes, emptyBytes, finish, type Steps } from "../../base/index.ts";
 import { ByteRun } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
 import { floatOf } from "./arguments.ts";
@@ -9,38 +9,78 @@ import type { SortOptions } from "./sort-options.ts";
 
 const notNumbers = "ERR One or more scores can't be converted into double";
 const space = 0x20;
+/** Where no more rows are wanted, the others are dropped on the way. */
+const prunedMax = 2_048;
+/** That begins with so many more than are wanted. */
+const spareRows = 1_000;
 
 export class SortRows {
-  readonly elements: ByteRun = new ByteRun();
+  elements: ByteRun = new ByteRun();
   readonly #options: SortOptions;
-  readonly #texts: ByteRun;
-  /** For texts 1, or 0 where there is none: such elements come first. */
-  readonly #numbers: number[] = [];
+  readonly #wantedCount: number;
+  /** The weights, for numbers. */
+  #numbers: number[] = [];
+  /** And for texts in other keys; what has none comes first. */
+  #texts: (Uint8Array | undefined)[] = [];
+  /** The last of the wanted rows so far, once they stand in front and in order. */
+  #bound: number | undefined;
 
   constructor(options: SortOptions) {
     this.#options = options;
-    this.#texts = options.isText && options.by !== undefined ? new ByteRun() : this.elements;
+    this.#wantedCount = Math.max(1, options.offset + options.limit);
   }
 
-  /** Of the first element that has none yet. Throws ErrorReply. */
-  addWeight(weight: Uint8Array | undefined): void {
-    this.#numbers.push(this.#options.isText ? Number(weight !== undefined) : numberOf(weight));
-    if (this.#texts !== this.elements) {
-      this.#texts.add(weight ?? emptyBytes, 0, weight?.length ?? 0);
+  /** The element is copied, and `weight` kept. Throws ErrorReply. */
+  add(element: Uint8Array, weight: Uint8Array | undefined): void {
+    const { isText, by } = this.#options;
+    const row = this.elements.count;
+    if (!isText) {
+      this.#numbers[row] = numberOf(weight);
+    } else if (by !== undefined) {
+      this.#texts[row] = weight;
+    }
+    this.elements.add(element, 0, element.length);
+    if (this.#bound !== undefined && this.#compare(row, this.#bound) >= 0) {
+      this.elements.truncate(row);
+    } else if (this.#wantedCount <= prunedMax && row >= 2 * this.#wantedCount + spareRows) {
+      this.#prune();
     }
   }
 
   /** The indexes of the elements that LIMIT wants. */
   *order(): Steps<Uint32Array> {
-    const { isDescending, offset, limit } = this.#options;
-    const [numbers, texts, sign] = [this.#numbers, this.#texts, isDescending ? -1 : 1];
-    const compare = (first: number, second: number): number => {
-      const a = numbers[first] as number;
-      const b = numbers[second] as number;
-      return sign * (a === b ? texts.compare(first, second) : a < b ? -1 : 1);
-    };
-    return (yield* orderOf(numbers.length, compare, offset + limit)).subarray(offset);
+    const { offset, limit } = this.#options;
+    return (yield* orderOf(this.elements.count, this.#compare, offset + limit)).subarray(offset);
   }
+
+  #prune(): void {
+    const [elements, numbers, texts] = [this.elements, this.#numbers, this.#texts];
+    const kept = [...finish(orderOf(elements.count, this.#compare, this.#wantedCount))];
+    this.elements = new ByteRun();
+    kept.forEach((row) => elements.show(row, this.elements.add));
+    this.#numbers = kept.map((row) => numbers[row] ?? 0);
+    this.#texts = kept.map((row) => texts[row]);
+    this.#bound = kept.length - 1;
+  }
+
+  readonly #compare = (first: number, second: number): number => {
+    const { isText, by, isDescending } = this.#options;
+    let order: number;
+    if (isText && by !== undefined) {
+      order = compareTexts(this.#texts[first], this.#texts[second]);
+    } else {
+      const a = isText ? 0 : (this.#numbers[first] as number);
+      const b = isText ? 0 : (this.#numbers[second] as number);
+      order = a === b ? this.elements.compare(first, second) : a < b ? -1 : 1;
+    }
+    return isDescending ? -order : order;
+  };
+}
+
+function compareTexts(a: Uint8Array | undefined, b: Uint8Array | undefined): number {
+  return a === undefined || b === undefined
+    ? Number(a !== undefined) - Number(b !== undefined)
+    : compareBytes(a, b);
 }
 
 /** As C reads it: nothing is 0, and blanks may stand in front. */

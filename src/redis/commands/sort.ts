@@ -79,10 +79,9 @@ function forEachElement(
 function sorted(context: CommandContext, key: Uint8Array, options: SortOptions): Uint8Array[] {
   const { by } = options;
   const rows = new SortRows(options);
-  forEachElement(context, key, by === undefined, (element) => {
-    rows.elements.add(element, 0, element.length);
-    rows.addWeight(by === undefined ? element : lookUp(context, by, element));
-  });
+  forEachElement(context, key, by === undefined, (element) =>
+    rows.add(element, by === undefined ? element : lookUp(context, by, element)),
+  );
   return Array.from(finish(rows.order()), (index) => rows.elements.at(index));
 }
 

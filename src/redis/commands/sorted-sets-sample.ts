@@ -8,7 +8,7 @@ import {
   type Visit,
 } from "../../types/index.ts";
 import { DoubleReply, ErrorReply, nullArray, type Reply } from "../reply.ts";
-import { doubleBytes, mustBePositive, optionOf, parseCount, syntaxError } from "./arguments.ts";
+import { mustBePositive, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { numberedKeysAt, parseNumberedKeys, parsePopCount } from "./numbered-keys.ts";
 import { type Sample, sampleLong } from "./random-long.ts";
@@ -85,7 +85,7 @@ export function zmpop(context: CommandContext, args: Args): Reply {
 /** From the last to the first, as Redis answers when all are asked for. */
 function showMembers(
   members: ScoredMembers,
-  { wantsNext, add }: Sample,
+  { wantsNext, add, addScore }: Sample,
   withScores: boolean,
 ): Visit | undefined {
   const take: TakeMember = (bytes, start, end, score) => {
@@ -94,8 +94,7 @@ function showMembers(
     }
     add(bytes, start, end);
     if (withScores) {
-      const text = doubleBytes(score);
-      add(text, 0, text.length);
+      addScore(score);
     }
   };
   const all = Number.MAX_SAFE_INTEGER;
