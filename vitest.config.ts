@@ -1,4 +1,5 @@
-import { defineConfig } from "vitest/config";
+import { dirname, join, relative, resolve, sep } from "node:path";
+import { defineConfig, type Plugin } from "vitest/config";
 
 /**
  * What takes long: processes beside etcd's own tools, terminals, packages, power cuts, fuzzing,
@@ -41,7 +42,32 @@ function group(name: string, order: number, workers: number, include: string[], 
   };
 }
 
+const sources = join(import.meta.dirname, "src");
+const built = join(import.meta.dirname, "dist");
+
+/**
+ * Gives tests the compiled form of the sources that they import. Node.js loads it by itself and
+ * runs it faster than what Vitest makes of modules, and it is what users get.
+ */
+const compiledModules: Plugin = {
+  name: "compiled-modules",
+  enforce: "pre",
+  resolveId(id, importer) {
+    if (importer === undefined || !id.startsWith(".")) {
+      return null;
+    }
+    const path = resolve(dirname(importer), id);
+    return path.startsWith(sources + sep)
+      ? join(built, relative(sources, path).replace(/\.ts$/, ".js"))
+      : null;
+  },
+};
+
+/** The scripts `test` and `test:*` build first. `npx vitest` does not, so it runs the sources. */
+const isBuilt = process.env["npm_lifecycle_event"]?.startsWith("test") === true;
+
 export default defineConfig({
+  plugins: isBuilt ? [compiledModules] : [],
   test: {
     testTimeout: 30_000,
     hookTimeout: 60_000,
@@ -49,6 +75,7 @@ export default defineConfig({
     expect: { poll: { timeout: 20_000 } },
     // A worker keeps the modules that it has loaded; files share no state but what modules hold.
     isolate: false,
+    server: { deps: { external: [/\/dist\//] } },
     // Programs that tests start on a terminal would inherit the wish of whoever runs the tests.
     env: { NO_COLOR: "" },
     setupFiles: ["test/support/fast-check-seed.ts"],

@@ -16,7 +16,7 @@ import { readArguments } from "../support/read-arguments.ts";
 import { chooseOptions, faultKinds } from "./options.ts";
 import type { FaultKind, SimOptions } from "./options.ts";
 import type { Played } from "./player.ts";
-import { playAll, playAlone } from "./players.ts";
+import { playAll } from "./players.ts";
 import { ProgressBar } from "./progress.ts";
 import { playAgain } from "./repeat.ts";
 import { playLife } from "./run.ts";
@@ -129,25 +129,31 @@ async function replayCorpus(): Promise<number> {
   if (corpus.length === 0) {
     throw new Error("there are no regressions to play");
   }
-  for (const { name, options } of corpus) {
-    const { failure } = await playAlone(options);
-    if (failure !== undefined) {
-      failed++;
-      say(`regression ${name} FAILED: ${failure}`);
-    }
-  }
+  await playAll({
+    jobs: readArguments(chosenJobs),
+    orders: corpus.map(({ options }) => ({ seed: options.seed, wanted: options })),
+    onPlayed: ({ report: { options, failure } }) => {
+      if (failure !== undefined) {
+        failed++;
+        const name = corpus.find((life) => life.options.seed === options.seed)?.name;
+        say(`regression ${name} FAILED: ${failure}`);
+      }
+      return true;
+    },
+  });
   say(`${corpus.length} lives that failed once, ${failed} failed`);
   return failed;
 }
 
 /** Plays lives in processes of their own, as they may never end; here when they are traced. */
 async function play(
-  seeds: Iterable<number>,
+  seeds: readonly number[],
   wanted: Partial<SimOptions>,
   onPlayed: (played: Played) => boolean,
 ): Promise<void> {
   if (!values.trace) {
-    await playAll({ jobs: readArguments(chosenJobs), seeds, wanted, onPlayed });
+    const orders = seeds.map((seed) => ({ seed, wanted }));
+    await playAll({ jobs: readArguments(chosenJobs), orders, onPlayed });
     return;
   }
   for (const seed of seeds) {

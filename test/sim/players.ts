@@ -13,11 +13,14 @@ import type { Report } from "./run.ts";
 /** A life takes some hundred milliseconds; after this it hangs, however busy the machine is. */
 const lifeSecondsMax = 240;
 
+/** Most of what a life allocates is garbage soon, and costs nothing if it dies young. */
+const youngGeneration = ["--min-semi-space-size=64", "--max-semi-space-size=64"];
+
 /**
  * V8's helper threads take CPU from the life beside this one, and half as much again as the same
  * work takes in place.
  */
-const usualThreads = { execArgv: [...process.execArgv, "--single-threaded"] };
+const usualThreads = { execArgv: [...process.execArgv, ...youngGeneration, "--single-threaded"] };
 
 /** V8's helpers, and a pool of another size than Node's own. */
 const otherThreads = { env: { ...process.env, UV_THREADPOOL_SIZE: "13" } };
@@ -28,8 +31,7 @@ const playerPath = join(dirname(here), here.endsWith(".ts") ? "player.ts" : "pla
 export interface PlayersConfig {
   readonly jobs: number;
   /** Played in this order. */
-  readonly seeds: Iterable<number>;
-  readonly wanted: Partial<SimOptions>;
+  readonly orders: readonly PlayOrder[];
   /** In processes with other threads beside the event loop, which must not change a life. */
   readonly withOtherThreads?: boolean;
   /** Hears of every life that was played, in any order; false ends the run. */
@@ -42,8 +44,7 @@ export async function playAlone(options: SimOptions): Promise<Report> {
   let report = lost({ seed, wanted: options }, "it was not played");
   await playAll({
     jobs: 1,
-    seeds: [seed],
-    wanted: options,
+    orders: [{ seed, wanted: options }],
     onPlayed: (played) => {
       ({ report } = played);
       return false;
@@ -52,19 +53,19 @@ export async function playAlone(options: SimOptions): Promise<Report> {
   return report;
 }
 
-/** Resolves when all seeds were played, or `onPlayed` has had enough. */
+/** Resolves when all lives were played, or `onPlayed` has had enough. */
 export async function playAll(config: PlayersConfig): Promise<void> {
-  const seeds = config.seeds[Symbol.iterator]();
+  const orders = config.orders.values();
   const threads = config.withOtherThreads === true ? otherThreads : usualThreads;
   let isOver = false;
   const player = async (): Promise<void> => {
     let child: ChildProcess | undefined;
     while (!isOver) {
-      const next = seeds.next();
+      const next = orders.next();
       if (next.done === true) {
         break;
       }
-      const order = { seed: next.value, wanted: config.wanted };
+      const order = next.value;
       child ??= fork(playerPath, { serialization: "advanced", ...threads });
       const played = await playIn(child, order);
       if (typeof played === "string") {

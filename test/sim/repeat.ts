@@ -17,8 +17,7 @@ export async function playAgain(
   let played = 0;
   await playAll({
     jobs: 2,
-    seeds: seeds.toReversed(),
-    wanted,
+    orders: seeds.toReversed().map((seed) => ({ seed, wanted })),
     withOtherThreads: true,
     onPlayed: ({ report: { options, hash, failure } }) => {
       played++;
