@@ -1,10 +1,11 @@
-// A reply of very many strings, written as they are sent while a collection is read. An object for
-// each of them would cost several times as much.
+// A reply of very many strings, and of the arrays and numbers among them, written as they are sent
+// while a collection is read. An object for each of them would cost several times as much.
 
 import { concatBytes, emptyBytes, putPart, utf8 } from "../base/index.ts";
-import { latin1 } from "./commands/arguments.ts";
+import { formatDouble, latin1 } from "./commands/arguments.ts";
+import { DoubleReply, NullArray, type Reply } from "./reply.ts";
 
-type Item = Uint8Array | readonly Item[];
+type Item = Uint8Array | number | null | readonly Item[];
 
 /** How version 3 of the protocol tells them apart; in version 2 all are arrays. */
 export type Shape = "array" | "set" | "map" | "pairs" | "scores";
@@ -17,7 +18,9 @@ const chunkBytes = 64 * 1024;
 const overheadBytes = 20;
 
 const [dollar, star, comma, zero, carriageReturn, lineFeed] = [0x24, 0x2a, 0x2c, 0x30, 0x0d, 0x0a];
+const [colon, minus] = [0x3a, 0x2d];
 const pairHead = utf8("*2\r\n");
+const newNull = utf8("_\r\n");
 
 export class BulkStrings {
   readonly kind = "bulkStrings";
@@ -27,26 +30,43 @@ export class BulkStrings {
   readonly #full: Uint8Array[] = [];
   #chunk: Uint8Array = emptyBytes;
   #at = 0;
+  /** By the index of a chunk: where doubles and nulls begin, which differ in version 3. */
+  readonly #differences: (number[] | undefined)[] = [];
 
   constructor(shape: Shape) {
     this.shape = shape;
   }
 
-  /** As they are sent, one after the other. */
+  /** As they are sent in version 2, one after the other. */
   get chunks(): readonly Uint8Array[] {
     return [...this.#full, this.#chunk.subarray(0, this.#at)];
   }
 
-  /** The strings and arrays one by one. */
+  /** The same in version 3. */
+  get newChunks(): readonly Uint8Array[] {
+    return this.chunks.map((chunk, index) => {
+      const differences = this.#differences[index];
+      return differences === undefined ? chunk : inNewForm(chunk, differences);
+    });
+  }
+
+  /** One by one, doubles as strings. */
   get items(): readonly Item[] {
     const bytes = concatBytes(this.chunks);
     let at = 0;
     const next = (): Item => {
-      const isArray = bytes[at] === star;
+      const marker = bytes[at];
       const lineEnd = bytes.indexOf(carriageReturn, at);
       const length = Number(latin1(bytes.subarray(at + 1, lineEnd)));
-      at = lineEnd + 2 + (isArray ? 0 : length + 2);
-      return isArray ? Array.from({ length }, next) : bytes.subarray(lineEnd + 2, at - 2);
+      at = lineEnd + 2;
+      if (marker === colon || length < 0) {
+        return marker === colon ? length : null;
+      }
+      if (marker === star) {
+        return Array.from({ length }, next);
+      }
+      at += length + 2;
+      return bytes.subarray(lineEnd + 2, at - 2);
     };
     return Array.from({ length: this.count }, next);
   }
@@ -96,15 +116,49 @@ export class BulkStrings {
 
   /** Characters up to U+007F. */
   addText(text: string): void {
-    const at = this.#begin(dollar, text.length, text.length);
+    this.#end(this.#putText(this.#begin(dollar, text.length, text.length), text));
+  }
+
+  /** A string, number or null, or an array of these. The shape is `"array"`. */
+  addReply(reply: Reply): void {
+    if (reply instanceof Uint8Array) {
+      this.add(reply, 0, reply.length);
+    } else if (typeof reply === "number") {
+      this.#addLine(`:${reply}`);
+    } else if (reply instanceof DoubleReply) {
+      const text = formatDouble(reply.value);
+      this.#noteDifference(text.length);
+      this.addText(text);
+    } else if (reply === null || reply instanceof NullArray) {
+      this.#noteDifference(3);
+      this.#addLine(reply === null ? "$-1" : "*-1");
+    } else {
+      const items = reply as readonly Reply[];
+      this.beginArray(items.length);
+      items.forEach((item) => this.addReply(item));
+    }
+  }
+
+  /** For what comes next, which has so many bytes. */
+  #noteDifference(sizeBytes: number): void {
+    this.#makeRoom(sizeBytes);
+    (this.#differences[this.#full.length] ??= []).push(this.#at);
+  }
+
+  #addLine(text: string): void {
+    this.#makeRoom(text.length);
+    this.#end(this.#putText(this.#at, text));
+  }
+
+  /** Returns where it ends. */
+  #putText(at: number, text: string): number {
     for (let i = 0; i < text.length; i++) {
       this.#chunk[at + i] = text.charCodeAt(i);
     }
-    this.#end(at + text.length);
+    return at + text.length;
   }
 
-  /** Writes the length; returns where so many bytes go. */
-  #begin(marker: number, length: number, sizeBytes: number): number {
+  #makeRoom(sizeBytes: number): void {
     if (this.#at + sizeBytes + overheadBytes > this.#chunk.length) {
       if (this.#at > 0) {
         this.#full.push(this.#chunk.subarray(0, this.#at));
@@ -112,6 +166,11 @@ export class BulkStrings {
       this.#chunk = new Uint8Array(Math.max(chunkBytes, sizeBytes + overheadBytes));
       this.#at = 0;
     }
+  }
+
+  /** Writes the length; returns where so many bytes go. */
+  #begin(marker: number, length: number, sizeBytes: number): number {
+    this.#makeRoom(sizeBytes);
     const chunk = this.#chunk;
     let digits = 1;
     for (let bound = 10; bound <= length; bound *= 10) {
@@ -134,4 +193,23 @@ export class BulkStrings {
     this.#at = at + 2;
     this.count++;
   }
+}
+
+/** A chunk in version 3, where the first line of each double and null at `starts` is another. */
+function inNewForm(chunk: Uint8Array, starts: readonly number[]): Uint8Array {
+  const changed = new Uint8Array(chunk.length);
+  let [at, to] = [0, 0];
+  for (const start of starts) {
+    putPart(changed, to, chunk, at, start - at);
+    to += start - at;
+    if (chunk[start + 1] === minus) {
+      changed.set(newNull, to);
+      to += newNull.length;
+    } else {
+      changed[to++] = comma;
+    }
+    at = chunk.indexOf(lineFeed, start) + 1;
+  }
+  putPart(changed, to, chunk, at, chunk.length - at);
+  return changed.subarray(0, to + chunk.length - at);
 }

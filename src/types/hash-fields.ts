@@ -157,8 +157,19 @@ export class HashFields {
     return this.#collection.isVisitable && this.#storedCount > orderedMax;
   }
 
-  /** To show the same fields and values, of which either may be unwanted. */
-  visitOf(takeField?: TakePart, takeValue?: TakePart): Visit {
+  /** Of the fields that have not expired; 0 if none has a deadline. */
+  get firstDeadlineMs(): number {
+    const from = deadlineBound(this.#expiredMs + 1);
+    const key = this.#collection.dueMs === 0 ? undefined : this.#collection.keyAt(0, from);
+    return key?.[0] === deadlineTag ? readU64(key, 1) : 0;
+  }
+
+  /** To show the same deadlines, fields and values in this order, of which any may be unwanted. */
+  visitOf(
+    takeField?: TakePart,
+    takeValue?: TakePart,
+    takeDeadline?: (deadlineMs: number) => void,
+  ): Visit {
     // Whether a field has expired stands with its value.
     const wantsValues = takeValue !== undefined || this.#collection.dueMs !== 0;
     const show: RowVisitor = (key, start, keyEnd, record, recordStart, end) => {
@@ -169,7 +180,9 @@ export class HashFields {
       const head = readVarint(record, recordStart);
       const hasDeadline = head % 2 === 1;
       const at = recordStart + varintBytes(head);
-      if (!hasDeadline || readU64(record, at) > this.#expiredMs) {
+      const deadlineMs = hasDeadline ? readU64(record, at) : 0;
+      if (!hasDeadline || deadlineMs > this.#expiredMs) {
+        takeDeadline?.(deadlineMs);
         takeField?.(key, start + nameAt, keyEnd);
         takeValue?.(record, hasDeadline ? at + 8 : at, end);
       }

@@ -244,10 +244,16 @@ export class StreamGroup {
     return this.#collection.count(...this.#timeRange(deliveredMs));
   }
 
-  /** Those, the longest ago first. */
-  listIdle(deliveredMs: number): PendingEntry[] {
+  /** Those, the longest ago first, or `limit` of those that follow `after`. */
+  listIdle(
+    deliveredMs: number,
+    limit: number = Number.MAX_SAFE_INTEGER,
+    after?: PendingEntry,
+  ): PendingEntry[] {
+    const [first, end] = this.#timeRange(deliveredMs);
+    const last = after && timedId(this.#number, after.deliveredMs, after.id);
     return this.#collection
-      .keys(Number.MAX_SAFE_INTEGER, ...this.#timeRange(deliveredMs))
+      .keys(limit, last === undefined ? first : concatBytes([last, Uint8Array.of(0)]), end)
       .map((key) => this.pending(readStreamId(key, timedIdAt)) as PendingEntry);
   }
 

@@ -1,18 +1,27 @@
 // Long reads leave the member to others between their steps, and see none of what these do.
 
 import { expect, it, vi } from "vitest";
-import { nobody } from "../../src/base/index.ts";
+import { finish, nobody, utf8 } from "../../src/base/index.ts";
 import type { QuorateNode } from "../../src/node/index.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
+import { writtenInSteps } from "../../src/redis/commands/long-reads.ts";
 import type { MemberData } from "../../src/redis/index.ts";
 import { ReplyWriter } from "../../src/redis/protocol/reply-writer.ts";
-import { ErrorReply, type PairsReply, type Reply } from "../../src/redis/reply.ts";
+import {
+  DoubleReply,
+  ErrorReply,
+  nullArray,
+  type PairsReply,
+  type Reply,
+} from "../../src/redis/reply.ts";
 import { plain } from "./command-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
 const size = 1_000;
 const numbers = Array.from({ length: size }, (_, at) => at);
 const each = (word: (at: number) => string): string => numbers.map(word).join(" ");
+const some = (word: (at: number) => number | string): string =>
+  numbers.slice(0, 120).map(word).join(" ");
 
 const filling = [
   `MSET ${each((at) => `key${at} v${at}`)}`,
@@ -32,6 +41,17 @@ const filling = [
   ...numbers.map((at) => `XADD stream ${at + 1}-0 f v${at} g ${"w".repeat(at % 3)}`),
   "XGROUP CREATE stream group 0",
   "XREADGROUP GROUP group consumer COUNT 150 STREAMS stream >",
+  "XREADGROUP GROUP group other COUNT 350 STREAMS stream >",
+  "XGROUP CREATECONSUMER stream group lazy",
+  `XCLAIM stream group third 0 ${some((at) => 3 * at + 2)} IDLE 500000 JUSTID`,
+  `XCLAIM stream group consumer 0 ${some((at) => 4 * at + 1)} IDLE 400000 RETRYCOUNT 70`,
+  // Its entries are gone, and still pending.
+  ...numbers.slice(0, 120).map((at) => `XADD trimmed ${at + 1}-0 f v`),
+  "XGROUP CREATE trimmed group 0",
+  "XREADGROUP GROUP group consumer STREAMS trimmed >",
+  "XTRIM trimmed MAXLEN 0",
+  `HSET timed ${each((at) => `f${at} v${at}`)}`,
+  ...[3, 7].map((by) => `HEXPIRE timed ${by * 1_000} FIELDS 120 ${some((at) => `f${by * at}`)}`),
 ];
 
 const changes = [
@@ -45,6 +65,7 @@ const changes = [
   "ZPOPMAX zset 300",
   "XTRIM stream MAXLEN 100",
   "XGROUP DESTROY stream group",
+  "DEL trimmed timed",
   "LTRIM ids 100 700",
   `MSET ${each((at) => `weight${at} 0`)}`,
   "ZPOPMIN geo 500",
@@ -73,8 +94,9 @@ const reads = [
   "XRANGE stream - +",
   "XREVRANGE stream 990 - COUNT 900",
   "XREAD STREAMS stream missing 5 0",
-  ...["hash", "list", "set", "zset", "stream"].map((key) => `DUMP ${key}`),
+  ...["hash", "list", "set", "zset", "stream", "trimmed", "timed"].map((key) => `DUMP ${key}`),
   "XINFO STREAM stream FULL COUNT 0",
+  "XINFO STREAM stream FULL COUNT 100",
   `EXISTS ${each((at) => `key${at + 5}`)} key7`,
   "LPOS ids 800",
   "LPOS ids 800 RANK -1",
@@ -177,6 +199,42 @@ it.each(named)("answers %s as in one step at its beginning", async (_, line) => 
   expect(await redis.run(leader, "EXISTS set")).toEqual([0]);
 });
 
+it.each([
+  ["- + 1000", 500],
+  ["(20 480 300", 300],
+  ["- + 1000 other", 215],
+  // Through the range of ids, and through the times of delivery.
+  ["IDLE 300000 - + 60", 60],
+  ["IDLE 300000 - + 200", 200],
+  ["IDLE 300000 9 470 1000 consumer", 116],
+])("lists in steps what is pending: %s", async (options, count) => {
+  const redis = await filled();
+  const { leader } = redis.cluster;
+  const list = async (data: MemberData, atOnce: number): Promise<unknown[]> => {
+    const reply = await ask(data, `XPENDING stream group ${options}`, atOnce);
+    const rows = plain(reply) as [string, string, number, number][];
+    // Time passes between the two.
+    const firstMs = rows[0]?.[2] ?? 0;
+    return rows.map(([id, owner, idleMs, deliveries]) => [id, owner, idleMs - firstMs, deliveries]);
+  };
+  const atOnce = await redis.on(leader, (data) => list(data, 1e9));
+  const inSteps = await redis.on(leader, (data) => {
+    interrupt(redis, async () => data.run(nobody, changes.map(commandOf)));
+    return list(data, 100);
+  });
+  expect(inSteps).toEqual(atOnce);
+  expect(inSteps).toHaveLength(count);
+  expect(await redis.run(leader, "EXISTS set")).toEqual([0]);
+});
+
+it("writes doubles and nulls for both versions across the chunks of a reply", () => {
+  const items = Array.from({ length: 30_000 }, (_, at): Reply => {
+    const double = new DoubleReply(at / 7);
+    return [double, null, [double, nullArray, -at], utf8(`$-1\r\n${at}`)][at % 4] as Reply;
+  });
+  expect(encoded(finish(writtenInSteps(items)))).toEqual(encoded(items));
+});
+
 it.each([1e9, 100])("combines sets (at most %d members at once)", async (atOnce) => {
   const redis = await filled();
   const members = (line: string): Promise<number[]> =>
@@ -205,6 +263,8 @@ it.each([
   "SINTERCARD 2 set even LIMIT 5",
   "GEOSEARCH geo FROMLONLAT 2 1 BYRADIUS 150 km COUNT 2 ANY",
   "SORT list BY none LIMIT 500 10",
+  "XPENDING stream group IDLE 300000 - + 10",
+  "XINFO STREAM stream FULL",
 ])("answers %s in one step, since it ends soon", async (line) => {
   const redis = await filled();
   const { leader } = redis.cluster;

@@ -11,7 +11,7 @@ import {
 } from "../../types/index.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import { lengthBytes } from "../rdb/strings.ts";
-import { dumpInSteps, kinds } from "../rdb/value.ts";
+import { deadlineBytes, dumpInSteps, hashHeadBytes, kinds, versions } from "../rdb/value.ts";
 import type { Reply } from "../reply.ts";
 import type { CommandContext } from "./command.ts";
 import { filledBy } from "./long-reads.ts";
@@ -19,19 +19,14 @@ import { filledBy } from "./long-reads.ts";
 const all = Number.MAX_SAFE_INTEGER;
 
 /** For who only reads. Undefined for other values, whose elements must be listed. */
-export function dumpLarge(
-  context: CommandContext,
-  key: Uint8Array,
-  version: number,
-): Reply | undefined {
+export function dumpLarge(context: CommandContext, key: Uint8Array): Reply | undefined {
   const { database, work } = context;
   const type = database.typeOf(key);
   if (type === undefined || type === "string" || type === "stream") {
     return undefined;
   }
   const collection = database.collection(key, type);
-  // Fields with deadlines have another form.
-  if (!collection.isVisitable || collection.dueMs !== 0) {
+  if (!collection.isVisitable) {
     return undefined;
   }
   const elements = new ByteWriter();
@@ -49,6 +44,8 @@ export function dumpLarge(
     elements.float(score, 8, true);
   };
   let visit: Visit;
+  let head: Uint8Array = Uint8Array.of(kinds[type]);
+  let version: number = versions.plain;
   if (type === "list") {
     visit = new ListElements(collection).visitOf(0, all, add);
   } else if (type === "set") {
@@ -56,12 +53,18 @@ export function dumpLarge(
   } else if (type === "zset") {
     visit = new ScoredMembers(collection).visitOf(allScores, 0, all, false, addScored);
   } else if (database.hash(key).isVisitable) {
-    visit = database.hash(key).visitOf(add, write);
+    const hash = database.hash(key);
+    const firstMs = hash.firstDeadlineMs;
+    visit = hash.visitOf(add, write, (deadlineMs) =>
+      elements.bytes(deadlineBytes(deadlineMs, firstMs)),
+    );
+    head = hashHeadBytes(firstMs);
+    version = firstMs === 0 ? versions.plain : versions.withFieldDeadlines;
   } else {
     return undefined;
   }
   return filledBy(context, [visit], (): Steps<Reply> => {
     work.keep(0, elements.length);
-    return dumpInSteps([Uint8Array.of(kinds[type]), lengthBytes(count), elements.written], version);
+    return dumpInSteps([head, lengthBytes(count), elements.written], version);
   });
 }

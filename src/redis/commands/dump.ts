@@ -2,7 +2,14 @@
 
 import { type Database, ListElements, ScoredMembers, SetMembers } from "../../types/index.ts";
 import { ByteReader, RdbFormatError } from "../rdb/byte-reader.ts";
-import { contentOfDump, dumpOf, type RdbValue, rdbValueBytes, readRdbValue } from "../rdb/value.ts";
+import {
+  contentOfDump,
+  dumpOf,
+  type RdbValue,
+  rdbValueBytes,
+  readRdbValue,
+  versions,
+} from "../rdb/value.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
@@ -11,11 +18,6 @@ import { streamOf } from "./streams-access.ts";
 import { dumpLongStream, storeStream, streamValue } from "./streams-dump.ts";
 
 type Args = readonly Uint8Array[];
-
-/** What Redis 4.0 and later read, what 7.0 and later read, and what 7.4 and later read. */
-const formatVersion = 8;
-const versionWithStreamCounters = 10;
-const versionWithFieldDeadlines = 12;
 
 function valueOf({ database }: CommandContext, key: Uint8Array): RdbValue | undefined {
   const type = database.typeOf(key);
@@ -41,17 +43,17 @@ function valueOf({ database }: CommandContext, key: Uint8Array): RdbValue | unde
 
 function versionOf(value: RdbValue): number {
   if (value.type === "stream") {
-    return versionWithStreamCounters;
+    return versions.withStreamCounters;
   }
   const hasDeadlines =
     value.type === "hash" && value.fields.some((field) => field.deadlineMs !== 0);
-  return hasDeadlines ? versionWithFieldDeadlines : formatVersion;
+  return hasDeadlines ? versions.withFieldDeadlines : versions.plain;
 }
 
 function dumpOfRead(context: CommandContext, key: Uint8Array): Reply | undefined {
   return context.database.typeOf(key) === "stream"
-    ? dumpLongStream(context, key, versionWithStreamCounters)
-    : dumpLarge(context, key, formatVersion);
+    ? dumpLongStream(context, key)
+    : dumpLarge(context, key);
 }
 
 function dump(context: CommandContext, args: Args): Reply {

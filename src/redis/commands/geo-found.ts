@@ -13,7 +13,7 @@ import type { CommandContext } from "./command.ts";
 import type { Position } from "./geo-hash.ts";
 import type { SearchOptions } from "./geo-options.ts";
 import { distanceWithin, rangesOf, type Shape } from "./geo-search.ts";
-import { forEachInSteps, type LongRead, visitUntil } from "./long-reads.ts";
+import { forEachInSteps, type LongRead, visitUntil, writtenInSteps } from "./long-reads.ts";
 import { orderOf } from "./ordering.ts";
 
 export interface FoundMember extends ScoredMember {
@@ -131,7 +131,7 @@ function searchInSteps(search: Search, members: ScoredMembers, make: Make<Reply>
           break;
         }
       }
-      return yield* search.results(make);
+      return yield* writtenInSteps(yield* search.results(make));
     },
   };
 }

@@ -5,7 +5,8 @@
 import { copyBytes, finish, type Steps } from "../../base/index.ts";
 import type { PinnedReader, ReadSteps } from "../../mvcc/contract.ts";
 import type { Visit, Work } from "../../types/index.ts";
-import type { Reply } from "../reply.ts";
+import { BulkStrings } from "../bulk-strings.ts";
+import { DoubleReply, type Reply } from "../reply.ts";
 import type { Command, CommandContext } from "./command.ts";
 
 /** Keys or elements that a command names, in one step. */
@@ -102,6 +103,13 @@ function takeSome(first: number, end: number, take: Take): number {
   return index;
 }
 
+/** The items as they are sent. To write a million arrays or doubles takes seconds. */
+export function* writtenInSteps(items: readonly Reply[]): Steps<Reply> {
+  const reply = new BulkStrings("array");
+  yield* forEachInSteps(items.length, (index) => reply.addReply(items[index] as Reply));
+  return reply;
+}
+
 /** Gives `keep` what is found in other keys for each index below `count`, in order. */
 export function* lookUpInSteps(
   moment: Moment,
@@ -151,6 +159,9 @@ export function inSlices(
           } else {
             items.push(...(reply as readonly Reply[]).map(detached));
           }
+        }
+        if (items.some((item) => item instanceof DoubleReply || Array.isArray(item))) {
+          return yield* writtenInSteps(items);
         }
         return items.length === 0 ? count : items;
       },

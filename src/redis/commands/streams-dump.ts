@@ -2,11 +2,12 @@
 
 import { totalLength } from "../../base/index.ts";
 import { type StreamGroup, type StreamId, streamIdMax } from "../../types/index.ts";
-import { type RdbGroup, type RdbStream, RdbStreamWriter } from "../rdb/stream.ts";
-import { dumpInSteps } from "../rdb/value.ts";
+import { type RdbGroup, RdbGroupWriter, type RdbStream, RdbStreamWriter } from "../rdb/stream.ts";
+import { dumpInSteps, versions } from "../rdb/value.ts";
 import type { Reply } from "../reply.ts";
 import type { CommandContext } from "./command.ts";
-import { type Stream, streamOf } from "./streams-access.ts";
+import { groupOf, type Stream, streamOf } from "./streams-access.ts";
+import { allPending, PendingPages } from "./streams-pending-pages.ts";
 import { ReadCounter } from "./streams-reads.ts";
 
 function groupValue(group: StreamGroup): RdbGroup {
@@ -42,28 +43,43 @@ export function streamValue({ entries, groups }: Stream): RdbStream {
 export function dumpLongStream(
   { deferring, database }: CommandContext,
   key: Uint8Array,
-  version: number,
 ): Reply | undefined {
-  const { entries } = streamOf(database, key);
-  if (deferring === undefined || entries.length <= deferring.elementsAtOnceMax) {
+  if (deferring === undefined) {
+    return undefined;
+  }
+  const stream = streamOf(database, key);
+  const { state, length } = stream.entries;
+  const groups = stream.groups.all();
+  const elementCount = groups.reduce((sum, group) => sum + group.pendingCount(), length);
+  if (elementCount <= deferring.elementsAtOnceMax) {
     return undefined;
   }
   const writer = new RdbStreamWriter();
-  const visit = entries.visitOf(0n, streamIdMax, Number.MAX_SAFE_INTEGER, false, writer.add);
-  if (visit === undefined) {
+  const visit = stream.entries.visitOf(0n, streamIdMax, Number.MAX_SAFE_INTEGER, false, writer.add);
+  if (visit === undefined && length > 0) {
     return undefined;
   }
-  const { state, length } = entries;
   return deferring.defer({
-    elementCount: length,
+    elementCount,
     *steps(moment) {
-      const groups = yield* moment.read("own", (context) =>
-        streamOf(context.database, key).groups.all().map(groupValue),
-      );
-      yield* visit.inSteps(moment.pinned);
-      const parts = writer.end(state, groups);
+      const written: Uint8Array[][] = [];
+      for (const { name, position } of groups) {
+        const group = new RdbGroupWriter();
+        yield* new PendingPages(deferring, moment, key, name).byId(allPending, (entry) => {
+          group.addPending(entry);
+          group.addOwned(entry.consumer, entry.id);
+        });
+        const consumers = yield* moment.read("own", (context) =>
+          groupOf(context.database, key, name).consumers(),
+        );
+        written.push(group.end({ name, ...position }, consumers));
+      }
+      if (visit !== undefined) {
+        yield* visit.inSteps(moment.pinned);
+      }
+      const parts = writer.end(state, written);
       moment.work.keep(0, totalLength(parts));
-      return yield* dumpInSteps(parts, version);
+      return yield* dumpInSteps(parts, versions.withStreamCounters);
     },
   });
 }

@@ -1,12 +1,19 @@
 // XINFO: what a stream, its groups and their consumers are.
 
 import { fromUtf8, utf8 } from "../../base/index.ts";
-import { type StreamGroup, streamIdMax } from "../../types/index.ts";
+import {
+  type Consumer,
+  type PendingEntry,
+  type StreamGroup,
+  streamIdMax,
+} from "../../types/index.ts";
+import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, MapReply, type Reply } from "../reply.ts";
 import { noSuchKey, optionOf, parseCount } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { filledBy } from "./long-reads.ts";
 import { entryReply, idReply, listEntries, type Stream, streamOf } from "./streams-access.ts";
+import { allPending, PendingPages } from "./streams-pending-pages.ts";
 import { ReadCounter } from "./streams-reads.ts";
 import { parseSubcommand, subcommandSyntaxError } from "./subcommands.ts";
 
@@ -65,20 +72,38 @@ function groupsOf({ entries, groups }: Stream): Reply {
   });
 }
 
-function fullGroup(group: StreamGroup, counter: ReadCounter, limit: number): Reply {
-  const consumers = group.consumers();
-  const names = new Map(consumers.map(({ name, number }) => [number, name]));
-  const pendingOf = (number?: number): Reply[] => {
+function pendingRow({ id, deliveredMs, deliveries }: PendingEntry, owner?: Uint8Array): Reply {
+  return [idReply(id), ...(owner === undefined ? [] : [owner]), deliveredMs, deliveries];
+}
+
+/** The first pending entries of the group, or of the consumer with this number. */
+type ListPending = (group: StreamGroup, consumers: readonly Consumer[], number?: number) => Reply;
+
+function listAtOnce(limit: number): ListPending {
+  return (group, consumers, number) => {
+    const names = new Map(
+      number === undefined ? consumers.map((one) => [one.number, one.name]) : [],
+    );
     const rows: Reply[] = [];
-    for (const { id, consumer, deliveredMs, deliveries } of group.walkPending(0n, number)) {
-      const owner = number === undefined ? [names.get(consumer) as Uint8Array] : [];
-      rows.push([idReply(id), ...owner, deliveredMs, deliveries]);
-      if (rows.length === limit) {
+    for (const entry of group.walkPending(0n, number)) {
+      if (rows.push(pendingRow(entry, names.get(entry.consumer))) === limit) {
         break;
       }
     }
     return rows;
   };
+}
+
+/** A list of pending entries that is yet to be filled. */
+interface LaterList {
+  readonly groupName: Uint8Array;
+  readonly consumer: number | undefined;
+  readonly rows: BulkStrings;
+}
+
+function fullGroup(group: StreamGroup, counter: ReadCounter, list: ListPending): Reply {
+  const consumers = group.consumers();
+  const pendingOf = (number?: number): Reply => list(group, consumers, number);
   return named({
     ...progressOf(group, counter),
     "pel-count": group.pendingCount(),
@@ -138,8 +163,44 @@ function streamFacts(context: CommandContext, { entries, groups }: Stream, args:
   }
   const counter = new ReadCounter(entries);
   const { reply, visits } = listEntries(context, entries, 0n, streamIdMax, shown, false);
-  const full = groups.all().map((group) => fullGroup(group, counter, shown));
-  return filledBy(context, visits, named({ ...common, entries: reply, groups: full }));
+  const all = groups.all();
+  const withPending = (list: ListPending): Reply =>
+    named({ ...common, entries: reply, groups: all.map((one) => fullGroup(one, counter, list)) });
+  const { deferring } = context;
+  const pendingCount = deferring === undefined ? 0 : shownPendingCount(all, shown);
+  if (deferring === undefined || pendingCount <= deferring.elementsAtOnceMax) {
+    return filledBy(context, visits, withPending(listAtOnce(shown)));
+  }
+  const lists: LaterList[] = [];
+  const facts = withPending((group, _, consumer) => {
+    const rows = new BulkStrings("array");
+    lists.push({ groupName: group.name, consumer, rows });
+    return rows;
+  });
+  return deferring.defer({
+    elementCount: visits.reduce((sum, visit) => sum + visit.elementCount, pendingCount),
+    *steps(moment) {
+      for (const visit of visits) {
+        yield* visit.inSteps(moment.pinned);
+      }
+      for (const { groupName, consumer, rows } of lists) {
+        const pages = new PendingPages(deferring, moment, args[1] as Uint8Array, groupName);
+        yield* pages.byId({ ...allPending, consumer }, (entry, owner) => {
+          rows.addReply(pendingRow(entry, consumer === undefined ? owner : undefined));
+          return rows.count === shown;
+        });
+      }
+      return facts;
+    },
+  });
+}
+
+/** At most so many stand in the lists of the consumers, and as many in those of their groups. */
+function shownPendingCount(groups: readonly StreamGroup[], limit: number): number {
+  return groups.reduce(
+    (sum, group) => sum + Math.min(group.pendingCount(), limit * group.consumerCount),
+    0,
+  );
 }
 
 function xinfo(context: CommandContext, args: Args): Reply {

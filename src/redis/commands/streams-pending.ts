@@ -1,7 +1,7 @@
-// What was delivered to the consumers of a group and is not acknowledged: XACK, XPENDING, and
-// XCLAIM and XAUTOCLAIM, which give it to another consumer.
+// What was delivered to the consumers of a group and is not acknowledged: XACK, and XCLAIM and
+// XAUTOCLAIM, which give it to another consumer.
 
-import { fromUtf8, utf8 } from "../../base/index.ts";
+import { fromUtf8 } from "../../base/index.ts";
 import type {
   Consumer,
   PendingEntry,
@@ -9,7 +9,7 @@ import type {
   StreamGroup,
   StreamId,
 } from "../../types/index.ts";
-import { ErrorReply, nullArray, type Reply } from "../reply.ts";
+import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import {
@@ -20,6 +20,7 @@ import {
   parseStreamId,
   streamOf,
 } from "./streams-access.ts";
+import { xpending } from "./streams-pending-list.ts";
 import { seenConsumer } from "./streams-read.ts";
 
 type Args = readonly Uint8Array[];
@@ -36,109 +37,6 @@ function xack({ database }: CommandContext, [key, name, ...names]: Args): Reply 
   }
   const ids = names.map((id) => parseStreamId(id));
   return ids.filter((id) => group.acknowledge(id)).length;
-}
-
-function summary(group: StreamGroup): Reply {
-  const count = group.pendingCount();
-  if (count === 0) {
-    return [0, null, null, nullArray];
-  }
-  const consumers = group.consumers().flatMap(({ name, number }): Reply[] => {
-    const pending = group.pendingCount(number);
-    return pending === 0 ? [] : [[name, utf8(String(pending))]];
-  });
-  const [first, last] = [false, true].map((isLast) =>
-    idReply(group.edgeOfPending(isLast) as StreamId),
-  );
-  return [count, first as Uint8Array, last as Uint8Array, consumers];
-}
-
-interface PendingQuery {
-  readonly first: StreamId;
-  readonly last: StreamId;
-  readonly count: number;
-  readonly consumer: Uint8Array | undefined;
-  readonly idleMsMin: number;
-}
-
-function parseQuery(options: Args): PendingQuery {
-  const isIdle = optionOf(options[0]) === "IDLE";
-  const idleMsMin = isIdle ? parseCount(options[1] as Uint8Array) : 0;
-  const [first, last, count, consumer] = options.slice(isIdle ? 2 : 0) as [
-    Uint8Array,
-    Uint8Array,
-    Uint8Array,
-    Uint8Array?,
-  ];
-  if (count === undefined) {
-    throw new ErrorReply(syntaxError);
-  }
-  return {
-    count: Math.max(0, parseCount(count)),
-    first: parseStreamBound(first, false),
-    last: parseStreamBound(last, true),
-    consumer,
-    idleMsMin,
-  };
-}
-
-/** By id; goes through whichever is shorter, the idle ones or the range of ids. */
-function* candidates(
-  group: StreamGroup,
-  query: PendingQuery,
-  consumer: number | undefined,
-  nowMs: number,
-): Generator<PendingEntry, void, undefined> {
-  const { first, last, count, idleMsMin } = query;
-  if (idleMsMin > 0) {
-    const deliveredMs = nowMs - idleMsMin;
-    const idle = group.countIdle(deliveredMs);
-    if (idle * idle <= count * group.pendingCount()) {
-      yield* group
-        .listIdle(deliveredMs)
-        .filter(
-          (entry) =>
-            entry.id >= first &&
-            entry.id <= last &&
-            (consumer === undefined || entry.consumer === consumer),
-        )
-        .sort((a, b) => (a.id < b.id ? -1 : 1));
-      return;
-    }
-  }
-  for (const entry of group.walkPending(first, consumer, last)) {
-    if (nowMs - entry.deliveredMs >= idleMsMin) {
-      yield entry;
-    }
-  }
-}
-
-function xpending({ database, nowMs }: CommandContext, args: Args): Reply {
-  const [key, name, ...options] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
-  if (options.length > 0 && (options.length < 3 || options.length > 6)) {
-    throw new ErrorReply(syntaxError);
-  }
-  if (options.length === 0) {
-    return summary(groupOf(database, key, name));
-  }
-  const query = parseQuery(options);
-  const group = groupOf(database, key, name);
-  const consumer = query.consumer && group.consumer(query.consumer);
-  if (query.count === 0 || (query.consumer !== undefined && consumer === undefined)) {
-    return [];
-  }
-  const names = new Map<number, Uint8Array>();
-  const rows: Reply[] = [];
-  for (const entry of candidates(group, query, consumer?.number, nowMs)) {
-    const owner = names.get(entry.consumer) ?? group.nameOfConsumer(entry.consumer);
-    names.set(entry.consumer, owner);
-    const idleMs = Math.max(0, nowMs - entry.deliveredMs);
-    rows.push([idReply(entry.id), owner, idleMs, entry.deliveries]);
-    if (rows.length === query.count) {
-      break;
-    }
-  }
-  return rows;
 }
 
 interface ClaimOptions {

@@ -101,7 +101,8 @@ export class ReplyWriter extends Output {
     const isNested = isNew && hasPairs;
     const marker = isNew && !hasPairs ? markers[shape] : markers.array;
     this.decimalLine(marker, isNested || (isNew && shape === "map") ? count / 2 : count);
-    for (const chunk of isNested ? strings.nestedChunks : strings.chunks) {
+    const chunks = isNested ? strings.nestedChunks : isNew ? strings.newChunks : strings.chunks;
+    for (const chunk of chunks) {
       this.bytes(chunk);
     }
   }

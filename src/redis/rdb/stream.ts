@@ -1,7 +1,8 @@
 // Streams as DUMP holds them: nodes of entries, then what the stream and its groups are.
 
-import { concatBytes } from "../../base/index.ts";
+import { concatBytes, emptyBytes } from "../../base/index.ts";
 import {
+  type Consumer,
   type GroupPosition,
   type StreamEntry,
   type StreamId,
@@ -17,6 +18,8 @@ import { lengthBytes, longBytes, readLong, readMany, readString, stringBytes } f
 
 /** The first byte of a value: of Redis 5, 7.0 and 7.2. */
 export const streamKinds = { first: 15, withCounters: 19, withActiveTimes: 21 } as const;
+
+const idSizeBytes = 16;
 
 export interface RdbConsumer {
   readonly name: Uint8Array;
@@ -67,7 +70,7 @@ function readId(reader: ByteReader): StreamId {
 
 /** 16 bytes, the highest first. */
 function idOf(bytes: Uint8Array): StreamId {
-  if (bytes.length !== 16) {
+  if (bytes.length !== idSizeBytes) {
     throw new RdbFormatError("an id has another length");
   }
   return bytes.reduce((id, byte) => id * 256n + BigInt(byte), 0n);
@@ -115,7 +118,7 @@ function readConsumer(reader: ByteReader, kind: number): RdbConsumer {
   const name = readString(reader);
   const seenMs = safe(reader.signed(8));
   const active = kind === streamKinds.withActiveTimes ? reader.signed(8) : BigInt(seenMs);
-  const pending = readMany(reader, () => idOf(reader.bytes(16)));
+  const pending = readMany(reader, () => idOf(reader.bytes(idSizeBytes)));
   return { name, seenMs, activeMs: active < 0n ? 0 : safe(active), pending };
 }
 
@@ -124,7 +127,7 @@ function readGroup(reader: ByteReader, kind: number): RdbGroup {
   const lastId = readId(reader);
   const read = kind === streamKinds.first ? unknownCount : readLong(reader);
   const pending = readMany(reader, () => ({
-    id: idOf(reader.bytes(16)),
+    id: idOf(reader.bytes(idSizeBytes)),
     deliveredMs: safe(reader.signed(8)),
     deliveries: safe(readLong(reader)),
   }));
@@ -182,7 +185,7 @@ function check(
 }
 
 function idBytes(id: StreamId): Uint8Array {
-  const bytes = new Uint8Array(16);
+  const bytes = new Uint8Array(idSizeBytes);
   const view = new DataView(bytes.buffer);
   view.setBigUint64(0, timeOfId(id));
   view.setBigUint64(8, id & sixtyFourBits);
@@ -214,25 +217,52 @@ function nodeBytes(entries: readonly StreamEntry[]): Uint8Array[] {
   return [...stringBytes(idBytes(first)), ...stringBytes(node)];
 }
 
-function groupBytes({ name, lastId, read, pending, consumers }: RdbGroup): Uint8Array[] {
-  return [
-    ...stringBytes(name),
-    ...idAsLengths(lastId),
-    longBytes(read === undefined ? unknownCount : BigInt(read)),
-    lengthBytes(pending.length),
-    ...pending.flatMap(({ id, deliveredMs, deliveries }) => [
-      idBytes(id),
-      timeBytes(deliveredMs),
-      lengthBytes(deliveries),
-    ]),
-    lengthBytes(consumers.length),
-    ...consumers.flatMap((consumer) => [
-      ...stringBytes(consumer.name),
-      timeBytes(consumer.seenMs),
-      lengthBytes(consumer.pending.length),
-      ...consumer.pending.map(idBytes),
-    ]),
-  ];
+/** Writes a group. Its consumers are told apart by numbers. */
+export class RdbGroupWriter {
+  readonly #pending = new ByteWriter();
+  readonly #owned = new Map<number, ByteWriter>();
+  #count = 0;
+
+  addPending({ id, deliveredMs, deliveries }: RdbPending): void {
+    this.#count++;
+    this.#pending.bytes(idBytes(id));
+    this.#pending.signed(BigInt(deliveredMs));
+    this.#pending.bytes(lengthBytes(deliveries));
+  }
+
+  addOwned(consumer: number, id: StreamId): void {
+    const ids = this.#owned.get(consumer) ?? new ByteWriter();
+    this.#owned.set(consumer, ids);
+    ids.bytes(idBytes(id));
+  }
+
+  /** Its parts, once all pending entries were added. */
+  end(
+    { name, lastId, read }: Omit<RdbGroup, "pending" | "consumers">,
+    consumers: readonly Consumer[],
+  ): Uint8Array[] {
+    return [
+      ...stringBytes(name),
+      ...idAsLengths(lastId),
+      longBytes(read === undefined ? unknownCount : BigInt(read)),
+      lengthBytes(this.#count),
+      this.#pending.written,
+      lengthBytes(consumers.length),
+      ...consumers.flatMap((consumer) => {
+        const ids = this.#owned.get(consumer.number)?.written ?? emptyBytes;
+        const count = lengthBytes(ids.length / idSizeBytes);
+        return [...stringBytes(consumer.name), timeBytes(consumer.seenMs), count, ids];
+      }),
+    ];
+  }
+}
+
+function groupParts(group: RdbGroup): Uint8Array[] {
+  const writer = new RdbGroupWriter();
+  const consumers = group.consumers.map((consumer, number) => ({ ...consumer, number }));
+  group.pending.forEach((entry) => writer.addPending(entry));
+  consumers.forEach(({ number, pending }) => pending.forEach((id) => writer.addOwned(number, id)));
+  return writer.end(group, consumers);
 }
 
 /** Writes the kind, then what `readRdbStream` reads. */
@@ -256,8 +286,8 @@ export class RdbStreamWriter {
     this.#entries = [];
   }
 
-  /** The parts of the value, once all entries were added. */
-  end(state: StreamState, groups: readonly RdbGroup[]): Uint8Array[] {
+  /** The parts of the value, once all entries were added. `groups` are the parts of each. */
+  end(state: StreamState, groups: readonly Uint8Array[][]): Uint8Array[] {
     if (this.#entries.length > 0) {
       this.#endNode();
     }
@@ -271,7 +301,7 @@ export class RdbStreamWriter {
       ...idAsLengths(state.maxDeletedId),
       lengthBytes(state.added),
       lengthBytes(groups.length),
-      ...groups.flatMap(groupBytes),
+      ...groups.flat(),
     ];
   }
 }
@@ -279,5 +309,5 @@ export class RdbStreamWriter {
 export function rdbStreamBytes({ entries, state, groups }: RdbStream): Uint8Array {
   const writer = new RdbStreamWriter();
   entries.forEach(writer.add);
-  return concatBytes(writer.end(state, groups));
+  return concatBytes(writer.end(state, groups.map(groupParts)));
 }

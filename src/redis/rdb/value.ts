@@ -2,7 +2,15 @@
 // to 7.4, but for what modules keep. The plainest ones are written: every Redis since 4.0 reads
 // them, one since 7.0 streams, and one since 7.4 a hash whose fields have deadlines.
 
-import { concatBytes, equalBytes, utf8, writeU32, finish, type Steps } from "../../base/index.ts";
+import {
+  concatBytes,
+  emptyBytes,
+  equalBytes,
+  utf8,
+  writeU32,
+  finish,
+  type Steps,
+} from "../../base/index.ts";
 import type { HashField, ScoredMember } from "../../types/index.ts";
 import { floatOf } from "../commands/arguments.ts";
 import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
@@ -38,6 +46,9 @@ export const kinds = {
   hashWithDeadlines: 24,
   hashAsListpackWithDeadlines: 25,
 } as const;
+
+/** What Redis 4.0 and later read, what 7.0 and later read, and what 7.4 and later read. */
+export const versions = { plain: 8, withStreamCounters: 10, withFieldDeadlines: 12 } as const;
 
 function readTextScore(reader: ByteReader): number {
   const length = reader.byte();
@@ -197,22 +208,32 @@ function doubleBytes(value: number): Uint8Array {
   return bytes;
 }
 
+/** What stands before the number of a hash's fields. `firstMs` is their first deadline, or 0. */
+export function hashHeadBytes(firstMs: number): Uint8Array {
+  if (firstMs === 0) {
+    return Uint8Array.of(kinds.hash);
+  }
+  const head = new Uint8Array(9);
+  head[0] = kinds.hashWithDeadlines;
+  new DataView(head.buffer).setBigUint64(1, BigInt(firstMs), true);
+  return head;
+}
+
+/** What stands before each field of such a hash. */
+export function deadlineBytes(deadlineMs: number, firstMs: number): Uint8Array {
+  return firstMs === 0 ? emptyBytes : lengthBytes(deadlineMs === 0 ? 0 : deadlineMs - firstMs + 1);
+}
+
 function hashBytes(fields: readonly HashField[]): Uint8Array[] {
   const deadlines = fields.map(({ deadlineMs }) => deadlineMs).filter((deadline) => deadline !== 0);
-  const pairs = fields.map(({ field, value }) => [...stringBytes(field), ...stringBytes(value)]);
-  if (deadlines.length === 0) {
-    return [Uint8Array.of(kinds.hash), lengthBytes(fields.length), ...pairs.flat()];
-  }
-  const firstMs = deadlines.reduce((first, deadline) => Math.min(first, deadline));
-  const first = new Uint8Array(8);
-  new DataView(first.buffer).setBigUint64(0, BigInt(firstMs), true);
+  const firstMs = deadlines.reduce((first, each) => Math.min(first, each), deadlines[0] ?? 0);
   return [
-    Uint8Array.of(kinds.hashWithDeadlines),
-    first,
+    hashHeadBytes(firstMs),
     lengthBytes(fields.length),
-    ...fields.flatMap(({ deadlineMs }, at) => [
-      lengthBytes(deadlineMs === 0 ? 0 : deadlineMs - firstMs + 1),
-      ...(pairs[at] as Uint8Array[]),
+    ...fields.flatMap(({ field, value, deadlineMs }) => [
+      deadlineBytes(deadlineMs, firstMs),
+      ...stringBytes(field),
+      ...stringBytes(value),
     ]),
   ];
 }

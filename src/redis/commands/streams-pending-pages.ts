@@ -1,0 +1,80 @@
+// The pending entries of a consumer group, read in steps (long-reads.ts).
+
+import type { ReadSteps } from "../../mvcc/contract.ts";
+import {
+  type PendingEntry,
+  type StreamGroup,
+  type StreamId,
+  streamIdMax,
+} from "../../types/index.ts";
+import type { Deferring, Moment } from "./long-reads.ts";
+import { groupOf } from "./streams-access.ts";
+
+const pageEntriesMax = 1_024;
+
+export interface PendingRange {
+  readonly first: StreamId;
+  readonly last: StreamId;
+  /** Its number; undefined for all. */
+  readonly consumer?: number | undefined;
+}
+
+export const allPending: PendingRange = { first: 0n, last: streamIdMax };
+
+/** Returns true to end the walk. `owner` is the name of the entry's consumer. */
+export type TakePending = (entry: PendingEntry, owner: Uint8Array) => boolean | void;
+
+/** At most `limit` entries that follow `after`. */
+type ReadPage = (group: StreamGroup, limit: number, after?: PendingEntry) => PendingEntry[];
+
+export class PendingPages {
+  readonly #moment: Moment;
+  readonly #key: Uint8Array;
+  readonly #groupName: Uint8Array;
+  readonly #pageEntries: number;
+
+  constructor(deferring: Deferring, moment: Moment, key: Uint8Array, groupName: Uint8Array) {
+    this.#moment = moment;
+    this.#key = key;
+    this.#groupName = groupName;
+    this.#pageEntries = Math.min(pageEntriesMax, deferring.elementsAtOnceMax);
+  }
+
+  byId({ first, last, consumer }: PendingRange, take: TakePending): ReadSteps<void> {
+    return this.#walk(take, (group, limit, after) => {
+      const page: PendingEntry[] = [];
+      if (after?.id !== last) {
+        const from = after === undefined ? first : after.id + 1n;
+        for (const entry of group.walkPending(from, consumer, last)) {
+          if (page.push(entry) === limit) {
+            break;
+          }
+        }
+      }
+      return page;
+    });
+  }
+
+  /** Those that were not delivered since that time, the longest ago first. */
+  idle(deliveredMs: number, take: TakePending): ReadSteps<void> {
+    return this.#walk(take, (group, limit, after) => group.listIdle(deliveredMs, limit, after));
+  }
+
+  *#walk(take: TakePending, read: ReadPage): ReadSteps<void> {
+    for (let after: PendingEntry | undefined; ; ) {
+      const from = after;
+      const { page, names } = yield* this.#moment.read("own", ({ database }) => {
+        const group = groupOf(database, this.#key, this.#groupName);
+        const entries = read(group, this.#pageEntries, from);
+        const numbers = [...new Set(entries.map(({ consumer }) => consumer))];
+        const named = numbers.map((number) => [number, group.nameOfConsumer(number)] as const);
+        return { page: entries, names: new Map(named) };
+      });
+      const isOver = page.some((entry) => take(entry, names.get(entry.consumer) as Uint8Array));
+      if (isOver || page.length < this.#pageEntries) {
+        return;
+      }
+      after = page.at(-1);
+    }
+  }
+}
