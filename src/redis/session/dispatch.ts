@@ -17,6 +17,7 @@ import type { SentCommand } from "./answered.ts";
 import { type Answer, fitsArity, notPermitted, wrongArity } from "./command.ts";
 import type { CommandEntry } from "./command-table.ts";
 import { asksForUse, useOfKey } from "./key-use.ts";
+import { isScriptDebug, refusalWithoutDebugger, scriptDebug } from "./script-debugger.ts";
 import type { Session } from "./session.ts";
 
 /** What is to be done for a request that is no command on data. */
@@ -100,6 +101,9 @@ export function dispatch(session: Session, request: Request): DataCommand | Turn
     };
     if (asksForUse(command)) {
       return new Turn(entry.name, () => useOfKey(session, command), command);
+    }
+    if (isScriptDebug(entry.name, request.args)) {
+      return new Turn(entry.name, () => scriptDebug(session, request.args), command);
     }
     return onData?.waits === undefined ? command : turnOfWaiting(session, command, onData.waits);
   }
@@ -198,7 +202,7 @@ function refusalOf(
         "are allowed in this context",
     );
   }
-  return undefined;
+  return session.expectsDebugger ? refusalWithoutDebugger(name) : undefined;
 }
 
 function unknown({ name, args }: Request): ErrorReply {

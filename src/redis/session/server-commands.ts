@@ -93,6 +93,8 @@ function saved(answer: string): SessionCommand["execute"] {
 }
 
 const ownReplication = "ERR members replicate by themselves: see quoratectl member";
+/** Mostly it is `redis-cli --rdb` that asks. */
+const noReplicas = `${ownReplication}. An RDB file is made by quoratectl export --redis`;
 
 /** What Redis can be told over the wire, and a member cannot. */
 const refusals = [
@@ -100,9 +102,9 @@ const refusals = [
   ["replicaof", ownReplication],
   ["slaveof", ownReplication],
   ["failover", "ERR leadership is handed over with quoratectl move-leader"],
-  ["sync", ownReplication],
-  ["psync", ownReplication],
-  ["replconf", ownReplication],
+  ["sync", noReplicas],
+  ["psync", noReplicas],
+  ["replconf", noReplicas],
 ] as const;
 
 const noMigration = "ERR keys are brought over with quoratectl import --redis";

@@ -53,6 +53,8 @@ export class Session {
   seesReplica = false;
   /** False after CLIENT NO-TOUCH. */
   touches = true;
+  /** After SCRIPT DEBUG YES or SYNC. */
+  expectsDebugger = false;
   /** Since MULTI. */
   transaction: QueuedCommands | undefined;
   readonly watched: WatchedKeys;
@@ -155,6 +157,7 @@ export class Session {
     this.replyMode = "on";
     this.seesReplica = false;
     this.touches = true;
+    this.expectsDebugger = false;
     this.transaction = undefined;
     this.watched.clear();
   }
