@@ -2,9 +2,10 @@
 // its own tools.
 
 import { randomBytes } from "node:crypto";
-import { fromUtf8, utf8 } from "../../base/index.ts";
+import { concatBytes, fromUtf8, utf8 } from "../../base/index.ts";
 import { optionOf, parseCount } from "../commands/arguments.ts";
 import { ErrorReply, MapReply, nullArray, type Reply, SetReply } from "../reply.ts";
+import { channelPatterns, keyPatterns } from "./acl-patterns.ts";
 import { type Answer, container, type Subcommand } from "./command.ts";
 import { categoriesOf } from "./command-command.ts";
 import type { Session } from "./session.ts";
@@ -14,20 +15,35 @@ const passwordBitsDefault = 256;
 const passwordBitsMax = 4_096;
 
 interface ShownUser {
-  readonly name: string;
   readonly hasPassword: boolean;
-  /** Redis' own pattern for all keys; empty where roles of Quorate decide. */
+  /** Rules of Redis' ACL, with a character for each byte. */
   readonly keys: string;
+  readonly channels: string;
+  readonly commands: string;
 }
+
+const allRights = { keys: "~*", channels: "&*", commands: "+@all" };
 
 function userOf({ member }: Session, name: string): ShownUser | undefined {
   const { auth } = member.requests.handle;
   if (!auth.enabled) {
-    return name === "default" ? { name, hasPassword: false, keys: "~*" } : undefined;
+    return name === "default" ? { hasPassword: false, ...allRights } : undefined;
   }
   const user = auth.user(name);
-  const isRoot = user?.roles.includes(rootRole) ?? false;
-  return user === undefined ? undefined : { name, hasPassword: true, keys: isRoot ? "~*" : "" };
+  if (user === undefined || user.roles.includes(rootRole)) {
+    return user && { hasPassword: true, ...allRights };
+  }
+  const permissions = user.roles.flatMap((role) => auth.role(role)?.permissions ?? []);
+  return {
+    hasPassword: true,
+    keys: keyPatterns(permissions).join(" "),
+    channels: channelPatterns(permissions).join(" "),
+    commands: "+@all -@admin",
+  };
+}
+
+function bytesOf(rules: string): Uint8Array {
+  return Buffer.from(rules, "latin1");
 }
 
 function userNames({ member }: Session): string[] {
@@ -37,16 +53,16 @@ function userNames({ member }: Session): string[] {
 
 function list(session: Session): Reply {
   return userNames(session).map((name) => {
-    const user = userOf(session, name);
-    const words = [
-      "user",
-      name,
-      "on",
-      user?.hasPassword === true ? "" : "nopass",
-      user?.keys,
-      "&*",
+    const { hasPassword, keys, channels, commands } = userOf(session, name) as ShownUser;
+    const rules = [
+      hasPassword ? "" : "nopass",
+      keys,
+      channels === allRights.channels ? "" : "resetchannels",
+      channels,
+      commands,
     ];
-    return utf8([...words, "+@all"].filter((word) => word !== "").join(" "));
+    const text = rules.filter((rule) => rule !== "").join(" ");
+    return concatBytes([utf8(`user ${name} on `), bytesOf(text)]);
   });
 }
 
@@ -59,9 +75,9 @@ function getUser(session: Session, [name = new Uint8Array(0)]: readonly Uint8Arr
   const fields: readonly (readonly [string, Reply])[] = [
     ["flags", new SetReply(flags)],
     ["passwords", []],
-    ["commands", utf8("+@all")],
-    ["keys", utf8(user.keys)],
-    ["channels", utf8("&*")],
+    ["commands", utf8(user.commands)],
+    ["keys", bytesOf(user.keys)],
+    ["channels", bytesOf(user.channels)],
     ["selectors", []],
   ];
   return new MapReply(fields.flatMap(([field, value]) => [utf8(field), value]));
