@@ -14,6 +14,7 @@ import {
   checkLevelIsKnown,
   exactRightsLevel,
   exactScriptsLevel,
+  measuredUsageLevel,
 } from "./feature-level.ts";
 import type { AnyOperation, DataOperation, Operation } from "./operation.ts";
 import { tryOut } from "./recording-transaction.ts";
@@ -93,6 +94,7 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
         clockAgeMs,
         isWorkBounded: features.value >= boundedWorkLevel,
         areScriptsExact: features.value >= exactScriptsLevel,
+        isUsageMeasured: features.value >= measuredUsageLevel,
         rights: features.value >= exactRightsLevel ? rights : undefined,
       };
       const { value, next } = transactInParts(

@@ -148,6 +148,11 @@ export function tryOnData(
 ): void {
   const guard = new GuardedTransaction(trial);
   const parts = new Parts(guard, noFailures, first);
-  const context = { clockAgeMs: 0, isWorkBounded: true, areScriptsExact: true };
+  const context = {
+    clockAgeMs: 0,
+    isWorkBounded: true,
+    areScriptsExact: true,
+    isUsageMeasured: true,
+  };
   operation.execute(guard, request, parts, context);
 }

@@ -15,6 +15,7 @@
 //   4  a pipeline of Redis commands may have transactions and messages in it (redis/batch.ts)
 //   5  the settings may name a policy that evicts by frequency (types/eviction.ts)
 //   6  PUBLISH in a script tells how many have heard it (redis/pubsub/script-receivers.ts)
+//   7  MEMORY USAGE in a script looks at the elements (redis/commands/memory-usage.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -32,8 +33,9 @@ export const exactScriptsLevel = 3;
 export const mixedPipelinesLevel = 4;
 export const frequencyEvictionLevel = 5;
 export const scriptReceiversLevel = 6;
+export const measuredUsageLevel = 7;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 6;
+export const newestFeatureLevel = 7;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

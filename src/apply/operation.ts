@@ -97,6 +97,8 @@ export interface OperationContext {
   readonly isWorkBounded: boolean;
   /** `exactScriptsLevel` is in force. */
   readonly areScriptsExact: boolean;
+  /** `measuredUsageLevel` is in force. */
+  readonly isUsageMeasured: boolean;
   /**
    * Of the caller, for keys that the request does not name. Undefined while authentication is off,
    * and below `exactRightsLevel`.

@@ -131,6 +131,13 @@ export interface DataAccess {
     databaseIndex: number,
     keys: readonly Uint8Array[],
   ): Promise<readonly WatchedKey[]>;
+  /** As `usageOf` tells it. The key does not count as used. */
+  usage(
+    caller: Caller,
+    databaseIndex: number,
+    key: Uint8Array,
+    samples: number,
+  ): Promise<number | null>;
   expiringKeys(caller: Caller): Promise<ReadonlyMap<number, ExpiringKeys>>;
   /** Clients of this member wait no longer. If that gets lost, others will `pass` them. */
   leave(places: readonly Place[]): void;

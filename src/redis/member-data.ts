@@ -20,6 +20,7 @@ import { LeftPlaces } from "./blocking/left-places.ts";
 import type { Command } from "./commands/command.ts";
 import { loggedCommands as known } from "./commands/index.ts";
 import { tooLarge } from "./commands/limits.ts";
+import { usageOf } from "./commands/memory-usage.ts";
 import { isWrite, rangeOfKey, rangesOf, refusalOfMessages, rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
 import { outOfMemory } from "./commands/script-runner.ts";
@@ -411,6 +412,17 @@ export class MemberData implements DataAccess {
       const database = new KeySpace(data).database(databaseIndex);
       return keys.map((key) => ({ databaseIndex, key, revision: database.revisionOf(key) }));
     });
+  }
+
+  async usage(
+    caller: Caller,
+    databaseIndex: number,
+    key: Uint8Array,
+    samples: number,
+  ): Promise<number | null> {
+    return this.#reads.run(caller, [rangeOfKey(databaseIndex, key)], ({ keySpace }) =>
+      usageOf(keySpace.database(databaseIndex), key, samples),
+    );
   }
 
   async expiringKeys(caller: Caller): Promise<ReadonlyMap<number, ExpiringKeys>> {

@@ -31,6 +31,7 @@ function apply(world: CommandWorld, given: Partial<RedisTransaction>, isWorkBoun
         clockAgeMs: 0,
         isWorkBounded,
         areScriptsExact: isWorkBounded,
+        isUsageMeasured: isWorkBounded,
       }),
     (failure) => operation.failed(request, failure, 0),
     { fault: (error) => expect.unreachable(String(error)) },

@@ -17,6 +17,7 @@ import type {
   Place,
   WatchedKey,
 } from "../../src/redis/data-access.ts";
+import { usageOf } from "../../src/redis/commands/memory-usage.ts";
 import type { LineNews } from "../../src/redis/commands/waiting-lines.ts";
 import type { Reply } from "../../src/redis/reply.ts";
 import { type ExpiringKeys, expiringKeys, KeySpace, notPlain } from "../../src/types/index.ts";
@@ -94,6 +95,15 @@ export class MemoryData implements DataAccess {
     return keys.map((key) => {
       return { databaseIndex, key, revision: this.#revisionOf(databaseIndex, key) };
     });
+  }
+
+  async usage(
+    _caller: Caller,
+    databaseIndex: number,
+    key: Uint8Array,
+    samples: number,
+  ): Promise<number | null> {
+    return usageOf(new KeySpace(this.world.store).database(databaseIndex), key, samples);
   }
 
   async expiringKeys(): Promise<ReadonlyMap<number, ExpiringKeys>> {

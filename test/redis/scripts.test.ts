@@ -377,6 +377,7 @@ it("runs a script as it is after a trial run that missed its text", () => {
       clockAgeMs: 0,
       isWorkBounded: true,
       areScriptsExact: true,
+      isUsageMeasured: true,
     }).replies;
   };
   const engine = new LuaEngine();

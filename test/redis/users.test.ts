@@ -89,6 +89,41 @@ test("a key goes to another database only with the right to it there", async () 
   expect(await root.send("MOVE app:moved 2")).toBe(1);
 });
 
+test("MEMORY USAGE needs the right to its key", async () => {
+  const app = await loggedIn("app");
+  expect(await app.send("MEMORY USAGE app:none")).toBe(null);
+  expect(await app.send("MEMORY USAGE other")).toMatch(/^NOPERM/);
+});
+
+test("ACL LIST shows what the roles of each user grant", async () => {
+  const grants = [
+    { ...permission("redis/0/a*b", ""), permType: "READ" },
+    { ...permission("redis/0/log:", "redis/0/log;"), permType: "WRITE" },
+    // No pattern tells these.
+    permission("redis/0/a", "redis/0/c"),
+    permission("redis/1/x", "redis/1/y"),
+    permission("config/", "config0"),
+  ];
+  for (const [name, granted] of [
+    ["narrow", grants],
+    ["wide", [permission("redis", "redit")]],
+  ] as const) {
+    await call("role/add", { name });
+    for (const perm of granted) {
+      await call("role/grant", { name, perm });
+    }
+    await call("user/add", { name, password: name });
+    await call("user/grant", { user: name, role: name });
+  }
+  expect(await (await loggedIn("root")).send("ACL LIST")).toEqual([
+    "user app on ~app:* resetchannels &app* +@all -@admin",
+    "user default on resetchannels +@all -@admin",
+    "user narrow on %R~a\\*b %W~log:* resetchannels +@all -@admin",
+    "user root on ~* &* +@all",
+    "user wide on ~* &* +@all -@admin",
+  ]);
+});
+
 test("a script has the rights of its caller", async () => {
   const [app, root] = [await loggedIn("app"), await loggedIn("root")];
   await root.send("SET secret 1");

@@ -52,6 +52,7 @@ export const usualSender: Sender = {
 interface Limits {
   readonly isWorkBounded: boolean;
   readonly areScriptsExact?: boolean;
+  readonly isUsageMeasured?: boolean;
   readonly rights?: KeyRights | undefined;
   /** Given by a read that goes on with what its commands defer. */
   readonly elementsAtOnceMax?: number | undefined;
@@ -74,6 +75,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   readonly nowMs: number;
   readonly engine: ScriptEngine;
   readonly areScriptsExact: boolean;
+  readonly isUsageMeasured: boolean;
   readonly rights: KeyRights | undefined;
   /** Is told of keys by the key space, and here of the commands that use them. */
   readonly uses: KeyUses;
@@ -100,7 +102,13 @@ export class Execution implements ScriptSurroundings, Deferring {
     seed: number,
     engine: ScriptEngine,
     sender: Sender = usualSender,
-    { isWorkBounded, areScriptsExact = true, rights, elementsAtOnceMax }: Limits = {
+    {
+      isWorkBounded,
+      areScriptsExact = true,
+      isUsageMeasured = true,
+      rights,
+      elementsAtOnceMax,
+    }: Limits = {
       isWorkBounded: true,
     },
     uses: KeyUses = new KeyUses(),
@@ -112,6 +120,7 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.keySpace = keySpace;
     this.nowMs = nowMs;
     this.areScriptsExact = areScriptsExact;
+    this.isUsageMeasured = isUsageMeasured;
     this.engine = areScriptsExact ? engine : engine.earlier;
     this.#sender = sender;
     this.random = seededRandom(seed);

@@ -1,6 +1,60 @@
-// MEMORY USAGE, for clients and for scripts. It is an estimate: elements are counted, not read.
+// MEMORY USAGE, for clients and for scripts: about how much a key adds to the size of the data.
 
-import type { Reply } from "../reply.ts";
+import type { Collection, Database } from "../../types/index.ts";
+import { ErrorReply, type Reply } from "../reply.ts";
+import { optionOf, parseCount, syntaxError } from "./arguments.ts";
+
+/** What the store keeps with a key and with each record of a large collection. */
+const recordOverheadBytes = 112;
+/** Of an element of a small one. */
+const packedOverheadBytes = 2;
+
+/** A collection has records of several kinds, so Redis' five would be too few. */
+const samplesMin = 16;
+const samplesMax = 1_000;
+const sampledBytesMax = 16 * 1024 * 1024;
+
+/** How many records to look at, by the arguments behind the key. Throws ErrorReply. */
+export function parseSamples(options: readonly Uint8Array[]): number {
+  let samples = samplesMin;
+  for (let at = 0; at < options.length; at += 2) {
+    const value = options[at + 1];
+    samples = optionOf(options[at]) === "SAMPLES" && value !== undefined ? parseCount(value) : -1;
+    if (samples < 0) {
+      throw new ErrorReply(syntaxError);
+    }
+  }
+  return samples === 0 ? samplesMax : Math.min(samplesMax, Math.max(samplesMin, samples));
+}
+
+/** Null where there is no such key. */
+export function usageOf(database: Database, key: Uint8Array, samples: number): number | null {
+  const type = database.typeOf(key);
+  if (type === undefined) {
+    return null;
+  }
+  const valueBytes =
+    type === "string"
+      ? (database.stringLength(key) ?? 0)
+      : collectionBytes(database.collection(key, type), samples);
+  return recordOverheadBytes + key.length + valueBytes;
+}
+
+function collectionBytes(collection: Collection, samples: number): number {
+  if (collection.id === 0) {
+    return collection
+      .rows(Number.MAX_SAFE_INTEGER)
+      .reduce((sum, { key, value }) => sum + packedOverheadBytes + key.length + value.length, 0);
+  }
+  const { size } = collection;
+  const wanted = Math.min(size, samples);
+  let [seen, seenBytes] = [0, 0];
+  for (; seen < wanted && seenBytes < sampledBytesMax; seen++) {
+    const key = collection.keyAt(Math.floor(((seen + 0.5) * size) / wanted)) as Uint8Array;
+    seenBytes += recordOverheadBytes + key.length + (collection.get(key)?.length ?? 0);
+  }
+  return seen === 0 ? 0 : Math.round((seenBytes * size) / seen);
+}
 
 /** For how many elements a type has, and what each takes about, bytes. */
 const sizeOfType: Readonly<Record<string, readonly [counter: string, bytesEach: number]>> = {
@@ -19,7 +73,10 @@ export interface Estimate {
   bytesOf(count: Reply): number;
 }
 
-/** By what TYPE has answered; undefined where there is no key. */
+/**
+ * For scripts in the log below `measuredUsageLevel`, which count elements without reading them. By
+ * what TYPE has answered; undefined where there is no key.
+ */
 export function estimateOf(key: Uint8Array, type: Reply): Estimate | undefined {
   const size = typeof type === "string" ? sizeOfType[type] : undefined;
   return (

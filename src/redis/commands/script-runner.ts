@@ -1,7 +1,7 @@
 // Runs scripts inside of an execution: what they call are commands of the same transaction.
 
 import { emptyBytes, totalLength, utf8 } from "../../base/index.ts";
-import type { Work } from "../../types/index.ts";
+import type { Database, KeySpace, Work } from "../../types/index.ts";
 import type { RedisMessage } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import {
@@ -14,7 +14,7 @@ import {
 } from "./arguments.ts";
 import type { CalledCommands } from "./called-commands.ts";
 import type { Command } from "./command.ts";
-import { estimateOf } from "./memory-usage.ts";
+import { estimateOf, parseSamples, usageOf } from "./memory-usage.ts";
 import { numberedKeysAt } from "./numbered-keys.ts";
 import { type KeyRights, rangeOfChannel, rangesOfKeys, refusalOf } from "./rights.ts";
 import type { ScriptEngine, ScriptHost } from "./script-engine.ts";
@@ -64,6 +64,9 @@ export interface ScriptSurroundings {
   readonly engine: ScriptEngine;
   /** Whether feature level 3 is in force. */
   readonly areScriptsExact: boolean;
+  /** Whether feature level 7 is. */
+  readonly isUsageMeasured: boolean;
+  readonly keySpace: KeySpace;
   readonly nowMs: number;
   readonly random: () => number;
   readonly work: Work;
@@ -314,6 +317,17 @@ function publish(isSharded: boolean): OwnCommand {
   };
 }
 
+function usageOrError(database: Database, key: Uint8Array, options: readonly Uint8Array[]): Reply {
+  try {
+    return usageOf(database, key, parseSamples(options));
+  } catch (error) {
+    if (error instanceof ErrorReply) {
+      return error;
+    }
+    throw error;
+  }
+}
+
 const memoryUsage: OwnEntry = {
   parameters: 4,
   optional: 2,
@@ -322,6 +336,10 @@ const memoryUsage: OwnEntry = {
     const type = options.length === 1 ? new ErrorReply(syntaxError) : calls.call("type", [key]);
     if (type instanceof ErrorReply) {
       return type;
+    }
+    const { isUsageMeasured, keySpace } = calls.surroundings;
+    if (isUsageMeasured) {
+      return usageOrError(keySpace.database(calls.databaseIndex), key, options);
     }
     const estimate = estimateOf(key, type);
     return estimate === undefined ? null : estimate.bytesOf(calls.call(estimate.counter, [key]));

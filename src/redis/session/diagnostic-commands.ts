@@ -3,8 +3,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { fromUtf8, utf8 } from "../../base/index.ts";
-import { parseDouble, syntaxError } from "../commands/arguments.ts";
-import { estimateOf } from "../commands/memory-usage.ts";
+import { parseDouble } from "../commands/arguments.ts";
+import { parseSamples } from "../commands/memory-usage.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../reply.ts";
 import { type Answer, container, type SessionCommand, type Subcommand } from "./command.ts";
 import type { Session } from "./session.ts";
@@ -15,16 +15,9 @@ function nothing(name: string, answer: Reply, arity = -2): Subcommand {
   return { name, arity, doc: "Accepted, with nothing to do or tell.", execute: () => answer };
 }
 
-async function usage(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
+function usage(session: Session, [key, ...options]: readonly Uint8Array[]): Promise<Answer> {
   const { databaseIndex, member, caller } = session;
-  const [key = new Uint8Array(0)] = args;
-  if (args.length !== 1 && args.length !== 3) {
-    throw new ErrorReply(syntaxError);
-  }
-  const ask = async (name: string): Promise<Reply> =>
-    (await member.data.run(caller, [{ databaseIndex, name, args: [key] }]))[0] ?? null;
-  const estimate = estimateOf(key, await ask("type"));
-  return estimate === undefined ? null : estimate.bytesOf(await ask(estimate.counter));
+  return member.data.usage(caller, databaseIndex, key as Uint8Array, parseSamples(options));
 }
 
 async function pauseConnection([seconds = new Uint8Array(0)]: readonly Uint8Array[]) {
