@@ -75,7 +75,7 @@ export default defineConfig({
     expect: { poll: { timeout: 20_000 } },
     // A worker keeps the modules that it has loaded; files share no state but what modules hold.
     isolate: false,
-    server: { deps: { external: [/\/dist\//] } },
+    server: { deps: { external: [/\/dist\/.*\.js$/] } },
     // Programs that tests start on a terminal would inherit the wish of whoever runs the tests.
     env: { NO_COLOR: "" },
     setupFiles: ["test/support/fast-check-seed.ts"],
