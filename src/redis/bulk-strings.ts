@@ -13,6 +13,7 @@ export type Shape = "array" | "set" | "map" | "pairs" | "scores";
 /** Fewer strings are listed one by one. */
 export const listedMax = 256;
 
+const firstChunkBytes = 4 * 1024;
 const chunkBytes = 64 * 1024;
 /** Of a length, with the marker and the ends of both lines. */
 const overheadBytes = 20;
@@ -163,7 +164,9 @@ export class BulkStrings {
       if (this.#at > 0) {
         this.#full.push(this.#chunk.subarray(0, this.#at));
       }
-      this.#chunk = new Uint8Array(Math.max(chunkBytes, sizeBytes + overheadBytes));
+      // They grow, since a reply may have thousands of short ones in it.
+      const grownBytes = Math.min(chunkBytes, firstChunkBytes + 4 * this.#chunk.length);
+      this.#chunk = new Uint8Array(Math.max(grownBytes, sizeBytes + overheadBytes));
       this.#at = 0;
     }
   }

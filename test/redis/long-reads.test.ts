@@ -1,10 +1,11 @@
 // Long reads leave the member to others between their steps, and see none of what these do.
 
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { finish, nobody, utf8 } from "../../src/base/index.ts";
 import type { QuorateNode } from "../../src/node/index.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { writtenInSteps } from "../../src/redis/commands/long-reads.ts";
+import { PendingPages } from "../../src/redis/commands/streams-pending-pages.ts";
 import type { MemberData } from "../../src/redis/index.ts";
 import { ReplyWriter } from "../../src/redis/protocol/reply-writer.ts";
 import {
@@ -225,6 +226,24 @@ it.each([
   expect(inSteps).toEqual(atOnce);
   expect(inSteps).toHaveLength(count);
   expect(await redis.run(leader, "EXISTS set")).toEqual([0]);
+});
+
+it("shows many consumers in few steps, and in little memory", async () => {
+  const redis = await filled();
+  const { leader } = redis.cluster;
+  const claims = numbers.slice(0, 500).map((at) => `XCLAIM stream group c${at} 0 ${at + 1} JUSTID`);
+  await runEach(redis, claims);
+  const line = "XINFO STREAM stream FULL";
+  const atOnce = await redis.on(leader, (data) => ask(data, line, 1e9));
+  const [steps, lists] = [
+    vi.spyOn(PendingPages.prototype, "read"),
+    vi.spyOn(PendingPages.prototype, "byId"),
+  ];
+  onTestFinished(() => [steps, lists].forEach((spy) => spy.mockRestore()));
+  expect(encoded(await redis.on(leader, (data) => ask(data, line, 100)))).toEqual(encoded(atOnce));
+  expect(steps.mock.calls.length).toBeLessThan(20);
+  // Only that of the group has chunks of its own.
+  expect(lists).toHaveBeenCalledOnce();
 });
 
 it("writes doubles and nulls for both versions across the chunks of a reply", () => {

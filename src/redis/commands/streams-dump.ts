@@ -6,7 +6,7 @@ import { type RdbGroup, RdbGroupWriter, type RdbStream, RdbStreamWriter } from "
 import { dumpInSteps, versions } from "../rdb/value.ts";
 import type { Reply } from "../reply.ts";
 import type { CommandContext } from "./command.ts";
-import { groupOf, type Stream, streamOf } from "./streams-access.ts";
+import { type Stream, streamOf } from "./streams-access.ts";
 import { allPending, PendingPages } from "./streams-pending-pages.ts";
 import { ReadCounter } from "./streams-reads.ts";
 
@@ -65,13 +65,12 @@ export function dumpLongStream(
       const written: Uint8Array[][] = [];
       for (const { name, position } of groups) {
         const group = new RdbGroupWriter();
-        yield* new PendingPages(deferring, moment, key, name).byId(allPending, (entry) => {
+        const pages = new PendingPages(deferring, moment, key, name);
+        yield* pages.byId(allPending, (entry) => {
           group.addPending(entry);
           group.addOwned(entry.consumer, entry.id);
         });
-        const consumers = yield* moment.read("own", (context) =>
-          groupOf(context.database, key, name).consumers(),
-        );
+        const consumers = yield* pages.read((each) => each.consumers());
         written.push(group.end({ name, ...position }, consumers));
       }
       if (visit !== undefined) {

@@ -1,6 +1,7 @@
 // XINFO: what a stream, its groups and their consumers are.
 
 import { fromUtf8, utf8 } from "../../base/index.ts";
+import type { ReadSteps } from "../../mvcc/contract.ts";
 import {
   type Consumer,
   type PendingEntry,
@@ -13,7 +14,7 @@ import { noSuchKey, optionOf, parseCount } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { filledBy } from "./long-reads.ts";
 import { entryReply, idReply, listEntries, type Stream, streamOf } from "./streams-access.ts";
-import { allPending, PendingPages } from "./streams-pending-pages.ts";
+import { allPending, PendingPages, type TakePending } from "./streams-pending-pages.ts";
 import { ReadCounter } from "./streams-reads.ts";
 import { parseSubcommand, subcommandSyntaxError } from "./subcommands.ts";
 
@@ -37,6 +38,8 @@ const arities = { CONSUMERS: 4, GROUPS: 3, HELP: 2, STREAM: -3 };
 const shownDefault = 10;
 /** Redis keeps about so many entries together. */
 const nodeEntries = 100;
+const stepConsumers = 64;
+const shortListMax = 64;
 
 function named(facts: Readonly<Record<string, Reply>>): MapReply {
   return new MapReply(Object.entries(facts).flatMap(([name, value]) => [utf8(name), value]));
@@ -76,48 +79,80 @@ function pendingRow({ id, deliveredMs, deliveries }: PendingEntry, owner?: Uint8
   return [idReply(id), ...(owner === undefined ? [] : [owner]), deliveredMs, deliveries];
 }
 
-/** The first pending entries of the group, or of the consumer with this number. */
-type ListPending = (group: StreamGroup, consumers: readonly Consumer[], number?: number) => Reply;
-
-function listAtOnce(limit: number): ListPending {
-  return (group, consumers, number) => {
-    const names = new Map(
-      number === undefined ? consumers.map((one) => [one.number, one.name]) : [],
-    );
-    const rows: Reply[] = [];
-    for (const entry of group.walkPending(0n, number)) {
-      if (rows.push(pendingRow(entry, names.get(entry.consumer))) === limit) {
-        break;
-      }
+/** The first pending entries of the group with the `names` of their owners, or of one consumer. */
+function listPending(
+  group: StreamGroup,
+  limit: number,
+  consumer: number | undefined,
+  names?: ReadonlyMap<number, Uint8Array>,
+): Reply {
+  const rows: Reply[] = [];
+  for (const entry of group.walkPending(0n, consumer)) {
+    if (rows.push(pendingRow(entry, names?.get(entry.consumer))) === limit) {
+      break;
     }
-    return rows;
+  }
+  return rows;
+}
+
+function* listInSteps(pages: PendingPages, limit: number, consumer?: number): ReadSteps<Reply> {
+  const rows = new BulkStrings("array");
+  const take: TakePending = (entry, owner) => {
+    rows.addReply(pendingRow(entry, consumer === undefined ? owner : undefined));
+    return rows.count === limit;
   };
+  yield* pages.byId({ ...allPending, consumer }, take, limit);
+  return rows;
 }
 
-/** A list of pending entries that is yet to be filled. */
-interface LaterList {
-  readonly groupName: Uint8Array;
-  readonly consumer: number | undefined;
-  readonly rows: BulkStrings;
-}
-
-function fullGroup(group: StreamGroup, counter: ReadCounter, list: ListPending): Reply {
-  const consumers = group.consumers();
-  const pendingOf = (number?: number): Reply => list(group, consumers, number);
+function fullConsumer({ name, seenMs, activeMs }: Consumer, count: number, pending: Reply): Reply {
   return named({
-    ...progressOf(group, counter),
-    "pel-count": group.pendingCount(),
-    pending: pendingOf(),
-    consumers: consumers.map(({ name, number, seenMs, activeMs }) =>
-      named({
-        name,
-        "seen-time": seenMs,
-        "active-time": activeMs === 0 ? -1 : activeMs,
-        "pel-count": group.pendingCount(number),
-        pending: pendingOf(number),
-      }),
+    name,
+    "seen-time": seenMs,
+    "active-time": activeMs === 0 ? -1 : activeMs,
+    "pel-count": count,
+    pending,
+  });
+}
+
+function groupFacts(group: StreamGroup, counter: ReadCounter) {
+  return { ...progressOf(group, counter), "pel-count": group.pendingCount() };
+}
+
+function fullGroup(group: StreamGroup, counter: ReadCounter, limit: number): Reply {
+  const consumers = group.consumers();
+  const names = new Map(consumers.map(({ name, number }) => [number, name]));
+  return named({
+    ...groupFacts(group, counter),
+    pending: listPending(group, limit, undefined, names),
+    consumers: consumers.map((each) =>
+      fullConsumer(each, group.pendingCount(each.number), listPending(group, limit, each.number)),
     ),
   });
+}
+
+/** The short lists of many consumers share a step. */
+function* consumersInSteps(pages: PendingPages, limit: number): ReadSteps<Reply> {
+  const consumers = yield* pages.read((group) => group.consumers());
+  const replies: Reply[] = [];
+  for (let first = 0; first < consumers.length; first += stepConsumers) {
+    const found = yield* pages.read((group) =>
+      consumers.slice(first, first + stepConsumers).map((consumer) => {
+        const count = group.pendingCount(consumer.number);
+        const isShort = Math.min(count, limit) <= shortListMax;
+        return {
+          consumer,
+          count,
+          rows: isShort ? listPending(group, limit, consumer.number) : null,
+        };
+      }),
+    );
+    for (const { consumer, count, rows } of found) {
+      const pending = rows ?? (yield* listInSteps(pages, limit, consumer.number));
+      replies.push(fullConsumer(consumer, count, pending));
+    }
+  }
+  return replies;
 }
 
 /** How many entries FULL shows; undefined without it. */
@@ -164,41 +199,35 @@ function streamFacts(context: CommandContext, { entries, groups }: Stream, args:
   const counter = new ReadCounter(entries);
   const { reply, visits } = listEntries(context, entries, 0n, streamIdMax, shown, false);
   const all = groups.all();
-  const withPending = (list: ListPending): Reply =>
-    named({ ...common, entries: reply, groups: all.map((one) => fullGroup(one, counter, list)) });
   const { deferring } = context;
-  const pendingCount = deferring === undefined ? 0 : shownPendingCount(all, shown);
-  if (deferring === undefined || pendingCount <= deferring.elementsAtOnceMax) {
-    return filledBy(context, visits, withPending(listAtOnce(shown)));
+  const rowCount = deferring === undefined ? 0 : shownRowCount(all, shown);
+  if (deferring === undefined || rowCount <= deferring.elementsAtOnceMax) {
+    const full = all.map((group) => fullGroup(group, counter, shown));
+    return filledBy(context, visits, named({ ...common, entries: reply, groups: full }));
   }
-  const lists: LaterList[] = [];
-  const facts = withPending((group, _, consumer) => {
-    const rows = new BulkStrings("array");
-    lists.push({ groupName: group.name, consumer, rows });
-    return rows;
-  });
+  const facts = all.map((group) => groupFacts(group, counter));
   return deferring.defer({
-    elementCount: visits.reduce((sum, visit) => sum + visit.elementCount, pendingCount),
+    elementCount: visits.reduce((sum, visit) => sum + visit.elementCount, rowCount),
     *steps(moment) {
       for (const visit of visits) {
         yield* visit.inSteps(moment.pinned);
       }
-      for (const { groupName, consumer, rows } of lists) {
-        const pages = new PendingPages(deferring, moment, args[1] as Uint8Array, groupName);
-        yield* pages.byId({ ...allPending, consumer }, (entry, owner) => {
-          rows.addReply(pendingRow(entry, consumer === undefined ? owner : undefined));
-          return rows.count === shown;
-        });
+      const full: Reply[] = [];
+      for (const group of facts) {
+        const pages = new PendingPages(deferring, moment, args[1] as Uint8Array, group.name);
+        const pending = yield* listInSteps(pages, shown);
+        full.push(named({ ...group, pending, consumers: yield* consumersInSteps(pages, shown) }));
       }
-      return facts;
+      return named({ ...common, entries: reply, groups: full });
     },
   });
 }
 
-/** At most so many stand in the lists of the consumers, and as many in those of their groups. */
-function shownPendingCount(groups: readonly StreamGroup[], limit: number): number {
+/** The consumers, and the pending entries that stand in their lists at most. */
+function shownRowCount(groups: readonly StreamGroup[], limit: number): number {
   return groups.reduce(
-    (sum, group) => sum + Math.min(group.pendingCount(), limit * group.consumerCount),
+    (sum, group) =>
+      sum + group.consumerCount + Math.min(group.pendingCount(), limit * group.consumerCount),
     0,
   );
 }

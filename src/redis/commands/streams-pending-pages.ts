@@ -40,8 +40,20 @@ export class PendingPages {
     this.#pageEntries = Math.min(pageEntriesMax, deferring.elementsAtOnceMax);
   }
 
-  byId({ first, last, consumer }: PendingRange, take: TakePending): ReadSteps<void> {
-    return this.#walk(take, (group, limit, after) => {
+  /** One step on the group. */
+  read<T>(read: (group: StreamGroup) => T): ReadSteps<T> {
+    return this.#moment.read("own", ({ database }) =>
+      read(groupOf(database, this.#key, this.#groupName)),
+    );
+  }
+
+  /** `take` is known to end the walk after `takenMax` entries. */
+  byId(
+    { first, last, consumer }: PendingRange,
+    take: TakePending,
+    takenMax: number = Number.POSITIVE_INFINITY,
+  ): ReadSteps<void> {
+    return this.#walk(take, Math.min(this.#pageEntries, takenMax), (group, limit, after) => {
       const page: PendingEntry[] = [];
       if (after?.id !== last) {
         const from = after === undefined ? first : after.id + 1n;
@@ -57,21 +69,22 @@ export class PendingPages {
 
   /** Those that were not delivered since that time, the longest ago first. */
   idle(deliveredMs: number, take: TakePending): ReadSteps<void> {
-    return this.#walk(take, (group, limit, after) => group.listIdle(deliveredMs, limit, after));
+    return this.#walk(take, this.#pageEntries, (group, limit, after) =>
+      group.listIdle(deliveredMs, limit, after),
+    );
   }
 
-  *#walk(take: TakePending, read: ReadPage): ReadSteps<void> {
+  *#walk(take: TakePending, limit: number, read: ReadPage): ReadSteps<void> {
     for (let after: PendingEntry | undefined; ; ) {
       const from = after;
-      const { page, names } = yield* this.#moment.read("own", ({ database }) => {
-        const group = groupOf(database, this.#key, this.#groupName);
-        const entries = read(group, this.#pageEntries, from);
+      const { page, names } = yield* this.read((group) => {
+        const entries = read(group, limit, from);
         const numbers = [...new Set(entries.map(({ consumer }) => consumer))];
         const named = numbers.map((number) => [number, group.nameOfConsumer(number)] as const);
         return { page: entries, names: new Map(named) };
       });
       const isOver = page.some((entry) => take(entry, names.get(entry.consumer) as Uint8Array));
-      if (isOver || page.length < this.#pageEntries) {
+      if (isOver || page.length < limit) {
         return;
       }
       after = page.at(-1);
