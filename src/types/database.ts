@@ -132,6 +132,11 @@ export class Database {
     return this.#stringEntry(key)?.textBytes;
   }
 
+  /** About as much as it takes: less than its length where parts were never written. */
+  storedStringBytes(key: Uint8Array): number {
+    return this.#stringEntry(key)?.storedTextBytes ?? 0;
+  }
+
   /** What a string has from `start` up to `end`. Throws WrongTypeError. */
   stringPart(key: Uint8Array, start: number, end: number): Uint8Array {
     return this.#stringEntry(key)?.textPart(start, end) ?? emptyBytes;

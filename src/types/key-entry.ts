@@ -214,6 +214,11 @@ export class KeyEntry {
     return this.#isInPieces ? this.#pieces().length : this.#loaded().length;
   }
 
+  /** Only for a string: without the parts that were never written. */
+  get storedTextBytes(): number {
+    return this.#isInPieces ? this.#pieces().storedBytes : this.#loaded().length;
+  }
+
   /** The bytes of a string from `start` up to `end`, as far as it has them. */
   textPart(start: number, end: number): Uint8Array {
     if (this.#isInPieces) {

@@ -27,6 +27,11 @@ export class LongString implements CollectionState {
     return this.#pieces.counter;
   }
 
+  /** At most so many bytes are in pieces. */
+  get storedBytes(): number {
+    return Math.min(this.length, (this.#pieces.size + this.#changed.size) * pieceBytes);
+  }
+
   /** The bytes from `start` up to `end`, which is not beyond the length. */
   read(start: number, end: number): Uint8Array {
     this.#work.read(0, end - start);

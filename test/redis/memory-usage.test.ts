@@ -58,6 +58,21 @@ it("finds one large element among a thousand with SAMPLES 0", async () => {
   expect(await client.send("MEMORY USAGE k SAMPLES 0")).toBeGreaterThan(500_000);
 });
 
+it("samples all of a collection whose first elements are too large to be read all", async () => {
+  const client = await connect();
+  for (let at = 0; at < 200; at += 10) {
+    await client.send(["RPUSH", "k", ...Array<string>(10).fill("x".repeat(100_000))]);
+  }
+  await client.send(["RPUSH", "k", ...Array<string>(800).fill("x")]);
+  expect(Number(await client.send("MEMORY USAGE k SAMPLES 0")) / 20e6).toBeCloseTo(1, 1);
+});
+
+it("leaves out the parts of a string that were never written", async () => {
+  const client = await connect();
+  await client.send("SETBIT k 80000000 1");
+  expect(await client.send("MEMORY USAGE k")).toBeLessThan(5_000);
+});
+
 it("refuses wrong options, and does not count as a use of the key", async () => {
   const client = await connect();
   await client.send("SET k value");

@@ -13,6 +13,10 @@ const packedOverheadBytes = 2;
 const samplesMin = 16;
 const samplesMax = 1_000;
 const sampledBytesMax = 16 * 1024 * 1024;
+/** The numbers below 1,024 with their bits reversed: however few are taken, they lie evenly. */
+const spread = Array.from({ length: 1_024 }, (_, number) =>
+  Number.parseInt(number.toString(2).padStart(10, "0").split("").reverse().join(""), 2),
+);
 
 /** How many records to look at, by the arguments behind the key. Throws ErrorReply. */
 export function parseSamples(options: readonly Uint8Array[]): number {
@@ -35,7 +39,7 @@ export function usageOf(database: Database, key: Uint8Array, samples: number): n
   }
   const valueBytes =
     type === "string"
-      ? (database.stringLength(key) ?? 0)
+      ? database.storedStringBytes(key)
       : collectionBytes(database.collection(key, type), samples);
   return recordOverheadBytes + key.length + valueBytes;
 }
@@ -49,9 +53,12 @@ function collectionBytes(collection: Collection, samples: number): number {
   const { size } = collection;
   const wanted = Math.min(size, samples);
   let [seen, seenBytes] = [0, 0];
-  for (; seen < wanted && seenBytes < sampledBytesMax; seen++) {
-    const key = collection.keyAt(Math.floor(((seen + 0.5) * size) / wanted)) as Uint8Array;
-    seenBytes += recordOverheadBytes + key.length + (collection.get(key)?.length ?? 0);
+  for (const sample of spread) {
+    if (sample < wanted && seenBytes < sampledBytesMax) {
+      const key = collection.keyAt(Math.floor(((sample + 0.5) * size) / wanted)) as Uint8Array;
+      seen++;
+      seenBytes += recordOverheadBytes + key.length + (collection.get(key)?.length ?? 0);
+    }
   }
   return seen === 0 ? 0 : Math.round((seenBytes * size) / seen);
 }
