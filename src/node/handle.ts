@@ -248,6 +248,8 @@ export interface DoorPeers {
   listener: ((news: Uint8Array) => boolean) | undefined;
   answerer: ((question: Uint8Array) => Promise<Uint8Array>) | undefined;
   connected(): readonly MemberId[];
+  /** The highest index that is known to be durable on a member; undefined but on the leader. */
+  matchIndexOf(id: MemberId): LogIndex | undefined;
   /** Resolves with what the answerer there says. Rejects without one, or without an answer. */
   ask(to: MemberId, question: Uint8Array): Promise<Uint8Array>;
   /** Resolves with what the listener there returns. Rejects without one, or without an answer. */

@@ -187,7 +187,11 @@ export function makeDataService(
   const eviction = new Eviction(limits, reads, devices, () => room.giveUp());
   const upkeep = new DataUpkeep(node, eviction, devices.clock);
   const { clock, network, rng } = devices;
-  const peers = new DoorExchange(config.memberId, network);
+  const peers = new DoorExchange(
+    config.memberId,
+    network,
+    (id) => core.driver.raft.status().progress.get(id)?.match,
+  );
   const parts = {
     core,
     upkeep,

@@ -40,6 +40,14 @@ export const clientPortLimits = {
   prefaceTimeoutMs: 10_000,
 } as const satisfies Partial<ClientPortOptions>;
 
+/** What doors tell their clients of the ports of a member. */
+export interface ConnectionBound {
+  /** Of each port. */
+  readonly max: number;
+  /** Connections that all of them have closed at once because of a bound, since the start. */
+  refused(): number;
+}
+
 /** An address and what it takes. */
 export interface ListenAddress extends Place {
   readonly plaintext: boolean;

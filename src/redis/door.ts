@@ -32,6 +32,7 @@ export class RedisDoor implements ProtocolDoor {
   accept(socket: Socket, unread: UnreadWatch): void {
     const connection = new Connection(socket, this.#member, unread.watch(socket));
     this.#connections.add(connection);
+    this.#member.samples.start();
     socket.once("close", () => {
       this.#connections.delete(connection);
       if (this.#connections.size === 0) {
@@ -52,6 +53,7 @@ export class RedisDoor implements ProtocolDoor {
     }
     this.#member.subscriptions.stop();
     this.#member.failoverNews.stop();
+    this.#member.samples.stop();
     if (this.#connections.size > 0) {
       await new Promise<void>((resolve) => {
         this.#onEmpty = resolve;

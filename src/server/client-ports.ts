@@ -81,6 +81,11 @@ export class ClientPorts {
     }
   }
 
+  /** As of ClientPort, of all. */
+  get refusedConnections(): number {
+    return this.#entries.reduce((sum, { port }) => sum + port.refusedConnections, 0);
+  }
+
   /**
    * Rejects with ListenError when an address cannot be had. Resolves with the port that each
    * address got, by host and port as they were asked for.

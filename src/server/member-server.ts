@@ -20,13 +20,12 @@ import { AutoCompaction, openMember, peerMetrics, QuorateNode, realClock } from 
 import type { NodeConfig, NodeStatus, OpenedMember } from "../node/index.ts";
 import { TcpPeerNetwork } from "../peer/index.ts";
 import type { PeerTransport } from "../peer/index.ts";
-import { MemcachedData, MemcachedDoor } from "../memcached/index.ts";
-import { BufferedTotal, LargeReplies } from "../port/index.ts";
-import { MemberData, RedisDoor } from "../redis/index.ts";
+import { BufferedTotal } from "../port/index.ts";
 import { Requests } from "../requests/index.ts";
 import { diskAt, type MemberDisk, MemoryDisk } from "../storage/index.ts";
 import { type HeldPeerPort, holdPeerPort, withBoundPorts } from "./bound-urls.ts";
 import { ClientPorts, isSplit } from "./client-ports.ts";
+import { makeDataDoors } from "./data-doors.ts";
 import type { InitialMember, ServerConfig } from "./config.ts";
 import { dashboardOptions } from "./dashboard.ts";
 import { warnOfExposure } from "./exposure.ts";
@@ -235,9 +234,15 @@ export class MemberServer {
     this.#api.registerOn(this.#grpc);
     const { clientTls: tls } = security;
     const http = this.#http;
-    const large = new LargeReplies(buffered, this.#clock);
-    const redis = this.#makeRedisDoor(rng, registry, large);
-    const memcached = this.#makeMemcachedDoor(registry, buffered, large);
+    const { redis, memcached } = makeDataDoors(config, {
+      node: this.#node,
+      requests: this.#requests,
+      clock: this.#clock,
+      rng,
+      registry,
+      buffered,
+      refusedConnections: () => this.#ports.refusedConnections,
+    });
     const parts = { grpc: this.#grpc, grpcOptions, http, redis, memcached, tls, buffered, logger };
     this.#ports = new ClientPorts(config, parts);
     this.#compaction =
@@ -372,38 +377,6 @@ export class MemberServer {
       storageVersion: this.#versions.storage,
       txnOpsMax: config.txnOpsMax,
       electionTimeoutMs: config.electionTimeoutMs,
-    });
-  }
-
-  #makeRedisDoor(rng: Rng, registry: MetricsRegistry, large: LargeReplies): RedisDoor | undefined {
-    const { redisOnClientUrls, listenRedisUrls, requestSizeBytesMax } = this.#config;
-    if (!redisOnClientUrls && listenRedisUrls.length === 0) {
-      return undefined;
-    }
-    return new RedisDoor({
-      data: new MemberData(this.#node, rng, this.#clock, requestSizeBytesMax, undefined, large),
-      requests: this.#requests,
-      clock: this.#clock,
-      registry,
-    });
-  }
-
-  #makeMemcachedDoor(
-    registry: MetricsRegistry,
-    buffered: BufferedTotal,
-    large: LargeReplies,
-  ): MemcachedDoor | undefined {
-    const { memcachedOnClientUrls, listenMemcachedUrls } = this.#config;
-    if (!memcachedOnClientUrls && listenMemcachedUrls.length === 0) {
-      return undefined;
-    }
-    return new MemcachedDoor({
-      data: new MemcachedData(this.#node, this.#clock, this.#config.requestSizeBytesMax, large),
-      requests: this.#requests,
-      clock: this.#clock,
-      registry,
-      buffered,
-      connectionsMax: this.#config.connectionsMax,
     });
   }
 

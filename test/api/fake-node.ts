@@ -101,6 +101,7 @@ export const noData: DataHandle = {
     listener: undefined,
     answerer: undefined,
     connected: () => [],
+    matchIndexOf: () => undefined,
     ask: () => Promise.reject(new QuorateError("stopped")),
     tell: () => Promise.reject(new QuorateError("stopped")),
   },

@@ -124,7 +124,8 @@ export class DoorWorld implements AsyncDisposable {
       requestBytesMax: 1024 * 1024,
     });
     const registry = new MetricsRegistry();
-    const parts = { data, requests, clock: realClock, registry };
+    const connections = { max: clientPortLimits.connectionsMax, refused: () => 0 };
+    const parts = { data, requests, clock: realClock, registry, connections };
     const clientPort = new ClientPort({ ...clientPortLimits, doors: [], buffered, unreadLimits });
     const { port } = await clientPort.listen({
       host: "127.0.0.1",

@@ -66,6 +66,8 @@ test("strangers may log in and nothing else", async () => {
     ["AUTH defaultpass;ACL WHOAMI", "+OK;$7;default;"],
     ["AUTH app apppass;ACL WHOAMI;RESET;PING", `+OK;$3;app;+RESET;${denied}`],
   ]);
+  const failed = (await (await loggedIn("root")).send("ACL LOG")) as string[][];
+  expect(failed.map((entry) => entry[9])).toEqual(["app", "nobody", "default"]);
   const large = "-ERR Protocol error: unauthenticated multibulk length\r\n<closed>";
   expect(await client.send("*11\r\n").reads(large)).toBe(large);
 });
@@ -95,9 +97,49 @@ test("MEMORY USAGE needs the right to its key", async () => {
   expect(await app.send("MEMORY USAGE other")).toMatch(/^NOPERM/);
 });
 
+test("ACL LOG tells what was denied, and no password", async () => {
+  const [app, root] = [await loggedIn("app"), await loggedIn("root")];
+  await root.send("ACL LOG RESET");
+  for (const line of [
+    "HELLO 3 SETNAME auth AUTH nobody hunter2",
+    "GET secret",
+    "MSET app:a 1 other 2",
+    "GET secret",
+    "SUBSCRIBE app1 news",
+    "PUBLISH sports 1",
+    "FLUSHALL",
+    "MONITOR",
+    "EVAL redis.call('get','secret') 1 app:a",
+    "MULTI",
+    "SET other 1",
+    "EXEC",
+    "GET app:a wrong",
+  ]) {
+    await app.send(line);
+  }
+  const entries = (await root.send("ACL LOG 20")) as string[][];
+  const told = entries.map((entry) => [1, 3, 5, 7, 9].map((at) => entry[at]).join(" "));
+  expect(told.toReversed()).toEqual([
+    "1 auth toplevel AUTH nobody",
+    "1 key toplevel other app",
+    "2 key toplevel secret app",
+    "1 channel toplevel news app",
+    "1 channel toplevel sports app",
+    "1 command toplevel flushall app",
+    "1 command toplevel monitor app",
+    "1 command lua eval app",
+    "1 command multi exec app",
+  ]);
+  expect(JSON.stringify(entries)).not.toContain("hunter2");
+  await Promise.all(Array.from({ length: 200 }, (_, at) => app.send(`GET ${at}`)));
+  expect(await root.send("ACL LOG")).toHaveLength(10);
+  expect(await root.send("ACL LOG 1000")).toHaveLength(128);
+  expect(await app.send("ACL LOG")).toMatch(/^NOPERM/);
+});
+
 test("ACL LIST shows what the roles of each user grant", async () => {
   const grants = [
-    { ...permission("redis/0/a*b", ""), permType: "READ" },
+    { ...permission("redis/0/a*b c", ""), permType: "READ" },
     { ...permission("redis/0/log:", "redis/0/log;"), permType: "WRITE" },
     // No pattern tells these.
     permission("redis/0/a", "redis/0/c"),
@@ -118,7 +160,7 @@ test("ACL LIST shows what the roles of each user grant", async () => {
   expect(await (await loggedIn("root")).send("ACL LIST")).toEqual([
     "user app on ~app:* resetchannels &app* +@all -@admin",
     "user default on resetchannels +@all -@admin",
-    "user narrow on %R~a\\*b %W~log:* resetchannels +@all -@admin",
+    "user narrow on %R~a\\*b?c %W~log:* resetchannels +@all -@admin",
     "user root on ~* &* +@all",
     "user wide on ~* &* +@all -@admin",
   ]);

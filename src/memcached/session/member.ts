@@ -1,7 +1,7 @@
 // What all Memcached connections of a member share.
 
 import type { Clock, MetricsRegistry } from "../../base/index.ts";
-import { type BufferedTotal, Departures } from "../../port/index.ts";
+import { type BufferedTotal, type ConnectionBound, Departures } from "../../port/index.ts";
 import type { Requests } from "../../requests/index.ts";
 import type { DataAccess } from "../data-access.ts";
 import { AccessTimes } from "./access-times.ts";
@@ -16,8 +16,7 @@ export interface MemcachedMemberParts {
   readonly registry: MetricsRegistry;
   /** What clients make the member hold, of all protocols. */
   readonly buffered: BufferedTotal;
-  /** Of clients, on each port. */
-  readonly connectionsMax: number;
+  readonly connections: ConnectionBound;
 }
 
 export class MemcachedMember {
@@ -25,7 +24,7 @@ export class MemcachedMember {
   readonly requests: Requests;
   readonly clock: Clock;
   readonly buffered: BufferedTotal;
-  readonly connectionsMax: number;
+  readonly connections: ConnectionBound;
   readonly sinceMs: number;
   readonly sessions = new Set<Session>();
   readonly statistics = new Statistics();
@@ -39,7 +38,7 @@ export class MemcachedMember {
     this.requests = requests;
     this.clock = clock;
     this.buffered = buffered;
-    this.connectionsMax = parts.connectionsMax;
+    this.connections = parts.connections;
     this.metrics = new CommandMetrics(registry, requests.slow);
     this.sinceMs = clock.monotonicMs();
   }

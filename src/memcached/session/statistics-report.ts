@@ -21,9 +21,9 @@ async function general({ member }: Session): Promise<Fields> {
     ["pointer_size", 64],
     ["rusage_user", (usage.userCPUTime / 1e6).toFixed(6)],
     ["rusage_system", (usage.systemCPUTime / 1e6).toFixed(6)],
-    ["max_connections", member.connectionsMax],
+    ["max_connections", member.connections.max],
     ["curr_connections", sessions.size],
-    ["rejected_connections", 0],
+    ["rejected_connections", member.connections.refused()],
     ["connection_structures", sessions.size],
     ...Object.entries(counted.counts),
     ["limit_maxbytes", limits.bytesMax],
@@ -103,7 +103,7 @@ function settings({ member }: Session): Fields {
   const { limits } = member.requests.handle.data;
   return [
     ["maxbytes", limits.bytesMax],
-    ["maxconns", member.connectionsMax],
+    ["maxconns", member.connections.max],
     ["tcpport", 0],
     ["udpport", 0],
     ["verbosity", 0],

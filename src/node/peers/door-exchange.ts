@@ -17,10 +17,16 @@ export class DoorExchange implements DoorPeers {
   readonly own: MemberId;
   listener: DoorPeers["listener"];
   answerer: DoorPeers["answerer"];
+  readonly matchIndexOf: DoorPeers["matchIndexOf"];
   readonly #network: Pick<PeerNetwork, "links" | "request">;
 
-  constructor(own: MemberId, network: Pick<PeerNetwork, "links" | "request">) {
+  constructor(
+    own: MemberId,
+    network: Pick<PeerNetwork, "links" | "request">,
+    matchIndexOf: DoorPeers["matchIndexOf"],
+  ) {
     this.own = own;
+    this.matchIndexOf = matchIndexOf;
     this.#network = network;
   }
 

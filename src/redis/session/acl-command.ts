@@ -11,6 +11,7 @@ import { categoriesOf } from "./command-command.ts";
 import type { Session } from "./session.ts";
 
 const rootRole = "root";
+const deniedShownDefault = 10;
 const passwordBitsDefault = 256;
 const passwordBitsMax = 4_096;
 
@@ -112,15 +113,14 @@ function makePassword(_session: Session, [bits]: readonly Uint8Array[]): Answer 
   );
 }
 
-/** Failed logins are in the log of the member, not in memory. */
-function log(_session: Session, [count]: readonly Uint8Array[]): Answer {
+function log({ member }: Session, args: readonly Uint8Array[]): Answer {
+  const [count] = args;
   if (optionOf(count) === "RESET") {
+    member.denials.clear();
     return "OK";
   }
-  if (count !== undefined) {
-    parseCount(count);
-  }
-  return [];
+  const shown = count === undefined ? deniedShownDefault : Math.max(0, parseCount(count));
+  return member.denials.list(shown, member.clock.wallMs());
 }
 
 function refused(name: string): Subcommand {
@@ -186,7 +186,7 @@ export const aclCommand = container(
       isForRoot: true,
       arity: -2,
       usage: "[<count> | RESET]",
-      doc: "Return nothing: failed logins are in the member's log.",
+      doc: "Return the logins and commands that this member has denied lately.",
       execute: log,
     },
     refused("setuser"),

@@ -46,7 +46,10 @@ function patternOf(space: Uint8Array, { key, rangeEnd }: Permission): string | u
   if (!equalBytes(key.subarray(0, space.length), space)) {
     return undefined;
   }
-  const name = latin1(key.subarray(space.length)).replace(/[*?[\]\\]/g, "\\$&");
+  const name = latin1(key.subarray(space.length))
+    .replace(/[*?[\]\\]/g, "\\$&")
+    // A blank would end the pattern.
+    .replace(/[^!-\xff]/g, "?");
   if (rangeEnd.length === 0) {
     return name;
   }

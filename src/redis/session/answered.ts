@@ -36,6 +36,7 @@ export function recordAnswered(
   statistics.byCommand.ended(isSubcommand ? lastCommand : name, answer, elapsedMs, count);
   if (answer instanceof ErrorReply) {
     statistics.erred(answer.code);
+    member.denials.note(session, sent, answer);
   }
   if (slowLog.wants(name, elapsedMs * 1_000) || latency.wants(elapsedMs)) {
     recordSlow(session, sent, elapsedMs);
@@ -80,13 +81,14 @@ export function recordTurn(session: Session, turn: Turn, answer: Answer, elapsed
 
 /** It was not executed. `name` is undefined for a command that does not exist. */
 function recordRefused(session: Session, name: string | undefined, error: unknown): void {
-  const { metrics, statistics } = session.member;
+  const { denials, metrics, statistics } = session.member;
   if (name !== undefined) {
     metrics.ended(name, error, 0, 1);
     statistics.byCommand.rejected(name);
   }
   if (error instanceof ErrorReply) {
     statistics.erred(error.code);
+    denials.note(session, { name: name ?? "", args: [] }, error);
   }
 }
 

@@ -3,7 +3,7 @@
 import { fromUtf8 } from "../../base/index.ts";
 import { optionOf } from "../commands/arguments.ts";
 import { ErrorReply } from "../reply.ts";
-import { idsPerPrefix } from "./member.ts";
+import { idsPerPrefix } from "./client-ids.ts";
 import type { Session } from "./session.ts";
 
 const types = ["NORMAL", "MASTER", "REPLICA", "SLAVE", "PUBSUB"] as const;
@@ -26,6 +26,7 @@ export function isOfType(session: Session, type: ClientType): boolean {
 
 function flagsOf(session: Session): string {
   const flags = [
+    session.member.monitors.has(session) ? "O" : "",
     session.isSubscriber ? "P" : "",
     session.member.blocked.has(session) ? "b" : "",
     session.transaction === undefined ? "" : "x",

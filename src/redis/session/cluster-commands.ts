@@ -23,8 +23,8 @@ function slots({ leader, followers }: ClusterView): Reply {
   return [[0, lastSlot, ...[leader, ...followers].filter(({ isDown }) => !isDown).map(node)]];
 }
 
-function shards({ leader, followers, offset }: ClusterView): Reply {
-  const node = ({ id, host, port, isLeader, isDown }: ClusterMember): Reply =>
+function shards({ leader, followers }: ClusterView): Reply {
+  const node = ({ id, host, port, isLeader, isDown, offset }: ClusterMember): Reply =>
     new MapReply([
       utf8("id"),
       utf8(id),
@@ -72,13 +72,15 @@ async function replicas(session: Session, [named]: readonly Uint8Array[]): Promi
   return view.followers.map((follower) => utf8(lineOf(view, follower)));
 }
 
-function info({ followers, term }: ClusterView): Reply {
+function info({ followers, hasLeader, reachedVoters, quorum, term }: ClusterView): Reply {
+  // Requests outlast an election, so it is no failure.
+  const isOk = hasLeader || reachedVoters >= quorum;
   const fields: readonly (readonly [string, string | number])[] = [
-    ["cluster_state", "ok"],
+    ["cluster_state", isOk ? "ok" : "fail"],
     ["cluster_slots_assigned", slotCount],
-    ["cluster_slots_ok", slotCount],
+    ["cluster_slots_ok", isOk ? slotCount : 0],
     ["cluster_slots_pfail", 0],
-    ["cluster_slots_fail", 0],
+    ["cluster_slots_fail", isOk ? 0 : slotCount],
     ["cluster_known_nodes", followers.length + 1],
     ["cluster_size", 1],
     ["cluster_current_epoch", term],
@@ -175,13 +177,14 @@ function waitForDisks(session: Session, args: readonly Uint8Array[]): Answer {
   return [1, waitForFollowers(session, args)];
 }
 
-function role({ self, leader, followers, offset }: ClusterView): Reply {
+function role({ self, leader, followers, hasLeader, offset }: ClusterView): Reply {
   if (!self.isLeader) {
-    return [utf8("slave"), utf8(leader.host), leader.port, utf8("connected"), offset];
+    const state = hasLeader ? "connected" : "connect";
+    return [utf8("slave"), utf8(leader.host), leader.port, utf8(state), offset];
   }
-  const rows = followers.map(({ host, port }) =>
-    [host, String(port), String(offset)].map((text) => utf8(text)),
-  );
+  const rows = followers
+    .filter(({ isDown }) => !isDown)
+    .map((each) => [each.host, String(each.port), String(each.offset)].map((text) => utf8(text)));
   return [utf8("master"), offset, rows];
 }
 

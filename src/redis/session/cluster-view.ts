@@ -19,6 +19,8 @@ export interface ClusterMember {
   readonly isSelf: boolean;
   /** That member has no link to it. Never of the leader, which clients must be told in any case. */
   readonly isDown: boolean;
+  /** How much of the log it has. Only the leader knows that; others tell their own offset. */
+  readonly offset: number;
 }
 
 export interface ClusterView {
@@ -26,6 +28,11 @@ export interface ClusterView {
   /** The member itself while no leader is known: it holds requests until there is one. */
   readonly leader: ClusterMember;
   readonly followers: readonly ClusterMember[];
+  /** Whether a leader is known, and is this member or has a link to it. */
+  readonly hasLeader: boolean;
+  /** Voters that this member is or has a link to, and how many it takes to elect a leader. */
+  readonly reachedVoters: number;
+  readonly quorum: number;
   readonly term: number;
   /** The log's length, which stands for the offset of a replication. */
   readonly offset: number;
@@ -36,12 +43,21 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
   const members = await handle.read(system, false, (state) => state.members());
   const { memberId, leader: leaderId, term, applied } = handle.status();
   const isLeaderKnown = members.some(({ id }) => id === leaderId);
-  const connected = handle.data.peers.connected();
+  const { peers } = handle.data;
+  const reached = [memberId, ...peers.connected()];
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const offset = Number(applied);
   const shown = members.map((member): ClusterMember => {
     const isSelf = member.id === memberId;
     const isLeader = isLeaderKnown ? member.id === leaderId : isSelf;
-    const isDown = !isSelf && !isLeader && !connected.includes(member.id);
-    return { ...placeOf(member, session), id: hexIdOf(member.id), isLeader, isSelf, isDown };
+    return {
+      ...placeOf(member, session),
+      id: hexIdOf(member.id),
+      isLeader,
+      isSelf,
+      isDown: !isLeader && !reached.includes(member.id),
+      offset: isSelf ? offset : Math.min(offset, peers.matchIndexOf(member.id) ?? offset),
+    };
   });
   const nowhere = {
     id: "0".repeat(40),
@@ -50,14 +66,18 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
     isLeader: true,
     isSelf: true,
     isDown: false,
+    offset,
   };
   const self = shown.find(({ isSelf }) => isSelf) ?? nowhere;
   return {
     self,
     leader: shown.find(({ isLeader }) => isLeader) ?? self,
     followers: shown.filter(({ isLeader }) => !isLeader),
+    hasLeader: isLeaderKnown && reached.includes(leaderId),
+    reachedVoters: voters.filter(({ id }) => reached.includes(id)).length,
+    quorum: Math.floor(voters.length / 2) + 1,
     term: Number(term),
-    offset: Number(applied),
+    offset,
   };
 }
 

@@ -25,6 +25,9 @@ const categoryOfGroup: Readonly<Record<string, string>> = {
   sentinel: "slow",
 };
 
+/** Beside those for administration. */
+const dangerous = new Set("flushall flushdb info keys restore role sort sort_ro swapdb".split(" "));
+
 const unknownCommand = "ERR Invalid command specified";
 
 function flagsOf({ onData, onSession }: CommandEntry): readonly string[] {
@@ -38,7 +41,7 @@ export function categoriesOf(entry: CommandEntry): string[] {
     flags.includes("write") ? "write" : "",
     flags.includes("readonly") ? "read" : "",
     flags.includes("admin") ? "admin" : "",
-    flags.includes("admin") ? "dangerous" : "",
+    flags.includes("admin") || dangerous.has(entry.name) ? "dangerous" : "",
     categoryOfGroup[group] ?? group,
     flags.includes("fast") ? "fast" : "slow",
     flags.includes("blocking") ? "blocking" : "",

@@ -17,14 +17,13 @@ function human(bytes: number): string {
 
 const server: Section = ({ member, link }) => {
   const uptimeSeconds = Math.floor((member.clock.monotonicMs() - member.sinceMs) / 1_000);
-  const { memberId } = member.requests.handle.status();
   return [
     ["redis_version", redisVersion],
     ["redis_mode", "standalone"],
     ["os", `${process.platform} ${process.arch}`],
     ["arch_bits", 64],
     ["process_id", process.pid],
-    ["run_id", memberId.toString(16).padStart(40, "0")],
+    ["run_id", member.runId],
     ["tcp_port", link.localAddress.slice(link.localAddress.lastIndexOf(":") + 1)],
     ["uptime_in_seconds", uptimeSeconds],
     ["uptime_in_days", Math.floor(uptimeSeconds / 86_400)],
@@ -34,7 +33,7 @@ const server: Section = ({ member, link }) => {
 
 const clients: Section = ({ member }) => [
   ["connected_clients", member.sessions.size],
-  ["maxclients", member.settings.get("maxclients")],
+  ["maxclients", member.connections.max],
   ["blocked_clients", member.blocked.count + member.pause.clients.size],
   ["tracking_clients", member.tracking.counts.clients],
 ];
@@ -45,14 +44,18 @@ const memory: Section = async ({ member, caller }) => {
   const [scripts] = await member.data.run(caller, [countScripts]);
   const rssBytes = process.memoryUsage.rss();
   const { sizeInUseBytes, limits } = member.requests.handle.data;
+  const peakBytes = member.samples.peakBytes();
   return [
     ["used_memory", sizeInUseBytes],
     ["used_memory_human", human(sizeInUseBytes)],
     ["used_memory_rss", rssBytes],
     ["used_memory_rss_human", human(rssBytes)],
-    ["used_memory_peak", sizeInUseBytes],
-    ["used_memory_peak_human", human(sizeInUseBytes)],
-    ["used_memory_peak_perc", "100.00%"],
+    ["used_memory_peak", peakBytes],
+    ["used_memory_peak_human", human(peakBytes)],
+    [
+      "used_memory_peak_perc",
+      `${(peakBytes === 0 ? 100 : (100 * sizeInUseBytes) / peakBytes).toFixed(2)}%`,
+    ],
     ["used_memory_dataset", sizeInUseBytes],
     ["number_of_cached_scripts", typeof scripts === "number" ? scripts : 0],
     ["maxmemory", limits.bytesMax],
@@ -78,25 +81,20 @@ const persistence: Section = ({ member }) => [
   ["aof_last_write_status", "ok"],
 ];
 
-/** The sum of what is counted for each database, without those of others. */
-function ofClients(counts: readonly number[]): number {
-  return counts.slice(0, databasesMax).reduce((sum, count) => sum + count, 0);
-}
-
 const stats: Section = ({ member }) => {
   const { statistics, subscriptions } = member;
   const tracking = member.tracking.counts;
-  const { evictedKeys, expiredKeys } = member.requests.handle.data;
+  const [total, before] = [member.totals, statistics.totalsBefore];
   const { hits, misses } = member.data.lookups;
   return [
     ["total_connections_received", statistics.connections],
     ["total_commands_processed", statistics.commands],
-    ["instantaneous_ops_per_sec", statistics.commandsPerSecond(member.clock.monotonicMs())],
+    ["instantaneous_ops_per_sec", member.samples.commandsPerSecond],
     ["total_net_input_bytes", statistics.inputBytes],
     ["total_net_output_bytes", statistics.outputBytes],
-    ["rejected_connections", 0],
-    ["expired_keys", ofClients(expiredKeys)],
-    ["evicted_keys", ofClients(evictedKeys)],
+    ["rejected_connections", total.refusedConnections - before.refusedConnections],
+    ["expired_keys", total.expiredKeys - before.expiredKeys],
+    ["evicted_keys", total.evictedKeys - before.evictedKeys],
     ["keyspace_hits", hits],
     ["keyspace_misses", misses],
     ["pubsub_channels", subscriptions.nameCount("channels")],
@@ -111,19 +109,21 @@ const stats: Section = ({ member }) => {
 };
 
 const replication: Section = async (session) => {
-  const { self, leader, followers, offset } = await viewCluster(session);
-  const rows = followers.map(
-    ({ host, port }, i) =>
-      [`slave${i}`, `ip=${host},port=${port},state=online,offset=${offset},lag=0`] as const,
-  );
+  const { self, leader, followers, hasLeader, offset } = await viewCluster(session);
+  const rows = followers
+    .filter(({ isDown }) => !isDown)
+    .map(
+      ({ host, port, offset: own }, i) =>
+        [`slave${i}`, `ip=${host},port=${port},state=online,offset=${own},lag=0`] as const,
+    );
   const roleFields: Fields = self.isLeader
-    ? [["role", "master"], ["connected_slaves", followers.length], ...rows]
+    ? [["role", "master"], ["connected_slaves", rows.length], ...rows]
     : [
         ["role", "slave"],
         ["master_host", leader.host],
         ["master_port", leader.port],
-        ["master_link_status", "up"],
-        ["master_last_io_seconds_ago", 0],
+        ["master_link_status", hasLeader ? "up" : "down"],
+        ["master_last_io_seconds_ago", hasLeader ? 0 : -1],
         ["master_sync_in_progress", 0],
         ["slave_repl_offset", offset],
         ["slave_read_only", 0],

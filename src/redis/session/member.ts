@@ -1,8 +1,10 @@
 // What all Redis connections of a member share.
 
+import { randomBytes } from "node:crypto";
 import type { Clock, MetricsRegistry } from "../../base/index.ts";
-import { Departures, LargeRequests } from "../../port/index.ts";
+import { type ConnectionBound, Departures, LargeRequests } from "../../port/index.ts";
 import type { Requests } from "../../requests/index.ts";
+import { databasesMax } from "../../types/index.ts";
 import { BlockedClients } from "../blocking/blocked-clients.ts";
 import { commands } from "../commands/index.ts";
 import type { DataAccess } from "../data-access.ts";
@@ -12,12 +14,15 @@ import { CommandStatistics } from "../statistics/command-statistics.ts";
 import { LatencyMonitor } from "../statistics/latency-monitor.ts";
 import { SlowLog } from "../statistics/slow-log.ts";
 import { Tracking } from "../tracking/tracking.ts";
+import { clientIdBaseOf } from "./client-ids.ts";
 import type { SessionCommand } from "./command.ts";
 import { CommandMetrics } from "./command-metrics.ts";
 import { CommandTable } from "./command-table.ts";
+import { Denials } from "./denials.ts";
 import { FailoverNews } from "./failover-news.ts";
 import { Monitors } from "./monitors.ts";
 import { Pause } from "./pause.ts";
+import { Samples } from "./samples.ts";
 import type { Session } from "./session.ts";
 import { Settings } from "./settings.ts";
 import { MissingKeys } from "./watched-keys.ts";
@@ -27,14 +32,20 @@ export interface RedisMemberParts {
   readonly requests: Requests;
   readonly clock: Clock;
   readonly registry: MetricsRegistry;
+  readonly connections: ConnectionBound;
 }
 
-/**
- * The ids of clients begin with digits of their member's id. Behind one address a client may name
- * an id to another member than that which gave it, where it must not be somebody else's.
- */
-const idPrefixes = 1_000_000n;
-export const idsPerPrefix = 1_000_000_000;
+/** What others count since the start. */
+interface Totals {
+  readonly refusedConnections: number;
+  readonly expiredKeys: number;
+  readonly evictedKeys: number;
+}
+
+/** The sum of what is counted for each database, without those of others. */
+function ofClients(counts: readonly number[]): number {
+  return counts.slice(0, databasesMax).reduce((sum, count) => sum + count, 0);
+}
 
 /** Counted since the start, or since CONFIG RESETSTAT. */
 export class Statistics {
@@ -44,22 +55,17 @@ export class Statistics {
   inputBytes = 0;
   outputBytes = 0;
   readonly byCommand = new CommandStatistics();
-  #seenCommands = 0;
-  #seenMs = 0;
+  /** When counting began. */
+  readonly totalsBefore: Totals;
+
+  constructor(totalsBefore: Totals) {
+    this.totalsBefore = totalsBefore;
+  }
 
   /** `count` errors of this code. */
   erred(code: string, count = 1): void {
     this.errors += count;
     this.byCommand.erred(code, count);
-  }
-
-  /** Since it was asked for the last time. */
-  commandsPerSecond(nowMs: number): number {
-    const seconds = Math.max(1, (nowMs - this.#seenMs) / 1_000);
-    const count = this.#seenMs === 0 ? 0 : this.commands - this.#seenCommands;
-    this.#seenCommands = this.commands;
-    this.#seenMs = nowMs;
-    return Math.round(count / seconds);
   }
 }
 
@@ -67,6 +73,9 @@ export class RedisMember {
   readonly data: DataAccess;
   readonly requests: Requests;
   readonly clock: Clock;
+  readonly connections: ConnectionBound;
+  /** Another one after each start. */
+  readonly runId: string = randomBytes(20).toString("hex");
   readonly commands: CommandTable;
   readonly metrics: CommandMetrics;
   readonly sinceMs: number;
@@ -84,19 +93,28 @@ export class RedisMember {
   readonly missingKeys: MissingKeys;
   readonly slowLog: SlowLog;
   readonly latency = new LatencyMonitor();
-  statistics = new Statistics();
+  readonly denials = new Denials();
+  readonly samples: Samples;
+  statistics = new Statistics({ refusedConnections: 0, expiredKeys: 0, evictedKeys: 0 });
   #lastId: number;
 
   constructor(
-    { data, requests, clock, registry }: RedisMemberParts,
+    { data, requests, clock, registry, connections }: RedisMemberParts,
     sessionCommands: readonly SessionCommand[],
   ) {
     this.data = data;
     this.requests = requests;
     this.clock = clock;
-    this.#lastId = Number(requests.handle.status().memberId % idPrefixes) * idsPerPrefix;
+    this.connections = connections;
+    this.samples = new Samples(clock, {
+      hasClients: () => this.sessions.size > 0,
+      commands: () => this.statistics.commands,
+      sizeBytes: () => requests.handle.data.sizeInUseBytes,
+    });
+    this.#lastId = clientIdBaseOf(requests.handle.status().memberId);
     this.slowLog = new SlowLog(clock);
     this.settings = new Settings(requests.handle.data.limits);
+    this.settings.remember(new Map([["maxclients", String(connections.max)]]));
     this.metrics = new CommandMetrics(registry, requests.slow);
     this.commands = new CommandTable(commands.values(), sessionCommands);
     this.sinceMs = clock.monotonicMs();
@@ -107,6 +125,15 @@ export class RedisMember {
     this.subscriptions = new Subscriptions(data, requests.handle, this.settings, clock);
     data.receiversOf = (sent) => scriptReceivers(this.subscriptions, sent);
     this.failoverNews = new FailoverNews(requests.handle, clock);
+  }
+
+  get totals(): Totals {
+    const { expiredKeys, evictedKeys } = this.requests.handle.data;
+    return {
+      refusedConnections: this.connections.refused(),
+      expiredKeys: ofClients(expiredKeys),
+      evictedKeys: ofClients(evictedKeys),
+    };
   }
 
   /** To be called when settings have changed. */

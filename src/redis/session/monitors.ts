@@ -17,6 +17,10 @@ export class Monitors {
     return this.#sessions.size === 0;
   }
 
+  has(session: Session): boolean {
+    return this.#sessions.has(session);
+  }
+
   add(session: Session): void {
     this.#sessions.add(session);
   }

@@ -22,24 +22,24 @@ function common(name: string, flags: string, { host, port, id, isDown }: Cluster
   };
 }
 
-function master({ leader, followers }: ClusterView): Reply {
+function master({ leader, followers, quorum }: ClusterView): Reply {
   return row({
     ...common(masterName, "master", leader),
     "num-slaves": followers.length,
     "num-other-sentinels": followers.length,
-    quorum: Math.floor((followers.length + 1) / 2) + 1,
+    quorum,
   });
 }
 
-function replicas({ leader, followers, offset }: ClusterView): Reply {
+function replicas({ leader, followers }: ClusterView): Reply {
   return followers.map((each) =>
     row({
       ...common(`${each.host}:${each.port}`, "slave", each),
-      "master-link-status": "ok",
+      "master-link-status": each.isDown ? "err" : "ok",
       "master-host": leader.host,
       "master-port": leader.port,
       "slave-priority": 100,
-      "slave-repl-offset": offset,
+      "slave-repl-offset": each.offset,
     }),
   );
 }
@@ -48,6 +48,16 @@ function sentinels({ leader, followers }: ClusterView): Reply {
   return [leader, ...followers]
     .filter(({ isSelf }) => !isSelf)
     .map((each) => row(common(each.id, "sentinel", each)));
+}
+
+function checkQuorum({ reachedVoters, quorum }: ClusterView): Reply {
+  const usable = `${reachedVoters} usable Sentinels.`;
+  return reachedVoters >= quorum
+    ? `OK ${usable} Quorum and failover authorization can be reached`
+    : new ErrorReply(
+        `NOQUORUM ${usable} Not enough available Sentinels to reach the majority and ` +
+          "authorize a failover",
+      );
 }
 
 /** For subcommands that name the master. */
@@ -111,7 +121,7 @@ export const sentinelCommand: SessionCommand = container(
       arity: 3,
       usage: "<master-name>",
       doc: "Say whether a leader can be elected.",
-      execute: ofMaster(({ followers }) => `OK ${followers.length + 1} usable Sentinels.`),
+      execute: ofMaster(checkQuorum),
     },
     {
       name: "myid",

@@ -64,7 +64,7 @@ const configCommand = container(
       arity: 2,
       doc: "Begin to count anew what INFO reports.",
       execute: ({ member }) => {
-        member.statistics = new Statistics();
+        member.statistics = new Statistics(member.totals);
         Object.assign(member.data.lookups, { hits: 0, misses: 0 } satisfies Lookups);
         return "OK";
       },
