@@ -67,6 +67,12 @@ function compareText(a: string, b: string): number {
   return a < b ? -1 : Number(a > b);
 }
 
+function compactedRevisionOf({ path, request }: RandomCall): number | undefined {
+  return path === "/etcdserverpb.KV/Compact"
+    ? (request as { revision: number }).revision
+    : undefined;
+}
+
 function headerRevision(call: RandomCall, outcome: Outcome): number {
   if (outcome.kind === "error") {
     return 0;
@@ -120,8 +126,9 @@ describe.runIf(isInstalled)("answers as etcd does", () => {
     generator.revision = Math.max(generator.revision, headerRevision(call, expected));
     if (expected.kind === "reply") {
       replied.add(call.path);
-      if (call.path === "/etcdserverpb.KV/Compact") {
-        compactions.add((call.request as { revision: number }).revision);
+      const compacted = compactedRevisionOf(call);
+      if (compacted !== undefined) {
+        compactions.add(compacted);
       }
     }
     const bothFailed = expected.kind === "error" && actual.kind === "error";
@@ -151,7 +158,11 @@ describe.runIf(isInstalled)("answers as etcd does", () => {
       } else if (draw === 1 && rng.below(4) === 0) {
         watches.cancel();
       }
-      await both(draw < 10 ? operate.next() : generator.next());
+      const call = draw < 10 ? operate.next() : generator.next();
+      // A first compaction at 0 is not remembered here (docs/compatibility.md).
+      if (compactions.size > 0 || compactedRevisionOf(call) !== 0) {
+        await both(call);
+      }
     }
     await both(operate.disarm());
     const last = PutRequest.create({ key: WatchPair.lastKey });

@@ -106,7 +106,9 @@ interface Shown {
 /** What the two systems must show alike. */
 async function show(endpoint: string, revision: number): Promise<Shown> {
   const at = `--endpoints=${endpoint}`;
-  const json = await printed([at, root, "endpoint", "hashkv", `--rev=${revision}`, "-w=json"]);
+  // It reads all keys, beside other tests; how fast is not the question here.
+  const hashing = ["endpoint", "hashkv", `--rev=${revision}`, "--command-timeout=60s"];
+  const json = await printed([at, root, ...hashing, "-w=json"]);
   const ann = [at, "--user=ann:apple"];
   return {
     hash: /"hash":(\d+),"compact_revision":(\d+)/.exec(json)?.slice(1).join(" at ") ?? json,
