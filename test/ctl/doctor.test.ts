@@ -1,12 +1,16 @@
 // What doctor says of each thing that can be wrong, from facts; and of real clusters.
 
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { once } from "node:events";
+import { connect, createServer } from "node:net";
+import { pipeline } from "node:stream";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { MetricsText } from "../../src/base/index.ts";
 import { type ClusterFacts, findingsOf } from "../../src/ctl/doctor/doctor-checks.ts";
 import type { MemberReading } from "../../src/ctl/doctor/cluster-facts.ts";
 import { topRows } from "../../src/ctl/doctor/top-rows.ts";
 import { AlarmType, ResponseHeader, StatusResponse } from "../../src/wire/index.ts";
 import { control, printed } from "../support/control.ts";
+import { freePorts } from "../support/ports.ts";
 import { ClusterProcesses } from "../support/processes.ts";
 import { eventually } from "../conformance/targets.ts";
 
@@ -19,6 +23,7 @@ interface Draft {
   readonly leader?: bigint;
   readonly version?: string;
   readonly metrics?: string;
+  readonly metricsFailure?: string;
   readonly clockOffsetMs?: number;
   readonly clientUrl?: string;
   readonly dbSize?: number;
@@ -51,6 +56,8 @@ function reading(id: number, draft: Draft = {}): MemberReading {
     atMs: 1,
     status: away === undefined && started ? status : undefined,
     failure: away ?? "",
+    isHidden: false,
+    metricsFailure: draft.metricsFailure ?? "",
     tookMs: 1,
     metrics: draft.metrics === undefined ? undefined : new MetricsText(draft.metrics),
     clockOffsetMs: draft.clockOffsetMs,
@@ -66,6 +73,7 @@ function say(drafts: readonly Draft[], others: Partial<ClusterFacts> = {}): stri
     authEnabled: true,
     hashes: [],
     hashRevision: 42,
+    unanswered: [],
     certificates: [],
     nowMs: Date.UTC(2026, 0, 1),
     ...others,
@@ -120,6 +128,30 @@ const cases: [string, Draft[], Partial<ClusterFacts>, RegExp][] = [
     [{ metrics: "quorate_data_expired_keys 30000" }, {}, {}],
     { before: [reading(1, { metrics: "quorate_data_expired_keys 20000" })] },
     /^warning: m1 has 30000 expired keys to remove/,
+  ],
+  [
+    "a member that is cut off",
+    [{}, {}, { leader: 0n }],
+    {},
+    /^problem: m3 knows no leader, though.*\nwarning: no further member may fail: 2 of 3/,
+  ],
+  [
+    "a disk that hangs",
+    [{}, { metrics: "quorate_disk_wal_write_pending_seconds 12.5" }, {}],
+    {},
+    /^problem: the disk of m2 hangs: .* 12 s\nwarning: no further member may fail/,
+  ],
+  [
+    "what could not be asked",
+    [{ metricsFailure: "answered 404" }, {}, {}],
+    { unanswered: [{ what: "alarms", failure: "timed out" }] },
+    /^note: not checked: the disk, .* of m1\nnote: not checked: alarms$/,
+  ],
+  [
+    "a stall before the first reading",
+    well,
+    { before: [reading(1, { metrics: "nodejs_eventloop_lag_p99_seconds 0.5" })] },
+    /^warning: m1 is held up/,
   ],
   ["two leaders", [{}, { leader: 2n }, {}], {}, /^problem: the members name 2 leaders: 1, 2/],
   ["lag", [{}, { applied: -5_000 }, {}], {}, /^warning: m2 is 6000 entries behind/],
@@ -230,6 +262,11 @@ describe("from facts", () => {
     expect(say(well)).toEqual([]);
     const full = "quorate_data_quota_bytes 9\nquorate_data_size_in_use_bytes 9";
     expect(say([{ metrics: `${full}\nquorate_data_evicts 1` }, {}, {}])).toEqual([]);
+    const withRedisData = 'quorate_version{version="1"} 1\netcd_server_quota_backend_bytes 5000';
+    expect(say(well.map(() => ({ dbSize: 9_000, metrics: withRedisData })))).toEqual([]);
+    // An election that has begun between the two readings.
+    const before = [1, 2, 3].map((id) => reading(id));
+    expect(say([{}, {}, { leader: 0n }], { before })).toEqual([]);
     expect(say(well, { hashes: [{ name: "m1", hash: 7, compactRevision: 3 }] })).toEqual([]);
   });
 
@@ -277,6 +314,26 @@ describe("of real clusters", () => {
     const top = await printed([at, "top", "--once", "--interval=200ms"]);
     expect(top).toMatch(/node3 +away/);
     expect(top).toMatch(/node3 \(127\.0\.0\.1:\d+\) does not answer/);
+  }, 90_000);
+
+  test("does not take one member for another that advertises the same address", async () => {
+    const [port] = await freePorts(1);
+    await using shared = await ClusterProcesses.start(3, [
+      `--advertise-client-urls=http://127.0.0.1:${port}`,
+    ]);
+    const [first, second, third] = shared.endpoints as [string, string, string];
+    const balancer = createServer((socket) => {
+      const member = connect(Number(first.split(":")[1]), "127.0.0.1");
+      pipeline(socket, member, socket, () => undefined);
+    }).listen(port, "127.0.0.1");
+    onTestFinished(() => void balancer.close());
+    await once(balancer, "listening");
+    const examine = async (...endpoints: string[]): Promise<string> =>
+      (await control([`--endpoints=${endpoints.join()}`, "doctor", "--quick"])).out;
+    expect(await examine(first, second, third)).not.toContain("not checked");
+    expect((await examine(first, second)).match(/\w+ was not checked/g)).toEqual([
+      "node3 was not checked",
+    ]);
   }, 90_000);
 
   test("nobody there is a finding as well", async () => {

@@ -26,9 +26,13 @@ export interface MemberReading {
   /** Undefined where it does not answer; `failure` says why. */
   readonly status: StatusResponse | undefined;
   readonly failure: string;
+  /** Other members answer at its address, so nothing is known of it. */
+  readonly isHidden: boolean;
   /** How long its status took. */
   readonly tookMs: number;
   readonly metrics: MetricsText | undefined;
+  /** Why a member that answers has no metrics. */
+  readonly metricsFailure: string;
   /** Its clock minus ours, as closely as its HTTP header tells. */
   readonly clockOffsetMs: number | undefined;
 }
@@ -36,7 +40,31 @@ export interface MemberReading {
 /** All members, through whichever endpoint answers. */
 export async function membersOf(context: Context): Promise<MemberAddress[]> {
   const { members } = await orFail(context.client.memberList({}));
-  return members.map((member) => ({ ...addressOf(member), endpoint: endpointOf(context, member) }));
+  const listed = members.map((each) => ({
+    ...addressOf(each),
+    endpoint: endpointOf(context, each),
+  }));
+  const endpoints = listed.map(({ endpoint }) => endpoint).filter((endpoint) => endpoint !== "");
+  return new Set(endpoints).size === endpoints.length ? listed : toldApart(context, listed);
+}
+
+/** Members that advertise one address may be found at those that the user has named. */
+async function toldApart(
+  { client, endpoints }: Context,
+  members: readonly MemberAddress[],
+): Promise<MemberAddress[]> {
+  const ids = await Promise.all(
+    endpoints.map((endpoint) =>
+      client.status(endpoint).then(
+        ({ header }) => header?.memberId,
+        () => undefined,
+      ),
+    ),
+  );
+  return members.map((member) => ({
+    ...member,
+    endpoint: endpoints[ids.indexOf(member.id)] ?? member.endpoint,
+  }));
 }
 
 function addressOf({
@@ -72,23 +100,28 @@ async function readMember(
   member: MemberAddress,
 ): Promise<MemberReading> {
   const startedMs = performance.now();
-  const nothing = { metrics: undefined, clockOffsetMs: undefined, status: undefined };
+  const nothing = {
+    metrics: undefined,
+    metricsFailure: "",
+    clockOffsetMs: undefined,
+    status: undefined,
+    isHidden: false,
+  };
   if (member.endpoint === "") {
     return { ...nothing, member, atMs: startedMs, tookMs: 0, failure: "it has not started yet" };
   }
   try {
     const status = await client.status(member.endpoint);
     const tookMs = performance.now() - startedMs;
-    const said = await metricsReply(context.connection, member.endpoint).catch(() => undefined);
-    return {
-      member,
-      atMs: performance.now(),
-      status,
-      failure: "",
-      tookMs,
-      metrics: said === undefined ? undefined : new MetricsText(said.text),
-      clockOffsetMs: said?.clockOffsetMs,
-    };
+    if (status.header?.memberId !== member.id) {
+      const failure = "another member answers at its address";
+      return { ...nothing, member, atMs: startedMs, tookMs, failure, isHidden: true };
+    }
+    const said = await metricsReply(context.connection, member.endpoint).then(
+      ({ text, clockOffsetMs }) => ({ metrics: new MetricsText(text), clockOffsetMs }),
+      (error: unknown) => ({ metricsFailure: textOf(error) }),
+    );
+    return { ...nothing, ...said, member, atMs: performance.now(), status, failure: "", tookMs };
   } catch (error) {
     const tookMs = performance.now() - startedMs;
     return { ...nothing, member, atMs: startedMs, tookMs, failure: reasonOf(textOf(error)) };

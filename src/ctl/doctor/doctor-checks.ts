@@ -19,6 +19,11 @@ export interface HashFact {
   readonly compactRevision: number;
 }
 
+export interface Unanswered {
+  readonly what: string;
+  readonly failure: string;
+}
+
 export interface ClusterFacts {
   /** Two readings of every member, a moment apart. */
   readonly before: readonly MemberReading[];
@@ -28,18 +33,22 @@ export interface ClusterFacts {
   readonly authEnabled: boolean | undefined;
   readonly hashes: readonly HashFact[];
   readonly hashRevision: number;
+  /** What was asked for in vain, and why. */
+  readonly unanswered: readonly Unanswered[];
   readonly certificates: readonly CertificateFact[];
   readonly nowMs: number;
 }
 
 const day = 86_400_000;
 const lagMax = 1_000;
+const hungSeconds = 5;
 const localHosts = /^(?:localhost|127\.|\[?::1\]?|unix)/;
 
 export function findingsOf(facts: ClusterFacts): Finding[] {
   const order = { problem: 0, warning: 1, note: 2 } as const;
   return [
     ...checkAway(facts),
+    ...checkServing(facts),
     ...checkLeader(facts),
     ...checkAlarms(facts),
     ...checkLag(facts),
@@ -49,6 +58,7 @@ export function findingsOf(facts: ClusterFacts): Finding[] {
     ...checkCertificates(facts),
     ...checkOpenness(facts),
     ...checkSize(facts),
+    ...checkUnanswered(facts),
     ...checkData(facts.before, facts.after),
     ...facts.after.flatMap((reading, at) => checkMemberHealth(facts.before[at], reading)),
   ].sort((a, b) => order[a.severity] - order[b.severity]);
@@ -76,8 +86,15 @@ const note = (what: string, cause: string, ...mend: string[]): Finding => ({
 function checkAway({ after }: ClusterFacts): Finding[] {
   return after
     .filter(({ status }) => status === undefined)
-    .map(({ member, failure }) => {
+    .map(({ member, failure, isHidden }) => {
       const id = idToHex(member.id);
+      if (isHidden) {
+        return warning(
+          `${titleOf(member)} was not checked: ${failure} (${member.endpoint})`,
+          "members advertise the same client URL, such as that of a load balancer",
+          "name the own address of each member in --endpoints",
+        );
+      }
       if (member.endpoint === "") {
         return warning(
           `member ${id} (${member.peerUrls.join(", ")}) has never started`,
@@ -96,10 +113,53 @@ function checkAway({ after }: ClusterFacts): Finding[] {
     });
 }
 
-function checkLeader({ after }: ClusterFacts): Finding[] {
+/** Why a member that answers serves no writes, though others may. */
+function troubleOf({ before, after }: ClusterFacts, at: number): Finding | undefined {
+  const { member, status, metrics } = after[at] as MemberReading;
+  const pendingSeconds = metrics?.sum("quorate_disk_wal_write_pending_seconds") ?? 0;
+  if (pendingSeconds >= hungSeconds) {
+    return problem(
+      `the disk of ${titleOf(member)} hangs: a write to its log has lasted ${Math.floor(pendingSeconds)} s`,
+      "the device or its file system does not answer; writes through this member time out",
+      "dmesg; iostat -x 1   (on that machine)",
+    );
+  }
+  const isLeaderless = status?.leader === 0n && before[at]?.status?.leader === 0n;
+  return isLeaderless && after.some((other) => (other.status?.leader ?? 0n) !== 0n)
+    ? problem(
+        `${titleOf(member)} knows no leader, though the others have one`,
+        `the leader does not reach it at ${member.peerUrls.join(", ")}; it serves no writes`,
+        "is that its --listen-peer-urls, and is the port open?",
+        "see its log and the leader's for failed connections",
+      )
+    : undefined;
+}
+
+function checkServing(facts: ClusterFacts): Finding[] {
+  return facts.after.flatMap((_, at) => troubleOf(facts, at) ?? []);
+}
+
+/** So that silence on a matter is not taken for its health. */
+function checkUnanswered({ after, unanswered }: ClusterFacts): Finding[] {
+  const metrics = after
+    .filter(({ metricsFailure }) => metricsFailure !== "")
+    .map(({ member, metricsFailure }) => ({
+      what: `the disk, clock, elections, open files and Redis data of ${titleOf(member)}`,
+      failure: metricsFailure,
+    }));
+  return [...metrics, ...unanswered].map(({ what, failure }) =>
+    note(`not checked: ${what}`, failure),
+  );
+}
+
+function checkLeader(facts: ClusterFacts): Finding[] {
+  const { after } = facts;
   const answering = after.filter(({ status }) => status !== undefined);
   const voters = after.filter(({ member }) => !member.isLearner).length;
-  const up = answering.filter(({ member }) => !member.isLearner).length;
+  const up = after.filter(
+    ({ member, status, isHidden }, at) =>
+      !member.isLearner && (status !== undefined || isHidden) && troubleOf(facts, at) === undefined,
+  ).length;
   const quorum = Math.floor(voters / 2) + 1;
   if (answering.length > 0 && answering.every(({ status }) => status?.leader === 0n)) {
     return [
@@ -313,7 +373,9 @@ function checkOpenness({ after, authEnabled }: ClusterFacts): Finding[] {
 function checkSize({ after }: ClusterFacts): Finding[] {
   return after.flatMap(({ member, status, metrics }) => {
     const quota = status?.dbSizeQuota || (metrics?.sum("etcd_server_quota_backend_bytes") ?? 0);
-    const size = status?.dbSize ?? 0;
+    // The files of Quorate also hold what Redis clients store, which has a quota of its own.
+    const isQuorate = metrics?.label("quorate_version", "version") !== undefined;
+    const size = (isQuorate ? status?.dbSizeInUse : status?.dbSize) ?? 0;
     if (quota <= 0 || size < 0.8 * quota) {
       return [];
     }

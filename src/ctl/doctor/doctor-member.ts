@@ -21,7 +21,7 @@ export function checkMemberHealth(
     ...checkDisk(after),
     ...checkHeartbeats(before, after),
     ...checkElections(after),
-    ...checkEventLoop(after),
+    ...checkEventLoop(before, after),
     ...checkFragments(after),
     ...checkFiles(after),
   ];
@@ -97,8 +97,12 @@ function checkElections(after: MemberReading): Finding[] {
       ];
 }
 
-function checkEventLoop({ member, metrics }: MemberReading): Finding[] {
-  const lag = metrics?.sum("nodejs_eventloop_lag_p99_seconds") ?? 0;
+/** Each reading tells of the time since the one before it. */
+function checkEventLoop(before: MemberReading | undefined, after: MemberReading): Finding[] {
+  const { member } = after;
+  const lag = Math.max(
+    ...[before, after].map((each) => each?.metrics?.sum("nodejs_eventloop_lag_p99_seconds") ?? 0),
+  );
   return lag < loopLagSecondsMax
     ? []
     : [

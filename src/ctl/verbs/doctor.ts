@@ -12,7 +12,12 @@ import {
   titleOf,
 } from "../doctor/cluster-facts.ts";
 import { type Arguments, type Context, isSet } from "../command-line/context.ts";
-import { type CertificateFact, findingsOf, type HashFact } from "../doctor/doctor-checks.ts";
+import {
+  type CertificateFact,
+  findingsOf,
+  type HashFact,
+  type Unanswered,
+} from "../doctor/doctor-checks.ts";
 import type { Finding } from "../doctor/finding.ts";
 import { CommandError, exitCodes, textOf } from "../command-line/failure.ts";
 import { boolFlag, type Verb } from "../command-line/verb.ts";
@@ -59,17 +64,22 @@ async function examine(
   const before = await readMembers(context, client, members);
   await sleep(betweenMs);
   const after = await readMembers(context, client, members);
+  const unanswered: Unanswered[] = [];
+  const unless = (what: string) => (error: unknown) => {
+    unanswered.push({ what, failure: reasonOf(textOf(error)) });
+    return [];
+  };
   const alarms = await client
     .alarm({ action: AlarmRequestAlarmAction.GET })
     .then((reply) => reply.alarms)
-    .catch(() => []);
+    .catch(unless("alarms"));
   const authEnabled = await client
     .authStatus()
     .then((reply) => reply.enabled)
     .catch(() => undefined);
   onProgress("comparing hashes");
   const hashRevision = newestCommon(after);
-  const hashes = isQuick ? [] : await hashesOf(context, after, hashRevision);
+  const hashes = isQuick ? [] : await hashesOf(context, after, hashRevision, unless);
   onProgress("looking at certificates");
   const certificates = await certificatesOf(after);
   const nowMs = Date.now();
@@ -80,6 +90,7 @@ async function examine(
     authEnabled,
     hashes,
     hashRevision,
+    unanswered,
     certificates,
     nowMs,
   });
@@ -118,6 +129,7 @@ async function hashesOf(
   context: Context,
   readings: readonly MemberReading[],
   revision: number,
+  unless: (what: string) => (error: unknown) => never[],
 ): Promise<HashFact[]> {
   const found = await Promise.all(
     readings.map(async ({ member, status }): Promise<HashFact[]> => {
@@ -128,7 +140,7 @@ async function hashesOf(
       const asked = context.client.hashKv(member.endpoint, { revision }, options);
       return asked.then(
         ({ hash, compactRevision }) => [{ name: titleOf(member), hash, compactRevision }],
-        () => [],
+        unless(`whether the keys of ${titleOf(member)} equal the others'`),
       );
     }),
   );
