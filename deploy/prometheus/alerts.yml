@@ -48,6 +48,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for its disk at the 99th percentile"
 
+      - alert: QuorateDiskHangs
+        expr: quorate_disk_wal_write_pending_seconds > 10
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has waited {{ $value | humanizeDuration }} for one write to its disk"
+
       - alert: QuorateQuotaNear
         expr: >-
           etcd_mvcc_db_total_size_in_use_in_bytes > 0.85 * etcd_server_quota_backend_bytes

@@ -156,6 +156,10 @@ export class HealthChecks {
   }
 
   async #read(linearizable: boolean): Promise<void> {
+    // The only voter could still read, but nothing can be written. In etcd reads fail, too.
+    if (linearizable && this.#handle.status().isLogStalled) {
+      throw new Error("a write to the log does not end");
+    }
     await this.#handle.read(system, linearizable, ({ store }) => store.meta(smallestKey));
   }
 }

@@ -84,6 +84,10 @@ export interface NodeStatus {
   readonly otherMemberCount: number;
   /** Writes that came to this member and wait for their outcome. */
   readonly pendingProposals: number;
+  /** For how long the write to the log that is under way has lasted; 0 when none is. */
+  readonly logWriteMs: number;
+  /** That is so long that the disk seems to hang: writes through this member time out. */
+  readonly isLogStalled: boolean;
 }
 
 /** Of `NodeStatus`, what is asked for every request. */

@@ -11,7 +11,7 @@ import type {
   MetricFamily,
   MetricsRegistry,
 } from "../base/index.ts";
-import type { ApplyOutcome } from "../apply/index.ts";
+import type { ApplyOutcome, TxnResult } from "../apply/index.ts";
 import type { Store } from "../mvcc/contract.ts";
 import type { WatchHubStats } from "../watch/index.ts";
 import type { ApplyMetrics } from "./state/apply-metrics.ts";
@@ -134,8 +134,7 @@ export class NodeMetrics {
       "quorate_evicted_keys_total",
       "Keys of Redis and Memcached clients that were evicted to make room.",
     );
-    registerGauges(registry, source);
-    registerTotals(registry, source, this.work);
+    registerCollected(registry, source, this.work);
   }
 
   /** From now on there are figures of what Redis and Memcached clients have stored. */
@@ -182,6 +181,7 @@ export class NodeMetrics {
         break;
       case "txn":
         this.txns.inc();
+        this.#countWrites(result);
         break;
       case "leaseGrant":
         this.leases.granted(result.ttlSeconds);
@@ -190,6 +190,19 @@ export class NodeMetrics {
         this.leases.revoked.inc();
         break;
       default:
+    }
+  }
+
+  /** As in etcd. Kubernetes makes all its writes in transactions. */
+  #countWrites({ responses }: TxnResult): void {
+    for (const response of responses) {
+      if (response.kind === "put") {
+        this.puts.inc();
+      } else if (response.kind === "deleteRange") {
+        this.deletes.inc();
+      } else if (response.kind === "txn") {
+        this.#countWrites(response);
+      }
     }
   }
 }
@@ -308,6 +321,25 @@ function registerAgreements(
       "The total number of writes proposed again, as the leader had changed or did not answer.",
     ),
   };
+}
+
+/** What is read when the metrics are asked for. */
+function registerCollected(
+  registry: MetricsRegistry,
+  source: NodeMetricsSource,
+  work: WorkMetrics,
+): void {
+  registerGauges(registry, source);
+  registerPendingWrite(registry, source);
+  registerTotals(registry, source, work);
+}
+
+function registerPendingWrite(registry: MetricsRegistry, source: NodeMetricsSource): void {
+  const pending = registry.gauge(
+    "quorate_disk_wal_write_pending_seconds",
+    "For how long the write to the log that is under way has lasted; 0 when none is.",
+  );
+  registry.onCollect(() => pending.set(source.status().logWriteMs / 1_000));
 }
 
 function registerGauges(registry: MetricsRegistry, source: NodeMetricsSource): void {

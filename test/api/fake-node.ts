@@ -25,7 +25,6 @@ import {
 } from "../../src/base/index.ts";
 import { AuthStore } from "../../src/auth/index.ts";
 import type {
-  DataHandle,
   Alarm,
   Backup,
   CallerWatchSink,
@@ -59,6 +58,7 @@ import {
 } from "../../src/wire/index.ts";
 import { rangeQuery } from "../../src/api/kv/range-query.ts";
 import { FakeStore, stored } from "./fake-store.ts";
+import { noDataOf } from "./no-data.ts";
 
 export const memberId = 0x8e9e05c52164694dn as MemberId;
 export const clusterId = 0xcdf818194e3a8c32n as ClusterId;
@@ -71,44 +71,8 @@ class Failed extends Error {
   }
 }
 
-/** The protocols under test keep nothing there. */
-export const noData: DataHandle = {
-  read: () => {
-    throw new QuorateError("stopped");
-  },
-  readInSteps: () => Promise.reject(new QuorateError("stopped")),
-  current: () => undefined,
-  follow: () => () => undefined,
-  revision: toRevision(1),
-  hasRoomFor: () => true,
-  isMakingRoom: false,
-  areRightsExact: true,
-  mixesPipelines: true,
-  countsScriptReceivers: true,
-  roomFor: () => undefined,
-  sizeInUseBytes: 0,
-  limits: { evictionPolicy: "noeviction", settings: { maxBytes: 0 }, bytesMax: 0 },
-  changeSettings: () => Promise.reject(new QuorateError("stopped")),
-  noteRead: () => undefined,
-  noteWrite: () => undefined,
-  frequencyOf: () => undefined,
-  idleSeconds: () => 0,
-  expectCommands: () => undefined,
-  evictedKeys: [],
-  expiredKeys: [],
-  peers: {
-    own: memberId,
-    listener: undefined,
-    answerer: undefined,
-    connected: () => [],
-    matchIndexOf: () => undefined,
-    ask: () => Promise.reject(new QuorateError("stopped")),
-    tell: () => Promise.reject(new QuorateError("stopped")),
-  },
-};
-
 export class FakeNode implements NodeHandle {
-  readonly data = noData;
+  readonly data = noDataOf(memberId);
   readonly store = new FakeStore();
   readonly leases = new Map<LeaseId, number>();
   alarms: Alarm[] = [];
@@ -149,6 +113,8 @@ export class FakeNode implements NodeHandle {
       safeFollowerCount: 0,
       otherMemberCount: 0,
       pendingProposals: 0,
+      logWriteMs: 0,
+      isLogStalled: false,
       quotaBytes: 2 ** 31,
       ...this.statusOverrides,
     };

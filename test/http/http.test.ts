@@ -47,6 +47,12 @@ describe("/health", () => {
     expect(metrics.render()).toContain("etcd_server_health_success 1\n");
   });
 
+  it("is false while a write to the log does not end, as is /readyz", async () => {
+    node.statusOverrides = { isLogStalled: true };
+    expect(await get("/health")).toEqual([503, expect.stringContaining("log does not end")]);
+    expect([(await get("/readyz"))[0], (await get("/livez"))[0]]).toEqual([503, 200]);
+  });
+
   it("is false without a leader, unless only this member is asked about", async () => {
     node.statusOverrides = { leader: noMember };
     expect(await get("/health")).toEqual([503, '{"health":"false","reason":"RAFT NO LEADER"}\n']);

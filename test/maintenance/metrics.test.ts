@@ -132,6 +132,24 @@ test("the leader alone tells how much of the log the others have", async () => {
   ]);
 });
 
+test("puts and deletions count in transactions too, also in nested ones", async () => {
+  const [put, remove] = [
+    { request_put: { key: "YQ==" } },
+    { request_delete_range: { key: "Yg==" } },
+  ];
+  const nested = { request_txn: { success: [{ request_put: { key: "Yw==" } }] } };
+  const body = JSON.stringify({ success: [put, remove, nested], failure: [put] });
+  const counts = async (): Promise<number[]> => {
+    const page = await pageOf();
+    return ["put", "delete", "txn"].map((name) => valueOf(page, `etcd_mvcc_${name}_total`));
+  };
+  // A linearizable read, so that this member has applied all that came before.
+  await fetch(`http://${cluster.endpoints[0]}/readyz`);
+  const before = await counts();
+  await fetch(`http://${cluster.endpoints[0]}/v3/kv/txn`, { method: "POST", body });
+  expect((await counts()).map((count, at) => count - (before[at] as number))).toEqual([2, 1, 1]);
+});
+
 test("every metric of the reference is there, and what was done shows in it", async () => {
   const [endpoint = "", killed = ""] = cluster.endpoints;
   const before = await pageOf();

@@ -11,9 +11,11 @@ import {
   toMemberId,
   toTerm,
 } from "../../src/base/index.ts";
+import type { QuorateNode } from "../../src/node/index.ts";
 import { KeepAlive, type KeptStatus } from "../../src/node/loop/keep-alive.ts";
 import { PeerExchange } from "../../src/node/peers/peer-exchange.ts";
 import type { Message } from "../../src/raft/index.ts";
+import type { Device } from "../sim/device.ts";
 import { commandOf, RedisCluster } from "../redis/redis-cluster.ts";
 import type { SimProcess } from "../sim/process.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
@@ -169,4 +171,18 @@ test("a disk is not blamed for the time in which its member stood still", async 
   }
   expect(cluster.lines.filter((line) => line.includes("cannot be written in time"))).toEqual([]);
   expect(cluster.leader).toBe(leader);
+});
+
+test("the only member tells when a write to its log does not end", async () => {
+  const cluster = await VirtualCluster.start(1);
+  const { leader } = cluster;
+  const status = () => (leader.node as QuorateNode).status();
+  expect(status()).toMatchObject({ logWriteMs: 0, isLogStalled: false });
+  (leader.device as Device).slowMs = 1e9;
+  cluster.put(leader, "key", () => undefined);
+  await cluster.run(300);
+  expect(status().isLogStalled).toBe(false);
+  await cluster.run(10_000);
+  expect(status().isLogStalled).toBe(true);
+  expect(status().logWriteMs).toBeGreaterThan(9_000);
 });

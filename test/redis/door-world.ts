@@ -13,13 +13,14 @@ import {
 } from "../../src/port/index.ts";
 import { RedisDoor } from "../../src/redis/index.ts";
 import { Requests } from "../../src/requests/index.ts";
-import { noData } from "../api/fake-node.ts";
+import { memberId } from "../api/fake-node.ts";
+import { noDataOf } from "../api/no-data.ts";
 import { MemoryData } from "./memory-data.ts";
 
 /** What the door asks of a member, where nobody needs to log in. */
 const member = {
   auth: { enabled: false },
-  data: noData,
+  data: noDataOf(memberId),
   status: () => ({ memberId: 1n, leader: 1n, term: 3, applied: 9, safeFollowerCount: 1 }),
   read: (_caller: Caller, _linearizable: boolean, read: (state: unknown) => unknown) =>
     read({ members: () => members }),

@@ -4,7 +4,8 @@ import { realClock } from "../../src/node/index.ts";
 import type { DataAccess, Happened } from "../../src/redis/data-access.ts";
 import { Subscriptions } from "../../src/redis/pubsub/subscriptions.ts";
 import type { Session } from "../../src/redis/session/session.ts";
-import { noData } from "../api/fake-node.ts";
+import { memberId } from "../api/fake-node.ts";
+import { noDataOf } from "../api/no-data.ts";
 
 it("looks at no pattern for a write unless it is one for changes of keys", () => {
   const compared = vi.spyOn(Object.getPrototypeOf(Uint8Array.prototype), "every");
@@ -18,7 +19,7 @@ it("looks at no pattern for a write unless it is one for changes of keys", () =>
   const auth = { enabled: false, revision: 0 } as never;
   const subscriptions = new Subscriptions(
     data,
-    { auth, data: noData },
+    { auth, data: noDataOf(memberId) },
     { eventClasses: undefined },
     realClock,
   );

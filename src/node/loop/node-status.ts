@@ -10,11 +10,14 @@ import type { MemberCore } from "./member-core.ts";
 
 /** Members, settings and the applied index, roughly, bytes: a store without keys is not empty. */
 const ownRecordsBytes = 1024;
+/** A write to the log that lasts so many election timeouts is more than slow. */
+const stalledTimeouts = 5;
 
 export function statusOf(config: NodeConfig, core: MemberCore): NodeStatus {
   const { store } = core.machine.state;
   const raft = core.status;
   const sizeInUseBytes = store.sizeInUseBytes + ownRecordsBytes;
+  const logWriteMs = core.driver.writeTicks * config.heartbeatIntervalMs;
   return {
     clusterId: config.clusterId,
     memberId: config.memberId,
@@ -35,6 +38,8 @@ export function statusOf(config: NodeConfig, core: MemberCore): NodeStatus {
     safeFollowerCount: Math.floor(raft.conf.voters.length / 2),
     otherMemberCount: Math.max(0, raft.conf.voters.length + raft.conf.learners.length - 1),
     pendingProposals: core.proposals.pending,
+    logWriteMs,
+    isLogStalled: logWriteMs >= stalledTimeouts * config.electionTimeoutMs,
   };
 }
 

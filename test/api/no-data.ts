@@ -1,0 +1,41 @@
+// The data store of a node whose protocols under test keep nothing there.
+
+import { type MemberId, QuorateError, toRevision } from "../../src/base/index.ts";
+import type { DataHandle } from "../../src/node/handle.ts";
+
+export function noDataOf(memberId: MemberId): DataHandle {
+  return {
+    read: () => {
+      throw new QuorateError("stopped");
+    },
+    readInSteps: () => Promise.reject(new QuorateError("stopped")),
+    current: () => undefined,
+    follow: () => () => undefined,
+    revision: toRevision(1),
+    hasRoomFor: () => true,
+    isMakingRoom: false,
+    areRightsExact: true,
+    mixesPipelines: true,
+    countsScriptReceivers: true,
+    roomFor: () => undefined,
+    sizeInUseBytes: 0,
+    limits: { evictionPolicy: "noeviction", settings: { maxBytes: 0 }, bytesMax: 0 },
+    changeSettings: () => Promise.reject(new QuorateError("stopped")),
+    noteRead: () => undefined,
+    noteWrite: () => undefined,
+    frequencyOf: () => undefined,
+    idleSeconds: () => 0,
+    expectCommands: () => undefined,
+    evictedKeys: [],
+    expiredKeys: [],
+    peers: {
+      own: memberId,
+      listener: undefined,
+      answerer: undefined,
+      connected: () => [],
+      matchIndexOf: () => undefined,
+      ask: () => Promise.reject(new QuorateError("stopped")),
+      tell: () => Promise.reject(new QuorateError("stopped")),
+    },
+  };
+}
