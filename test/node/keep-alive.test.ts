@@ -186,3 +186,18 @@ test("the only member tells when a write to its log does not end", async () => {
   expect(status().isLogStalled).toBe(true);
   expect(status().logWriteMs).toBeGreaterThan(9_000);
 });
+
+test("the time that a snapshot takes to be installed is not that of a write", async () => {
+  const cluster = await VirtualCluster.start(3, { snapshotCount: 5, catchUpEntries: 0 });
+  const { leader, follower, world } = cluster;
+  world.kill(follower, false);
+  for (let i = 0; i < 20; i++) {
+    cluster.put(leader, `key ${i}`, () => undefined);
+    await cluster.run(100);
+  }
+  const install = vi.spyOn(follower.disk, "install").mockReturnValue(new Promise(() => undefined));
+  world.start(follower);
+  await cluster.run(20_000);
+  expect(install).toHaveBeenCalledOnce();
+  expect(follower.node?.status()).toMatchObject({ logWriteMs: 0, isLogStalled: false });
+});

@@ -60,6 +60,7 @@ export class RaftDriver {
   #isHandingOut = false;
   #commitHeld = false;
   #isWriting = false;
+  #isInstalling = false;
   #writeTicks = 0;
   #writing: Promise<void> = Promise.resolve();
   #stopped = false;
@@ -88,10 +89,11 @@ export class RaftDriver {
 
   /**
    * For how many ticks the write under way has lasted; 0 when none is. While the loop stands still
-   * nobody hears of its end, so a clock would blame the disk for a long command.
+   * nobody hears of its end, so a clock would blame the disk for a long command. Installing a
+   * snapshot does not count: it takes as long as the store is large.
    */
   get writeTicks(): number {
-    return this.#isWriting ? this.#writeTicks : 0;
+    return this.#isWriting && !this.#isInstalling ? this.#writeTicks : 0;
   }
 
   tick(): void {
@@ -265,7 +267,10 @@ export class RaftDriver {
 
   async #write(persist: Persist): Promise<void> {
     if (persist.snapshot !== undefined) {
+      this.#isInstalling = true;
       await this.#hooks.installSnapshot(persist.snapshot);
+      this.#isInstalling = false;
+      this.#writeTicks = 0;
     }
     if (
       persist.hardState !== undefined ||
