@@ -74,6 +74,7 @@ function say(drafts: readonly Draft[], others: Partial<ClusterFacts> = {}): stri
     hashes: [],
     hashRevision: 42,
     unanswered: [],
+    silentEndpoints: [],
     certificates: [],
     nowMs: Date.UTC(2026, 0, 1),
     ...others,
@@ -334,6 +335,10 @@ describe("of real clusters", () => {
     expect((await examine(first, second)).match(/\w+ was not checked/g)).toEqual([
       "node3 was not checked",
     ]);
+    const top = await printed([`--endpoints=${first}`, "top", "--once", "--interval=200ms"]);
+    expect(top).toMatch(/node3 +unknown/);
+    await shared.members[2]?.stop("SIGKILL");
+    expect(await examine(first, second, third)).toContain(`PROBLEM ${third} does not answer`);
   }, 90_000);
 
   test("nobody there is a finding as well", async () => {

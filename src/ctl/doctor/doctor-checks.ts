@@ -35,6 +35,8 @@ export interface ClusterFacts {
   readonly hashRevision: number;
   /** What was asked for in vain, and why. */
   readonly unanswered: readonly Unanswered[];
+  /** Of those that the user has named. Asked only where one may be that of a hidden member. */
+  readonly silentEndpoints: readonly Unanswered[];
   readonly certificates: readonly CertificateFact[];
   readonly nowMs: number;
 }
@@ -48,6 +50,7 @@ export function findingsOf(facts: ClusterFacts): Finding[] {
   const order = { problem: 0, warning: 1, note: 2 } as const;
   return [
     ...checkAway(facts),
+    ...checkEndpoints(facts),
     ...checkServing(facts),
     ...checkLeader(facts),
     ...checkAlarms(facts),
@@ -113,6 +116,16 @@ function checkAway({ after }: ClusterFacts): Finding[] {
     });
 }
 
+function checkEndpoints({ silentEndpoints }: ClusterFacts): Finding[] {
+  return silentEndpoints.map(({ what, failure }) =>
+    problem(
+      `${what} does not answer: ${failure}`,
+      "it may be the address of a member that was not checked",
+      "systemctl status quorate; journalctl -u quorate -n 50   (on that machine)",
+    ),
+  );
+}
+
 /** Why a member that answers serves no writes, though others may. */
 function troubleOf({ before, after }: ClusterFacts, at: number): Finding | undefined {
   const { member, status, metrics } = after[at] as MemberReading;
@@ -157,8 +170,8 @@ function checkLeader(facts: ClusterFacts): Finding[] {
   const answering = after.filter(({ status }) => status !== undefined);
   const voters = after.filter(({ member }) => !member.isLearner).length;
   const up = after.filter(
-    ({ member, status, isHidden }, at) =>
-      !member.isLearner && (status !== undefined || isHidden) && troubleOf(facts, at) === undefined,
+    ({ member, status }, at) =>
+      !member.isLearner && status !== undefined && troubleOf(facts, at) === undefined,
   ).length;
   const quorum = Math.floor(voters / 2) + 1;
   if (answering.length > 0 && answering.every(({ status }) => status?.leader === 0n)) {
@@ -188,7 +201,7 @@ function checkLeader(facts: ClusterFacts): Finding[] {
       ),
     ];
   }
-  return spareOf(voters, up, quorum);
+  return after.some(({ isHidden }) => isHidden) ? [] : spareOf(voters, up, quorum);
 }
 
 function spareOf(voters: number, up: number, quorum: number): Finding[] {

@@ -8,7 +8,7 @@ import { sizeText } from "../output/go-text.ts";
 export interface TopMember {
   readonly name: string;
   readonly endpoint: string;
-  readonly role: "leader" | "follower" | "learner" | "away";
+  readonly role: "leader" | "follower" | "learner" | "away" | "unknown";
   readonly term: number | null;
   readonly appliedIndex: number | null;
   /** Entries that the leader has committed and this member has not applied. */
@@ -50,7 +50,7 @@ export function topRows(
     return figuresOf(earlier, reading, leaderIndex);
   });
   const leader = members.find(({ role }) => role === "leader");
-  const answering = members.filter(({ role }) => role !== "away").length;
+  const answering = members.filter(({ role }) => role !== "away" && role !== "unknown").length;
   const cluster = after.find(({ status }) => status !== undefined)?.status?.header?.clusterId ?? 0n;
   const revision = Math.max(0, ...after.map(({ status }) => status?.header?.revision ?? 0));
   return {
@@ -61,8 +61,11 @@ export function topRows(
     rows: members.map(rowOf),
     members,
     failures: members
-      .filter(({ role }) => role === "away")
-      .map(({ name, endpoint, failure }) => `${name} (${endpoint}) does not answer: ${failure}`),
+      .filter(({ role }) => role === "away" || role === "unknown")
+      .map(
+        ({ name, endpoint, role, failure }) =>
+          `${name} (${endpoint}) ${role === "away" ? "does not answer" : "is not seen"}: ${failure}`,
+      ),
   };
 }
 
@@ -136,9 +139,9 @@ function figuresOf(
   };
 }
 
-function roleOf({ status, member }: MemberReading): TopMember["role"] {
+function roleOf({ status, member, isHidden }: MemberReading): TopMember["role"] {
   if (status === undefined) {
-    return "away";
+    return isHidden ? "unknown" : "away";
   }
   if (status.isLearner) {
     return "learner";
@@ -147,7 +150,7 @@ function roleOf({ status, member }: MemberReading): TopMember["role"] {
 }
 
 function rowOf(member: TopMember): string[] {
-  if (member.role === "away") {
+  if (member.role === "away" || member.role === "unknown") {
     return [member.name, member.role, ...header.slice(2).map(() => "-")];
   }
   const whole = (value: number | null): string => (value === null ? "-" : String(value));

@@ -91,9 +91,20 @@ async function examine(
     hashes,
     hashRevision,
     unanswered,
+    silentEndpoints: after.some(({ isHidden }) => isHidden) ? await silentOf(context) : [],
     certificates,
     nowMs,
   });
+}
+
+async function silentOf({ client, endpoints }: Context): Promise<Unanswered[]> {
+  const asked = endpoints.map((what) =>
+    client.status(what).then(
+      () => [],
+      (error: unknown) => [{ what, failure: reasonOf(textOf(error)) }],
+    ),
+  );
+  return (await Promise.all(asked)).flat();
 }
 
 /** Not one endpoint could say who the members are. */
@@ -133,7 +144,8 @@ async function hashesOf(
 ): Promise<HashFact[]> {
   const found = await Promise.all(
     readings.map(async ({ member, status }): Promise<HashFact[]> => {
-      if (status === undefined || revision === 0) {
+      // Learners refuse the call.
+      if (status === undefined || status.isLearner || revision === 0) {
         return [];
       }
       const options = { timeoutMs: hashTimeoutMs };
