@@ -98,6 +98,23 @@ it("keeps the largest size of the data, and counts expired keys anew when told",
   expect(await field(client, "stats", "expired_keys")).toBe("0");
 });
 
+it("logs no denial for the errors that a script makes up", async () => {
+  const client = await clientOf(await startOne(10));
+  for (const code of ["WRONGPASS", "NOPERM"]) {
+    expect(await client.send(["EVAL", `return {err = '${code} x'}`, "0"])).toBe(`${code} x`);
+  }
+  expect(await client.send("ACL LOG")).toEqual([]);
+});
+
+it("tells of the commands of the last second, however often it is asked", async () => {
+  const client = await clientOf(await startOne(10));
+  const rate = async (): Promise<number> => {
+    await client.send("PING");
+    return Number(await field(client, "stats", "instantaneous_ops_per_sec"));
+  };
+  await expect.poll(rate).toBeGreaterThan(0);
+});
+
 it("has another run_id after each start", async () => {
   await using cluster = await startTestCluster(1);
   const [member] = cluster.members as [TestMember];

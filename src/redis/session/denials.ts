@@ -100,12 +100,14 @@ function kept(name: Uint8Array = emptyBytes): string {
 function denialOf(session: Session, sent: SentCommand, error: ErrorReply): Denial | undefined {
   const { code, message } = error;
   const { name } = sent;
-  if (code === "WRONGPASS") {
+  // A script may answer any error.
+  if (code === "WRONGPASS" && (name === "auth" || name === "hello")) {
     return { reason: "auth", context: "toplevel", object: "AUTH", user: loginNameOf(sent) };
   }
   const isOfScript = message.startsWith("ERR ACL failure in script");
   const isOfTransaction = code === "EXECABORT" && message.includes(": NOPERM ");
-  if (code !== "NOPERM" && !isOfScript && !isOfTransaction) {
+  const isDenial = code === "NOPERM" || isOfScript || isOfTransaction;
+  if (!isDenial || !session.member.requests.handle.auth.enabled) {
     return undefined;
   }
   const user = kept(utf8(session.user));
