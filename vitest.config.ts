@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { defineConfig, type Plugin } from "vitest/config";
 
@@ -57,9 +58,9 @@ const compiledModules: Plugin = {
       return null;
     }
     const path = resolve(dirname(importer), id);
-    return path.startsWith(sources + sep)
-      ? join(built, relative(sources, path).replace(/\.ts$/, ".js"))
-      : null;
+    const compiled = join(built, relative(sources, path).replace(/\.ts$/, ".js"));
+    // The dashboard's code for browsers is only bundled.
+    return path.startsWith(sources + sep) && existsSync(compiled) ? compiled : null;
   },
 };
 
