@@ -140,9 +140,16 @@ const reads = [
   `GEOHASH geo ${each((at) => `p${at + 5}`)}`,
 ];
 
-async function filled(): Promise<RedisCluster> {
+/** Keys that take long to fill. */
+const costly = ["stream", "trimmed", "timed", "geo", "hash", "zset", "ids"];
+
+/** Of the costly keys only with those that `lines` name. */
+async function filled(...lines: readonly string[]): Promise<RedisCluster> {
+  const unused = costly.filter((key) => !lines.some((line) => line.includes(key)));
+  const isUsed = (line: string): boolean =>
+    !line.split(" ", 8).some((word) => unused.includes(word));
   const redis = await RedisCluster.start(1, { memoryBudgetBytes: 100_000, stepKeysMax: 2 });
-  await runEach(redis, filling);
+  await runEach(redis, filling.filter(isUsed));
   return redis;
 }
 
@@ -189,7 +196,7 @@ function interrupt(redis: RedisCluster, meanwhile: () => Promise<unknown>): void
 const named = reads.map((line) => [line.slice(0, 45), line]);
 
 it.each(named)("answers %s as in one step at its beginning", async (_, line) => {
-  const redis = await filled();
+  const redis = await filled(line);
   const { leader } = redis.cluster;
   const atOnce = await redis.on(leader, (data) => ask(data, line, 1e9));
   const inSteps = await redis.on(leader, (data) => {
@@ -209,7 +216,7 @@ it.each([
   ["IDLE 300000 - + 200", 200],
   ["IDLE 300000 9 470 1000 consumer", 116],
 ])("lists in steps what is pending: %s", async (options, count) => {
-  const redis = await filled();
+  const redis = await filled("stream");
   const { leader } = redis.cluster;
   const list = async (data: MemberData, atOnce: number): Promise<unknown[]> => {
     const reply = await ask(data, `XPENDING stream group ${options}`, atOnce);
@@ -229,7 +236,7 @@ it.each([
 });
 
 it("shows many consumers in few steps, and in little memory", async () => {
-  const redis = await filled();
+  const redis = await filled("stream");
   const { leader } = redis.cluster;
   const claims = numbers.slice(0, 500).map((at) => `XCLAIM stream group c${at} 0 ${at + 1} JUSTID`);
   await runEach(redis, claims);
@@ -285,7 +292,7 @@ it.each([
   "XPENDING stream group IDLE 300000 - + 10",
   "XINFO STREAM stream FULL",
 ])("answers %s in one step, since it ends soon", async (line) => {
-  const redis = await filled();
+  const redis = await filled(line);
   const { leader } = redis.cluster;
   const inSteps = vi.spyOn((leader.node as QuorateNode).data, "readInSteps");
   expect(await redis.on(leader, (data) => ask(data, line, 100))).not.toBeInstanceOf(ErrorReply);
@@ -297,7 +304,7 @@ it.each([
   ["HRANDFIELD hash", "WITHVALUES", (at: number) => `f${at} v${at}`],
   ["ZRANDMEMBER ranked", "WITHSCORES", (at: number) => `m${at} ${at}`],
 ])("draws evenly in %s", async (command, option, elementOf) => {
-  const redis = await filled();
+  const redis = await filled(command);
   const { leader } = redis.cluster;
   await redis.run(leader, `ZADD ranked ${each((at) => `${at} m${at}`)}`);
   const indexes = new Map(numbers.map((at) => [elementOf(at), at]));
@@ -346,7 +353,7 @@ it("merges sets that take several steps", async () => {
 });
 
 it("writes scores as doubles in pairs for version 3", async () => {
-  const redis = await filled();
+  const redis = await filled("zset");
   const reply = await redis.on(redis.cluster.leader, (data) =>
     ask(data, "ZRANGE zset 0 -1 WITHSCORES", 100),
   );
@@ -401,7 +408,7 @@ it("searches in steps for the random key that has not expired with all others", 
 });
 
 it("gives a script its elements at once", async () => {
-  const redis = await filled();
+  const redis = await filled("stream");
   const line =
     "EVAL_RO return\t#redis.call('keys','key*')+#redis.call('xrange','stream','-','+') 0";
   expect(await redis.on(redis.cluster.leader, (data) => ask(data, line, 100))).toBe(2 * size);
@@ -429,7 +436,7 @@ it.each([
   ["SINTERCARD 2 set even", 2],
   [`GEOHASH geo ${each((at) => `p${at}`)}`, 1],
 ])("counts each key of a read once (%#)", async (line, hits) => {
-  const redis = await filled();
+  const redis = await filled("geo");
   const lookups = await redis.on(redis.cluster.leader, async (data) => {
     await ask(data, line, 100);
     return data.lookups;
