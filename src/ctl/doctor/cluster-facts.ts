@@ -50,21 +50,33 @@ export async function membersOf(context: Context): Promise<MemberAddress[]> {
 
 /** Members that advertise one address may be found at those that the user has named. */
 async function toldApart(
-  { client, endpoints }: Context,
+  context: Context,
   members: readonly MemberAddress[],
 ): Promise<MemberAddress[]> {
-  const ids = await Promise.all(
+  const named = await askEndpoints(context);
+  return members.map((member) => ({
+    ...member,
+    endpoint: named.find(({ memberId }) => memberId === member.id)?.endpoint ?? member.endpoint,
+  }));
+}
+
+/** Who answers at an endpoint, or why nobody does. */
+interface EndpointAnswer {
+  readonly endpoint: string;
+  readonly memberId?: bigint | undefined;
+  readonly failure?: string;
+}
+
+/** Those that the user has named. */
+export function askEndpoints({ client, endpoints }: Context): Promise<EndpointAnswer[]> {
+  return Promise.all(
     endpoints.map((endpoint) =>
       client.status(endpoint).then(
-        ({ header }) => header?.memberId,
-        () => undefined,
+        ({ header }) => ({ endpoint, memberId: header?.memberId }),
+        (error: unknown) => ({ endpoint, failure: reasonOf(textOf(error)) }),
       ),
     ),
   );
-  return members.map((member) => ({
-    ...member,
-    endpoint: endpoints[ids.indexOf(member.id)] ?? member.endpoint,
-  }));
 }
 
 function addressOf({
@@ -132,6 +144,11 @@ async function readMember(
 export function reasonOf(text: string): string {
   const [, reason = text] = /Last error: (?:Error: )?(.*?)\. Resolution note/.exec(text) ?? [];
   return reason;
+}
+
+/** Undefined for etcd, and without metrics. */
+export function quorateVersionOf({ metrics }: MemberReading): string | undefined {
+  return metrics?.label("quorate_version", "version");
 }
 
 /** "node1", or where it is. */

@@ -3,7 +3,7 @@
 import { idToHex } from "../../base/index.ts";
 import type { AlarmMember } from "../../wire/index.ts";
 import { AlarmType } from "../../wire/index.ts";
-import { type MemberReading, titleOf } from "./cluster-facts.ts";
+import { type MemberReading, quorateVersionOf, titleOf } from "./cluster-facts.ts";
 import { checkData } from "./doctor-data.ts";
 import { checkMemberHealth } from "./doctor-member.ts";
 import type { Finding } from "./finding.ts";
@@ -209,8 +209,8 @@ function spareOf(voters: number, up: number, quorum: number): Finding[] {
     return [
       warning(
         `no further member may fail: ${up} of ${voters} voters are up, ${quorum} are needed`,
-        "members are away",
-        "start the members that do not answer",
+        "the others are away, or serve no writes",
+        "see what is reported of each of them",
       ),
     ];
   }
@@ -293,8 +293,9 @@ function checkLearners({ after }: ClusterFacts): Finding[] {
 }
 
 function checkVersions({ after }: ClusterFacts): Finding[] {
-  const versions = after.flatMap(({ member, status, metrics }) => {
-    const own = metrics?.label("quorate_version", "version");
+  const versions = after.flatMap((reading) => {
+    const { member, status } = reading;
+    const own = quorateVersionOf(reading);
     return status === undefined
       ? []
       : [{ name: titleOf(member), version: own === undefined ? status.version : `Quorate ${own}` }];
@@ -384,10 +385,11 @@ function checkOpenness({ after, authEnabled }: ClusterFacts): Finding[] {
 }
 
 function checkSize({ after }: ClusterFacts): Finding[] {
-  return after.flatMap(({ member, status, metrics }) => {
+  return after.flatMap((reading) => {
+    const { member, status, metrics } = reading;
     const quota = status?.dbSizeQuota || (metrics?.sum("etcd_server_quota_backend_bytes") ?? 0);
     // The files of Quorate also hold what Redis clients store, which has a quota of its own.
-    const isQuorate = metrics?.label("quorate_version", "version") !== undefined;
+    const isQuorate = quorateVersionOf(reading) !== undefined;
     const size = (isQuorate ? status?.dbSizeInUse : status?.dbSize) ?? 0;
     if (quota <= 0 || size < 0.8 * quota) {
       return [];

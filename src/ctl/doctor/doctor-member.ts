@@ -1,7 +1,7 @@
 // Checks the health of one member by its metrics and its clock.
 
 import { quantile } from "../../base/index.ts";
-import { type MemberReading, titleOf } from "./cluster-facts.ts";
+import { type MemberReading, quorateVersionOf, titleOf } from "./cluster-facts.ts";
 import type { Finding } from "./finding.ts";
 
 const clockOffsetMsMax = 2_000;
@@ -119,9 +119,10 @@ function checkEventLoop(before: MemberReading | undefined, after: MemberReading)
 }
 
 /** Of etcd: Quorate uses freed space again by itself. */
-function checkFragments({ member, status, metrics }: MemberReading): Finding[] {
+function checkFragments(reading: MemberReading): Finding[] {
+  const { member, status } = reading;
   const { dbSize = 0, dbSizeInUse = 0 } = status ?? {};
-  const isQuorate = metrics?.label("quorate_version", "version") !== undefined;
+  const isQuorate = quorateVersionOf(reading) !== undefined;
   const wasted = dbSize - dbSizeInUse;
   return isQuorate || dbSizeInUse <= 0 || wasted < fragmentedBytesMin || wasted < dbSize / 2
     ? []

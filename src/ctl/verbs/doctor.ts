@@ -5,6 +5,7 @@ import { connect as connectTls } from "node:tls";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlarmRequestAlarmAction } from "../../wire/index.ts";
 import {
+  askEndpoints,
   type MemberReading,
   membersOf,
   readMembers,
@@ -97,26 +98,17 @@ async function examine(
   });
 }
 
-async function silentOf({ client, endpoints }: Context): Promise<Unanswered[]> {
-  const asked = endpoints.map((what) =>
-    client.status(what).then(
-      () => [],
-      (error: unknown) => [{ what, failure: reasonOf(textOf(error)) }],
-    ),
+async function silentOf(context: Context): Promise<Unanswered[]> {
+  return (await askEndpoints(context)).flatMap(({ endpoint, failure }) =>
+    failure === undefined ? [] : [{ what: endpoint, failure }],
   );
-  return (await Promise.all(asked)).flat();
 }
 
 /** Not one endpoint could say who the members are. */
 async function unreachable(context: Context, error: unknown): Promise<Finding> {
-  const answers: string[] = [];
-  for (const endpoint of context.endpoints) {
-    const failure = await context.client.status(endpoint).then(
-      () => "answers",
-      (cause: unknown) => reasonOf(textOf(cause)),
-    );
-    answers.push(`${endpoint}: ${failure}`);
-  }
+  const answers = (await askEndpoints(context)).map(
+    ({ endpoint, failure = "answers" }) => `${endpoint}: ${failure}`,
+  );
   return {
     severity: "problem",
     what: `the members cannot be listed: ${reasonOf(textOf(error))}`,
