@@ -3,7 +3,7 @@
 
 import { concatBytes, emptyBytes, putPart, utf8 } from "../base/index.ts";
 import { formatDouble, latin1 } from "./commands/arguments.ts";
-import { DoubleReply, NullArray, type Reply } from "./reply.ts";
+import { DoubleReply, MapReply, NullArray, type Reply } from "./reply.ts";
 
 type Item = Uint8Array | number | null | readonly Item[];
 
@@ -19,7 +19,7 @@ const chunkBytes = 64 * 1024;
 const overheadBytes = 20;
 
 const [dollar, star, comma, zero, carriageReturn, lineFeed] = [0x24, 0x2a, 0x2c, 0x30, 0x0d, 0x0a];
-const [colon, minus] = [0x3a, 0x2d];
+const [colon, minus, percent] = [0x3a, 0x2d, 0x25];
 const pairHead = utf8("*2\r\n");
 const newNull = utf8("_\r\n");
 
@@ -31,7 +31,7 @@ export class BulkStrings {
   readonly #full: Uint8Array[] = [];
   #chunk: Uint8Array = emptyBytes;
   #at = 0;
-  /** By the index of a chunk: where doubles and nulls begin, which differ in version 3. */
+  /** By the index of a chunk: where doubles, nulls and maps begin, which differ in version 3. */
   readonly #differences: (number[] | undefined)[] = [];
 
   constructor(shape: Shape) {
@@ -108,6 +108,12 @@ export class BulkStrings {
     this.count += 1 - length;
   }
 
+  /** The same for a map, of which `length` counts names and values. */
+  beginMap(length: number): void {
+    this.#noteDifference(0);
+    this.beginArray(length);
+  }
+
   readonly add = (bytes: Uint8Array, start: number, end: number): void => {
     const length = end - start;
     const at = this.#begin(dollar, length, length);
@@ -120,7 +126,7 @@ export class BulkStrings {
     this.#end(this.#putText(this.#begin(dollar, text.length, text.length), text));
   }
 
-  /** A string, number or null, or an array of these. The shape is `"array"`. */
+  /** A string, number or null, or an array or map of these. The shape is `"array"`. */
   addReply(reply: Reply): void {
     if (reply instanceof Uint8Array) {
       this.add(reply, 0, reply.length);
@@ -133,6 +139,9 @@ export class BulkStrings {
     } else if (reply === null || reply instanceof NullArray) {
       this.#noteDifference(3);
       this.#addLine(reply === null ? "$-1" : "*-1");
+    } else if (reply instanceof MapReply) {
+      this.beginMap(reply.items.length);
+      reply.items.forEach((item) => this.addReply(item));
     } else {
       const items = reply as readonly Reply[];
       this.beginArray(items.length);
@@ -198,20 +207,25 @@ export class BulkStrings {
   }
 }
 
-/** A chunk in version 3, where the first line of each double and null at `starts` is another. */
+/** A chunk in version 3, where the first line of what begins at `starts` is another. */
 function inNewForm(chunk: Uint8Array, starts: readonly number[]): Uint8Array {
   const changed = new Uint8Array(chunk.length);
   let [at, to] = [0, 0];
   for (const start of starts) {
     putPart(changed, to, chunk, at, start - at);
     to += start - at;
+    at = chunk.indexOf(lineFeed, start) + 1;
     if (chunk[start + 1] === minus) {
       changed.set(newNull, to);
       to += newNull.length;
+    } else if (chunk[start] === star) {
+      const pairs = utf8(`${Number(latin1(chunk.subarray(start + 1, at))) / 2}\r\n`);
+      changed[to++] = percent;
+      changed.set(pairs, to);
+      to += pairs.length;
     } else {
       changed[to++] = comma;
     }
-    at = chunk.indexOf(lineFeed, start) + 1;
   }
   putPart(changed, to, chunk, at, chunk.length - at);
   return changed.subarray(0, to + chunk.length - at);

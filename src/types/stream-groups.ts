@@ -146,10 +146,11 @@ export class StreamGroup {
     return [numbered(consumerTag, this.#number), numbered(consumerTag, this.#number + 1)];
   }
 
-  /** By name. */
-  consumers(): Consumer[] {
+  /** By name: all, or `limit` of those that follow `after`. */
+  consumers(limit: number = Number.MAX_SAFE_INTEGER, after?: Consumer): Consumer[] {
+    const [first, end] = this.#consumerRange;
     return this.#collection
-      .rows(Number.MAX_SAFE_INTEGER, ...this.#consumerRange)
+      .rows(limit, after === undefined ? first : keyBehind(this.#consumerKey(after.name)), end)
       .map(({ key, value }) => decodeConsumer(key.subarray(numberedAt), value));
   }
 
@@ -253,7 +254,7 @@ export class StreamGroup {
     const [first, end] = this.#timeRange(deliveredMs);
     const last = after && timedId(this.#number, after.deliveredMs, after.id);
     return this.#collection
-      .keys(limit, last === undefined ? first : concatBytes([last, Uint8Array.of(0)]), end)
+      .keys(limit, last === undefined ? first : keyBehind(last), end)
       .map((key) => this.pending(readStreamId(key, timedIdAt)) as PendingEntry);
   }
 
@@ -293,6 +294,10 @@ export class StreamGroup {
     this.#collection.delete(timedId(this.#number, entry.deliveredMs, id));
     return true;
   }
+}
+
+function keyBehind(key: Uint8Array): Uint8Array {
+  return concatBytes([key, Uint8Array.of(0)]);
 }
 
 function groupKey(name: Uint8Array): Uint8Array {

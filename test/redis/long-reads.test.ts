@@ -5,16 +5,18 @@ import { finish, nobody, utf8 } from "../../src/base/index.ts";
 import type { QuorateNode } from "../../src/node/index.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { writtenInSteps } from "../../src/redis/commands/long-reads.ts";
-import { PendingPages } from "../../src/redis/commands/streams-pending-pages.ts";
+import { GroupPages } from "../../src/redis/commands/streams-group-pages.ts";
 import type { MemberData } from "../../src/redis/index.ts";
 import { ReplyWriter } from "../../src/redis/protocol/reply-writer.ts";
 import {
   DoubleReply,
   ErrorReply,
+  MapReply,
   nullArray,
   type PairsReply,
   type Reply,
 } from "../../src/redis/reply.ts";
+import { StreamGroup } from "../../src/types/stream-groups.ts";
 import { plain } from "./command-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
@@ -51,6 +53,11 @@ const filling = [
   "XGROUP CREATE trimmed group 0",
   "XREADGROUP GROUP group consumer STREAMS trimmed >",
   "XTRIM trimmed MAXLEN 0",
+  "XADD crowded 1-0 f v",
+  "XADD crowded 2-0 f v",
+  "XGROUP CREATE crowded group 0",
+  ...numbers.slice(0, 300).map((at) => `XGROUP CREATECONSUMER crowded group c${at}`),
+  ...["c7", "c99"].map((name) => `XREADGROUP GROUP group ${name} COUNT 1 STREAMS crowded >`),
   `HSET timed ${each((at) => `f${at} v${at}`)}`,
   ...[3, 7].map((by) => `HEXPIRE timed ${by * 1_000} FIELDS 120 ${some((at) => `f${by * at}`)}`),
 ];
@@ -66,7 +73,7 @@ const changes = [
   "ZPOPMAX zset 300",
   "XTRIM stream MAXLEN 100",
   "XGROUP DESTROY stream group",
-  "DEL trimmed timed",
+  "DEL trimmed timed crowded",
   "LTRIM ids 100 700",
   `MSET ${each((at) => `weight${at} 0`)}`,
   "ZPOPMIN geo 500",
@@ -98,6 +105,9 @@ const reads = [
   ...["hash", "list", "set", "zset", "stream", "trimmed", "timed"].map((key) => `DUMP ${key}`),
   "XINFO STREAM stream FULL COUNT 0",
   "XINFO STREAM stream FULL COUNT 100",
+  "XINFO STREAM crowded FULL",
+  "XPENDING crowded group",
+  "DUMP crowded",
   `EXISTS ${each((at) => `key${at + 5}`)} key7`,
   "LPOS ids 800",
   "LPOS ids 800 RANK -1",
@@ -141,7 +151,7 @@ const reads = [
 ];
 
 /** Keys that take long to fill. */
-const costly = ["stream", "trimmed", "timed", "geo", "hash", "zset", "ids"];
+const costly = ["stream", "trimmed", "crowded", "timed", "geo", "hash", "zset", "ids"];
 
 /** Of the costly keys only with those that `lines` name. */
 async function filled(...lines: readonly string[]): Promise<RedisCluster> {
@@ -235,6 +245,24 @@ it.each([
   expect(await redis.run(leader, "EXISTS set")).toEqual([0]);
 });
 
+it("lists consumers in steps", async () => {
+  const redis = await filled("crowded");
+  const { leader } = redis.cluster;
+  const list = async (data: MemberData, atOnce: number): Promise<string[]> =>
+    encoded(await ask(data, "XINFO CONSUMERS crowded group", atOnce)).map((text) =>
+      // Time passes between the two.
+      text.replace(/(idle|inactive)\r\n:\d+/g, "$1"),
+    );
+  const atOnce = await redis.on(leader, (data) => list(data, 1e9));
+  const inSteps = await redis.on(leader, (data) => {
+    interrupt(redis, async () => data.run(nobody, changes.map(commandOf)));
+    return list(data, 100);
+  });
+  expect(inSteps).toEqual(atOnce);
+  expect(inSteps[1]).toMatch(/^\*300\r\n%4\r\n/);
+  expect(await redis.run(leader, "EXISTS set")).toEqual([0]);
+});
+
 it("shows many consumers in few steps, and in little memory", async () => {
   const redis = await filled("stream");
   const { leader } = redis.cluster;
@@ -243,20 +271,22 @@ it("shows many consumers in few steps, and in little memory", async () => {
   const line = "XINFO STREAM stream FULL";
   const atOnce = await redis.on(leader, (data) => ask(data, line, 1e9));
   const [steps, lists] = [
-    vi.spyOn(PendingPages.prototype, "read"),
-    vi.spyOn(PendingPages.prototype, "byId"),
+    vi.spyOn(StreamGroup.prototype, "consumers"),
+    vi.spyOn(GroupPages.prototype, "byId"),
   ];
   onTestFinished(() => [steps, lists].forEach((spy) => spy.mockRestore()));
   expect(encoded(await redis.on(leader, (data) => ask(data, line, 100)))).toEqual(encoded(atOnce));
-  expect(steps.mock.calls.length).toBeLessThan(20);
-  // Only that of the group has chunks of its own.
+  // A step is taken again after each load from the disk.
+  expect(new Set(steps.mock.calls.map(([, after]) => after?.number)).size).toBe(6);
+  // Only that of the group takes steps of its own.
   expect(lists).toHaveBeenCalledOnce();
 });
 
-it("writes doubles and nulls for both versions across the chunks of a reply", () => {
+it("writes doubles, nulls and maps for both versions across the chunks of a reply", () => {
   const items = Array.from({ length: 30_000 }, (_, at): Reply => {
     const double = new DoubleReply(at / 7);
-    return [double, null, [double, nullArray, -at], utf8(`$-1\r\n${at}`)][at % 4] as Reply;
+    const map = new MapReply(Array.from({ length: 2 * (at % 7) }, () => double));
+    return [double, null, [double, nullArray, -at], utf8(`$-1\r\n${at}`), map][at % 5] as Reply;
   });
   expect(encoded(finish(writtenInSteps(items)))).toEqual(encoded(items));
 });

@@ -7,7 +7,7 @@ import { dumpInSteps, versions } from "../rdb/value.ts";
 import type { Reply } from "../reply.ts";
 import type { CommandContext } from "./command.ts";
 import { type Stream, streamOf } from "./streams-access.ts";
-import { allPending, PendingPages } from "./streams-pending-pages.ts";
+import { allPending, GroupPages } from "./streams-group-pages.ts";
 import { ReadCounter } from "./streams-reads.ts";
 
 function groupValue(group: StreamGroup): RdbGroup {
@@ -50,7 +50,10 @@ export function dumpLongStream(
   const stream = streamOf(database, key);
   const { state, length } = stream.entries;
   const groups = stream.groups.all();
-  const elementCount = groups.reduce((sum, group) => sum + group.pendingCount(), length);
+  const elementCount = groups.reduce(
+    (sum, group) => sum + group.pendingCount() + group.consumerCount,
+    length,
+  );
   if (elementCount <= deferring.elementsAtOnceMax) {
     return undefined;
   }
@@ -65,13 +68,13 @@ export function dumpLongStream(
       const written: Uint8Array[][] = [];
       for (const { name, position } of groups) {
         const group = new RdbGroupWriter();
-        const pages = new PendingPages(deferring, moment, key, name);
+        const pages = new GroupPages(deferring, moment, key, name);
         yield* pages.byId(allPending, (entry) => {
           group.addPending(entry);
           group.addOwned(entry.consumer, entry.id);
         });
-        const consumers = yield* pages.read((each) => each.consumers());
-        written.push(group.end({ name, ...position }, consumers));
+        yield* pages.consumers((_, consumer) => consumer, group.addConsumer);
+        written.push(group.end({ name, ...position }));
       }
       if (visit !== undefined) {
         yield* visit.inSteps(moment.pinned);

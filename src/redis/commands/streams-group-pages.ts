@@ -1,7 +1,8 @@
-// The pending entries of a consumer group, read in steps (long-reads.ts).
+// The consumers and pending entries of a group, read in steps (long-reads.ts).
 
 import type { ReadSteps } from "../../mvcc/contract.ts";
 import {
+  type Consumer,
   type PendingEntry,
   type StreamGroup,
   type StreamId,
@@ -11,6 +12,8 @@ import type { Deferring, Moment } from "./long-reads.ts";
 import { groupOf } from "./streams-access.ts";
 
 const pageEntriesMax = 1_024;
+/** Each may have a short list of pending entries. */
+const pageConsumersMax = 128;
 
 export interface PendingRange {
   readonly first: StreamId;
@@ -27,7 +30,7 @@ export type TakePending = (entry: PendingEntry, owner: Uint8Array) => boolean | 
 /** At most `limit` entries that follow `after`. */
 type ReadPage = (group: StreamGroup, limit: number, after?: PendingEntry) => PendingEntry[];
 
-export class PendingPages {
+export class GroupPages {
   readonly #moment: Moment;
   readonly #key: Uint8Array;
   readonly #groupName: Uint8Array;
@@ -41,10 +44,31 @@ export class PendingPages {
   }
 
   /** One step on the group. */
-  read<T>(read: (group: StreamGroup) => T): ReadSteps<T> {
+  #read<T>(read: (group: StreamGroup) => T): ReadSteps<T> {
     return this.#moment.read("own", ({ database }) =>
       read(groupOf(database, this.#key, this.#groupName)),
     );
+  }
+
+  /** By name. `look` reads what is needed of one, and may be called again; `take` gets that. */
+  *consumers<T>(
+    look: (group: StreamGroup, consumer: Consumer) => T,
+    take: (found: T) => ReadSteps<void> | void,
+  ): ReadSteps<void> {
+    const limit = Math.min(pageConsumersMax, this.#pageEntries);
+    for (let after: Consumer | undefined; ; ) {
+      const from = after;
+      const page = yield* this.#read((group) =>
+        group.consumers(limit, from).map((each) => [each, look(group, each)] as const),
+      );
+      for (const [, found] of page) {
+        yield* take(found) ?? [];
+      }
+      if (page.length < limit) {
+        return;
+      }
+      after = page.at(-1)?.[0];
+    }
   }
 
   /** `take` is known to end the walk after `takenMax` entries. */
@@ -77,7 +101,7 @@ export class PendingPages {
   *#walk(take: TakePending, limit: number, read: ReadPage): ReadSteps<void> {
     for (let after: PendingEntry | undefined; ; ) {
       const from = after;
-      const { page, names } = yield* this.read((group) => {
+      const { page, names } = yield* this.#read((group) => {
         const entries = read(group, limit, from);
         const numbers = [...new Set(entries.map(({ consumer }) => consumer))];
         const named = numbers.map((number) => [number, group.nameOfConsumer(number)] as const);

@@ -14,7 +14,7 @@ import { noSuchKey, optionOf, parseCount } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { filledBy } from "./long-reads.ts";
 import { entryReply, idReply, listEntries, type Stream, streamOf } from "./streams-access.ts";
-import { allPending, PendingPages, type TakePending } from "./streams-pending-pages.ts";
+import { allPending, GroupPages, type TakePending } from "./streams-group-pages.ts";
 import { ReadCounter } from "./streams-reads.ts";
 import { parseSubcommand, subcommandSyntaxError } from "./subcommands.ts";
 
@@ -38,22 +38,33 @@ const arities = { CONSUMERS: 4, GROUPS: 3, HELP: 2, STREAM: -3 };
 const shownDefault = 10;
 /** Redis keeps about so many entries together. */
 const nodeEntries = 100;
-const stepConsumers = 64;
-const shortListMax = 64;
+const shortListMax = 32;
 
 function named(facts: Readonly<Record<string, Reply>>): MapReply {
   return new MapReply(Object.entries(facts).flatMap(([name, value]) => [utf8(name), value]));
 }
 
-function consumersOf(group: StreamGroup, nowMs: number): Reply {
-  return group.consumers().map(({ name, number, seenMs, activeMs }) =>
+function consumersOf(context: CommandContext, key: Uint8Array, group: StreamGroup): Reply {
+  const { deferring, nowMs } = context;
+  const describe = (owner: StreamGroup, { name, number, seenMs, activeMs }: Consumer): Reply =>
     named({
       name,
-      pending: group.pendingCount(number),
+      pending: owner.pendingCount(number),
       idle: Math.max(0, nowMs - seenMs),
       inactive: activeMs === 0 ? -1 : Math.max(0, nowMs - activeMs),
-    }),
-  );
+    });
+  if (deferring === undefined || group.consumerCount <= deferring.elementsAtOnceMax) {
+    return group.consumers().map((consumer) => describe(group, consumer));
+  }
+  return deferring.defer({
+    elementCount: group.consumerCount,
+    *steps(moment) {
+      const reply = new BulkStrings("array");
+      const pages = new GroupPages(deferring, moment, key, group.name);
+      yield* pages.consumers(describe, (facts) => reply.addReply(facts));
+      return reply;
+    },
+  });
 }
 
 /** As all replies on groups begin. */
@@ -95,17 +106,26 @@ function listPending(
   return rows;
 }
 
-function* listInSteps(pages: PendingPages, limit: number, consumer?: number): ReadSteps<Reply> {
-  const rows = new BulkStrings("array");
+/** Adds the rows of `listPending` to `rows`. */
+function addInSteps(
+  rows: BulkStrings,
+  pages: GroupPages,
+  limit: number,
+  consumer?: number,
+): ReadSteps<void> {
+  let count = 0;
   const take: TakePending = (entry, owner) => {
     rows.addReply(pendingRow(entry, consumer === undefined ? owner : undefined));
-    return rows.count === limit;
+    return ++count === limit;
   };
-  yield* pages.byId({ ...allPending, consumer }, take, limit);
-  return rows;
+  return pages.byId({ ...allPending, consumer }, take, limit);
 }
 
-function fullConsumer({ name, seenMs, activeMs }: Consumer, count: number, pending: Reply): Reply {
+function fullConsumer(
+  { name, seenMs, activeMs }: Consumer,
+  count: number,
+  pending: Reply,
+): MapReply {
   return named({
     name,
     "seen-time": seenMs,
@@ -132,27 +152,27 @@ function fullGroup(group: StreamGroup, counter: ReadCounter, limit: number): Rep
 }
 
 /** The short lists of many consumers share a step. */
-function* consumersInSteps(pages: PendingPages, limit: number): ReadSteps<Reply> {
-  const consumers = yield* pages.read((group) => group.consumers());
-  const replies: Reply[] = [];
-  for (let first = 0; first < consumers.length; first += stepConsumers) {
-    const found = yield* pages.read((group) =>
-      consumers.slice(first, first + stepConsumers).map((consumer) => {
-        const count = group.pendingCount(consumer.number);
-        const isShort = Math.min(count, limit) <= shortListMax;
-        return {
-          consumer,
-          count,
-          rows: isShort ? listPending(group, limit, consumer.number) : null,
-        };
-      }),
-    );
-    for (const { consumer, count, rows } of found) {
-      const pending = rows ?? (yield* listInSteps(pages, limit, consumer.number));
-      replies.push(fullConsumer(consumer, count, pending));
-    }
-  }
-  return replies;
+function* consumersInSteps(pages: GroupPages, limit: number): ReadSteps<Reply> {
+  const reply = new BulkStrings("array");
+  yield* pages.consumers(
+    (group, consumer) => {
+      const count = group.pendingCount(consumer.number);
+      const isShort = Math.min(count, limit) <= shortListMax;
+      return { consumer, count, rows: isShort ? listPending(group, limit, consumer.number) : null };
+    },
+    ({ consumer, count, rows }) => {
+      const facts = fullConsumer(consumer, count, rows);
+      if (rows !== null) {
+        return reply.addReply(facts);
+      }
+      // The list stands last.
+      reply.beginMap(facts.items.length);
+      facts.items.slice(0, -1).forEach((item) => reply.addReply(item));
+      reply.beginArray(Math.min(count, limit));
+      return addInSteps(reply, pages, limit, consumer.number);
+    },
+  );
+  return reply;
 }
 
 /** How many entries FULL shows; undefined without it. */
@@ -214,8 +234,9 @@ function streamFacts(context: CommandContext, { entries, groups }: Stream, args:
       }
       const full: Reply[] = [];
       for (const group of facts) {
-        const pages = new PendingPages(deferring, moment, args[1] as Uint8Array, group.name);
-        const pending = yield* listInSteps(pages, shown);
+        const pages = new GroupPages(deferring, moment, args[1] as Uint8Array, group.name);
+        const pending = new BulkStrings("array");
+        yield* addInSteps(pending, pages, shown);
         full.push(named({ ...group, pending, consumers: yield* consumersInSteps(pages, shown) }));
       }
       return named({ ...common, entries: reply, groups: full });
@@ -233,13 +254,12 @@ function shownRowCount(groups: readonly StreamGroup[], limit: number): number {
 }
 
 function xinfo(context: CommandContext, args: Args): Reply {
-  const { database, nowMs } = context;
   const subcommand = parseSubcommand("XINFO", args, arities);
   if (subcommand === "HELP") {
     return help;
   }
   const [, key, name] = args as [Uint8Array, Uint8Array, Uint8Array];
-  const stream = streamOf(database, key);
+  const stream = streamOf(context.database, key);
   if (!stream.entries.exists) {
     throw new ErrorReply(noSuchKey);
   }
@@ -255,7 +275,7 @@ function xinfo(context: CommandContext, args: Args): Reply {
       `NOGROUP No such consumer group '${fromUtf8(name)}' for key name '${fromUtf8(key)}'`,
     );
   }
-  return consumersOf(group, nowMs);
+  return consumersOf(context, key, group);
 }
 
 export const infoCommand: Command = {

@@ -2,7 +2,7 @@
 
 import { utf8 } from "../../base/index.ts";
 import type { ReadSteps } from "../../mvcc/contract.ts";
-import type { PendingEntry, StreamGroup, StreamId } from "../../types/index.ts";
+import type { Consumer, PendingEntry, StreamGroup, StreamId } from "../../types/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, nullArray, type Reply } from "../reply.ts";
 import { optionOf, parseCount, syntaxError } from "./arguments.ts";
@@ -10,23 +10,43 @@ import type { CommandContext } from "./command.ts";
 import { forEachInSteps } from "./long-reads.ts";
 import { orderOf } from "./ordering.ts";
 import { groupOf, idReply, parseStreamBound } from "./streams-access.ts";
-import { PendingPages, type PendingRange } from "./streams-pending-pages.ts";
+import { GroupPages, type PendingRange } from "./streams-group-pages.ts";
 
 type Args = readonly Uint8Array[];
 
-function summary(group: StreamGroup): Reply {
+/** Undefined for one that has nothing pending. */
+function shareOf(group: StreamGroup, { name, number }: Consumer): Reply | undefined {
+  const pending = group.pendingCount(number);
+  return pending === 0 ? undefined : [name, utf8(String(pending))];
+}
+
+function summary(
+  { database, deferring }: CommandContext,
+  key: Uint8Array,
+  name: Uint8Array,
+): Reply {
+  const group = groupOf(database, key, name);
   const count = group.pendingCount();
   if (count === 0) {
     return [0, null, null, nullArray];
   }
-  const consumers = group.consumers().flatMap(({ name, number }): Reply[] => {
-    const pending = group.pendingCount(number);
-    return pending === 0 ? [] : [[name, utf8(String(pending))]];
+  const edges = [false, true].map((isLast) => idReply(group.edgeOfPending(isLast) as StreamId));
+  if (deferring === undefined || group.consumerCount <= deferring.elementsAtOnceMax) {
+    const shares = group.consumers().map((consumer) => shareOf(group, consumer));
+    return [count, ...edges, shares.filter((share) => share !== undefined)];
+  }
+  return deferring.defer({
+    elementCount: group.consumerCount,
+    *steps(moment) {
+      const shares = new BulkStrings("array");
+      yield* new GroupPages(deferring, moment, key, name).consumers(shareOf, (share) => {
+        if (share !== undefined) {
+          shares.addReply(share);
+        }
+      });
+      return [count, ...edges, shares];
+    },
   });
-  const [first, last] = [false, true].map((isLast) =>
-    idReply(group.edgeOfPending(isLast) as StreamId),
-  );
-  return [count, first as Uint8Array, last as Uint8Array, consumers];
 }
 
 interface PendingQuery {
@@ -118,7 +138,7 @@ function listAtOnce(group: StreamGroup, search: Search, lookedAtMax: number): Re
   return rows;
 }
 
-function* listInSteps(pages: PendingPages, search: Search): ReadSteps<Reply> {
+function* listInSteps(pages: GroupPages, search: Search): ReadSteps<Reply> {
   const { count, nowMs } = search;
   const reply = new BulkStrings("array");
   if (search.idleCount === undefined) {
@@ -147,13 +167,14 @@ function* listInSteps(pages: PendingPages, search: Search): ReadSteps<Reply> {
   return reply;
 }
 
-export function xpending({ database, deferring, nowMs }: CommandContext, args: Args): Reply {
+export function xpending(context: CommandContext, args: Args): Reply {
+  const { database, deferring, nowMs } = context;
   const [key, name, ...options] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
   if (options.length > 0 && (options.length < 3 || options.length > 6)) {
     throw new ErrorReply(syntaxError);
   }
   if (options.length === 0) {
-    return summary(groupOf(database, key, name));
+    return summary(context, key, name);
   }
   const query = parseQuery(options);
   const group = groupOf(database, key, name);
@@ -170,7 +191,7 @@ export function xpending({ database, deferring, nowMs }: CommandContext, args: A
     listAtOnce(group, search, deferring.elementsAtOnceMax) ??
     deferring.defer({
       elementCount: idleCount ?? group.pendingCount(search.consumer),
-      steps: (moment) => listInSteps(new PendingPages(deferring, moment, key, name), search),
+      steps: (moment) => listInSteps(new GroupPages(deferring, moment, key, name), search),
     })
   );
 }

@@ -221,7 +221,9 @@ function nodeBytes(entries: readonly StreamEntry[]): Uint8Array[] {
 export class RdbGroupWriter {
   readonly #pending = new ByteWriter();
   readonly #owned = new Map<number, ByteWriter>();
+  readonly #consumers = new ByteWriter();
   #count = 0;
+  #consumerCount = 0;
 
   addPending({ id, deliveredMs, deliveries }: RdbPending): void {
     this.#count++;
@@ -236,23 +238,25 @@ export class RdbGroupWriter {
     ids.bytes(idBytes(id));
   }
 
-  /** Its parts, once all pending entries were added. */
-  end(
-    { name, lastId, read }: Omit<RdbGroup, "pending" | "consumers">,
-    consumers: readonly Consumer[],
-  ): Uint8Array[] {
+  /** Once its pending entries were added. */
+  readonly addConsumer = ({ name, number, seenMs }: Consumer): void => {
+    const ids = this.#owned.get(number)?.written ?? emptyBytes;
+    const parts = [...stringBytes(name), timeBytes(seenMs), lengthBytes(ids.length / idSizeBytes)];
+    parts.forEach((part) => this.#consumers.bytes(part));
+    this.#consumers.bytes(ids);
+    this.#consumerCount++;
+  };
+
+  /** Its parts, once everything was added. */
+  end({ name, lastId, read }: Omit<RdbGroup, "pending" | "consumers">): Uint8Array[] {
     return [
       ...stringBytes(name),
       ...idAsLengths(lastId),
       longBytes(read === undefined ? unknownCount : BigInt(read)),
       lengthBytes(this.#count),
       this.#pending.written,
-      lengthBytes(consumers.length),
-      ...consumers.flatMap((consumer) => {
-        const ids = this.#owned.get(consumer.number)?.written ?? emptyBytes;
-        const count = lengthBytes(ids.length / idSizeBytes);
-        return [...stringBytes(consumer.name), timeBytes(consumer.seenMs), count, ids];
-      }),
+      lengthBytes(this.#consumerCount),
+      this.#consumers.written,
     ];
   }
 }
@@ -262,7 +266,8 @@ function groupParts(group: RdbGroup): Uint8Array[] {
   const consumers = group.consumers.map((consumer, number) => ({ ...consumer, number }));
   group.pending.forEach((entry) => writer.addPending(entry));
   consumers.forEach(({ number, pending }) => pending.forEach((id) => writer.addOwned(number, id)));
-  return writer.end(group, consumers);
+  consumers.forEach(writer.addConsumer);
+  return writer.end(group);
 }
 
 /** Writes the kind, then what `readRdbStream` reads. */
