@@ -4,6 +4,7 @@
 import { type Caller, fromUtf8, QuorateError, utf8 } from "../base/index.ts";
 import type { DataAccess, DataCommand } from "./data-access.ts";
 import { DoubleReply, ErrorReply, PairsReply, type Reply } from "./reply.ts";
+import { waitingCommands } from "./session/command-metrics.ts";
 
 export interface InspectedKey {
   readonly name: Uint8Array;
@@ -41,6 +42,8 @@ const firstCursor = "0";
 type Ask = (name: string, ...args: readonly (string | Uint8Array)[]) => DataCommand;
 
 export class Inspection {
+  /** Their durations tell nothing of the member's speed. */
+  readonly waitingCommands = waitingCommands;
   readonly #data: Pick<DataAccess, "run">;
 
   constructor(data: Pick<DataAccess, "run">) {

@@ -138,10 +138,11 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     await press("Save");
     await page.getByText("Nothing was saved").waitFor();
     expect(await valueOf("config/app")).toBe("theirs");
+    await field.fill((await field.inputValue()).replace("81", "79"));
     await press("Replace theirs with mine");
     await field.waitFor({ state: "detached" });
     // It stays in one line, as it was.
-    expect(await valueOf("config/app")).toBe('{"port":81,"id":12345678901234567890}');
+    expect(await valueOf("config/app")).toBe('{"port":79,"id":12345678901234567890}');
   });
 
   it("shows the history of a key, and goes on when the key changes", async () => {
@@ -181,6 +182,44 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     expect(await valueOf("config/new")).toBeUndefined();
   });
 
+  it("follows a key that comes back, and what a search finds", async () => {
+    await page.getByText("This key does not exist.").waitFor();
+    await page.getByLabel("Find keys by a part of their name").fill("ig/ne");
+    await page.getByText("No key contains that.").waitFor();
+    const { ID: lease } = await call("lease/grant", { TTL: 600 });
+    await call("kv/put", { key: base64("config/new"), value: base64("again"), lease });
+    await line("config/new").waitFor();
+    await press("Edit");
+    await call("lease/revoke", { ID: lease });
+    await press("Save");
+    await page.getByText("A new one would never expire.").waitFor();
+    await press("Leave it deleted");
+    await page.getByText("No key contains that.").waitFor();
+    await page.getByLabel("Find keys by a part of their name").fill("");
+  });
+
+  it("loads again what has failed, and says when a change may have been made", async () => {
+    const failing = (route: Route): Promise<void> => route.abort();
+    const isOfFolder = (route: Route): boolean =>
+      route.request().postData()?.includes(base64("config/deep/")) === true;
+    await page.route("**/v3/kv/range", failing);
+    await page.route("**/data/keys", (route) =>
+      isOfFolder(route) ? failing(route) : route.continue(),
+    );
+    await line("other").click();
+    await line("deep/").click();
+    for (const place of [page.getByRole("tree"), page.locator("#keys-key")]) {
+      await place.getByText("This member does not answer.").waitFor();
+    }
+    await page.unrouteAll();
+    await line("one").waitFor();
+    await press("Edit");
+    await page.route("**/v3/kv/txn", failing, { times: 3 });
+    await press("Save");
+    await page.getByText("The change may have been made").waitFor();
+    await press("Cancel");
+  });
+
   it("shows hostile keys and values as text", async () => {
     await line(`${hostile.slice(0, hostile.indexOf("/") + 1)}`).click();
     // Keys can be selected, folders cannot. This one comes a moment after its folder was opened.
@@ -199,6 +238,10 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
       .toBeGreaterThan(0);
     expect(await page.locator("main img, main script").count()).toBe(0);
     expect(await page.evaluate("window.hit")).toBeUndefined();
+    await page.locator("#changes-list button").first().click();
+    await page.goBack();
+    await page.getByText("Changes were not followed").waitFor();
+    expect(await page.locator("#changes-list button").count()).toBeGreaterThan(0);
     await expectAccessible();
   });
 
@@ -228,6 +271,10 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     await page.getByRole("button", { name: /^long .*string/ }).click();
     await page.getByText("The first 64 KiB of 78.1 KiB").waitFor();
     await page.getByLabel("Value", { exact: true }).getByText(/^aü+$/).waitFor();
+    await run("redis-cli", "-u", `redis://${member.endpoint}/1`, "SET", "long", "other");
+    await press("Reload");
+    await page.getByLabel("Database").selectOption("1");
+    expect(await page.locator("#redis-key").textContent()).toBe("");
     await choose("Cluster");
     await page.getByText(/leads, in term/).waitFor();
     await page.getByText("Log writes, p99").waitFor();
@@ -291,7 +338,22 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     await choose("Users");
     await page.getByText("May change nothing here").waitFor();
     await expectAccessible();
-    await press("Sign out ann");
+    const { token } = await call("auth/authenticate", { name: "root", password: "secret of root" });
+    const writing = { name: "reader", perm: { ...perm, permType: "READWRITE" } };
+    await call("auth/role/grant", writing, token as string);
+    await page.getByText("May change config/…").waitFor();
+  });
+
+  it("leaves nothing of one user to the next", async () => {
+    await page.evaluate("window.isOfAnn = true");
+    const ended = { status: 401, json: { code: 16, message: "invalid auth token" } };
+    await page.route("**/dashboard/data/rights", (route) => route.fulfill(ended), { times: 1 });
+    await page.getByLabel("User", { exact: true }).fill("root");
+    await page.getByLabel("Password").fill("secret of root");
+    await press("Sign in");
+    await page.getByText("May change all keys").waitFor();
+    expect(await page.evaluate("window.isOfAnn")).toBeUndefined();
+    await press("Sign out root");
     await page.getByLabel("Password").waitFor();
   });
 

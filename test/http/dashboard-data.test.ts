@@ -1,6 +1,6 @@
 // What the member gathers for the dashboard's page: levels of the tree of keys, and searches.
 
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   type Caller,
   MetricsRegistry,
@@ -9,6 +9,7 @@ import {
   toLeaseId,
   utf8,
 } from "../../src/base/index.ts";
+import type { Leases } from "../../src/http/dashboard/data/answers.ts";
 import { DashboardData } from "../../src/http/dashboard/data/index.ts";
 import type { DoorRequest } from "../../src/http/reply.ts";
 import { PermissionType, PutRequest } from "../../src/wire/index.ts";
@@ -17,6 +18,7 @@ import { FakeNode } from "../api/fake-node.ts";
 const node = new FakeNode();
 let caller: Caller = nobody;
 const redis = {
+  waitingCommands: new Set<string>(),
   databases: () => Promise.resolve([]),
   keys: () => Promise.resolve({ keys: [], next: undefined }),
   value: () => Promise.resolve(undefined),
@@ -123,13 +125,53 @@ it("leases are told without a leader too, but for the time that is left", async 
   expect(await told()).toMatchObject({ leases: [{ id: "7", leftSeconds: 59, keyCount: 0 }] });
   // As long as a new one may take.
   const asked = vi.spyOn(node, "leaseTimeToLive").mockReturnValue(new Promise(() => undefined));
-  expect(await told()).toEqual({ leases: [{ id: "7", keyCount: 0, keys: [] }], count: 1 });
+  expect(await told()).toEqual({
+    leases: [{ id: "7", keyCount: 0, contends: false, keys: [] }],
+    count: 1,
+    queues: [],
+    isWhole: true,
+  });
   node.statusOverrides = { leader: noMember };
   await told();
   expect(asked).toHaveBeenCalledTimes(1);
   asked.mockRestore();
   node.statusOverrides = {};
   node.leases.clear();
+});
+
+it("a lock is held by its oldest key, whichever leases are looked at", async () => {
+  const locked = new FakeNode();
+  const options = { handle: locked, callerOf: async () => nobody, redis, isReadOnly: false };
+  const asked = new DashboardData(options, new MetricsRegistry());
+  onTestFinished(() => asked.close());
+  const put = async (key: string, lease: bigint, value = ""): Promise<void> => {
+    const request = { ...PutRequest.decode(new Uint8Array(0)), key: utf8(key), lease };
+    await locked.propose("put", PutRequest.encode({ ...request, value: utf8(value) }));
+  };
+  // The holder's lease is not among the first 200.
+  for (let id = 1n; id <= 255n; id++) {
+    locked.leases.set(toLeaseId(id), 60);
+  }
+  await put("chief/ff", 255n, "host-1");
+  await put("chief/1", 1n, "host-2");
+  for (let at = 0; at < 7; at++) {
+    await put(`lock${at}/1`, 1n);
+  }
+  await put("session", 1n);
+  const { leases, queues, isWhole } = (await ask("leases", {}, asked)) as unknown as Leases;
+  expect(leases).toHaveLength(200);
+  expect(leases[0]).toMatchObject({ contends: true, keys: [{ key: base64("session") }] });
+  expect(queues.map(({ name, count, holder }) => [atob(name), count, holder?.lease.id])).toEqual([
+    ["chief", 2, "255"],
+    ...Array.from({ length: 7 }, (_, at) => [`lock${at}`, 1, "1"]),
+  ]);
+  expect([queues[0]?.holder?.value, isWhole]).toEqual([base64("host-1"), false]);
+});
+
+it("a learner offers no changes", async () => {
+  node.statusOverrides = { isLearner: true };
+  expect(await ask("rights", {})).toMatchObject({ write: [] });
+  node.statusOverrides = {};
 });
 
 it("a page for reading alone offers no changes", async () => {

@@ -59,6 +59,7 @@ it("misses no change of any span, and goes on behind what was compacted", async 
   const seen: { readonly value: string }[] = [];
   const listener = {
     onChanges: (changes: typeof seen) => seen.push(...changes),
+    onCompacted: vi.fn<(revision: number) => void>(),
     onState: () => undefined,
   };
   const span = { begin: new Uint8Array(0), end: undefined };
@@ -71,6 +72,7 @@ it("misses no change of any span, and goes on behind what was compacted", async 
     ["13", "11"],
     ["50", "11"],
   ]);
+  expect(listener.onCompacted.mock.calls).toEqual([[50]]);
   expect(seen).toHaveLength(1);
   // Hundreds of changes are kept, of values that may be large.
   expect(seen[0]?.value.length).toBeLessThan(1_000);

@@ -12,7 +12,8 @@ import {
 import { clusterView, type Reading } from "../../src/http/dashboard/browser/cluster/cluster.ts";
 import { keysText } from "../../src/http/dashboard/browser/access/keys-text.ts";
 import { compactJson, formattedJson } from "../../src/http/dashboard/browser/keys/json-text.ts";
-import { holdingsOf } from "../../src/http/dashboard/browser/live/holders.ts";
+import { instancesOf } from "../../src/http/dashboard/browser/live/services.ts";
+import { patternOf } from "../../src/http/dashboard/browser/redis/pattern.ts";
 import type { LeaseRow } from "../../src/http/dashboard/data/answers.ts";
 import {
   countOf,
@@ -24,7 +25,7 @@ import {
 } from "../../src/http/dashboard/browser/format.ts";
 
 function reading(atMs: number, ...lines: readonly string[]): Reading {
-  return { atMs, metrics: new MetricsText(lines.join("\n")) };
+  return { atMs, memberMs: 5_000_000 + atMs, metrics: new MetricsText(lines.join("\n")) };
 }
 
 describe("metrics", () => {
@@ -89,28 +90,31 @@ it("permissions are told as people think of keys", () => {
   expect([text("a", ""), text("a", "a\0"), text("a", "c")]).toEqual(["a", "a", "a up to c"]);
 });
 
-it("locks, elections and services are known by their keys", () => {
-  const lease = (
-    id: string,
-    ...keys: readonly (readonly [string, string, number])[]
-  ): LeaseRow => ({
-    id,
-    keyCount: keys.length,
-    keys: keys.map(([key, value, created]) => ({ key: btoa(key), value: btoa(value), created })),
+it("the instances of services are known by their values", () => {
+  const lease = (key: string, value: string): LeaseRow => ({
+    id: "1",
+    keyCount: 1,
+    contends: false,
+    keys: [{ key: btoa(key), value: btoa(value) }],
   });
-  const { locks, elections, services, others } = holdingsOf([
-    lease("31", ["jobs/1f", "", 9]),
-    lease("32", ["jobs/20", "", 7]),
-    lease("33", ["chief/21", "host-1", 5]),
-    lease("34", ["orders/a", '{"Op":0,"Addr":"10.0.0.1:80"}', 3]),
-    lease("35", ["session/x", "{}", 2]),
+  const instances = instancesOf([
+    lease("orders/n10", '{"Op":0,"Addr":"10.0.0.10:80"}'),
+    lease("orders/n9", '{"Addr":"10.0.0.9:80"}'),
+    lease("session/x", "{}"),
   ]);
-  const plain = (groups: typeof locks): unknown =>
-    groups.map(({ name, holders }) => [name, ...holders.map((each) => each.text || each.lease.id)]);
-  expect(plain(locks)).toEqual([["jobs", "32", "31"]]);
-  expect(plain(elections)).toEqual([["chief", "host-1"]]);
-  expect(plain(services)).toEqual([["orders", "10.0.0.1:80"]]);
-  expect(others.map(({ id }) => id)).toEqual(["35"]);
+  expect(instances.map(({ service, id, address }) => `${service} ${id} ${address}`)).toEqual([
+    "orders n9 10.0.0.9:80",
+    "orders n10 10.0.0.10:80",
+  ]);
+});
+
+it("Redis keys are found by a pattern, or by any part of their name", () => {
+  expect(["user:*", "A[1]\\", "a:1", ""].map(patternOf)).toEqual([
+    "user:*",
+    "*A\\[1]\\\\*",
+    "*[aA]:1*",
+    "**",
+  ]);
 });
 
 describe("bytes", () => {
@@ -124,6 +128,10 @@ describe("bytes", () => {
     expect(textOf(bytes("a\u202Eb"))).toBeUndefined();
     expect(keyText(bytes("a\nb"))).toBe("a\\x0ab");
     expect(keyText(Uint8Array.of(0, 0xff, 0x41))).toBe("\\x00\\xffA");
+    // A mark of direction is part of a text, and would be overlooked in a name.
+    expect(textOf(bytes("שלום\u200f"))).toBe("שלום\u200f");
+    expect(keyText(bytes("é\t\u200f"))).toBe("é\\x09\\xe2\\x80\\x8f");
+    expect(keyText(bytes("C:\\a\\x00"))).toBe("C:\\a\\x5cx00");
   });
 
   it("are shown in hex with their place and ASCII", () => {
@@ -206,6 +214,26 @@ describe("the cluster", () => {
       ["11", "learner", true],
       ["a", "follower", false],
     ]);
+  });
+
+  it("tells of a hung disk, and of Redis data that nothing makes room for", () => {
+    const problems = (size: number, ...more: string[]): string[] => {
+      const sizes = ["quorate_data_quota_bytes 1000", `quorate_data_size_in_use_bytes ${size}`];
+      const view = clusterView(status, list, reading(0, ...links, ...sizes, ...more), undefined);
+      return view.problems.map(({ severity, title }) => `${severity}: ${title}`);
+    };
+    const used = "Redis and Memcached clients use";
+    expect([problems(790), problems(1_000, "quorate_data_evicts 1")]).toEqual([[], []]);
+    expect(problems(800)).toEqual([`warning: ${used} 800 B of their 1000 B`]);
+    expect(problems(1_001, "quorate_disk_wal_write_pending_seconds 7")).toEqual([
+      "critical: The disk of this member hangs: a write to its log has lasted 7 s",
+      `critical: ${used} 1001 B of their 1000 B: their writes that add data are refused`,
+    ]);
+  });
+
+  it("has run for as long as the member's clock says", () => {
+    const now = reading(9_000, "process_start_time_seconds 5000");
+    expect(clusterView(status, list, now, undefined).facts).toContainEqual(["Running for", "9 s"]);
   });
 
   it("says what is wrong and what to do", () => {

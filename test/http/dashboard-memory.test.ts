@@ -16,7 +16,7 @@ afterEach(() => {
 it("an hour of figures, and no more", async () => {
   const metrics = new MetricsRegistry();
   const puts = metrics.counter("etcd_mvcc_put_total", "puts");
-  const recorder = new Recorder(new FakeNode(), metrics);
+  const recorder = new Recorder(new FakeNode(), metrics, new Set());
   for (let minute = 0; minute < 70; minute++) {
     puts.inc(600);
     await vi.advanceTimersByTimeAsync(60_000);
@@ -28,6 +28,19 @@ it("an hour of figures, and no more", async () => {
   const column = names.indexOf("puts") + 1;
   expect(Math.max(...samples.map((sample) => sample[column] ?? 0))).toBe(120);
   expect(recorder.since(times.at(-2) ?? 0).samples).toHaveLength(1);
+});
+
+it("the time of Redis commands, without those that wait for an element", async () => {
+  const metrics = new MetricsRegistry();
+  const name = "quorate_redis_command_duration_seconds";
+  const seconds = metrics.histogramFamily(name, "", ["cmd"], defaultBuckets);
+  const recorder = new Recorder(new FakeNode(), metrics, new Set(["blpop"]));
+  seconds.with("incr").observe(0.001);
+  seconds.with("blpop").observe(3);
+  await vi.advanceTimersByTimeAsync(5_000);
+  const { names, samples } = recorder.since(0);
+  recorder.close();
+  expect(samples[0]?.[names.indexOf("redisSeconds") + 1]).toBeLessThan(0.01);
 });
 
 it("elections, alarms, and a disk that is slow", async () => {

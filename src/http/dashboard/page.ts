@@ -43,6 +43,7 @@ const redisList = `
 <input id="redis-search" type="search" placeholder="Find keys, also by a pattern: user:*"
  aria-label="Find Redis keys" ${verbatim}>
 <select id="redis-database" aria-label="Database"></select>
+<button id="redis-reload" type="button">Reload</button>
 </div>
 <div class="rows">
 <p id="redis-state" class="quiet" role="status"></p>
@@ -71,11 +72,13 @@ function tableCard(title: string, id: string, empty: string, ...columns: string[
   return `<div class="card"><h2 id="${id}-title">${title}</h2>
 <table aria-labelledby="${id}-title" hidden><thead><tr>${heads}</tr></thead>
 <tbody id="${id}"></tbody></table>
-<p class="quiet">${empty}</p></div>`;
+<p id="${id}-none" class="quiet" hidden>${empty}</p>
+<p id="${id}-unseen" class="quiet" hidden>None was found.</p></div>`;
 }
 
 const leasesView = `
 <section id="leases" class="view scroll" aria-label="Locks, elections, services and leases" hidden>
+<p id="leases-note" class="quiet" hidden></p>
 <div class="columns">
 ${tableCard("Locks", "locks", "Nobody holds a lock.", "Lock", "Held by", "Waiting", "Expires in")}
 ${tableCard("Elections", "elections", "Nobody leads.", "Name", "Leader", "Waiting", "Expires in")}
@@ -90,7 +93,6 @@ ${tableCard(
   "Expires in",
 )}
 ${tableCard("Other leases", "other-leases", "There are none.", "Lease", "Keys", "Expires in")}
-<p id="leases-note" class="quiet"></p>
 </section>`;
 
 const clusterView = `

@@ -194,6 +194,7 @@ const lists = `
 #changes .bar input { flex: 0 1 340px; }
 time { font-variant-numeric: tabular-nums; white-space: nowrap; }
 .kind { width: 56px; font-size: 12px; }
+.gap { padding: 5px 12px; }
 .kind.created { color: var(--good); }
 .kind.deleted { color: var(--critical); }
 td .name { white-space: pre-wrap; overflow-wrap: anywhere; }
@@ -202,6 +203,7 @@ td .name { white-space: pre-wrap; overflow-wrap: anywhere; }
 #own-rights p + p { margin-top: 4px; }`;
 
 const cluster = `
+.member { overflow-wrap: anywhere; }
 .address { display: block; margin-left: 16px; font: 12px var(--mono); color: var(--quiet);
   overflow-wrap: anywhere; }
 a.address { color: var(--accent); }

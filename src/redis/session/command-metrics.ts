@@ -9,12 +9,12 @@ const ok = "ok";
 const failed = "error";
 
 /** Their answers wait for something to happen. */
-const waiting = new Set(["debug"]);
-for (const { name, flags } of commands.values()) {
-  if (flags.includes("blocking")) {
-    waiting.add(name);
-  }
-}
+export const waitingCommands: ReadonlySet<string> = new Set([
+  "debug",
+  ...[...commands.values()]
+    .filter(({ flags }) => flags.includes("blocking"))
+    .map(({ name }) => name),
+]);
 
 interface CommandKind {
   readonly requests: RequestKind;
@@ -75,7 +75,7 @@ export class CommandMetrics {
   #find(name: string): CommandKind {
     let kind = this.#kinds.get(name);
     if (kind === undefined) {
-      const slowName = waiting.has(name) ? undefined : `redis ${name}`;
+      const slowName = waitingCommands.has(name) ? undefined : `redis ${name}`;
       kind = { requests: this.#metrics.kind(name), slowName };
       this.#kinds.set(name, kind);
     }

@@ -1,7 +1,10 @@
 // Converts keys and values between the base64 of the JSON gateway, text and hex.
 
 /** Controls other than tab and line ends, and signs that turn the direction of the text around. */
-const unprintable = /[\p{Cc}\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
+const unprintable = /[^\P{Cc}\t\n\r]|[\u202a-\u202e\u2066-\u2069]/u;
+/** In a name: all controls and marks of direction, and a backslash that looks like an escape. */
+const escaped = /[\p{Cc}\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]|\\(?=x[\da-f]{2})/gu;
+const escapedByte = /[^ -~]|\\(?=x[\da-f]{2})/g;
 const bytesPerLine = 16;
 const previewBytes = 160;
 
@@ -10,11 +13,16 @@ export function fromBase64(text: string): Uint8Array {
 }
 
 export function toBase64(bytes: Uint8Array): string {
+  return btoa(binaryOf(bytes));
+}
+
+/** A character for each byte. */
+function binaryOf(bytes: Uint8Array): string {
   let binary = "";
   for (const byte of bytes) {
     binary += String.fromCharCode(byte);
   }
-  return btoa(binary);
+  return binary;
 }
 
 /**
@@ -22,11 +30,14 @@ export function toBase64(bytes: Uint8Array): string {
  * letter at the end is left out.
  */
 export function textOf(bytes: Uint8Array, isCut = false): string | undefined {
+  const text = decoded(bytes, isCut);
+  return text === undefined || unprintable.test(text) ? undefined : text;
+}
+
+function decoded(bytes: Uint8Array, isCut: boolean): string | undefined {
   try {
     const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-    const text = decoder.decode(bytes, { stream: isCut });
-    const odd = text.match(unprintable) ?? [];
-    return odd.every((sign) => "\t\n\r".includes(sign)) ? text : undefined;
+    return decoder.decode(bytes, { stream: isCut });
   } catch {
     return undefined;
   }
@@ -46,12 +57,12 @@ export function previewText(bytes: Uint8Array): string {
 
 /** A key in one line: what is no text is escaped. */
 export function keyText(bytes: Uint8Array): string {
-  const text = textOf(bytes);
-  return text === undefined || /[\t\n\r]/.test(text)
-    ? Array.from(bytes, (byte) =>
-        byte < 0x20 || byte > 0x7e ? `\\x${hex(byte, 2)}` : String.fromCharCode(byte),
-      ).join("")
-    : text;
+  const escape = (byte: number): string => `\\x${hex(byte, 2)}`;
+  return (
+    decoded(bytes, false)?.replaceAll(escaped, (sign) =>
+      Array.from(new TextEncoder().encode(sign), escape).join(""),
+    ) ?? binaryOf(bytes).replaceAll(escapedByte, (sign) => escape(sign.charCodeAt(0)))
+  );
 }
 
 /** Lines of position, bytes in hex and what of them is ASCII. */

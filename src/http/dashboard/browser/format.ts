@@ -82,3 +82,8 @@ function precise(value: number): string {
 export function hexId(decimal: string): string {
   return BigInt.asUintN(64, BigInt(decimal)).toString(16);
 }
+
+/** As people sort: "node2" before "node10". */
+export function compareNames(a: string, b: string): number {
+  return a.localeCompare(b, "en", { numeric: true });
+}

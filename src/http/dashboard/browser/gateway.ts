@@ -83,12 +83,14 @@ export class Gateway {
     return this.#token === undefined ? {} : { authorization: this.#token };
   }
 
-  async metrics(): Promise<string> {
+  /** With the member's time, to a second. */
+  async metrics(): Promise<{ readonly text: string; readonly memberMs: number }> {
     const response = await fetch("metrics", { signal: AbortSignal.timeout(timeoutMs) });
     if (!response.ok) {
       throw new GatewayError(0, `HTTP status ${response.status}`);
     }
-    return await response.text();
+    const memberMs = Date.parse(response.headers.get("date") ?? "") || Date.now();
+    return { text: await response.text(), memberMs };
   }
 
   async signIn(name: string, password: string): Promise<void> {
@@ -120,6 +122,9 @@ export function isPassing(error: unknown): boolean {
 
 /** What went wrong, as a sentence. */
 export function failureText(error: unknown): string {
+  if (error instanceof DOMException && error.name === "TimeoutError") {
+    return "No answer came in time: this member is held up, or has no leader.";
+  }
   if (!(error instanceof GatewayError)) {
     return "This member does not answer.";
   }

@@ -4,6 +4,7 @@
 import { ClusterWatch } from "./cluster/cluster-watch.ts";
 import { showHealth, showSummary } from "./cluster/overview.ts";
 import { ClusterPage } from "./cluster/view.ts";
+import { found } from "./dom.ts";
 import { durationText } from "./format.ts";
 import { Gateway, GatewayError } from "./gateway.ts";
 import { UsersView } from "./access/view.ts";
@@ -20,7 +21,7 @@ const pollIntervalMs = 2_000;
 const gateway = new Gateway();
 const watch = new ClusterWatch(gateway);
 const rights = new Rights(gateway);
-const signIn = new SignIn(gateway, start);
+const signIn = new SignIn(gateway, welcome);
 const views = new Views(
   new Map<string, View>([
     ["keys", new KeysView(gateway, rights)],
@@ -45,8 +46,7 @@ function nowMs(): number {
 /** Asks, and shows the answers. */
 async function refresh(): Promise<void> {
   try {
-    if (!isStarted) {
-      await rights.load();
+    if ((await rights.load()) || !isStarted) {
       isStarted = true;
       signIn.welcome(rights.user);
       document.body.className = "";
@@ -70,6 +70,7 @@ function showFailure(error: unknown): void {
     return;
   }
   document.body.classList.add("stale");
+  document.title = document.title.replace(/^[^–]*–/, "No answer –");
   const silence = durationText((nowMs() - answeredMs) / 1_000);
   showSummary(
     "critical",
@@ -95,10 +96,17 @@ async function poll(): Promise<void> {
   polling = false;
 }
 
-/** Also for another user than before. */
-function start(): void {
-  isStarted = false;
-  void poll();
+/** Another user than before gets a new page, so that nothing is left of what the last one saw. */
+function welcome(user: string): void {
+  if (rights.user === "" || rights.user === user) {
+    isStarted = false;
+    void poll();
+    return;
+  }
+  // Nor is the new one asked whether to keep what the last one was writing.
+  found("keys-key").replaceChildren();
+  history.replaceState(null, "");
+  location.reload();
 }
 
 /** Shows a key of another view, in base64. */
@@ -108,4 +116,4 @@ function openKey(key: string): void {
 }
 
 document.addEventListener("visibilitychange", () => void poll());
-start();
+void poll();

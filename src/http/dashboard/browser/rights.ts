@@ -19,17 +19,23 @@ export class Rights {
   read: readonly Span[] = [];
   write: readonly Span[] = [];
   readonly #gateway: Gateway;
+  #loaded = "";
 
   constructor(gateway: Gateway) {
     this.#gateway = gateway;
   }
 
-  async load(): Promise<void> {
-    const { isOn, user, read, write } = await this.#gateway.ask<RightsRow>("rights");
+  /** Resolves with whether they have changed. */
+  async load(): Promise<boolean> {
+    const row = await this.#gateway.ask<RightsRow>("rights");
+    const { isOn, user, read, write } = row;
+    const before = this.#loaded;
+    this.#loaded = JSON.stringify(row);
     this.isOn = isOn;
     this.user = user;
     this.read = read.map(spanOf);
     this.write = write.map(spanOf);
+    return this.#loaded !== before;
   }
 
   mayChange(key: Uint8Array): boolean {

@@ -10,7 +10,7 @@ export class SignIn {
   readonly #signOut = found("sign-out") as HTMLButtonElement;
 
   /** `onSignedIn` is called each time that somebody has signed in. */
-  constructor(gateway: Gateway, onSignedIn: () => void) {
+  constructor(gateway: Gateway, onSignedIn: (user: string) => void) {
     this.#gateway = gateway;
     this.#form.addEventListener("submit", (event) => {
       event.preventDefault();
@@ -44,7 +44,7 @@ export class SignIn {
     show(this.#signOut, `Sign out ${user}`);
   }
 
-  async #enter(onSignedIn: () => void): Promise<void> {
+  async #enter(onSignedIn: (user: string) => void): Promise<void> {
     const fields = new FormData(this.#form);
     const field = (name: string): string => {
       const value = fields.get(name);
@@ -60,6 +60,6 @@ export class SignIn {
     this.#form.reset();
     show(this.#state);
     this.#form.hidden = true;
-    onSignedIn();
+    onSignedIn(user);
   }
 }

@@ -3,7 +3,7 @@
 import { found } from "./dom.ts";
 
 export interface View {
-  /** Loads what it shows: when it is chosen, and when another user has signed in. */
+  /** Loads what it shows: when it is chosen, and when the user's rights have changed. */
   start(): Promise<void>;
   /** Brings it up to date. `revision` is that of the store. */
   refresh(revision: string): Promise<void>;

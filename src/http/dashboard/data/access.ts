@@ -7,13 +7,14 @@ import { PermissionType } from "../../../wire/index.ts";
 import type { RightsRow, SpanRow, Users } from "./answers.ts";
 import { toBase64 } from "./request.ts";
 
-export function rightsOf({ auth }: NodeHandle, caller: Caller, isReadOnly: boolean): RightsRow {
+export function rightsOf(handle: NodeHandle, caller: Caller, isReadOnly: boolean): RightsRow {
+  const { auth, standing } = handle;
   permit(auth.checkLogin(caller));
   return {
     isOn: auth.enabled,
     user: auth.enabled ? caller.user : "",
     read: auth.permitted(caller, "read").map(spanRow),
-    write: isReadOnly ? [] : auth.permitted(caller, "write").map(spanRow),
+    write: isReadOnly || standing.isLearner ? [] : auth.permitted(caller, "write").map(spanRow),
   };
 }
 

@@ -40,18 +40,33 @@ export interface LeaseRow {
   /** Absent while no leader tells. */
   readonly leftSeconds?: number;
   readonly keyCount: number;
-  /** Some of its keys. */
-  readonly keys: readonly {
+  /** Whether it holds a lock or an election, or waits for one. */
+  readonly contends: boolean;
+  /** Some of its other keys. */
+  readonly keys: readonly { readonly key: string; readonly value: string }[];
+}
+
+/** A lock or an election. */
+export interface QueueRow {
+  readonly name: string;
+  /** Of the holder and those who wait. */
+  readonly count: number;
+  /** Absent where not all contenders were looked at. */
+  readonly holder?: {
     readonly key: string;
-    readonly created: number;
     readonly value: string;
-  }[];
+    readonly lease: Pick<LeaseRow, "id" | "leftSeconds">;
+  };
 }
 
 export interface Leases {
   /** Those that end first, without those on keys that the user may not read. */
   readonly leases: readonly LeaseRow[];
   readonly count: number;
+  /** Those that one of `leases` contends for. */
+  readonly queues: readonly QueueRow[];
+  /** Whether all leases and all their keys were looked at. */
+  readonly isWhole: boolean;
 }
 
 /** The figures of the last hour. */
@@ -82,7 +97,7 @@ export interface RightsRow {
   /** Empty while nobody must. */
   readonly user: string;
   readonly read: readonly SpanRow[];
-  /** Nothing where the page is for reading alone. */
+  /** Nothing where the page is for reading alone, and on a learner. */
   readonly write: readonly SpanRow[];
 }
 

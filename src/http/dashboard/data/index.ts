@@ -52,7 +52,7 @@ export class DashboardData {
   constructor(options: DashboardOptions, metrics: MetricsRegistry) {
     const { handle, redis, isReadOnly } = options;
     this.#options = options;
-    this.#recorder = new Recorder(handle, metrics);
+    this.#recorder = new Recorder(handle, metrics, redis.waitingCommands);
     this.#timeline = new Timeline(handle, metrics);
     const firstLeases = new FirstLeases();
     this.#answers = new Map<string, Answer>([

@@ -46,6 +46,11 @@ export class KeysRead {
     });
   }
 
+  /** All of it. */
+  mayRead({ begin, end }: Span): boolean {
+    return this.#handle.auth.checkRead(this.#caller, begin, end ?? openEnd) === undefined;
+  }
+
   /** How many keys [begin, end) has. */
   async count(begin: Uint8Array, end: Uint8Array | undefined): Promise<number> {
     let count = 0;

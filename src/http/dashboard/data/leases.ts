@@ -2,19 +2,31 @@
 // so they are found here without a search through all keys.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Caller, type LeaseId, noMember, permit, QuorateError } from "../../../base/index.ts";
+import {
+  type Caller,
+  type LeaseId,
+  noMember,
+  permit,
+  QuorateError,
+  toLeaseId,
+} from "../../../base/index.ts";
 import type { NodeHandle } from "../../../node/handle.ts";
-import type { LeaseRow, Leases } from "./answers.ts";
+import type { LeaseRow, Leases, QueueRow } from "./answers.ts";
 import { KeysRead } from "./keys-read.ts";
+import { type Queue, queueFinder, readQueues } from "./queues.ts";
 import { toBase64 } from "./request.ts";
 
 const leasesMax = 200;
-const keysOfLeaseMax = 5;
+const queuesMax = 500;
+/** Of all leases together; each has the same share. */
+const keysMax = 1_000;
 const valueBytesMax = 4 * 1024;
 /** Part of the time that may go into finding the leases that end first: there may be many. */
 const searchShare = 1 / 20;
 /** How long the page waits for the time that is left of leases, which the leader alone knows. */
 const leaderWaitMs = 1_000;
+
+type LeaseTime = Pick<LeaseRow, "id" | "leftSeconds">;
 
 interface Found {
   readonly ids: readonly LeaseId[];
@@ -48,48 +60,99 @@ export async function leasesOf(
 ): Promise<Leases> {
   permit(handle.auth.checkLogin(caller));
   const { ids, count } = await first.read(handle, caller);
-  const keys = new KeysRead(handle, caller);
-  const late = sleep(leaderWaitMs, undefined, { ref: false });
-  const timeLeft = async (id: LeaseId): Promise<number | undefined> => {
-    if (handle.standing.leader === noMember) {
-      return undefined;
-    }
-    const asked = unlessRefused(() => handle.leaseTimeToLive(caller, id, false));
-    return (await Promise.race([asked, late]))?.ttlSeconds;
+  const search = new LeaseSearch(handle, caller, Math.floor(keysMax / Math.max(1, ids.length)));
+  const rows = await Promise.all(ids.map(async (id) => search.leaseRow(id)));
+  return {
+    leases: rows.filter((row) => row !== undefined),
+    count,
+    queues: await search.queueRows(),
+    isWhole: search.isWhole && ids.length === count,
   };
-  const rows = await Promise.all(
-    ids.map(async (id) => leaseRow(handle, caller, keys, id, timeLeft)),
-  );
-  return { leases: rows.filter((row) => row !== undefined), count };
 }
 
-async function leaseRow(
-  handle: NodeHandle,
-  caller: Caller,
-  keys: KeysRead,
-  id: LeaseId,
-  timeLeft: (id: LeaseId) => Promise<number | undefined>,
-): Promise<LeaseRow | undefined> {
-  const names = await unlessRefused(() =>
-    handle.read<Uint8Array[]>(caller, false, ({ store }) => store.leaseKeys(id)),
-  );
-  if (names === undefined) {
-    return undefined;
+/** For one answer. */
+class LeaseSearch {
+  /** Whether all keys of the leases were looked at. */
+  isWhole = true;
+  readonly #handle: NodeHandle;
+  readonly #caller: Caller;
+  readonly #keys: KeysRead;
+  readonly #keysOfLeaseMax: number;
+  readonly #late = sleep(leaderWaitMs, undefined, { ref: false });
+  /** Of the queues that were found, by their base64. */
+  readonly #prefixes = new Map<string, Uint8Array>();
+  readonly #times = new Map<LeaseId, Promise<LeaseTime>>();
+
+  constructor(handle: NodeHandle, caller: Caller, keysOfLeaseMax: number) {
+    this.#handle = handle;
+    this.#caller = caller;
+    this.#keys = new KeysRead(handle, caller);
+    this.#keysOfLeaseMax = keysOfLeaseMax;
   }
-  const [leftSeconds, pairs] = await Promise.all([
-    timeLeft(id),
-    Promise.all(names.slice(0, keysOfLeaseMax).map(async (key) => keys.small(key, valueBytesMax))),
-  ]);
-  return {
-    id: String(BigInt.asUintN(64, id)),
-    ...(leftSeconds === undefined ? {} : { leftSeconds }),
-    keyCount: names.length,
-    keys: pairs.flatMap((pair) =>
-      pair === undefined
-        ? []
-        : [{ key: toBase64(pair.key), created: pair.createRevision, value: toBase64(pair.value) }],
-    ),
-  };
+
+  async leaseRow(id: LeaseId): Promise<LeaseRow | undefined> {
+    const names = await unlessRefused(() =>
+      this.#handle.read<Uint8Array[]>(this.#caller, false, ({ store }) => store.leaseKeys(id)),
+    );
+    if (names === undefined) {
+      return undefined;
+    }
+    const queueOf = queueFinder(id);
+    const others = names.filter((key) => !this.#noteQueue(queueOf(key)));
+    this.isWhole &&= others.length <= this.#keysOfLeaseMax;
+    const [time, keys] = await Promise.all([
+      this.#timeOf(id),
+      Promise.all(others.slice(0, this.#keysOfLeaseMax).map(async (key) => this.#pairOf(key))),
+    ]);
+    return { ...time, keyCount: names.length, contends: others.length < names.length, keys };
+  }
+
+  /** Of those that the leases contend for. Their holders may have other leases. */
+  async queueRows(): Promise<QueueRow[]> {
+    const queues = await readQueues(this.#keys, this.#prefixes.values());
+    return Promise.all(queues.map(async (queue) => this.#queueRow(queue)));
+  }
+
+  async #queueRow({ prefix, count, holder }: Queue): Promise<QueueRow> {
+    const name = toBase64(prefix.subarray(0, -1));
+    if (holder === undefined) {
+      return { name, count };
+    }
+    const lease = await this.#timeOf(toLeaseId(holder.lease));
+    return { name, count, holder: { ...(await this.#pairOf(holder.key)), lease } };
+  }
+
+  /** Returns whether there is one. */
+  #noteQueue(prefix: Uint8Array | undefined): boolean {
+    if (prefix !== undefined && this.#prefixes.size < queuesMax) {
+      this.#prefixes.set(toBase64(prefix), prefix);
+    } else if (prefix !== undefined) {
+      this.isWhole = false;
+    }
+    return prefix !== undefined;
+  }
+
+  /** A large value is left out. */
+  async #pairOf(key: Uint8Array): Promise<LeaseRow["keys"][number]> {
+    const pair = await this.#keys.small(key, valueBytesMax);
+    return { key: toBase64(key), value: pair === undefined ? "" : toBase64(pair.value) };
+  }
+
+  #timeOf(id: LeaseId): Promise<LeaseTime> {
+    const time = this.#times.get(id) ?? this.#askForTime(id);
+    this.#times.set(id, time);
+    return time;
+  }
+
+  async #askForTime(id: LeaseId): Promise<LeaseTime> {
+    const known = { id: String(BigInt.asUintN(64, id)) };
+    if (this.#handle.standing.leader === noMember) {
+      return known;
+    }
+    const asked = unlessRefused(() => this.#handle.leaseTimeToLive(this.#caller, id, false));
+    const told = await Promise.race([asked, this.#late]);
+    return told === undefined ? known : { ...known, leftSeconds: told.ttlSeconds };
+  }
 }
 
 /** Undefined for what the user may not know, and what no leader can tell. */

@@ -14,6 +14,8 @@ import type { Hour } from "./answers.ts";
 const everyMs = 5_000;
 const keptMs = 3_600_000;
 const highShare = 0.99;
+/** The first two wait for others to let go; the page itself keeps calling the others. */
+const uncountedMethods = new Set(["Lock", "Campaign", "Status", "MemberList"]);
 
 /** A time and the figures then. Those that are not known are NaN, which JSON writes as null. */
 type Sample = readonly number[];
@@ -26,7 +28,8 @@ export class Recorder {
   readonly #timer: NodeJS.Timeout;
   #sampledMs = performance.now();
 
-  constructor(handle: NodeHandle, metrics: MetricsRegistry) {
+  constructor(handle: NodeHandle, metrics: MetricsRegistry, waiting: ReadonlySet<string>) {
+    const isRedisPrompt = ([name = ""]: readonly string[]): boolean => !waiting.has(name);
     const rate = (...names: string[]): Measure => rateOf(metrics, names);
     this.#measures = new Map<string, Measure>([
       ["puts", rate("etcd_mvcc_put_total")],
@@ -35,7 +38,7 @@ export class Recorder {
       ["redis", rate("quorate_redis_commands_started_total")],
       ["memcached", rate("quorate_memcached_commands_started_total")],
       ["requestSeconds", highOf(metrics, "grpc_server_handling_seconds", isPrompt)],
-      ["redisSeconds", highOf(metrics, "quorate_redis_command_duration_seconds")],
+      ["redisSeconds", highOf(metrics, "quorate_redis_command_duration_seconds", isRedisPrompt)],
       ["logSeconds", highOf(metrics, "etcd_disk_wal_fsync_duration_seconds")],
       ["diskBytes", () => handle.status().sizeBytes],
       ["memoryBytes", () => process.memoryUsage.rss()],
@@ -70,9 +73,9 @@ export class Recorder {
   }
 }
 
-/** Not a stream, and not a call that waits for others to let go. */
+/** Not a stream, nor one of `uncountedMethods`. */
 function isPrompt([type = "", , method = ""]: readonly string[]): boolean {
-  return type === "unary" && method !== "Lock" && method !== "Campaign";
+  return type === "unary" && !uncountedMethods.has(method);
 }
 
 /** How much counters grew a second, together. */

@@ -11,6 +11,7 @@ interface Described {
 
 /** What src/redis tells; the composition root brings them together. */
 export interface RedisData {
+  readonly waitingCommands: ReadonlySet<string>;
   databases(caller: Caller): Promise<readonly number[]>;
   keys(
     caller: Caller,

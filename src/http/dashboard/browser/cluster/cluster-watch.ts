@@ -26,7 +26,7 @@ export class ClusterWatch {
 
   /** Resolves with the revision of the store. */
   async look(nowMs: () => number): Promise<string> {
-    const [text, status] = await Promise.all([
+    const [{ text, memberMs }, status] = await Promise.all([
       this.#gateway.metrics(),
       this.#gateway.call<StatusReply>("maintenance/status", {}),
     ]);
@@ -35,7 +35,7 @@ export class ClusterWatch {
       status.isLearner === true
         ? undefined
         : await this.#gateway.call<MembersReply>("cluster/member/list", { linearizable: false });
-    const reading = { atMs: nowMs(), metrics: new MetricsText(text) };
+    const reading = { atMs: nowMs(), memberMs, metrics: new MetricsText(text) };
     this.#readings = this.#readings.filter(({ atMs }) => atMs >= reading.atMs - recentMs);
     this.view = clusterView(status, members, reading, this.#readings[0]);
     this.#readings = [...this.#readings, reading];

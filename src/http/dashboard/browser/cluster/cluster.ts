@@ -1,10 +1,12 @@
 // What the member that serves the page knows of the cluster, and a description of each problem.
 
 import type { MetricsText } from "../../../../base/metrics-text.ts";
-import { countText, durationText, hexId, sizeText } from "../format.ts";
+import { compareNames, countText, durationText, hexId, sizeText } from "../format.ts";
 
 export interface Reading {
   readonly atMs: number;
+  /** By the member's clock, which may differ from the browser's. */
+  readonly memberMs: number;
   readonly metrics: MetricsText;
 }
 
@@ -64,6 +66,7 @@ export interface ClusterView {
 }
 
 const quotaWarningShare = 0.8;
+const hungSeconds = 5;
 
 /**
  * `list` is undefined from a learner, whose links then tell of the others. `earlier` is a reading
@@ -96,7 +99,7 @@ export function clusterView(
         lagEntries: isLeader ? 0 : lagEntries(status, isSelf, hexId(id), now),
       };
     })
-    .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+    .sort((a, b) => compareNames(a.name, b.name));
   return {
     members,
     problems: problemsOf(status, members, now),
@@ -175,7 +178,42 @@ function problemsOf(
         "At the quota the cluster refuses to grow. Delete keys, compact old revisions, or raise --quota-backend-bytes.",
     });
   }
-  return problems;
+  return [...diskProblems(metrics), ...problems, ...dataProblems(metrics)];
+}
+
+function diskProblems(metrics: MetricsText): Problem[] {
+  const seconds = metrics.sum("quorate_disk_wal_write_pending_seconds") ?? 0;
+  const problem: Problem = {
+    severity: "critical",
+    title: `The disk of this member hangs: a write to its log has lasted ${durationText(seconds)}`,
+    remedy: "Writes through this member time out. Look at the device and its file system.",
+  };
+  return seconds < hungSeconds ? [] : [problem];
+}
+
+/** Of what Redis and Memcached clients store. */
+function dataSizes(metrics: MetricsText): { readonly size: number; readonly quota: number } {
+  return {
+    size: metrics.sum("quorate_data_size_in_use_bytes") ?? 0,
+    quota: metrics.sum("quorate_data_quota_bytes") ?? 0,
+  };
+}
+
+function dataProblems(metrics: MetricsText): Problem[] {
+  const { size, quota } = dataSizes(metrics);
+  // A cache that evicts is full as a rule.
+  if (metrics.sum("quorate_data_evicts") === 1 || quota <= 0 || size < quotaWarningShare * quota) {
+    return [];
+  }
+  const used = `Redis and Memcached clients use ${sizeText(size)} of their ${sizeText(quota)}`;
+  return [
+    {
+      severity: size < quota ? "warning" : "critical",
+      title: size < quota ? used : `${used}: their writes that add data are refused`,
+      remedy:
+        "Delete keys, raise --quota-data-bytes and maxmemory, or set a maxmemory-policy that evicts.",
+    },
+  ];
 }
 
 function alarmProblem(type: string, name: string): Problem {
@@ -224,19 +262,24 @@ function quorumOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-function factsOf(status: StatusReply, { atMs, metrics }: Reading): ClusterView["facts"] {
+function factsOf(status: StatusReply, { memberMs, metrics }: Reading): ClusterView["facts"] {
   const count = (text: string | number | undefined): string => countText(Number(text ?? 0));
   const quota = Number(status.dbSizeQuota ?? 0);
+  const data = dataSizes(metrics);
   const version = metrics.label("quorate_version", "version") ?? "";
   const startedSeconds = metrics.sum("process_start_time_seconds") ?? 0;
   return [
     ["Version", version],
-    ["Running for", durationText(Math.max(0, atMs / 1_000 - startedSeconds))],
+    ["Running for", durationText(Math.max(0, memberMs / 1_000 - startedSeconds))],
     ["Keys", count(metrics.sum("etcd_debugging_mvcc_keys_total"))],
     ["Revision", count(status.header?.revision)],
-    ["Size on disk", sizeText(Number(status.dbSize ?? 0))],
+    ["Store on disk", sizeText(Number(status.dbSize ?? 0))],
     ["In use", sizeText(Number(status.dbSizeInUse ?? 0))],
     ["Quota", quota > 0 ? sizeText(quota) : "none"],
+    [
+      "Redis and Memcached",
+      sizeText(data.size) + (data.quota > 0 ? ` of ${sizeText(data.quota)}` : ""),
+    ],
     ["Memory", sizeText(metrics.sum("process_resident_memory_bytes") ?? 0)],
     ["Raft term", count(status.raftTerm)],
     ["Raft index", count(status.raftIndex)],

@@ -34,7 +34,7 @@ const shown = [
   { name: "requestSeconds", title: "Requests, p99", format: seconds },
   { name: "redisSeconds", title: "Redis commands, p99", format: seconds, isOptional: true },
   { name: "logSeconds", title: "Log writes, p99", format: seconds },
-  { name: "diskBytes", title: "Disk", format: sizeText },
+  { name: "diskBytes", title: "Store on disk", format: sizeText },
   { name: "memoryBytes", title: "Memory", format: sizeText },
   { name: "cpu", title: "CPU", format: percentText },
 ] as const;

@@ -69,7 +69,7 @@ function memberRow(member: MemberView): HTMLElement {
       "th",
       { scope: "row" },
       element("span", { class: `dot ${connected ? "good" : "critical"}`, "aria-hidden": "true" }),
-      element("bdi", {}, name),
+      element("bdi", { class: "member" }, name),
       addressOf(member),
     ),
     element("td", {}, element("span", { class: `role ${role}` }, role)),

@@ -7,6 +7,9 @@ import { sayFailure } from "./detail.ts";
 import { Editor } from "./editor.ts";
 import { createPair } from "./pairs.ts";
 
+/** The longest lease of etcd's API. */
+const lifetimeSecondsMax = 9_000_000_000;
+
 /**
  * `folder` is what the name begins with, as text. `onDone` gets the key in base64, if one was made.
  */
@@ -21,7 +24,12 @@ export function creationForm(
     autocapitalize: "none",
     spellcheck: "false",
   });
-  const lifetime = element("input", { type: "number", min: "1", placeholder: "for ever" });
+  const lifetime = element("input", {
+    type: "number",
+    min: "1",
+    max: String(lifetimeSecondsMax),
+    placeholder: "for ever",
+  });
   name.value = folder;
   const editor = new Editor({
     value: new Uint8Array(0),

@@ -3,7 +3,7 @@
 import { fromBase64, keyText } from "../bytes.ts";
 import { element, fact, show } from "../dom.ts";
 import { countText, durationText, hexId, sizeText } from "../format.ts";
-import { failureText, type Gateway } from "../gateway.ts";
+import { failureText, type Gateway, isPassing } from "../gateway.ts";
 import { diffView } from "./diff-view.ts";
 import { Editor, mayReplace } from "./editor.ts";
 import { deletePair, type KeyValue, putPair, readPair, revisionOf } from "./pairs.ts";
@@ -33,7 +33,10 @@ export class KeyDetail {
   #pair: KeyValue | undefined;
   /** Stays open through changes of the key, once the user has asked for it. */
   #revisions: Revisions | undefined;
-  #isEditing = false;
+  #editor: Editor | undefined;
+  /** The revision of the key that the editor replaces. */
+  #expected = "0";
+  #state: "loading" | "failed" | "shown" = "loading";
 
   /** `key` in base64. */
   constructor(key: string, options: DetailOptions) {
@@ -46,6 +49,7 @@ export class KeyDetail {
     try {
       this.#show(await readPair(this.#options.gateway, this.key));
     } catch (error) {
+      this.#state = "failed";
       this.element.replaceChildren(failureText(error));
       return;
     }
@@ -56,13 +60,14 @@ export class KeyDetail {
   async refresh(): Promise<void> {
     const { gateway } = this.#options;
     const known = this.#pair;
-    if (known === undefined || this.#isEditing) {
-      return;
+    if (this.#state !== "shown") {
+      return this.#state === "failed" ? this.load() : undefined;
     }
-    if ((await revisionOf(gateway, this.key)) !== known.mod_revision) {
+    const isShown = (): boolean => this.#pair === known && this.#editor === undefined;
+    if (isShown() && (await revisionOf(gateway, this.key)) !== known?.mod_revision) {
       const pair = await readPair(gateway, this.key);
       // Somebody may have begun to write meanwhile.
-      if (this.#pair === known && !this.#isEditing) {
+      if (isShown()) {
         this.#show(pair);
       }
     }
@@ -93,7 +98,8 @@ export class KeyDetail {
 
   #show(pair: KeyValue | undefined): void {
     this.#pair = pair;
-    this.#isEditing = false;
+    this.#editor = undefined;
+    this.#state = "shown";
     this.#notice.replaceChildren();
     if (pair === undefined) {
       this.#revisions = undefined;
@@ -164,21 +170,21 @@ export class KeyDetail {
     if (!mayReplace(this.#body)) {
       return;
     }
-    const { mod_revision: expected = "0" } = this.#pair ?? {};
+    this.#expected = this.#pair?.mod_revision ?? "0";
     const editor = new Editor({
       value,
-      onSave: (edited) => this.#save(edited, expected),
+      onSave: (edited) => this.#save(edited),
       onCancel: () => this.#show(this.#pair),
     });
-    this.#isEditing = true;
+    this.#editor = editor;
     this.#notice.replaceChildren();
     this.#body.replaceChildren(editor.element);
     editor.focus();
   }
 
-  async #save(value: string, expected: string): Promise<void> {
+  async #save(value: string): Promise<void> {
     const { gateway, onChanged } = this.#options;
-    const outcome = await putPair(gateway, this.key, value, expected).catch(sayFailure);
+    const outcome = await putPair(gateway, this.key, value, this.#expected).catch(sayFailure);
     if (outcome.done) {
       onChanged();
       await this.load();
@@ -191,11 +197,21 @@ export class KeyDetail {
   #showConflict(mine: string, current: KeyValue | undefined): void {
     const theirs = fromBase64(current?.value ?? "");
     const revision = current?.mod_revision ?? "0";
-    const overwrite = element("button", { type: "button" }, "Replace theirs with mine");
-    const take = element("button", { type: "button" }, "Keep theirs");
+    const [keepText, overwriteText] =
+      current === undefined
+        ? ["Leave it deleted", "Create it anew"]
+        : ["Keep theirs", "Replace theirs with mine"];
+    const overwrite = element("button", { type: "button" }, overwriteText);
+    const take = element("button", { type: "button" }, keepText);
     overwrite.addEventListener("click", () => {
-      this.#save(mine, revision).catch((error: unknown) => this.#tell(error));
+      // With what the user has written since.
+      this.#expected = revision;
+      this.#editor?.element.requestSubmit();
     });
+    const goneText =
+      this.#pair?.lease === undefined
+        ? "Somebody has deleted this key meanwhile. Nothing was saved."
+        : "This key is gone, or its lease has ended. Nothing was saved. A new one would never expire.";
     take.addEventListener("click", () => void this.load());
     this.#notice.replaceChildren(
       element(
@@ -205,7 +221,7 @@ export class KeyDetail {
           "strong",
           {},
           current === undefined
-            ? "Somebody has deleted this key meanwhile. Nothing was saved."
+            ? goneText
             : `Somebody has changed this key meanwhile (revision ${countText(Number(revision))}). Nothing was saved.`,
         ),
         element("p", {}, "From their value to yours:"),
@@ -251,7 +267,8 @@ export class KeyDetail {
   }
 }
 
-/** An error whose message can be shown. */
+/** For a change: an error whose message can be shown. */
 export function sayFailure(error: unknown): never {
-  throw new Error(failureText(error));
+  const doubt = isPassing(error) ? " The change may have been made, or may still be made." : "";
+  throw new Error(failureText(error) + doubt);
 }

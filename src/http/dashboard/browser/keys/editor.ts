@@ -47,9 +47,11 @@ export class Editor {
     this.element.addEventListener("submit", (event) => {
       event.preventDefault();
       const bytes = this.#form.bytes(this.#text.value);
-      if (bytes !== undefined) {
+      if (bytes !== undefined && !save.disabled) {
         save.disabled = true;
+        this.#say("Saving…");
         onSave(toBase64(bytes))
+          .then(() => this.#say(""))
           .catch((error: unknown) => this.#say(error instanceof Error ? error.message : ""))
           .finally(() => {
             save.disabled = false;

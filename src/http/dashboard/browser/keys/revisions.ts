@@ -1,4 +1,5 @@
-// The earlier values of a key, as far back as history is kept, each with what it changed.
+// The earlier values of a key, back to its creation as far as history is kept, each with what it
+// changed.
 
 import { fromBase64 } from "../bytes.ts";
 import { element } from "../dom.ts";
@@ -6,6 +7,7 @@ import { countText, sizeText } from "../format.ts";
 import { failureText, type Gateway, GatewayError } from "../gateway.ts";
 import { diffView } from "./diff-view.ts";
 import { type KeyValue, readPair } from "./pairs.ts";
+import { valueView } from "./value-view.ts";
 
 const pageRevisions = 10;
 const outOfRange = 11;
@@ -122,7 +124,11 @@ export class Revisions {
     item.addEventListener(
       "toggle",
       () => {
-        item.append(diffView(fromBase64(before?.value ?? ""), value));
+        const isKnown = isFirst || before !== undefined;
+        const change = isKnown
+          ? [diffView(fromBase64(before?.value ?? ""), value)]
+          : valueView(value);
+        item.append(...change);
         const onRestore = this.#onRestore;
         if (onRestore !== undefined) {
           const restore = element("button", { type: "button" }, "Edit from this value");

@@ -4,51 +4,78 @@
 import type { FoundKeys, KeyLevel, KeyRow } from "../../data/answers.ts";
 import { fromBase64, keyText, toBase64 } from "../bytes.ts";
 import { failureText, type Gateway } from "../gateway.ts";
-import { countText } from "../format.ts";
+import { clockText, countText } from "../format.ts";
 import type { TreeLine } from "./tree.ts";
 
 const rowsMax = 200;
+/** A search that looks at no more keys is repeated when keys change. */
+const quickKeysMax = 20_000;
 
 export class KeySearch {
-  readonly text: string;
+  hasFailed = false;
+  readonly #text: string;
   readonly #gateway: Gateway;
   readonly #onChange: () => void;
-  #found: KeyRow[] = [];
-  #beginning = 0;
-  #examined = 0;
+  #found: readonly KeyRow[] = [];
+  /** By the last run that has ended; undefined before. */
+  #examined: number | undefined;
   #state = "Searching…";
-  #isStopped = false;
+  /** Counts the runs: a new one ends the one before. */
+  #run = 0;
 
   constructor(gateway: Gateway, text: string, onChange: () => void) {
     this.#gateway = gateway;
-    this.text = text;
+    this.#text = text;
     this.#onChange = onChange;
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#run++;
   }
 
+  get isQuick(): boolean {
+    return this.#examined !== undefined && this.#examined <= quickKeysMax;
+  }
+
+  /** What a quick run has found stays until the next one has ended. */
   async run(): Promise<void> {
+    const run = ++this.#run;
+    const showsProgress = !this.isQuick;
+    const found: KeyRow[] = [];
+    const say = (state: string): void => {
+      if (run === this.#run) {
+        [this.#found, this.#state] = [found, state];
+        this.#onChange();
+      }
+    };
     try {
-      const prefix = toBase64(new TextEncoder().encode(this.text));
-      const level = await this.#gateway.ask<KeyLevel>("keys", { prefix, limit: rowsMax });
-      this.#found = level.rows.filter((row) => "key" in row);
-      this.#beginning = level.rows.length + level.left;
+      const prefix = new TextEncoder().encode(this.#text);
+      const first = { prefix: toBase64(prefix), limit: rowsMax };
+      const level = await this.#gateway.ask<KeyLevel>("keys", first);
+      found.push(...level.rows.filter((row) => "key" in row));
       let after: string | undefined = "";
-      while (after !== undefined && this.#found.length < rowsMax && !this.#isStopped) {
-        this.#say(`Searching… ${countText(this.#examined)} keys looked at`);
-        const limit = rowsMax - this.#found.length;
-        const request = { text: this.text, after, limit };
+      let examined = 0;
+      while (after !== undefined && found.length < rowsMax) {
+        if (showsProgress) {
+          say(`Searching… ${countText(examined)} keys looked at`);
+        }
+        const request = { text: this.#text, after, limit: rowsMax - found.length };
         const reply: FoundKeys = await this.#gateway.ask<FoundKeys>("search", request);
+        if (run !== this.#run) {
+          return;
+        }
         // Those that begin with it are there already.
-        this.#found.push(...reply.rows.filter((row) => !this.#beginsWith(row)));
-        this.#examined += reply.examined;
+        found.push(...reply.rows.filter(({ key }) => !beginsWith(fromBase64(key), prefix)));
+        examined += reply.examined;
         after = reply.next;
       }
-      this.#say(this.#summary(after !== undefined || level.left > 0));
+      [this.#examined, this.hasFailed] = [examined, false];
+      const isCut = after !== undefined || level.left > 0;
+      const text = summary(found.length, isCut, level.rows.length + level.left);
+      say(this.isQuick ? text : `${text} (as of ${clockText(Date.now())})`);
     } catch (error) {
-      this.#say(failureText(error));
+      [this.#examined, this.hasFailed] = [0, true];
+      say(failureText(error));
     }
   }
 
@@ -59,25 +86,17 @@ export class KeySearch {
     });
     return [{ kind: "note", path: "", depth: 1, text: this.#state }, ...lines];
   }
+}
 
-  #beginsWith({ key }: KeyRow): boolean {
-    return keyText(fromBase64(key)).startsWith(this.text);
-  }
+function beginsWith(key: Uint8Array, prefix: Uint8Array): boolean {
+  return prefix.every((byte, at) => key[at] === byte);
+}
 
-  #summary(isCut: boolean): string {
-    const count = this.#found.length;
-    if (count === 0) {
-      return "No key contains that.";
-    }
-    const beginning =
-      this.#beginning > count ? ` of ${countText(this.#beginning)} that begin with it` : "";
-    return isCut ? `The first ${countText(count)}${beginning}` : `${countText(count)} found`;
+function summary(count: number, isCut: boolean, beginningCount: number): string {
+  if (count === 0) {
+    return "No key contains that.";
   }
-
-  #say(text: string): void {
-    this.#state = text;
-    if (!this.#isStopped) {
-      this.#onChange();
-    }
-  }
+  const beginning =
+    beginningCount > count ? ` of ${countText(beginningCount)} that begin with it` : "";
+  return isCut ? `The first ${countText(count)}${beginning}` : `${countText(count)} found`;
 }

@@ -23,8 +23,8 @@ export interface TreeLine {
 }
 
 const pageRows = 100;
-/** Of a level that is brought up to date; what is longer stays as it was loaded. */
-const refreshedRowsMax = 1_000;
+/** As many as the member tells in one answer. */
+const answerRowsMax = 1_000;
 const top = "";
 
 export class KeyTree {
@@ -67,9 +67,22 @@ export class KeyTree {
 
   /** Brings what can be seen up to date. */
   async refresh(): Promise<void> {
-    const shown = new Set(["", ...this.lines().map(({ path }) => path)]);
-    const paths = [...this.#open].filter((path) => shown.has(path));
-    await Promise.all(paths.map((path) => this.#reload(path)));
+    await Promise.all(
+      this.#shownFolders.map((path) => {
+        const wanted = this.#levels.get(path)?.rows.length ?? 0;
+        return this.#load(path, undefined, Math.max(wanted, pageRows));
+      }),
+    );
+  }
+
+  /** Whether a folder that can be seen could not be loaded. */
+  get hasFailure(): boolean {
+    return this.#shownFolders.some((path) => this.#levels.get(path)?.failure !== undefined);
+  }
+
+  get #shownFolders(): string[] {
+    const shown = new Set([top, ...this.lines().map(({ path }) => path)]);
+    return [...this.#open].filter((path) => shown.has(path));
   }
 
   get isEmpty(): boolean {
@@ -111,24 +124,25 @@ export class KeyTree {
       : lines;
   }
 
-  async #reload(path: string): Promise<void> {
-    const wanted = this.#levels.get(path)?.rows.length ?? 0;
-    if (wanted <= refreshedRowsMax) {
-      await this.#load(path, undefined, Math.max(wanted, pageRows));
-    }
-  }
-
   /** What follows `before`, or the beginning. A failure is shown in place of the rows. */
-  async #load(path: string, before: Level | undefined, limit = pageRows): Promise<void> {
-    const delimiter = toBase64(new TextEncoder().encode(this.#delimiter));
-    const request = { prefix: path, delimiter, after: before?.next ?? "", limit };
+  async #load(path: string, before: Level | undefined, count = pageRows): Promise<void> {
     const asked = this.#delimiter;
-    const level = await this.#gateway
-      .ask<KeyLevel>("keys", request)
-      .then((reply) => ({ ...reply, rows: [...(before?.rows ?? []), ...reply.rows] }))
-      .catch((error: unknown) => ({ rows: [], left: 0, failure: failureText(error) }));
+    const level = await this.#read(path, before, count).catch((error: unknown) => ({
+      rows: [],
+      left: 0,
+      failure: failureText(error),
+    }));
     if (asked === this.#delimiter) {
       this.#levels.set(path, level);
     }
+  }
+
+  async #read(path: string, before: Level | undefined, count: number): Promise<Level> {
+    const delimiter = toBase64(new TextEncoder().encode(this.#delimiter));
+    const limit = Math.min(count, answerRowsMax);
+    const request = { prefix: path, delimiter, after: before?.next ?? "", limit };
+    const reply = await this.#gateway.ask<KeyLevel>("keys", request);
+    const level = { ...reply, rows: [...(before?.rows ?? []), ...reply.rows] };
+    return count > limit && reply.left > 0 ? this.#read(path, level, count - limit) : level;
   }
 }

@@ -33,8 +33,7 @@ export class KeysView implements View {
   /** The folder that was opened last: new keys are likely to be there. */
   #folder = "";
   #revision = "";
-  /** Whose keys are shown; undefined before the first. */
-  #user: string | undefined;
+  #isBegun = false;
 
   constructor(gateway: Gateway, rights: Rights) {
     this.#gateway = gateway;
@@ -61,18 +60,14 @@ export class KeysView implements View {
   }
 
   async start(): Promise<void> {
-    const { user } = this.#rights;
-    const isSameUser = user === this.#user;
-    this.#user = user;
     found("new-key").hidden = this.#rights.write.length === 0;
-    if (isSameUser) {
-      this.#follow(history.state);
+    this.#follow(history.state);
+    if (this.#isBegun) {
       // What was open stays so while another view is shown.
-      await this.#tree.refresh();
-      this.#show();
+      await this.#reload();
       return;
     }
-    this.#open(keyOf(history.state));
+    this.#isBegun = true;
     await this.#begin();
     // A store whose keys are all divided otherwise is shown so.
     const isChosen = localStorage.getItem(delimiterName) !== null;
@@ -84,12 +79,20 @@ export class KeysView implements View {
   }
 
   async refresh(revision: string): Promise<void> {
-    const isChanged = revision !== this.#revision;
-    this.#revision = revision;
-    await Promise.all([
-      isChanged && this.#search === undefined ? this.#tree.refresh() : undefined,
-      this.#detail?.refresh(),
-    ]);
+    const isDue =
+      this.#search === undefined
+        ? revision !== this.#revision || this.#tree.hasFailure
+        : this.#search.isQuick && (revision !== this.#revision || this.#search.hasFailed);
+    if (isDue) {
+      this.#revision = revision;
+    }
+    await Promise.all([isDue ? this.#reload() : undefined, this.#detail?.refresh()]);
+    this.#show();
+  }
+
+  /** Brings the tree or what was found up to date. */
+  async #reload(): Promise<void> {
+    await (this.#search?.run() ?? this.#tree.refresh());
     this.#show();
   }
 
@@ -103,7 +106,7 @@ export class KeysView implements View {
     const { value } = this.#searchField;
     this.#search =
       value === "" ? undefined : new KeySearch(this.#gateway, value, () => this.#show());
-    void this.#search?.run();
+    void this.#reload();
     this.#show();
   }
 
@@ -152,7 +155,7 @@ export class KeysView implements View {
       this.#detail = new KeyDetail(key, {
         gateway: this.#gateway,
         canChange: this.#rights.mayChange(fromBase64(key)),
-        onChanged: () => void this.#tree.refresh().then(() => this.#show()),
+        onChanged: () => void this.#reload(),
       });
       this.#panel.append(this.#detail.element);
       void this.#detail.load();
@@ -172,7 +175,7 @@ export class KeysView implements View {
       creationForm(this.#gateway, folder, (key) => {
         history.replaceState(key === undefined ? {} : { key }, "");
         this.#open(key);
-        void this.#tree.refresh().then(() => this.#show());
+        void this.#reload();
       }),
     );
   }

@@ -19,7 +19,8 @@ export class ChangesView implements View {
   readonly #prefix = found("changes-prefix") as HTMLInputElement;
   readonly #list = found("changes-list");
   readonly #pauseButton = found("changes-pause");
-  #changes: Change[] = [];
+  /** A text stands where some are missing. */
+  #changes: (Change | string)[] = [];
   #feed: AbortController | undefined;
   #typing: ReturnType<typeof setTimeout> | undefined;
   #showing: ReturnType<typeof setTimeout> | undefined;
@@ -32,7 +33,10 @@ export class ChangesView implements View {
     this.#rights = rights;
     this.#prefix.addEventListener("input", () => {
       clearTimeout(this.#typing);
-      this.#typing = setTimeout(() => this.#follow(), typingPauseMs);
+      this.#typing = setTimeout(() => {
+        this.#changes = [];
+        this.#follow();
+      }, typingPauseMs);
     });
     this.#pauseButton.addEventListener("click", () => {
       this.#missed = this.#missed === undefined ? 0 : undefined;
@@ -47,6 +51,9 @@ export class ChangesView implements View {
   }
 
   async start(): Promise<void> {
+    if (this.#changes.length > 0) {
+      this.#markGap("Changes were not followed while another view was shown.");
+    }
     this.#follow();
   }
 
@@ -61,7 +68,6 @@ export class ChangesView implements View {
   #follow(): void {
     this.#feed?.abort();
     this.#feed = new AbortController();
-    this.#changes = [];
     this.#missed = undefined;
     this.#show();
     const spans = this.#rights.readableBelow(new TextEncoder().encode(this.#prefix.value));
@@ -72,10 +78,21 @@ export class ChangesView implements View {
     this.#say("Connecting…");
     const listener = {
       onChanges: (changes: readonly Change[]) => this.#add(changes),
+      onCompacted: (revision: number) =>
+        this.#markGap(
+          `Changes before revision ${countText(revision)} may be missing: history was compacted.`,
+        ),
       onState: (isLive: boolean, reason?: unknown) =>
         this.#say(isLive ? "" : `${failureText(reason)} Trying again…`),
     };
     void follow(this.#gateway, spans, listener, this.#feed.signal);
+  }
+
+  #markGap(text: string): void {
+    if (this.#changes[0] !== text) {
+      this.#changes = [text, ...this.#changes];
+      this.#show();
+    }
   }
 
   #add(changes: readonly Change[]): void {
@@ -105,7 +122,11 @@ export class ChangesView implements View {
   }
 }
 
-function changeRow({ kind, key, value, revision, atMs }: Change): HTMLElement {
+function changeRow(change: Change | string): HTMLElement {
+  if (typeof change === "string") {
+    return element("li", { class: "gap quiet" }, change);
+  }
+  const { kind, key, value, revision, atMs } = change;
   return element(
     "li",
     {},

@@ -40,6 +40,8 @@ const pauseMs = 1_000;
 
 export interface FeedListener {
   onChanges(changes: readonly Change[]): void;
+  /** Changes before that revision cannot be told any more. */
+  onCompacted(revision: number): void;
   /** Whether changes come; `reason` tells why not. */
   onState(isLive: boolean, reason?: unknown): void;
 }
@@ -65,11 +67,15 @@ export async function follow(
       await gateway.stream<WatchReply>("watch", requests, signal, ({ result = {}, error }) => {
         const at = Number(result.watch_id ?? 0);
         if (result.compact_revision !== undefined) {
-          // What was before it cannot be shown any more.
           followed[at] = Number(result.compact_revision) - 1;
+          listener.onCompacted(Number(result.compact_revision));
+          throw new GatewayError(0, "history was compacted");
         }
         if (error !== undefined || result.canceled === true) {
-          throw new GatewayError(error?.code ?? 0, error?.message ?? result.cancel_reason ?? "");
+          throw new GatewayError(
+            error?.code ?? 0,
+            error?.message ?? result.cancel_reason ?? "the watch has ended",
+          );
         }
         listener.onState(true);
         const changes = changesOf(result);

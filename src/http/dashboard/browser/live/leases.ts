@@ -1,12 +1,12 @@
 // The view of locks, elections, services and all other leases.
 
-import type { LeaseRow, Leases } from "../../data/answers.ts";
-import { fromBase64, keyText } from "../bytes.ts";
+import type { LeaseRow, Leases, QueueRow } from "../../data/answers.ts";
+import { fromBase64, keyText, previewText } from "../bytes.ts";
 import { element, found, show } from "../dom.ts";
-import { countOf, durationText, hexId } from "../format.ts";
+import { compareNames, countOf, countText, durationText, hexId } from "../format.ts";
 import type { Gateway } from "../gateway.ts";
 import type { View } from "../views.ts";
-import { type Group, type Holder, holdingsOf } from "./holders.ts";
+import { type Instance, instancesOf } from "./services.ts";
 
 export class LeasesView implements View {
   readonly #gateway: Gateway;
@@ -27,30 +27,31 @@ export class LeasesView implements View {
   }
 
   async refresh(): Promise<void> {
-    const { leases, count } = await this.#gateway.ask<Leases>("leases");
-    const { locks, elections, services, others } = holdingsOf(leases);
-    const isCut = leases.length < count;
-    showRows("locks", locks.map(lockRow));
-    showRows("elections", elections.map(electionRow));
-    showRows("services", services.flatMap(instanceRows));
-    showRows("other-leases", others.map(leaseRow));
-    show(
-      found("leases-note"),
-      isCut
-        ? `${countOf(leases.length, "lease")} of ${countOf(count, "lease")}: those that end first.`
-        : "",
-    );
+    const { leases, count, queues, isWhole } = await this.#gateway.ask<Leases>("leases");
+    const sorted = queues.toSorted((a, b) => compareNames(nameOf(a), nameOf(b)));
+    const instances = instancesOf(leases);
+    const serving = new Set(instances.map(({ lease }) => lease));
+    const others = leases.filter((lease) => !lease.contends && !serving.has(lease));
+    showRows("locks", sorted.filter((queue) => !isElection(queue)).map(queueRow), isWhole);
+    showRows("elections", sorted.filter(isElection).map(queueRow), isWhole);
+    showRows("services", instances.map(instanceRow), isWhole);
+    showRows("other-leases", others.map(leaseRow), isWhole);
+    const looked =
+      leases.length < count
+        ? `Of ${countOf(count, "lease")}, the ${countText(leases.length)} that end first are looked at.`
+        : "Of a lease with many keys, only some are looked at.";
+    show(found("leases-note"), `These lists may lack something. ${looked}`);
+    found("leases-note").hidden = isWhole;
   }
 }
 
 /** Fills the body of a table, which is there only while it has rows. */
-function showRows(id: string, rows: readonly HTMLElement[]): void {
+function showRows(id: string, rows: readonly HTMLElement[], isWhole: boolean): void {
   const body = found(id);
   show(body, ...rows);
-  const table = body.closest("table");
-  const empty = table?.nextElementSibling;
-  table?.toggleAttribute("hidden", rows.length === 0);
-  empty?.toggleAttribute("hidden", rows.length > 0);
+  body.closest("table")?.toggleAttribute("hidden", rows.length === 0);
+  found(`${id}-none`).hidden = rows.length > 0 || !isWhole;
+  found(`${id}-unseen`).hidden = rows.length > 0 || isWhole;
 }
 
 function row(...cells: readonly (Node | string)[]): HTMLElement {
@@ -63,42 +64,43 @@ function keyButton(key: string, text: string): HTMLElement {
 }
 
 /** Only the leader knows it. */
-function timeText({ leftSeconds }: LeaseRow): string {
+function timeText({ leftSeconds }: Pick<LeaseRow, "leftSeconds">): string {
   if (leftSeconds === undefined) {
     return "not known";
   }
   return leftSeconds < 0 ? "expired" : durationText(leftSeconds);
 }
 
-function waitingText(holders: readonly Holder[]): string {
-  return holders.length === 1 ? "nobody" : String(holders.length - 1);
+function nameOf({ name }: QueueRow): string {
+  return keyText(fromBase64(name));
 }
 
-function lockRow({ name, holders }: Group): HTMLElement {
-  const [holder] = holders as readonly [Holder];
-  const lease = `lease ${hexId(holder.lease.id)}`;
-  return row(keyButton(holder.key, name), lease, waitingText(holders), timeText(holder.lease));
+/** Who campaigns says who it is; who wants a lock says nothing. */
+function isElection({ holder }: QueueRow): boolean {
+  return holder !== undefined && holder.value !== "";
 }
 
-function electionRow({ name, holders }: Group): HTMLElement {
-  const [leader] = holders as readonly [Holder];
-  const text = element("bdi", { class: "name" }, leader.text);
-  return row(keyButton(leader.key, name), text, waitingText(holders), timeText(leader.lease));
+function queueRow(queue: QueueRow): HTMLElement {
+  const { count, holder } = queue;
+  if (holder === undefined) {
+    const name = element("bdi", { class: "name" }, nameOf(queue));
+    return row(name, "not known", "not known", "not known");
+  }
+  const who = isElection(queue)
+    ? element("bdi", { class: "name" }, previewText(fromBase64(holder.value)))
+    : `lease ${hexId(holder.lease.id)}`;
+  const waiting = count === 1 ? "nobody" : countText(count - 1);
+  return row(keyButton(holder.key, nameOf(queue)), who, waiting, timeText(holder.lease));
 }
 
-function instanceRows({ name, holders }: Group): HTMLElement[] {
-  const ids = holders
-    .map((holder) => ({ holder, id: keyText(fromBase64(holder.key)).slice(name.length + 1) }))
-    .sort((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
-  return ids.map(({ holder, id }, at) => {
-    const service = at === 0 ? element("bdi", { class: "name" }, name) : "";
-    return row(
-      service,
-      keyButton(holder.key, id),
-      element("bdi", { class: "name" }, holder.text),
-      timeText(holder.lease),
-    );
-  });
+function instanceRow(instance: Instance, at: number, all: readonly Instance[]): HTMLElement {
+  const { service, id, key, address, lease } = instance;
+  return row(
+    service === all[at - 1]?.service ? "" : element("bdi", { class: "name" }, service),
+    keyButton(key, id),
+    element("bdi", { class: "name" }, address),
+    timeText(lease),
+  );
 }
 
 function leaseRow(lease: LeaseRow): HTMLElement {

@@ -4,10 +4,11 @@
 import type { RedisKeyRow, RedisKeys, RedisValue } from "../../data/answers.ts";
 import { fromBase64, keyText, textOf } from "../bytes.ts";
 import { element, fact, found, show } from "../dom.ts";
-import { countOf, countText, durationText, sizeText } from "../format.ts";
+import { clockText, compareNames, countOf, countText, durationText, sizeText } from "../format.ts";
 import { failureText, type Gateway } from "../gateway.ts";
 import { valueView } from "../keys/value-view.ts";
 import type { View } from "../views.ts";
+import { patternOf } from "./pattern.ts";
 
 const typingPauseMs = 250;
 /** Names of the columns; a stream has as many more as an entry has fields. */
@@ -30,7 +31,9 @@ export class RedisView implements View {
   readonly #more = found("redis-more");
   #keys: readonly RedisKeyRow[] = [];
   #next: string | undefined;
-  #chosen = "";
+  #chosen: string | undefined;
+  /** Whether the list has failed or the store is empty, so that asking again disturbs nobody. */
+  #isBlank = false;
   /** Counts what was asked for, so that the answer to an older question is not shown. */
   #asked = 0;
   #pause: ReturnType<typeof setTimeout> | undefined;
@@ -39,9 +42,14 @@ export class RedisView implements View {
     this.#gateway = gateway;
     this.#search.addEventListener("input", () => {
       clearTimeout(this.#pause);
-      this.#pause = setTimeout(() => void this.start(), typingPauseMs);
+      this.#pause = setTimeout(() => void this.#load(""), typingPauseMs);
     });
-    this.#database.addEventListener("change", () => void this.start());
+    this.#database.addEventListener("change", () => {
+      this.#chosen = undefined;
+      this.#panel.replaceChildren();
+      void this.#load("");
+    });
+    found("redis-reload").addEventListener("click", () => void this.start());
     this.#more.addEventListener("click", () => void this.#load(this.#next ?? ""));
     found("redis-back").addEventListener("click", () => this.#section.classList.remove("has-key"));
     this.#list.addEventListener("click", ({ target }) => {
@@ -53,37 +61,44 @@ export class RedisView implements View {
   }
 
   async start(): Promise<void> {
-    this.#keys = [];
-    await this.#load("");
+    await Promise.all([this.#load(""), this.#loadChosen()]);
   }
 
+  /** What is shown stays until the user reloads it: a cache changes all the time. */
   async refresh(): Promise<void> {
-    // What others change is seen when a key is opened anew: a cache changes all the time.
+    if (this.#isBlank) {
+      // Without a leader it takes long, and the state of the cluster must not wait for it.
+      void this.start();
+    }
   }
 
+  /** The keys behind `after`, or the first ones. */
   async #load(after: string): Promise<void> {
     const asked = ++this.#asked;
-    const request = { database: this.#databaseIndex, pattern: this.#pattern, after };
+    this.#isBlank = false;
+    const request = {
+      database: this.#databaseIndex,
+      pattern: patternOf(this.#search.value),
+      after,
+    };
     try {
       const reply = await this.#gateway.ask<RedisKeys>("redis-keys", request);
       if (asked === this.#asked) {
-        this.#keys = [...this.#keys, ...reply.keys];
+        this.#keys = after === "" ? reply.keys : [...this.#keys, ...reply.keys];
         this.#next = reply.next;
         this.#show(reply.databases);
       }
     } catch (error) {
-      show(found("redis-state"), failureText(error));
+      if (asked === this.#asked) {
+        [this.#keys, this.#isBlank, this.#more.hidden] = [[], true, true];
+        this.#showKeys();
+        show(found("redis-state"), failureText(error));
+      }
     }
   }
 
   get #databaseIndex(): number {
     return Number(this.#database.value || 0);
-  }
-
-  /** A word is looked for anywhere in the key; with signs of a pattern it is one. */
-  get #pattern(): string {
-    const { value } = this.#search;
-    return /[*?[\\]/.test(value) ? value : `*${value}*`;
   }
 
   #show(databases: readonly number[]): void {
@@ -97,20 +112,21 @@ export class RedisView implements View {
     this.#database.value = String(index);
     this.#showKeys();
     this.#more.hidden = this.#next === undefined;
-    const isEmpty = databases.every((count) => count === 0);
+    this.#isBlank = databases.every((count) => count === 0);
     const rest = this.#next === undefined ? "" : " so far";
+    const address = `-h ${location.hostname} -p ${location.port || "2379"}`;
     show(
       found("redis-state"),
-      isEmpty
-        ? "No Redis client has stored anything. Try: redis-cli -p 2379 SET hello world"
-        : `${countOf(this.#keys.length, "key")}${rest}`,
+      this.#isBlank
+        ? `No Redis client has stored anything. Try: redis-cli ${address} SET hello world`
+        : `${countOf(this.#keys.length, "key")}${rest}, as of ${clockText(Date.now())}`,
     );
   }
 
   #showKeys(): void {
     const rows = this.#keys
       .map((key) => ({ ...key, text: keyText(fromBase64(key.name)) }))
-      .sort((a, b) => a.text.localeCompare(b.text, "en", { numeric: true }));
+      .sort((a, b) => compareNames(a.text, b.text));
     show(
       this.#list,
       ...rows.map(({ name, text, type, expiresInMs }) => {
@@ -136,14 +152,24 @@ export class RedisView implements View {
     this.#chosen = key;
     this.#showKeys();
     this.#section.classList.add("has-key");
-    const request = { database: this.#databaseIndex, key };
+    await this.#loadChosen();
+  }
+
+  async #loadChosen(): Promise<void> {
+    const [key, database] = [this.#chosen, this.#databaseIndex];
+    if (key === undefined) {
+      return;
+    }
+    const isWanted = (): boolean => key === this.#chosen && database === this.#databaseIndex;
     try {
-      const value = await this.#gateway.ask<Partial<RedisValue>>("redis-value", request);
-      if (key === this.#chosen) {
+      const value = await this.#gateway.ask<Partial<RedisValue>>("redis-value", { database, key });
+      if (isWanted()) {
         this.#showValue(key, value);
       }
     } catch (error) {
-      this.#panel.replaceChildren(element("p", { class: "empty" }, failureText(error)));
+      if (isWanted()) {
+        this.#panel.replaceChildren(element("p", { class: "empty" }, failureText(error)));
+      }
     }
   }
 
@@ -177,19 +203,27 @@ export class RedisView implements View {
     const titles = (columns[type] ?? []).map((title) => element("th", { scope: "col" }, title));
     const body = element("tbody");
     const more = element("button", { type: "button", class: "plain" }, "Show more");
+    const note = element("p", { class: "quiet", role: "status" });
     let next: string | undefined;
     const add = (value: Partial<RedisValue>): void => {
+      show(note);
       body.append(...(value.rows ?? []).map((row) => elementRow(type, row)));
       next = value.next;
       more.hidden = next === undefined;
     };
     more.addEventListener("click", () => {
       const request = { database: this.#databaseIndex, key, after: next ?? "" };
-      this.#gateway.ask<Partial<RedisValue>>("redis-value", request).then(add, () => undefined);
+      more.disabled = true;
+      this.#gateway
+        .ask<Partial<RedisValue>>("redis-value", request)
+        .then(add, (error: unknown) => show(note, failureText(error)))
+        .finally(() => {
+          more.disabled = false;
+        });
     });
     add(first);
     const table = element("table", {}, element("thead", {}, element("tr", {}, ...titles)), body);
-    return element("div", { class: "elements" }, table, more);
+    return element("div", { class: "elements" }, table, note, more);
   }
 }
 
