@@ -1,6 +1,7 @@
 // Helpers for timers and abort signals.
 
 import { setMaxListeners } from "node:events";
+import { timerMsMax } from "../base/index.ts";
 
 /** One signal may end any number of calls: Node.js shall not warn of a leak at the eleventh. */
 export function takeManyListeners(signal: AbortSignal): void {
@@ -17,9 +18,6 @@ export function onAbort(signal: AbortSignal, listener: (reason: unknown) => void
   signal.addEventListener("abort", told, { once: true });
   return () => signal.removeEventListener("abort", told);
 }
-
-/** What Node's timers can hold; a longer wait would fire at once. */
-const timerMsMax = 2 ** 31 - 1;
 
 /** `ms` as a timer takes it. */
 export function timerMs(ms: number): number {

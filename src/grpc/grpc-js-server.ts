@@ -14,7 +14,7 @@ import type {
   ServerInterceptingCallInterface,
   ServerUnaryCall,
 } from "@grpc/grpc-js";
-import { type GrpcStatus, grpcStatus } from "../base/index.ts";
+import { type GrpcStatus, grpcStatus, timerMsMax } from "../base/index.ts";
 import {
   type CallContext,
   type GrpcServer,
@@ -272,8 +272,8 @@ export class GrpcJsServer implements GrpcServer {
       "grpc.max_receive_message_length": options.receiveMessageBytesMax,
       "grpc.max_send_message_length": -1,
       "grpc.max_concurrent_streams": options.concurrentStreamsMax,
-      "grpc.keepalive_time_ms": options.keepAliveIntervalMs,
-      "grpc.keepalive_timeout_ms": options.keepAliveTimeoutMs,
+      "grpc.keepalive_time_ms": Math.min(options.keepAliveIntervalMs, timerMsMax),
+      "grpc.keepalive_timeout_ms": Math.min(options.keepAliveTimeoutMs, timerMsMax),
       "grpc.enable_channelz": 0,
       interceptors: [
         (_method, call) =>

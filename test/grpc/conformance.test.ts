@@ -378,14 +378,17 @@ describe.each(kinds)("the end of a server on %s", (kind) => {
     client.close();
   });
 
-  test("server keep-alive pings keep an idle stream alive", async () => {
-    const server = await startServer(kind, { keepAliveIntervalMs: 50, keepAliveTimeoutMs: 2_000 });
-    const stream = server.client().stream("Chat");
-    const done = collect(stream);
-    stream.write(utf8("one"));
-    await new Promise((resolve) => setTimeout(resolve, 300));
-    stream.end();
-    expect((await done).code).toBe(status.OK);
-    await server.close();
-  });
+  test.each([2_000, Infinity])(
+    "pings keep an idle stream alive (%d ms)",
+    async (keepAliveTimeoutMs) => {
+      const server = await startServer(kind, { keepAliveIntervalMs: 50, keepAliveTimeoutMs });
+      const stream = server.client().stream("Chat");
+      const done = collect(stream);
+      stream.write(utf8("one"));
+      await new Promise((resolve) => setTimeout(resolve, 300));
+      stream.end();
+      expect((await done).code).toBe(status.OK);
+      await server.close();
+    },
+  );
 });

@@ -1,6 +1,6 @@
 // Presents a JSON request to the services as if it were a gRPC call.
 
-import { concatBytes, grpcStatus, type GrpcStatus, utf8 } from "../../base/index.ts";
+import { concatBytes, grpcStatus, type GrpcStatus, timerMsMax, utf8 } from "../../base/index.ts";
 import type {
   CallContext,
   HttpReply,
@@ -25,8 +25,6 @@ export interface Failure {
 const httpStatuses: readonly number[] = [
   200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401,
 ];
-/** setTimeout takes no more; whoever waits longer waits for weeks. */
-const timerMsMax = 2 ** 31 - 1;
 export const jsonType = ["content-type", "application/json"] as const;
 
 /**

@@ -73,8 +73,6 @@ class Waiter {
   }
 }
 
-/** A longer timer would fire at once. */
-const timerMsMax = 2 ** 31 - 1;
 /** For the first client of a line to take what is there. It has this time twice. */
 const patienceMs = 500;
 
@@ -199,7 +197,7 @@ export class BlockedClients {
 
   #startTimer(waiter: Waiter, dueMs: number): void {
     const leftMs = Math.ceil(dueMs - this.#clock.monotonicMs());
-    waiter.timer = this.#clock.after(Math.min(leftMs, timerMsMax), () => {
+    waiter.timer = this.#clock.after(leftMs, () => {
       // Timers may fire a little early.
       if (this.#clock.monotonicMs() < dueMs) {
         this.#startTimer(waiter, dueMs);

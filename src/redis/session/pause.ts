@@ -2,8 +2,7 @@
 
 import type { Session } from "./session.ts";
 
-/** Some 25 days. A longer timer would fire at once. */
-const pauseMsMax = 2 ** 31 - 1;
+import { timerMsMax } from "../../base/index.ts";
 
 export class Pause {
   /** Those that wait for its end. */
@@ -25,7 +24,7 @@ export class Pause {
     const leftMs = Math.ceil(this.#untilMs - performance.now());
     // Timers may fire a little early.
     const look = (): void => (performance.now() < this.#untilMs ? this.#startTimer() : this.end());
-    this.#timer = setTimeout(look, Math.max(0, Math.min(leftMs, pauseMsMax))).unref();
+    this.#timer = setTimeout(look, Math.max(0, Math.min(leftMs, timerMsMax))).unref();
   }
 
   end(): void {
