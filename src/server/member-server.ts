@@ -222,7 +222,8 @@ export class MemberServer {
       metrics: registry,
       logger,
       versions: this.#versions,
-      bodyBytesMax: config.requestSizeBytesMax + requestOverheadBytes,
+      // Keys and values come in base64.
+      bodyBytesMax: Math.ceil((config.requestSizeBytesMax * 4) / 3) + requestOverheadBytes,
       gateway: config.jsonGateway
         ? { services: this.#api.services, onCallEnd: this.#api.onCallEnd }
         : undefined,

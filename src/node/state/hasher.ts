@@ -2,7 +2,8 @@
 // requests.
 
 import type { Clock, Revision } from "../../base/index.ts";
-import { crc32c, emptyBytes, QuorateError } from "../../base/index.ts";
+import { crc32c, emptyBytes, equalBytes, QuorateError } from "../../base/index.ts";
+import { dataRecords, mainRecords } from "../../mvcc/index.ts";
 import type { EngineView } from "../../storage/engine.ts";
 import type { HashResult } from "../handle.ts";
 import type { StateMachine } from "./state-machine.ts";
@@ -32,7 +33,7 @@ export class Hasher {
     this.#metrics = metrics;
   }
 
-  /** Of every record that the engine holds: this member's alone, as in etcd. */
+  /** Of the records that the engine holds: this member's alone, as in etcd. */
   async hash(): Promise<number> {
     const startedMs = this.#clock.monotonicMs();
     const view = await this.#view();
@@ -40,7 +41,10 @@ export class Hasher {
       let hash = 0;
       for await (const rows of view.scan({ from: emptyBytes, to: undefined })) {
         for (const [key, value] of rows) {
-          hash = crc32c(value, crc32c(key, hash));
+          // These count checkpoints, of which the view has caused one.
+          if (!equalBytes(key, mainRecords.metaKey) && !equalBytes(key, dataRecords.metaKey)) {
+            hash = crc32c(value, crc32c(key, hash));
+          }
         }
       }
       this.#metrics.hashSeconds.observe((this.#clock.monotonicMs() - startedMs) / 1000);
