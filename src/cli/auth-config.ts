@@ -23,7 +23,7 @@ export function readAuth(read: SettingReader): AuthConfig {
   }
   return {
     jwt: readJwt(read.text("auth-token")),
-    authTokenTtlMs: read.positive("auth-token-ttl") * 1000,
+    authTokenTtlMs: read.positiveOrDefault("auth-token-ttl") * 1000,
     bcryptCost,
   };
 }

@@ -23,11 +23,22 @@ import { readAuth } from "./auth-config.ts";
 import { ConfigError, quoted } from "./config-error.ts";
 import { type DiscoveryConfig, readDiscovery } from "./discovery-config.ts";
 import { gatesInForce, ignoredGates } from "./feature-gates.ts";
-import { checkListenSchemes, readSecurity, securityNotices } from "./security-config.ts";
+import {
+  accessNotices,
+  checkListenSchemes,
+  readSecurity,
+  securityNotices,
+} from "./security-config.ts";
 import { type LogRotation, parseRotation } from "./rotating-file.ts";
 import { SettingReader } from "./setting-reader.ts";
 import type { Notice, Settings } from "./settings.ts";
 import { parseDurationMs, parseList, parseSizeBytes, parseWhole } from "./values.ts";
+
+/** What the settings of HTTP/2 can tell. */
+const streamsMax = 2 ** 32 - 1;
+/** As in etcd: the default, and the shortest interval. */
+const progressIntervalMsDefault = 600_000;
+const progressIntervalMsMin = 100;
 
 /** The configuration and what is to be logged about it. Throws ConfigError. */
 export function buildConfig(
@@ -49,16 +60,16 @@ export function buildConfig(
     ...readSecurity(read),
     heartbeatIntervalMs,
     electionTimeoutMs,
-    initialElectionTickAdvance: read.text("initial-election-tick-advance") === "true",
-    snapshotCountEntries: read.positive("snapshot-count"),
-    snapshotCatchUpEntries: read.positive("snapshot-catchup-entries"),
+    initialElectionTickAdvance: read.bool("initial-election-tick-advance"),
+    snapshotCountEntries: read.positiveOrDefault("snapshot-count"),
+    snapshotCatchUpEntries: read.positiveOrDefault("snapshot-catchup-entries"),
     ...readLimits(read),
     keepAliveMinTimeMs: read.durationMs("grpc-keepalive-min-time"),
     keepAliveIntervalMs: orNever(read.durationMs("grpc-keepalive-interval")),
     keepAliveTimeoutMs: orNever(read.durationMs("grpc-keepalive-timeout")),
     watchProgressNotifyIntervalMs: readProgressInterval(read),
     leaseReads: read.isSet("lease-reads") ? read.bool("lease-reads") : undefined,
-    learnersMax: read.positive("max-learners"),
+    learnersMax: read.whole("max-learners"),
     strictReconfiguration: read.bool("strict-reconfig-check"),
     corruptCheckMs: read.durationMs("corrupt-check-time"),
     compactHashCheckMs:
@@ -192,7 +203,7 @@ function readLimits(read: SettingReader) {
     operationSizeBytesMax: read.isSet("max-request-bytes")
       ? read.positive("max-request-bytes")
       : operationSizeBytesDefault,
-    concurrentStreamsMax: read.positive("max-concurrent-streams"),
+    concurrentStreamsMax: Math.min(read.whole("max-concurrent-streams") || streamsMax, streamsMax),
     connectionsMax: read.positive("max-connections"),
     connectionsPerAddressMax: read.positive("max-connections-per-address"),
     requestsPerSecondMax: read.whole("max-requests-per-second"),
@@ -201,12 +212,11 @@ function readLimits(read: SettingReader) {
 
 function readProgressInterval(read: SettingReader): number {
   const intervalMs = read.durationMs("watch-progress-notify-interval");
-  // etcd never notifies more often than this (minWatchProgressInterval).
-  return Math.max(intervalMs, 100);
+  return intervalMs === 0 ? progressIntervalMsDefault : Math.max(intervalMs, progressIntervalMsMin);
 }
 
 function readAutoCompaction(read: SettingReader): AutoCompaction | undefined {
-  const text = read.text("auto-compaction-retention");
+  const text = read.text("auto-compaction-retention") || "0";
   const isNumber = /^\d+$/.test(text);
   if (read.text("auto-compaction-mode") === "revision") {
     if (!isNumber) {
@@ -271,6 +281,7 @@ function readRotation(read: SettingReader, outputs: readonly string[]): LogRotat
 
 function noticesOf(read: SettingReader, config: ServerConfig): Notice[] {
   const notices = listenUrlsOf(config).flatMap(([role, urls]) => securityNotices(read, role, urls));
+  notices.push(...accessNotices(config));
   for (const { name, doc } of ignoredGates(read.text("feature-gates"))) {
     const fields = { gate: name, reason: doc };
     notices.push({ level: "warn", fields, message: "feature gate accepted and ignored" });

@@ -1,6 +1,6 @@
 // Reads the file of --config-file: YAML or JSON with etcd's keys, which are the names of the flags.
 // As in etcd a duration may be a number of nanoseconds, a list may be a YAML list, and the settings
-// of TLS stand in two sections of their own.
+// of TLS, discovery and sockets stand in sections of their own.
 //
 // YAML reads 1.10 as the number 1.1 and 0123 as 123. A setting that is text keeps what was written.
 
@@ -12,8 +12,31 @@ import { type FlagKind, flagTable, lookUpFlag } from "./flags/index.ts";
 import type { Setting } from "./setting.ts";
 import { decodeTextFile, suggest, TextFault } from "../base/index.ts";
 
-/** Keys of a TLS section -> flags. */
-const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+/** Keys -> flags, or further sections. */
+interface Section {
+  readonly [key: string]: string | Section;
+}
+
+const sections: Section = {
+  "discovery-config": {
+    token: "discovery-token",
+    client: {
+      endpoints: "discovery-endpoints",
+      "request-timeout": "discovery-request-timeout",
+      "dial-timeout": "discovery-dial-timeout",
+      "keepalive-time": "discovery-keepalive-time",
+      "keepalive-timeout": "discovery-keepalive-timeout",
+      secure: {
+        cert: "discovery-cert",
+        key: "discovery-key",
+        cacert: "discovery-cacert",
+        "insecure-transport": "discovery-insecure-transport",
+        "insecure-skip-tls-verify": "discovery-insecure-skip-tls-verify",
+      },
+      auth: { username: "discovery-user", password: "discovery-password" },
+    },
+  },
+  "socket-options": { "reuse-port": "socket-reuse-port", "reuse-address": "socket-reuse-address" },
   "client-transport-security": {
     "cert-file": "cert-file",
     "key-file": "key-file",
@@ -62,15 +85,8 @@ export function parseConfigFile(text: string, path: string): Map<string, Setting
   const settings = new Map<string, Setting>();
   const { parsed, written } = parseYaml(text, path);
   for (const [key, value] of entriesOf(parsed, written, path)) {
-    const section = sections[key];
-    if (section !== undefined) {
-      for (const [inner, innerValue] of entriesOf(value.parsed, value.written, `${path}: ${key}`)) {
-        const name = section[inner];
-        if (name === undefined) {
-          throw unknownKey(`${key}.${inner}`, inner, Object.keys(section), path);
-        }
-        put(settings, name, innerValue, `${path}: ${key}.${inner}`);
-      }
+    if (Object.hasOwn(sections, key)) {
+      putSection(settings, sections[key] as Section, value, key, path);
     } else if (lookUpFlag(key).kind === "unknown" || key === "config-file" || key === "version") {
       const known = [...flagTable.map((flag) => flag.name), ...Object.keys(sections)];
       throw unknownKey(key, key, known, path);
@@ -79,6 +95,27 @@ export function parseConfigFile(text: string, path: string): Map<string, Setting
     }
   }
   return settings;
+}
+
+/** `name` is that of the section, behind those around it. */
+function putSection(
+  settings: Map<string, Setting>,
+  section: Section,
+  { parsed, written }: Value,
+  name: string,
+  path: string,
+): void {
+  for (const [key, value] of entriesOf(parsed, written, `${path}: ${name}`)) {
+    const inner = Object.hasOwn(section, key) ? section[key] : undefined;
+    if (inner === undefined) {
+      throw unknownKey(`${name}.${key}`, key, Object.keys(section), path);
+    }
+    if (typeof inner === "string") {
+      put(settings, inner, value, `${path}: ${name}.${key}`);
+    } else {
+      putSection(settings, inner, value, `${name}.${key}`, path);
+    }
+  }
 }
 
 /** A value of the file: what YAML makes of it, and the same with every scalar as it was written. */

@@ -24,7 +24,7 @@ export function parseFeatureGates(text: string): Map<string, boolean> {
     if (value === undefined) {
       throw new ConfigError(`missing bool value for ${name}`);
     }
-    if (stageGates[name] === undefined && !featureGates.some((known) => known.name === name)) {
+    if (!Object.hasOwn(stageGates, name) && !featureGates.some((known) => known.name === name)) {
       throw new ConfigError(`unrecognized feature gate: ${name}`);
     }
     try {

@@ -11,6 +11,7 @@ import {
   createWriteStream,
   existsSync,
   fstatSync,
+  mkdirSync,
   openSync,
   readdirSync,
   renameSync,
@@ -57,7 +58,10 @@ export function parseRotation(text: string): LogRotation {
   if (typeof given !== "object" || given === null || Array.isArray(given)) {
     throw new ConfigError("invalid log rotation config: not an object");
   }
-  const fields = given as Record<string, unknown>;
+  // Go's JSON takes names in any case, and etcd's help writes "MaxSize".
+  const fields: Record<string, unknown> = Object.fromEntries(
+    Object.entries(given).map(([name, value]) => [name.toLowerCase(), value]),
+  );
   for (const [name, value] of Object.entries(fields)) {
     const kind = kinds[name as keyof typeof kinds];
     const isCount = kind !== "number" || (Number.isSafeInteger(value) && Number(value) >= 0);
@@ -92,6 +96,7 @@ export class RotatingFile {
     this.#path = path;
     this.#rotation = rotation;
     this.#now = now;
+    mkdirSync(dirname(path), { recursive: true });
     this.#file = openSync(path, "a", fileMode);
     this.#sizeBytes = fstatSync(this.#file).size;
   }

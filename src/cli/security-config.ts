@@ -119,3 +119,27 @@ export function securityNotices(
   }
   return notices;
 }
+
+/** Warnings about lists that admit nobody of those who are meant. */
+export function accessNotices({ corsOrigins, clientTls, peerTls }: SecurityConfig): Notice[] {
+  const notices = corsOrigins
+    .filter((origin) => !/^(\*|null|[a-z][a-z\d+.-]*:\/\/[^/*]+)$/.test(origin))
+    .map(
+      (origin): Notice => ({
+        level: "warn",
+        fields: { flag: "cors", origin },
+        message: "no page has this origin; write it as https://example.com, without a path",
+      }),
+    );
+  for (const tls of [clientTls, peerTls].filter((each) => each !== undefined)) {
+    const hasList = tls.allowedCommonNames.length > 0 || tls.allowedHostNames.length > 0;
+    if (hasList && !tls.clientCertAuth && tls.trustedCaFile === "") {
+      notices.push({
+        level: "warn",
+        fields: { flag: tlsFlag(tls.role, "trusted-ca-file") },
+        message: `every ${tls.role} is refused over TLS: a list of allowed names needs this flag`,
+      });
+    }
+  }
+  return notices;
+}

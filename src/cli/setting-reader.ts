@@ -43,6 +43,11 @@ export class SettingReader {
     return value;
   }
 
+  /** The same, where 0 stands for the default as in etcd. */
+  positiveOrDefault(name: string): number {
+    return this.whole(name) === 0 ? parseWhole(flagOf(name).default, false) : this.positive(name);
+  }
+
   durationMs(name: string): number {
     const value = parseDurationMs(this.text(name));
     if (value < 0) {

@@ -11,6 +11,8 @@ import { endOf } from "./material.ts";
 import type { TlsSettings } from "./settings.ts";
 import { makeCertificate } from "./x509.ts";
 
+/** Years have four digits in a certificate. */
+const notAfterMsMax = Date.UTC(9999, 11, 31);
 const yearMs = 365 * 24 * 3_600_000;
 
 export interface SelfSignedOptions {
@@ -30,7 +32,7 @@ export function withSelfSigned(
   const certFile = join(directory, "cert.pem");
   const keyFile = join(directory, "key.pem");
   if (!isUsable(certFile, keyFile, hosts)) {
-    const notAfter = new Date(Date.now() + validityYears * yearMs);
+    const notAfter = new Date(Math.min(Date.now() + validityYears * yearMs, notAfterMsMax));
     logger.warn({ path: certFile, "not-after": notAfter }, "automatically generate certificates");
     try {
       mkdirSync(directory, { recursive: true, mode: 0o700 });

@@ -200,7 +200,8 @@ describe("relations", () => {
       ["--initial-cluster-state=old"],
       'invalid value "old" for --initial-cluster-state: expected one of "new", "existing"',
     ],
-    [["--snapshot-count=0"], "--snapshot-count must be >0 (set to 0)"],
+    [["--max-txn-ops=0"], "--max-txn-ops must be >0 (set to 0)"],
+    [["--feature-gates=toString=true"], "unrecognized feature gate: toString"],
     [["--memory-budget=1MiB"], "--memory-budget must be at least 16MiB (set to 1MiB)"],
     [
       ["--emulate-version=v3.6"],
@@ -237,8 +238,40 @@ describe("relations", () => {
     }
   });
 
+  it.each([
+    "--snapshot-count=0",
+    "--snapshot-catchup-entries=0",
+    "--auth-token-ttl=0",
+    "--watch-progress-notify-interval=0",
+    "--auto-compaction-retention=",
+    "--initial-election-tick-advance=1",
+  ])("takes %s for the default, as etcd does", (flag) => {
+    expect(configOf(flag)).toEqual(configOf());
+  });
+
+  it("warns of lists that admit nobody", () => {
+    const warned = (...args: string[]): unknown[] => {
+      const { flags } = parseArguments(args) as { flags: Parameters<typeof collectSettings>[0] };
+      const { notices } = buildConfig(collectSettings(flags, {}), false);
+      return notices
+        .filter(({ message }) => /origin|refused/.test(message))
+        .map(({ fields }) => fields);
+    };
+    expect(warned("--cors=*,http://a:1,https://b,http://c/,d")).toEqual([
+      { flag: "cors", origin: "http://c/" },
+      { flag: "cors", origin: "d" },
+    ]);
+    const listed = ["--cert-file=c", "--key-file=k", "--client-cert-allowed-hostname=a"];
+    expect(warned(...listed)).toEqual([{ flag: "--trusted-ca-file" }]);
+    expect(warned(...listed, "--trusted-ca-file=ca")).toEqual([]);
+  });
+
   it("turns zero and negative into what etcd means by them", () => {
     expect(configOf("--quota-backend-bytes=-1").quotaBytes).toBe(Number.POSITIVE_INFINITY);
+    expect(configOf("--max-learners=0").learnersMax).toBe(0);
+    for (const count of [0, 2 ** 32]) {
+      expect(configOf(`--max-concurrent-streams=${count}`).concurrentStreamsMax).toBe(2 ** 32 - 1);
+    }
     expect(configOf("--quota-backend-bytes=1000").quotaBytes).toBe(1000);
     expect(configOf("--grpc-keepalive-interval=0s").keepAliveIntervalMs).toBe(
       Number.POSITIVE_INFINITY,

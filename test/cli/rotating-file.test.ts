@@ -102,6 +102,12 @@ test.each([
   expect(() => parseRotation(text)).toThrow(message);
 });
 
+test("takes names in any case, and makes its folder", () => {
+  expect(parseRotation('{"MaxSize": 2}').sizeBytesMax).toBe(2 * megabyte);
+  open({}, "new/log.txt");
+  expect(readdirSync(join(folder, "new"))).toEqual(["log.txt"]);
+});
+
 test("the default is a hundred megabytes", () => {
   expect(parseRotation("{}")).toEqual({
     sizeBytesMax: 100 * megabyte,

@@ -321,6 +321,31 @@ client-transport-security:
     });
   });
 
+  it("reads the sections of discovery and sockets", () => {
+    const text = `socket-options: { reuse-port: true }
+discovery-config:
+  token: 007
+  client:
+    endpoints: [a:1, b:2]
+    dial-timeout: 3000000000
+    secure: { insecure-transport: false }
+    auth: { username: ann }
+`;
+    expect(load(["--config-file", file("nested.yml", text)]).config.discoveryService).toMatchObject(
+      {
+        token: "007",
+        endpoints: ["a:1", "b:2"],
+        dialTimeoutMs: 3_000,
+        insecureTransport: false,
+        user: "ann",
+      },
+    );
+    const misspelt = file("misspelt.yml", text.replace("username", "usrname"));
+    expect(refusal(["--config-file", misspelt])).toContain(
+      "unknown key discovery-config.client.auth.usrname (did you mean username?)",
+    );
+  });
+
   it.each(encodingsOf("name: Grüße\n"))("reads %s", (_, contents) => {
     expect(load(["--config-file", file("encoded.yml", contents)]).config.name).toBe("Grüße");
   });

@@ -56,8 +56,8 @@ describe("certificates", () => {
 
   it("self-signed are kept, and made anew when they ended or have another name", () => {
     const dataDir = mkdtempSync(join(tmpdir(), "quorate-auto-"));
-    const make = (hosts: string[]): string => {
-      const options = { dataDir, hosts, validityYears: 2 };
+    const make = (hosts: string[], validityYears = 2): string => {
+      const options = { dataDir, hosts, validityYears };
       const { certFile } = withSelfSigned(tlsSettings({ auto: true }), options, silentLogger);
       return readFileSync(certFile, "utf8");
     };
@@ -75,6 +75,7 @@ describe("certificates", () => {
       folder.authority("ca").leaf("old", { days: -1, hosts: ["127.0.0.1"] }).cert,
     );
     expect(new X509Certificate(make(["127.0.0.1"])).subject).toBe("O=etcd");
+    expect(new X509Certificate(make(["lasting.example"], 9_000)).validTo).toContain("9999");
     rmSync(dataDir, { recursive: true });
   });
 });

@@ -31,7 +31,7 @@ export const memberFlags: readonly Flag[] = [
     "bool",
     "true",
     "works",
-    "A member that starts waits two heartbeats for a leader, not a whole election timeout.",
+    "A member that starts stands for election about one election timeout sooner.",
   ),
   row("snapshot-count", "uint", "10000", "works", "Applied entries between snapshots."),
   row(
@@ -68,7 +68,7 @@ export const memberFlags: readonly Flag[] = [
     "duration",
     "5s",
     "works",
-    "Clients that ping more often than this are disconnected.",
+    "Clients that ping more often than this are disconnected, except by --grpc-server=grpc-js.",
   ),
   row(
     "grpc-keepalive-interval",

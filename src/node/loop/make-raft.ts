@@ -21,8 +21,8 @@ export function makeRaft(config: NodeConfig, devices: NodeDevices, opened: Opene
 }
 
 /**
- * A sole voter need not wait for anybody. Others leave a leader that lives two heartbeats to show
- * itself, instead of a whole election timeout, as etcd does; the pre-vote keeps that safe.
+ * A sole voter need not wait for anybody. Others leave a leader that lives two heartbeats and the
+ * random part of the election timeout to show itself, as etcd does; the pre-vote keeps that safe.
  */
 export function hastenElection(raft: RaftNode, config: NodeConfig, { conf }: OpenedState): void {
   if (conf.voters.length === 1 && conf.votersOutgoing.length === 0) {
