@@ -7,7 +7,7 @@ import {
   connectivityState,
   Metadata,
 } from "@grpc/grpc-js";
-import { grpcStatus } from "../base/index.ts";
+import { grpcStatus, timerMsMax } from "../base/index.ts";
 import type { ClientError } from "./client-error.ts";
 import { errorOf, toClientError } from "./failures.ts";
 import type { UnaryMethod } from "./methods.ts";
@@ -64,7 +64,9 @@ function metadataOf(token: string | undefined, requireLeader: boolean): Metadata
  * timer at once, so it does not matter if the wall clock is set later.
  */
 function toWallMs(monotonicMs: number): number {
-  return Date.now() + monotonicMs - performance.now();
+  const leftMs = monotonicMs - performance.now();
+  // For a time that is very far grpc-js throws where nobody can catch it.
+  return leftMs > timerMsMax ? Number.POSITIVE_INFINITY : Date.now() + leftMs;
 }
 
 export class Channel {

@@ -5,7 +5,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { grpcStatus } from "../base/index.ts";
 import { AuthenticateRequest } from "../wire/index.ts";
 import { type CallLimits, Channel, type ChannelOptions } from "./channel.ts";
-import { ClientClosedError, ClientError, UnavailableError } from "./client-error.ts";
+import {
+  ClientClosedError,
+  ClientError,
+  DeadlineExceededError,
+  UnavailableError,
+} from "./client-error.ts";
 import { type Balancing, Endpoints } from "./endpoints.ts";
 import { abortedBy, neverSent } from "./failures.ts";
 import { methods, type UnaryMethod } from "./methods.ts";
@@ -112,7 +117,7 @@ export class Channels {
       takeManyListeners(options.signal);
     }
     return {
-      deadlineMs: performance.now() + (options.timeoutMs ?? this.#options.callTimeoutMs),
+      deadlineMs: performance.now() + Number(options.timeoutMs ?? this.#options.callTimeoutMs),
       signal: options.signal,
     };
   }
@@ -154,10 +159,7 @@ export class Channels {
       try {
         // Without an await where nothing is to be waited for: most calls go out at once.
         const current = this.#tokens?.current();
-        token =
-          typeof current === "object"
-            ? await orAborted(current, limits.signal, abortedBy)
-            : current;
+        token = typeof current === "object" ? await inLimits(current, limits) : current;
         if (channel.dialling) {
           await this.#dial(channel, dialEndMs, limits.signal);
         }
@@ -333,4 +335,20 @@ export class Channels {
 /** How connections that end in the middle of a call look, other than as unavailable. */
 function isTorn({ code, status }: ClientError): boolean {
   return code === undefined && (status === grpcStatus.internal || status === grpcStatus.cancelled);
+}
+
+/** The token of a login that is under way, which other calls may wait for longer. */
+async function inLimits<Token>(login: Promise<Token>, limits: CallLimits): Promise<Token> {
+  const { deadlineMs = Number.POSITIVE_INFINITY, signal } = limits;
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<never>((_, reject) => {
+    const give = (): void =>
+      reject(new DeadlineExceededError("the login was not answered in time", { unsent: true }));
+    timer = setTimeout(give, timerMs(deadlineMs - performance.now()));
+  });
+  try {
+    return await orAborted(Promise.race([login, late]), signal, abortedBy);
+  } finally {
+    clearTimeout(timer);
+  }
 }

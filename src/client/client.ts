@@ -116,7 +116,8 @@ export class Client extends RecipeCalls implements AsyncDisposable {
         replyBytesMax: options.replyBytesMax,
         balancing: options.balancing ?? "first",
         callTimeoutMs: options.callTimeoutMs ?? 5_000,
-        dialTimeoutMs: options.dialTimeoutMs ?? 2_000,
+        // In plain JavaScript it may be text from the environment.
+        dialTimeoutMs: Number(options.dialTimeoutMs ?? 2_000),
         pingIntervalMs: options.pingIntervalMs ?? 6_000,
         pingTimeoutMs: options.pingTimeoutMs ?? 4_000,
       }),

@@ -36,10 +36,10 @@ export { Client, type ClientOptions, clientOptionNames, connect } from "./client
 export * from "./errors.ts";
 export { elapsedMs, type Moment, momentNow } from "./elapsed.ts";
 export type { Balancing } from "./endpoints.ts";
-export { errorOf } from "./failures.ts";
+export { abortedBy, errorOf } from "./failures.ts";
 export { callOptionNames, optionCheck } from "./options.ts";
 export { keyBytes, oneKey, openEnd, prefixEnd, prefixRange } from "./ranges.ts";
-export { onAbort, takeManyListeners, timerMs } from "./timers.ts";
+export { onAbort, orAborted, takeManyListeners, timerMs } from "./timers.ts";
 export type { TlsOptions } from "./tls.ts";
 export type { UserOptions } from "./tokens.ts";
 export { Watcher, type WatchOptions } from "./watcher.ts";

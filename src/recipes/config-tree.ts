@@ -16,9 +16,9 @@ interface Branch {
 /** JSON if it is any, else text. */
 export function parseLeaf(stored: string): unknown {
   try {
-    return JSON.parse(stored) as unknown;
+    return JSON.parse(withoutMark(stored)) as unknown;
   } catch {
-    return stored;
+    return withoutMark(stored);
   }
 }
 
@@ -85,4 +85,9 @@ export function leavesOf(value: unknown, path: readonly string[] = []): Map<stri
 export function changedKeys(before: Leaves, after: Leaves): string[] {
   const keys = new Set([...before.keys(), ...after.keys()]);
   return [...keys].filter((key) => before.get(key) !== after.get(key)).sort();
+}
+
+/** A value that was put from a file may begin with a byte order mark. */
+export function withoutMark(stored: string): string {
+  return stored.replace(/^\ufeff/, "");
 }

@@ -23,9 +23,10 @@
 
 import { createHash } from "node:crypto";
 import { readFile, rename, writeFile } from "node:fs/promises";
-import { type CallOptions, optionCheck } from "../client/index.ts";
+import { type CallOptions, optionCheck, timerMs } from "../client/index.ts";
 import { json, type Quorate, text } from "../sdk/index.ts";
 import { Cache, type Freshness } from "./cache.ts";
+import { withoutMark } from "./config-tree.ts";
 import type { AnyStore } from "./contender.ts";
 import { tellAll } from "./tell.ts";
 
@@ -117,7 +118,7 @@ export class FeatureFlags implements AsyncDisposable {
     const opening = flags.#connect();
     const waiting = new AbortController();
     const waited = new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, options.waitMs ?? waitMsDefault);
+      const timer = setTimeout(resolve, timerMs(options.waitMs ?? waitMsDefault));
       waiting.signal.addEventListener("abort", () => clearTimeout(timer));
     });
     await Promise.race([opening, waited]);
@@ -242,7 +243,7 @@ export class FeatureFlags implements AsyncDisposable {
     this.#problems.clear();
     for (const { key: name, value } of cache.entries()) {
       try {
-        next.set(name, checked(JSON.parse(value)));
+        next.set(name, checked(JSON.parse(withoutMark(value))));
       } catch (error) {
         const problem = error instanceof Error ? error.message : String(error);
         this.#problems.set(name, problem);

@@ -14,6 +14,13 @@ import {
   type StandardSchema,
 } from "./standard-schema.ts";
 
+const exactDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/** With a byte order mark at its beginning, which is part of a key or a text. */
+export function exactText(stored: Uint8Array): string {
+  return exactDecoder.decode(stored);
+}
+
 /** A value, or a promise of it. */
 export type Awaitable<T> = T | Promise<T>;
 
@@ -61,7 +68,7 @@ export const text: Codec<string> = {
     }
     return utf8(written);
   },
-  decode: fromUtf8,
+  decode: exactText,
 };
 
 /** Bytes without a conversion. */

@@ -1,8 +1,9 @@
 // Converts keys and ranges of keys between a namespace and the whole store.
 
-import { concatBytes, emptyBytes, fromUtf8, utf8 } from "../base/index.ts";
+import { concatBytes, emptyBytes, utf8 } from "../base/index.ts";
+import { exactText } from "./codecs.ts";
 import { describe, printed } from "./describe.ts";
-import { EmptyKeyError, openEnd, prefixEnd } from "../client/index.ts";
+import { EmptyKeyError, openEnd, optionCheck, prefixEnd } from "../client/index.ts";
 
 /**
  * A range of keys. A string is one key. `prefix` means all keys that begin with it, and "" every
@@ -42,7 +43,7 @@ export class Keyspace {
 
   /** Bytes that are no UTF-8 become U+FFFD. */
   fromWire(key: Uint8Array): string {
-    return fromUtf8(key.subarray(this.prefix.length));
+    return exactText(key.subarray(this.prefix.length));
   }
 
   /** Throws EmptyKeyError for "", TypeError for what is no range. */
@@ -63,10 +64,13 @@ export class Keyspace {
     return { key, rangeEnd: this.prefix.length === 0 ? openEnd : prefixEnd(this.prefix) };
   }
 
-  /** The same for a deletion: a range without any bound must not delete every key. */
+  /** The same for a deletion: a range that lacks a bound by mistake must not delete more keys. */
   deletionToWire(range: KeyRange): WireRange {
     if (typeof range === "object" && (range?.prefix ?? range?.from ?? range?.to) === undefined) {
       throw new TypeError('a deletion needs a key or a range; every key is { prefix: "" }');
+    }
+    if (typeof range === "object") {
+      checkEnd(range);
     }
     return this.rangeToWire(range);
   }
@@ -76,20 +80,41 @@ export class Keyspace {
   }
 }
 
-const boundNames = ["prefix", "from", "to"];
+type Bounds = Exclude<KeyRange, string>;
+
+const boundNames = { prefix: true, from: true, to: true } as const;
+const warnOfStrangers = optionCheck<Bounds>("a range", boundNames);
+const rangeRule = "a range is a key, { prefix } or { from, to }";
+
+function refuseStrangers(range: Bounds): void {
+  const stranger = Object.entries(range).find(
+    ([name, value]) => !Object.hasOwn(boundNames, name) && value !== undefined,
+  );
+  if (stranger !== undefined) {
+    throw new TypeError(`${rangeRule}, not { ${stranger[0]} }`);
+  }
+}
 
 /** In plain JavaScript a range may leave its beginning out; a misspelt one is refused. */
-function beginningOf(range: Exclude<KeyRange, string>): string {
-  const rule = "a range is a key, { prefix } or { from, to }";
+function beginningOf(range: Bounds): string {
   const beginning: string | undefined = range.prefix ?? range.from;
-  if (beginning !== undefined) {
-    return textOf(beginning, rule);
+  if (beginning === undefined) {
+    refuseStrangers(range);
+    return "";
   }
-  const stranger = Object.keys(range).find((name) => !boundNames.includes(name));
-  if (stranger !== undefined) {
-    throw new TypeError(`${rule}, not { ${stranger} }`);
+  warnOfStrangers(range);
+  return textOf(beginning, rangeRule);
+}
+
+/** Refuses what would reach further than it says. */
+function checkEnd(range: Bounds): void {
+  const { prefix, from, to }: Partial<Record<keyof Bounds, unknown>> = range;
+  if (prefix !== undefined && (from ?? to) !== undefined) {
+    throw new TypeError(`${rangeRule}, not both`);
   }
-  return "";
+  if (prefix === undefined && to === undefined) {
+    refuseStrangers(range);
+  }
 }
 
 /** Converts other values to text, as JavaScript does with names of properties. Throws TypeError. */

@@ -138,7 +138,7 @@ export class Lease implements AsyncDisposable {
     await this.revoke().catch(() => {});
   }
 
-  /** Stops the renewals, because the store is closed. */
+  /** Stops the renewals, as when the store is closed. The lease expires when its time is over. */
   abandon(): void {
     this.#end("closed");
   }
@@ -165,7 +165,7 @@ export class Lease implements AsyncDisposable {
   async #keep(): Promise<void> {
     const { signal } = this.#over;
     const pause = (ms: number): Promise<void> =>
-      sleep(Math.max(0, ms), undefined, { signal }).catch(() => {});
+      sleep(timerMs(ms), undefined, { signal }).catch(() => {});
     while (!signal.aborted) {
       await pause(this.ttlSeconds * 1000 * renewalPart - elapsedMs(this.#renewedAt));
       while (this.alive) {

@@ -5,8 +5,8 @@
 // etcd's package `concurrency` calls "serializable snapshot".
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { compareBytes, bytesToHex } from "../base/index.ts";
-import { type CallOptions, callOptionNames, optionCheck } from "../client/index.ts";
+import { compareBytes, bytesToHex, emptyBytes } from "../base/index.ts";
+import { type CallOptions, callOptionNames, CompactedError, optionCheck } from "../client/index.ts";
 import {
   Compare,
   CompareResult,
@@ -51,6 +51,10 @@ type Write =
 class Log {
   /** The revision of all reads; 0 before the first. */
   revision = 0;
+  /** The read that will tell the revision, while it is under way. Never rejects. */
+  firstRead: Promise<unknown> | undefined;
+  /** A read came too late for that revision. */
+  isCompacted = false;
   /** By the key in hex: what was read; undefined for a key that was not there. */
   readonly reads = new Map<string, { key: Uint8Array; kv: KeyValue | undefined }>();
   readonly ranges: WireRange[] = [];
@@ -84,13 +88,11 @@ export class MemoryView<Out, In> {
   /** All entries of a range in the order of their keys, including the writes of this function. */
   async list(range: KeyRange): Promise<Entry<Out>[]> {
     const wire = this.#scope.space.rangeToWire(range);
-    const { client, entries } = this.#scope;
-    const { revision } = this.#log;
-    const reply = await client.range({ ...wire, revision }, callOptionsOf(this.#options));
-    this.#log.revision ||= reply.header?.revision ?? 0;
+    const { entries } = this.#scope;
+    const kvs = await this.#range(wire);
     this.#log.ranges.push(wire);
     const found = new Map<string, KeyValue>();
-    for (const kv of reply.kvs) {
+    for (const kv of kvs) {
       const hex = bytesToHex(kv.key);
       this.#log.reads.set(hex, { key: kv.key, kv });
       found.set(hex, kv);
@@ -125,12 +127,34 @@ export class MemoryView<Out, In> {
   }
 
   async #read(key: Uint8Array): Promise<KeyValue | undefined> {
-    const { revision } = this.#log;
-    const reply = await this.#scope.client.range({ key, revision }, callOptionsOf(this.#options));
-    this.#log.revision ||= reply.header?.revision ?? 0;
-    const [kv] = reply.kvs;
+    const [kv] = await this.#range({ key, rangeEnd: emptyBytes });
     this.#log.reads.set(bytesToHex(key), { key, kv });
     return kv;
+  }
+
+  /** At the revision of the first read, for which those wait that are begun with it. */
+  async #range(range: WireRange): Promise<readonly KeyValue[]> {
+    const log = this.#log;
+    while (log.firstRead !== undefined) {
+      await log.firstRead;
+    }
+    const { revision } = log;
+    const reading = this.#scope.client.range({ ...range, revision }, callOptionsOf(this.#options));
+    const noted = reading.then(
+      ({ header }) => {
+        log.revision ||= header?.revision ?? 0;
+      },
+      (error: unknown) => {
+        log.isCompacted ||= error instanceof CompactedError;
+      },
+    );
+    if (revision === 0) {
+      log.firstRead = noted.then(() => {
+        log.firstRead = undefined;
+      });
+    }
+    await noted;
+    return (await reading).kvs;
   }
 
   async #written(request: PutRequest): Promise<Entry<Out>> {
@@ -208,7 +232,15 @@ export async function runInMemory<Out, In, Result>(
     if (before !== undefined) {
       await readAgain(scope, before, log, options);
     }
-    const result = await work(new MemoryView(scope, log, options));
+    let result: Result;
+    try {
+      result = await work(new MemoryView(scope, log, options));
+    } catch (error) {
+      if (log.isCompacted && error instanceof CompactedError) {
+        continue;
+      }
+      throw error;
+    }
     if (log.writes.size === 0) {
       return { result, revision: log.revision, attempts };
     }

@@ -11,7 +11,13 @@
 // Costs: a call for each value that is read or written. Values that end at nearly the same time
 // share a lease on the servers, so a million of them need no more memory there than a thousand.
 
-import { type CallOptions, callOptionNames, optionCheck } from "../client/index.ts";
+import {
+  abortedBy,
+  type CallOptions,
+  callOptionNames,
+  optionCheck,
+  orAborted,
+} from "../client/index.ts";
 import type { Codec } from "./codecs.ts";
 import type { Entry } from "./entry.ts";
 import type { Operation } from "./operations.ts";
@@ -97,16 +103,18 @@ export class SharedCache<V = unknown> {
 
   /**
    * The value, or what `load` gives, which is set then. While `load` runs, calls of this process
-   * for the same key wait for it.
+   * for the same key wait for it. A signal ends the wait of its caller, and not the load.
    */
   async getOrSet(key: string, load: () => Promise<V> | V, options: SetOptions = {}): Promise<V> {
-    const running = this.#loading.get(key);
-    if (running !== undefined) {
-      return await running;
+    const { signal, ...shared } = options;
+    if (signal?.aborted === true) {
+      throw abortedBy(signal);
     }
-    const loading = this.#load(key, load, options).finally(() => this.#loading.delete(key));
+    const loading =
+      this.#loading.get(key) ??
+      this.#load(key, load, shared).finally(() => this.#loading.delete(key));
     this.#loading.set(key, loading);
-    return await loading;
+    return await orAborted(loading, signal, abortedBy);
   }
 
   /** False if there was none. */
@@ -120,8 +128,7 @@ export class SharedCache<V = unknown> {
   }
 
   async #load(key: string, load: () => Promise<V> | V, options: SetOptions): Promise<V> {
-    const { timeoutMs, signal } = options;
-    const found = await this.get(key, { timeoutMs, signal });
+    const found = await this.get(key, { timeoutMs: options.timeoutMs });
     if (found !== undefined) {
       return found;
     }

@@ -107,6 +107,8 @@ export class Watch<V, E = PutEvent<V> | DeleteEvent<V>>
   readonly #signal: AbortSignal;
   #watcher: Watcher | undefined;
   #revision: number;
+  /** That of the next event of a batch which is read event by event. */
+  #unreadRevision = Number.POSITIVE_INFINITY;
   #iterating = false;
 
   /** Made by `Quorate.watch`. */
@@ -122,7 +124,7 @@ export class Watch<V, E = PutEvent<V> | DeleteEvent<V>>
     this.#revision = Math.max(0, (fromRevision ?? 0) - 1);
     this.#signal =
       signal === undefined ? this.#stop.signal : AbortSignal.any([this.#stop.signal, signal]);
-    // Opened at once: what happens between now and the first read is heard of.
+    // Opened at once: what happens between `opened` and the first read is heard of.
     if (initial !== true) {
       this.#watcher = this.#open(fromRevision ?? 0);
     }
@@ -130,7 +132,7 @@ export class Watch<V, E = PutEvent<V> | DeleteEvent<V>>
 
   /** All changes up to this revision have been read; 0 if unknown. */
   get revision(): number {
-    return this.#revision;
+    return Math.min(this.#revision, this.#unreadRevision - 1);
   }
 
   /**
@@ -149,7 +151,11 @@ export class Watch<V, E = PutEvent<V> | DeleteEvent<V>>
   /** Iterates over single events. Rejects with ClientError, CompactedError or InvalidValueError. */
   async *[Symbol.asyncIterator](): AsyncGenerator<E, undefined> {
     for await (const { events } of this.batches()) {
-      yield* events;
+      for (const [at, event] of events.entries()) {
+        const next = events[at + 1] as AnyEvent<V> | undefined;
+        this.#unreadRevision = next?.revision ?? Number.POSITIVE_INFINITY;
+        yield event;
+      }
     }
   }
 

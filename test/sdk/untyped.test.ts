@@ -108,6 +108,8 @@ it("refuses keys, ranges, leases and revisions that are none, and touches nothin
   await store.put("stays", "1");
   const calls: readonly (() => Promise<unknown>)[] = [
     () => store.delete(untyped({ prefx: "s" })),
+    () => store.delete(untyped({ from: "a", too: "c" })),
+    () => store.delete(untyped({ prefix: "", to: "c" })),
     () => store.delete(untyped({})),
     () => store.delete(untyped(undefined)),
     () => store.delete(untyped({ prefix: undefined })),
@@ -154,4 +156,10 @@ it("warns once of an option that does not exist, and names what was meant", asyn
     ["connect", 'did you mean "token"?'],
     ["Quorate", 'did you mean "namespace"?'],
   ]);
+});
+
+it.each([Number.MAX_SAFE_INTEGER, "5000"])("takes a time limit of %j", async (limit) => {
+  const ms = untyped<number>(limit);
+  await using own = new Quorate({ endpoints: [node.clientUrl], dialTimeoutMs: ms });
+  expect(await own.get("none", { timeoutMs: ms })).toBeUndefined();
 });
