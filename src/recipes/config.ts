@@ -336,10 +336,9 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
       const leaves = await wanted(stored);
       await this.#checked(leaves, 0);
       const keys = changedKeys(stored.leaves, leaves);
-      if (keys.length === 0) {
-        return { revision: stored.revision };
-      }
-      const { done, revision } = await this.#write(stored, leaves, keys, options);
+      const { done, revision } = await (keys.length === 0
+        ? this.#confirm(stored, options)
+        : this.#write(stored, leaves, keys, options));
       await this.reached(revision, options.signal);
       if (done) {
         return { revision };
@@ -347,6 +346,16 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
       await pause(Math.random() * Math.min(pauseMsMax, 2 ** attempt), options.signal);
     }
     throw new ConflictError(attemptsMax);
+  }
+
+  /** Nothing is to be written, provided that the view is not behind the store. */
+  async #confirm(
+    stored: Stored,
+    options: ChangeConfigOptions,
+  ): Promise<{ readonly done: boolean; readonly revision: number }> {
+    const now = await this.#readNow(options);
+    const done = changedKeys(stored.leaves, now.leaves).length === 0;
+    return { done, revision: done ? stored.revision : now.revision };
   }
 
   async #write(
@@ -380,7 +389,7 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
     }, options.signal);
     if (!done.succeeded && unsure !== undefined) {
       // It may have taken place. If what was wanted is there now, that is all that was asked for.
-      const now = await this.#leavesNow(options);
+      const { leaves: now } = await this.#readNow(options);
       if (keys.some((key) => now.get(key) !== leaves.get(key))) {
         throw unsure;
       }
@@ -389,10 +398,10 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
     return { done: done.succeeded, revision: done.revision };
   }
 
-  async #leavesNow({ signal }: ChangeConfigOptions): Promise<Leaves> {
+  async #readNow({ signal }: ChangeConfigOptions): Promise<Pick<Stored, "leaves" | "revision">> {
     const range = this.#store.range({ prefix: "" }, { signal });
-    const { entries } = await untilAnswered(() => range.list(), signal);
-    return new Map(entries.map(({ key, value }) => [key, value]));
+    const { entries, revision } = await untilAnswered(() => range.list(), signal);
+    return { leaves: new Map(entries.map(({ key, value }) => [key, value])), revision };
   }
 }
 

@@ -25,7 +25,7 @@
 
 import { randomUUID } from "node:crypto";
 import { fromUtf8 } from "../base/index.ts";
-import { optionCheck } from "../client/index.ts";
+import { ClientClosedError, optionCheck } from "../client/index.ts";
 import { type Codec, type Entry, json, type Lease, type Quorate } from "../sdk/index.ts";
 import { Cache, type CacheOptions, type Freshness } from "./cache.ts";
 import type { AnyStore } from "./contender.ts";
@@ -221,7 +221,7 @@ export class Registration<M = unknown> implements AsyncDisposable {
     }
   }
 
-  /** Registers again whenever the lease is lost. Never rejects. */
+  /** Registers again whenever the lease is lost, until the store is closed. Never rejects. */
   async #keep(): Promise<void> {
     const { signal } = this.#stop;
     while (!signal.aborted) {
@@ -229,7 +229,10 @@ export class Registration<M = unknown> implements AsyncDisposable {
       while (!signal.aborted && this.#lease?.alive !== true) {
         try {
           this.#lease = await this.#enter(signal);
-        } catch {
+        } catch (error) {
+          if (error instanceof ClientClosedError) {
+            return;
+          }
           await pause(retryPauseMs, signal);
         }
       }

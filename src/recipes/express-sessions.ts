@@ -40,13 +40,12 @@ export function expressSessionStore<Base extends object>(
     }
 
     set(id: string, data: SessionData, callback: Callback = () => {}): void {
-      const ageMs = data.cookie.originalMaxAge ?? undefined;
-      answer(kept.set(id, data, ageMs === undefined ? undefined : ageMs / 1000), callback);
+      answer(kept.set(id, data, ttlSecondsOf(data)), callback);
     }
 
-    touch(id: string, _data: SessionData, callback: Callback = () => {}): void {
+    touch(id: string, data: SessionData, callback: Callback = () => {}): void {
       answer(
-        kept.touch(id).then(() => undefined),
+        kept.touch(id, ttlSecondsOf(data)).then(() => undefined),
         callback,
       );
     }
@@ -63,6 +62,12 @@ export function expressSessionStore<Base extends object>(
     }
   }
   return new QuorateStore() as unknown as Base & StoreMethods;
+}
+
+/** Undefined for a cookie without an age. */
+export function ttlSecondsOf({ cookie }: Partial<SessionData>): number | undefined {
+  const ageMs = cookie?.originalMaxAge ?? undefined;
+  return ageMs === undefined ? undefined : ageMs / 1000;
 }
 
 /** Outside the promise: what the callback throws is its own affair, not a rejection. */

@@ -8,12 +8,8 @@
 // request), and saving restarts its time to live. A session lives as long as its cookie. If the
 // cookie has no age, the time to live of Sessions applies.
 
-import { answer } from "./express-sessions.ts";
+import { answer, ttlSecondsOf } from "./express-sessions.ts";
 import type { Sessions } from "./sessions.ts";
-
-interface SessionData {
-  readonly cookie?: { readonly originalMaxAge?: number | null | undefined } | undefined;
-}
 
 /** What @fastify/session asks of a store. */
 export interface FastifySessionStore {
@@ -28,12 +24,9 @@ export function fastifySessionStore(sessions: Sessions): FastifySessionStore {
       answer(sessions.get(id), (error, data) => callback(error, (data ?? null) as never));
     },
     set(id, session, callback) {
-      const { cookie } = session as SessionData;
-      const ageMs = cookie?.originalMaxAge ?? undefined;
-      const ttlSeconds = ageMs === undefined ? undefined : ageMs / 1000;
       // As JSON has it: a session object's methods are not data.
       const data = JSON.parse(JSON.stringify(session)) as Record<string, unknown>;
-      answer(sessions.set(id, data, ttlSeconds), callback);
+      answer(sessions.set(id, data, ttlSecondsOf(session)), callback);
     },
     destroy(id, callback) {
       answer(

@@ -65,7 +65,9 @@ export class KeyvQuorate extends EventEmitter {
   }
 
   async set(key: string, value: string, ttl?: number): Promise<boolean> {
-    await this.#cache.set(key, value, { ttl: secondsOf(ttl) });
+    await (ttl !== undefined && ttl < 0
+      ? this.#cache.delete(key)
+      : this.#cache.set(key, value, { ttl: secondsOf(ttl) }));
     return true;
   }
 

@@ -71,12 +71,12 @@ export class Leaderboard implements AsyncDisposable {
 
   /** Adds to a member's score, which is 0 for a new member, and returns the new score. */
   add(member: string, amount: number, call: LeaderboardCall = {}): Promise<Score> {
-    return this.#inTurn(member, call, () => this.#change(member, (n) => n + amount, call));
+    return this.#inTurn(member, call, () => this.#change(member, (n) => n + Number(amount), call));
   }
 
   /** Sets a member's score. */
   set(member: string, score: number, call: LeaderboardCall = {}): Promise<Score> {
-    return this.#inTurn(member, call, () => this.#change(member, () => score, call));
+    return this.#inTurn(member, call, () => this.#change(member, () => Number(score), call));
   }
 
   /** Removes a member. False if it did not exist. */

@@ -9,6 +9,8 @@ import {
   type CallOptions,
   ClientClosedError,
   ClientError,
+  NoSpaceError,
+  timerMs,
 } from "../client/index.ts";
 
 const pauseMsMin = 50;
@@ -21,6 +23,9 @@ const passing: ReadonlySet<number> = new Set([
   grpcStatus.deadlineExceeded,
   grpcStatus.resourceExhausted,
 ]);
+
+/** A refusal for size has the same status as one for a lack of room, which passes. */
+const tooLargeWords = /larger than max|too much to return/;
 
 /** So many connections in a row may break in the middle of an answer. */
 const tornMax = 5;
@@ -37,12 +42,13 @@ function isTorn(error: unknown): boolean {
 }
 
 /** Whether the same call may succeed later. */
-export function isPassing(error: unknown): boolean {
+function isPassing(error: unknown): boolean {
   return (
     error instanceof ClientError &&
     !(error instanceof CallAbortedError) &&
     !(error instanceof ClientClosedError) &&
-    passing.has(error.status)
+    passing.has(error.status) &&
+    !tooLargeWords.test(error.message)
   );
 }
 
@@ -60,6 +66,7 @@ export async function untilAnswered<T>(
 ): Promise<T> {
   let timeoutMs = timeoutMsMin;
   let torn = 0;
+  let hasWarned = false;
   for (let pauseMs = pauseMsMin; ; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
     signal?.throwIfAborted();
     try {
@@ -69,6 +76,10 @@ export async function untilAnswered<T>(
       torn = isTorn(error) ? torn + 1 : 0;
       if (!isPassing(error) && (torn === 0 || torn > tornMax)) {
         throw error;
+      }
+      if (error instanceof NoSpaceError && !hasWarned) {
+        hasWarned = true;
+        process.emitWarning(`a call waits until the store has room again: ${error.message}`);
       }
       timeoutMs = Math.min(2 * timeoutMs, timeoutMsMax);
       await pause(pauseMs * (0.5 + Math.random() / 2), signal);
@@ -82,7 +93,7 @@ export async function untilAnswered<T>(
  * its full time again. Rejects with ClientError for what asking again cannot mend.
  */
 export async function giveBack(lease: Lease): Promise<void> {
-  const end = AbortSignal.timeout(lease.ttlSeconds * 1000);
+  const end = signalAfter(lease.ttlSeconds * 1000);
   try {
     await untilAnswered((call) => lease.revoke(call), end);
   } catch (error) {
@@ -97,9 +108,14 @@ export function giveBackSoon(lease: Lease): void {
   giveBack(lease).catch(() => undefined);
 }
 
+/** Aborts after `ms`, or after some weeks if that is longer. */
+export function signalAfter(ms: number): AbortSignal {
+  return AbortSignal.timeout(Math.ceil(timerMs(ms)));
+}
+
 /** Resolves after `ms`, or when the signal aborts. */
 export async function pause(ms: number, signal?: AbortSignal): Promise<void> {
-  await sleep(ms, undefined, { signal }).catch(() => undefined);
+  await sleep(timerMs(ms), undefined, { signal }).catch(() => undefined);
 }
 
 /** `promise`, or a rejection with the signal's reason as soon as it aborts. */

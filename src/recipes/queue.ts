@@ -23,7 +23,15 @@
 
 import { randomBytes } from "node:crypto";
 import { type CallOptions, LeaseNotFoundError, onAbort, optionCheck } from "../client/index.ts";
-import { type Codec, type Condition, json, type Lease, type Quorate, text } from "../sdk/index.ts";
+import {
+  type Codec,
+  type Condition,
+  InvalidValueError,
+  json,
+  type Lease,
+  type Quorate,
+  text,
+} from "../sdk/index.ts";
 import type { AnyStore } from "./contender.ts";
 import { HoldLostError, onHoldLost } from "./hold-lost.ts";
 import { OnceWriter } from "./once-writer.ts";
@@ -118,7 +126,7 @@ export class QueueItem<V> implements AsyncDisposable {
 
   /**
    * Removes the item from the queue. Rejects with ClientError, or with HoldLostError if the item
-   * was lost before, so that another worker may have it.
+   * was lost before the store confirmed that. Then another worker may have it, or it is removed.
    */
   async done(signal?: AbortSignal): Promise<void> {
     const store = this.#store;
@@ -193,7 +201,10 @@ export class Queue<V = unknown> implements AsyncDisposable {
     return await this.#writer.during(() => this.#push(value, priority, signal));
   }
 
-  /** Waits for an item and takes it. Also rejects with InvalidValueError. */
+  /**
+   * Waits for an item and takes it. Also rejects with InvalidValueError, if the codec refuses the
+   * item. That one is passed over for the TTL, and comes again until somebody deletes its key.
+   */
   async take(options: TakeOptions = {}): Promise<QueueItem<V>> {
     checkTakeOptions(options);
     for (;;) {
@@ -257,6 +268,11 @@ export class Queue<V = unknown> implements AsyncDisposable {
         }
         giveBackSoon(lease);
       } catch (error) {
+        if (error instanceof InvalidValueError) {
+          // As if its worker had died: the claim stays for the TTL, and later items get their turn.
+          lease.abandon();
+          throw error;
+        }
         const wasLost = error instanceof LeaseNotFoundError || !lease.alive;
         giveBackSoon(lease);
         signal?.throwIfAborted();

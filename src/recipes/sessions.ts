@@ -15,12 +15,20 @@
 //
 // Costs: a new session is a read, a lease and a write. A changed one is a read, a write and a
 // renewal. A touched one is a read and a renewal, which is not a write. Every session has a
-// lease of its own, which takes some hundred bytes in the store.
+// lease of its own, which takes some hundred bytes in the store. Another time to live needs a new
+// lease and a write.
 
 import { type Codec, type Entry, json, type Quorate } from "../sdk/index.ts";
-import { type CallOptions, LeaseNotFoundError, optionCheck } from "../client/index.ts";
+import {
+  type CallOptions,
+  CallAbortedError,
+  DeadlineExceededError,
+  LeaseNotFoundError,
+  NoSpaceError,
+  optionCheck,
+} from "../client/index.ts";
 import type { AnyStore } from "./contender.ts";
-import { untilAnswered } from "./patience.ts";
+import { signalAfter, untilAnswered } from "./patience.ts";
 
 export interface SessionsOptions<D> {
   /** A prefix for the keys of all sessions; "sessions/" by default. */
@@ -44,6 +52,7 @@ const checkOptions = optionCheck<SessionsOptions<never>>("Sessions", {
 
 const ttlSecondsDefault = 86_400;
 const patienceMsDefault = 10_000;
+const ttlSecondsShort = 2;
 const attemptsMax = 20;
 
 /** All calls reject with ClientError, or with InvalidValueError if the codec refuses the data. */
@@ -69,39 +78,52 @@ export class Sessions<D = Record<string, unknown>> {
   }
 
   /**
-   * Stores the data of a session and restarts its time to live. `ttlSeconds` applies only to a new
-   * session.
+   * Stores the data of a session and restarts its time to live. Without `ttlSeconds` a session
+   * keeps the one that it has.
    */
-  async set(id: string, data: D, ttlSeconds = this.#ttlSeconds): Promise<void> {
-    for (let attempt = 1; attempt <= attemptsMax; attempt++) {
-      const entry = await this.#entry(id);
-      const isSet =
-        entry === undefined
-          ? await this.#make(id, data, ttlSeconds)
-          : await this.#replace(entry, data);
-      if (isSet) {
-        return;
+  async set(id: string, data: D, ttlSeconds?: number): Promise<void> {
+    await this.#untilSettled(id, async (entry) => {
+      if (entry === undefined) {
+        return await this.#putLeased(id, 0, data, ttlSeconds ?? this.#ttlSeconds);
       }
-    }
-    throw new Error(`session ${id} was changed by others again and again`);
+      const replaced = await this.#replace(entry, data);
+      return replaced !== undefined && (await this.#renew(replaced, ttlSeconds)) === "done";
+    });
   }
 
-  /** Restarts the time to live of a session. False if there is none. */
-  async touch(id: string): Promise<boolean> {
-    const entry = await this.#entry(id);
-    return entry !== undefined && (await this.#renew(entry));
+  /** Restarts the time to live of a session, or gives it another one. False if there is none. */
+  async touch(id: string, ttlSeconds?: number): Promise<boolean> {
+    let exists = false;
+    let endedLeaseId: bigint | undefined;
+    await this.#untilSettled(id, async (entry) => {
+      if (entry === undefined || (entry.leaseId ?? 0n) === endedLeaseId) {
+        return true;
+      }
+      const outcome = await this.#renew(entry, ttlSeconds);
+      // The session may have got another lease meanwhile.
+      endedLeaseId = outcome === "ended" ? entry.leaseId : undefined;
+      exists = outcome === "done";
+      return exists;
+    });
+    return exists;
   }
 
   /** Deletes a session. False if there was none. */
   async destroy(id: string): Promise<boolean> {
-    const entry = await this.#entry(id);
-    if (entry?.leaseId === undefined) {
-      const { deleted } = await this.#patiently((call) => this.#store.delete(id, call));
-      return deleted > 0;
-    }
-    const { leaseId } = entry;
-    await this.#patiently((call) => this.#revoke(leaseId, call));
-    return true;
+    let created: number | undefined;
+    // Until it is seen to be gone: others may give it another lease meanwhile.
+    await this.#untilSettled(id, async (entry) => {
+      created ??= entry?.createRevision;
+      if (entry === undefined || entry.createRevision !== created) {
+        return true;
+      }
+      const { leaseId } = entry;
+      await this.#patiently<unknown>((call) =>
+        leaseId === undefined ? this.#store.delete(id, call) : this.#revoke(leaseId, call),
+      );
+      return false;
+    });
+    return created !== undefined;
   }
 
   /** The number of sessions. */
@@ -113,11 +135,24 @@ export class Sessions<D = Record<string, unknown>> {
     return this.#patiently((call) => this.#store.get(id, call));
   }
 
+  /** Gives `step` the session as it is now, until that resolves with true. */
+  async #untilSettled(
+    id: string,
+    step: (entry: Entry<D> | undefined) => Promise<boolean>,
+  ): Promise<void> {
+    for (let attempt = 1; attempt <= attemptsMax; attempt++) {
+      if (await step(await this.#entry(id))) {
+        return;
+      }
+    }
+    throw new Error(`session ${id} was changed by others again and again`);
+  }
+
   /**
-   * False if the session was changed or deleted meanwhile. The write requires the previous data, so
-   * a delayed request cannot restore old data.
+   * Undefined if the session was changed or deleted meanwhile. The write requires the previous
+   * data, so a delayed request cannot restore old data.
    */
-  async #replace(entry: Entry<D>, data: D): Promise<boolean> {
+  async #replace(entry: Entry<D>, data: D): Promise<Entry<D> | undefined> {
     const { key, modRevision } = entry;
     const done = await this.#patiently((call) =>
       this.#store
@@ -126,18 +161,18 @@ export class Sessions<D = Record<string, unknown>> {
         .do(this.#store.op.put(key, data, { keepLease: true }))
         .commit(call),
     );
-    return done.succeeded && (await this.#renew(entry));
+    return done.succeeded ? { ...entry, value: data, modRevision: done.revision } : undefined;
   }
 
-  /** False if another process has created the session meanwhile. */
-  async #make(id: string, data: D, ttlSeconds: number): Promise<boolean> {
+  /** With a new lease. False if the session is not at `modRevision` any more; 0 is for none. */
+  async #putLeased(id: string, modRevision: number, data: D, ttlSeconds: number): Promise<boolean> {
     const lease = await this.#patiently((call) =>
       this.#store.client.leaseGrant({ ttl: Math.ceil(ttlSeconds) }, call),
     );
     const done = await this.#patiently((call) =>
       this.#store
         .txn()
-        .if(this.#store.when(id).absent())
+        .if(this.#store.when(id).modRevision("=", modRevision))
         .do(this.#store.op.put(id, data, { lease: lease.id }))
         .else(this.#store.op.get(id))
         .commit(call),
@@ -159,14 +194,26 @@ export class Sessions<D = Record<string, unknown>> {
     return true;
   }
 
-  async #renew({ leaseId }: Entry<D>): Promise<boolean> {
+  /** "ended" is said of its lease, and "changed" of the session. */
+  async #renew(
+    entry: Entry<D>,
+    ttlSeconds: number | undefined,
+  ): Promise<"done" | "ended" | "changed"> {
+    const { key, value, modRevision, leaseId } = entry;
     if (leaseId === undefined) {
-      return true;
+      return "done";
     }
-    const reply = await this.#patiently((call) =>
+    const { ttl } = await this.#patiently((call) =>
       this.#store.client.leaseKeepAliveOnce(leaseId, call),
     );
-    return reply.ttl > 0;
+    if (ttl <= 0 || ttlSeconds === undefined || fits(ttl, ttlSeconds)) {
+      return ttl > 0 ? "done" : "ended";
+    }
+    const isMoved = await this.#putLeased(key, modRevision, value, ttlSeconds);
+    if (isMoved) {
+      await this.#revoke(leaseId, {}).catch(() => undefined);
+    }
+    return isMoved ? "done" : "changed";
   }
 
   async #revoke(leaseId: bigint, call: CallOptions): Promise<void> {
@@ -179,7 +226,32 @@ export class Sessions<D = Record<string, unknown>> {
     }
   }
 
-  #patiently<T>(work: (call: CallOptions) => Promise<T>): Promise<T> {
-    return untilAnswered(work, AbortSignal.timeout(this.#patienceMs));
+  /** When patience is over it rejects with what has stood in the way. */
+  async #patiently<T>(work: (call: CallOptions) => Promise<T>): Promise<T> {
+    const end = signalAfter(this.#patienceMs);
+    let obstacle: unknown;
+    const attempt = (call: CallOptions): Promise<T> =>
+      work(call).catch((error: unknown) => {
+        obstacle = error instanceof CallAbortedError ? obstacle : error;
+        throw error;
+      });
+    try {
+      return await untilAnswered(attempt, end);
+    } catch (error) {
+      if (!end.aborted || error !== end.reason) {
+        throw error;
+      }
+      throw obstacle instanceof NoSpaceError
+        ? obstacle
+        : new DeadlineExceededError(`no answer in ${this.#patienceMs} ms`, { cause: obstacle });
+    }
   }
+}
+
+/** Servers grant no lease below some seconds. */
+function fits(grantedSeconds: number, wantedSeconds: number): boolean {
+  return (
+    grantedSeconds >= wantedSeconds &&
+    grantedSeconds <= Math.max(Math.ceil(wantedSeconds), ttlSecondsShort)
+  );
 }

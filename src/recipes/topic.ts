@@ -135,7 +135,10 @@ export class Topic<V = unknown> implements AsyncDisposable {
     return Number(entry?.value ?? 0);
   }
 
-  /** Gives the requested part of the history, and then new messages as they are published. */
+  /**
+   * Gives the requested part of the history, and then new messages as they are published. Without
+   * `after` these are the ones that follow the beginning of the iteration.
+   */
   async *subscribe(options: SubscribeOptions = {}): AsyncGenerator<Message<V>, undefined> {
     checkSubscribeOptions(options);
     const { after = 0, signal } = options;

@@ -8,9 +8,10 @@
 //
 // `storage.watch` hears of changes that any process has made.
 
-import { type Quorate, type QuorateOptions, text, type Watch } from "../sdk/index.ts";
+import { type EventOf, Quorate, type QuorateOptions, text, type Watch } from "../sdk/index.ts";
 import type { AnyStore } from "./contender.ts";
 import { storeOf } from "./store-of.ts";
+import { tellAll } from "./tell.ts";
 
 interface OwnOptions {
   /** A prefix for all keys; "unstorage/" by default. */
@@ -48,11 +49,12 @@ export interface QuorateDriver {
 }
 
 // oxlint-disable-next-line import/no-default-export -- Nitro takes a driver by its default export
-export default function quorateDriver(options: QuorateDriverOptions): QuorateDriver {
+export default function quorateDriver(given: QuorateDriverOptions | AnyStore): QuorateDriver {
+  const options = (given instanceof Quorate ? { store: given } : given) as QuorateDriverOptions;
   const { prefix = "unstorage/", ttl, ...rest } = options;
   const { store, close } = storeOf("store" in rest ? rest.store : rest);
   const keys: Quorate = store.namespace(prefix).withCodec(text);
-  const items = store.cache({ prefix, ttl, codec: text });
+  const items = store.cache({ prefix, codec: text });
   return {
     name: "quorate",
     options,
@@ -63,7 +65,9 @@ export default function quorateDriver(options: QuorateDriverOptions): QuorateDri
       const values = await items.getMany(wanted.map(({ key }) => key));
       return wanted.map(({ key }, index) => ({ key, value: values[index] ?? null }));
     },
-    setItem: (key, value, { ttl: itemTtl } = {}) => items.set(key, value, { ttl: itemTtl }),
+    // As with unstorage's own drivers, 0 is no time to live.
+    setItem: (key, value, { ttl: itemTtl = ttl } = {}) =>
+      items.set(key, value, { ttl: itemTtl === 0 ? undefined : itemTtl }),
     removeItem: async (key) => {
       await items.delete(key);
     },
@@ -78,7 +82,7 @@ export default function quorateDriver(options: QuorateDriverOptions): QuorateDri
       await keys.delete({ prefix: base });
     },
     watch: async (listener) => {
-      const watch = keys.watch({ prefix: "" });
+      const watch = keys.watch({ prefix: "" }, { resync: true });
       void follow(watch, listener);
       await watch.opened();
       return () => watch.close();
@@ -88,10 +92,18 @@ export default function quorateDriver(options: QuorateDriverOptions): QuorateDri
 }
 
 /** Never rejects. */
-async function follow(watch: Watch<string>, listener: ChangeListener): Promise<void> {
+async function follow(
+  watch: Watch<string, EventOf<string, { resync: true }>>,
+  listener: ChangeListener,
+): Promise<void> {
   try {
-    for await (const { kind, key } of watch) {
-      listener(kind === "put" ? "update" : "remove", key);
+    for await (const event of watch) {
+      if (event.kind === "resync") {
+        process.emitWarning("a storage may have missed removals: their history was compacted");
+        event.entries.forEach(({ key }) => tellAll([listener], "update", key));
+      } else {
+        tellAll([listener], event.kind === "put" ? "update" : "remove", event.key);
+      }
     }
   } catch (error) {
     process.emitWarning(`a storage hears of changes no longer: ${String(error)}`);

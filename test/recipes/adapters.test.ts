@@ -138,6 +138,21 @@ describe("unstorage", () => {
     expect(await store.count({ prefix })).toBe(0);
   });
 
+  it("takes a store alone and a time of 0, and outlives a listener that throws", async () => {
+    const storage = createStorage({ driver: quorateDriver(store) });
+    const heard: string[] = [];
+    const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+    await storage.watch((_: string, key: string) => {
+      heard.push(key);
+      throw new Error("a mistake");
+    });
+    await storage.setItem("a", 1, { ttl: 0 });
+    await storage.setItem("b", 2);
+    await expect.poll(() => heard).toEqual(["a", "b"]);
+    await storage.unwatch();
+    warnings.mockRestore();
+  });
+
   it("ends items, and tells of what other processes change", async () => {
     const driver = quorateDriver({ endpoints: [node.endpoint], prefix, ttl: 300 });
     const storage = createStorage({ driver });

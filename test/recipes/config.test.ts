@@ -2,7 +2,7 @@
 // cut.
 
 import fc from "fast-check";
-import { afterAll, beforeAll, describe, expect, expectTypeOf, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, expectTypeOf, it, vi } from "vitest";
 import { z } from "zod";
 import { readLeaves } from "../../src/recipes/config-reading.ts";
 import { changedKeys, leavesOf, objectOf } from "../../src/recipes/config-tree.ts";
@@ -290,4 +290,21 @@ describe("a live configuration", () => {
       expect(sum).toBe(Object.values(counts).reduce((total, value) => total + value, 0));
     });
   });
+});
+
+it("a change that the view has already is made all the same where the view is behind", async () => {
+  await using own = new Quorate({ endpoints: cluster.endpoints });
+  await store.put("behind/port", "80");
+  const config = await shop.open(own, "behind/");
+  // The view cannot know of it before `update` has begun: only then is it written.
+  const range = own.client.range.bind(own.client);
+  vi.spyOn(own.client, "range").mockImplementation(async (request, call) => {
+    if (request.countOnly !== true && request.keysOnly !== true) {
+      vi.restoreAllMocks();
+      await store.put("behind/port", "81");
+    }
+    return range(request, call);
+  });
+  await config.update((draft) => ({ ...draft, port: 80 }));
+  expect(await store.get("behind/port")).toMatchObject({ value: "80", version: 3 });
 });

@@ -9,7 +9,7 @@ import fastifySession from "@fastify/session";
 import express from "express";
 import session from "express-session";
 import Fastify from "fastify";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { expressSessionStore, fastifySessionStore, Sessions } from "../../src/recipes/index.ts";
 import { Quorate, schema } from "../../src/sdk/index.ts";
@@ -78,6 +78,27 @@ describe("sessions", () => {
       expect(await theirs.get("quiet")).toBeUndefined();
       expect(await theirs.get("touched")).toBe("x");
     }
+  });
+
+  it("get another time to live, and are destroyed even while they do", async () => {
+    const sessions = new Sessions<string>(store, { prefix: "moved/" });
+    const leaseOf = async (): Promise<bigint> => (await store.get("moved/s"))?.leaseId ?? 0n;
+    const granted = async (id?: bigint): Promise<number> =>
+      (await store.client.leaseTimeToLive({ id: id ?? (await leaseOf()) })).grantedTtl;
+    await sessions.set("s", "guest", 60);
+    const first = await leaseOf();
+    await sessions.set("s", "ada", 3_600);
+    await sessions.set("s", "grace");
+    expect([await granted(), await granted(first)]).toEqual([3_600, 0]);
+    expect(await sessions.touch("s", 120)).toBe(true);
+    expect([await granted(), await sessions.get("s")]).toEqual([120, "grace"]);
+    const revoke = store.client.leaseRevoke.bind(store.client);
+    vi.spyOn(store.client, "leaseRevoke").mockImplementationOnce(async (id, call) => {
+      await sessions.touch("s", 600);
+      return revoke(id, call);
+    });
+    onTestFinished(() => void vi.restoreAllMocks());
+    expect([await sessions.destroy("s"), await sessions.get("s")]).toEqual([true, undefined]);
   });
 
   it("refuse data that does not fit their schema", async () => {

@@ -1,0 +1,70 @@
+// Recipes where waiting does not help: values that are refused, a store that is closed.
+
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { z } from "zod";
+import { ClientError } from "../../src/client/index.ts";
+import { acquireLock, Leaderboard, Queue, register, Sessions } from "../../src/recipes/index.ts";
+import { InvalidValueError, Quorate, schema } from "../../src/sdk/index.ts";
+import { startTestNode, type TestMember } from "../../src/testing/index.ts";
+
+let node: TestMember;
+let store: Quorate;
+
+beforeAll(async () => {
+  node = await startTestNode();
+  store = new Quorate({ endpoints: [node.endpoint] });
+});
+afterAll(async () => {
+  store.close();
+  await node.stop();
+});
+
+it("a queue refuses an item that is too large, and takes the next one", async () => {
+  await using queue = new Queue<string>(store, "large");
+  await expect(queue.push("x".repeat(3e6))).rejects.toThrow("larger than max");
+  await queue.push("small");
+  expect(await queue.size()).toBe(1);
+});
+
+it("an item that the codec refuses stays, and does not hold up the others", async () => {
+  await using untyped = new Queue<unknown>(store, "mixed");
+  await untyped.push("no number");
+  await untyped.push(7);
+  await using queue = new Queue(store, "mixed", { codec: schema(z.number()), ttlSeconds: 60 });
+  await expect(queue.take()).rejects.toThrow(InvalidValueError);
+  const item = await queue.take();
+  await item.done();
+  expect([item.value, await queue.size()]).toEqual([7, 1]);
+});
+
+it("a registration ends with its store", async () => {
+  const own = new Quorate({ endpoints: [node.endpoint] });
+  await register(own, "closing", { address: "a:1" });
+  const grants = vi.spyOn(own.client, "leaseGrant");
+  own.close();
+  await expect.poll(() => grants.mock.calls.length).toBe(1);
+  // More than two pauses between its tries.
+  await new Promise((resolve) => setTimeout(resolve, 500));
+  expect(grants).toHaveBeenCalledOnce();
+});
+
+it("a lock of 60 days is released", async () => {
+  const lock = await acquireLock(store, "lasting", { ttlSeconds: 60 * 86_400 });
+  await lock.release();
+  expect(await store.count({ prefix: "lasting/" })).toBe(0);
+});
+
+it("a leaderboard takes scores as numbers", async () => {
+  await using board = new Leaderboard(store, "typed");
+  await board.add("ada", "5" as never);
+  expect(await board.add("ada", "5" as never)).toMatchObject({ score: 10 });
+  await expect(board.set("ada", undefined as never)).rejects.toThrow(RangeError);
+});
+
+it("sessions fail with a ClientError when their patience is over", async () => {
+  const away = await startTestNode();
+  await using own = new Quorate({ endpoints: [away.endpoint] });
+  await away.kill();
+  await expect(new Sessions(own, { patienceMs: 100 }).get("a")).rejects.toThrow(ClientError);
+  expect(await new Sessions(store, { patienceMs: Infinity }).get("a")).toBeUndefined();
+});
