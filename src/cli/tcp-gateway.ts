@@ -180,12 +180,13 @@ export class TcpGateway {
 
   #accept(client: Socket): void {
     this.#hold(client);
-    this.#forward(client, this.#remotes.length);
+    this.#forward(client, new Set());
   }
 
-  /** To the next member that takes it; `left` are those that may still be tried. */
-  #forward(client: Socket, left: number): void {
-    const remote = left > 0 ? this.#pick() : undefined;
+  /** To the next member that takes it; those that have `failed` are not tried again. */
+  #forward(client: Socket, failed: Set<Remote>): void {
+    // After a rolling restart all may be deactivated, and well.
+    const remote = this.#pick(failed) ?? this.#remotes.find((each) => !failed.has(each));
     if (remote === undefined) {
       client.destroy();
       return;
@@ -194,20 +195,21 @@ export class TcpGateway {
       if (client.destroyed) {
         upstream.destroy();
       } else if (connected) {
+        this.#activate(remote);
         client.pipe(upstream).pipe(client);
         client.once("close", () => upstream.destroy());
         upstream.once("close", () => client.destroy());
       } else {
         this.#fail(remote);
-        this.#forward(client, left - 1);
+        this.#forward(client, failed.add(remote));
       }
     });
   }
 
-  #pick(): Remote | undefined {
+  #pick(failed: ReadonlySet<Remote>): Remote | undefined {
     for (let tried = 0; tried < this.#remotes.length; tried++) {
       const remote = this.#remotes[this.#next++ % this.#remotes.length];
-      if (remote?.active === true) {
+      if (remote?.active === true && !failed.has(remote)) {
         return remote;
       }
     }
@@ -251,13 +253,19 @@ export class TcpGateway {
     }
   }
 
+  #activate(remote: Remote): void {
+    if (!remote.active) {
+      remote.active = true;
+      this.#logger.info({ address: addressOf(remote.place) }, "activated");
+    }
+  }
+
   #retry(): void {
     for (const remote of this.#remotes.filter(({ active }) => !active)) {
       const socket = this.#dial(remote.place, (connected) => {
         socket.destroy();
         if (connected) {
-          remote.active = true;
-          this.#logger.info({ address: addressOf(remote.place) }, "activated");
+          this.#activate(remote);
         }
       });
     }

@@ -79,6 +79,14 @@ test("a member that is away is passed over, and used again when it is back", asy
     .toEqual(["aend", "bend"]);
 });
 
+test("where all were away, the first that is back is used at once", async () => {
+  const [a = 0, b = 0] = await freePorts(2);
+  const port = await gatewayTo([a, b]);
+  expect(await ask(port)).toBe("");
+  await echo("b", b);
+  expect(await ask(port)).toBe("bend");
+});
+
 test("where nobody is there the connection is closed", async () => {
   const [a = 0] = await freePorts(1);
   expect(await ask(await gatewayTo([a]))).toBe("");
