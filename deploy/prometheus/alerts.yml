@@ -10,6 +10,21 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           description: Start it again. The cluster serves as long as a majority is up.
 
+      # With service discovery a member that is gone has no `up` at all.
+      - alert: QuorateMemberUnreachable
+        expr: etcd_network_active_peers{job=~".*quorate.*"} == 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has no connection to member {{ $labels.Remote }}"
+
+      - alert: QuorateNotMonitored
+        expr: absent(up{job=~".*quorate.*"})
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: Prometheus knows no member of Quorate
+
       - alert: QuorateNoQuorum
         expr: >-
           count by (job) (up{job=~".*quorate.*"} == 0)

@@ -12,7 +12,7 @@ import { PodDisruptionBudget } from "kubernetes-models/policy/v1/PodDisruptionBu
 import { Service } from "kubernetes-models/v1/Service";
 import { expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { startNode } from "../../src/server/start-node.ts";
+import { startTestCluster } from "../../src/testing/index.ts";
 import { serverCommand } from "../support/processes.ts";
 
 function isInstalled(program: string): boolean {
@@ -37,8 +37,9 @@ test("the server has each metric that dashboard and alerts ask for", async () =>
     ...alerts.groups.flatMap(({ rules }) => rules),
   ].map(({ expr }) => expr);
   const asked = new Set(expressions.flatMap((text) => text.match(/\b[a-z]+_[a-z_]+\b/g) ?? []));
-  const node = await startNode({ memory: true });
+  const cluster = await startTestCluster(2);
   try {
+    const node = await cluster.leader();
     // Some are there once there is something to tell.
     const redis = new Redis(node.clientUrl.replace("http", "redis"));
     await redis.ping();
@@ -56,7 +57,7 @@ test("the server has each metric that dashboard and alerts ask for", async () =>
     expect(asked.size).toBeGreaterThan(20);
     expect(missing).toEqual([]);
   } finally {
-    await node.close();
+    await cluster.close();
   }
 }, 90_000);
 

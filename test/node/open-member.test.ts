@@ -150,3 +150,10 @@ describe("a cluster whose members were changed", () => {
     expect(await outcome([a2, b2, c2])).toBe("warned");
   });
 });
+
+it("says whom --force-new-cluster removes", async () => {
+  const urls = ["http://a:1", "http://b:1"];
+  await found(urls);
+  await (await open(urls, { forceNewCluster: true })).disk.close();
+  expect(warnings).toEqual([{ removed: [expect.stringMatching(/^[\da-f]{16}$/)] }]);
+});

@@ -84,7 +84,12 @@ export async function openMember(
           `${place.name} belongs to a member that was removed from its cluster`,
         );
       }
+      const others = opened.state.membership.members().filter(({ id }) => id !== memberId);
       const alone = await standAlone(disk, memberId, options);
+      founding.logger?.warn(
+        { removed: others.map((other) => other.name || idToHex(other.id)) },
+        "--force-new-cluster has removed all other members; take the flag out before the next start",
+      );
       return { clusterId, memberId, disk, opened: alone, isNewCluster: false };
     }
     checkCluster(place.name, disk, opened.state.membership, founding);
