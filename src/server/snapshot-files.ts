@@ -23,15 +23,16 @@ import { checkInitialCluster, parseInitialCluster } from "./initial-cluster.ts";
 import { registeredOperations } from "./operations.ts";
 import { parseUrls } from "./urls.ts";
 
-/** Reads all of the file; a hash behind it is asked for only if so told, as etcdctl does not. */
+/** Reads all of the file, and twice to check the hash behind it. */
 export async function statusOfSnapshot(
   path: string,
   onProgress: (bytes: number, total: number) => void,
-  options: { readonly skipHashCheck: boolean } = { skipHashCheck: true },
+  options: { readonly skipHashCheck: boolean },
 ): Promise<SnapshotStatus> {
   const file = await openFile(path);
   try {
-    const source = countingReads(file, (bytes) => onProgress(bytes, file.sizeBytes));
+    const total = file.sizeBytes * (options.skipHashCheck ? 1 : 2);
+    const source = countingReads(file, (bytes) => onProgress(bytes, total));
     const snapshot = await EtcdSnapshot.open(source, options);
     return await snapshot.status();
   } finally {

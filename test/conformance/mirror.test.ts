@@ -259,6 +259,20 @@ describe("the destination", () => {
     expect(nobody).toMatchObject({ exit: 2, err: expect.stringContaining("the destination") });
   }, 60_000);
 
+  test.each(["source", "destination"])("refuses to go on when the %s went back", async (side) => {
+    const checkpoint = join(directory, `back-${side}.mirror`);
+    const at = `--endpoints=${member.endpoint}`;
+    await printed([at, "put", "before/a", "1"]);
+    const args = [at, "make-mirror", "--prefix=before/", "--dest-prefix=after/", "--once"];
+    await printed([...args, `--checkpoint=${checkpoint}`, member.endpoint]);
+    const stored = JSON.parse(readFileSync(checkpoint, "utf8")) as Record<string, number>;
+    const name = side === "source" ? "revision" : "destinationRevision";
+    expect(stored[name]).toBeGreaterThan(1);
+    writeFileSync(checkpoint, JSON.stringify({ ...stored, [name]: 1e9 }));
+    const { exit, err } = await control([...args, `--checkpoint=${checkpoint}`, member.endpoint]);
+    expect([exit, err]).toEqual([1, expect.stringContaining(`the ${side} is at revision`)]);
+  });
+
   test("is told when the changes to go on from are compacted", async () => {
     await using other = await ClusterProcesses.start(1);
     const from = `--endpoints=${member.endpoint}`;

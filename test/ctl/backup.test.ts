@@ -1,5 +1,6 @@
 // quoratectl backup: what is kept, checked and removed, in a directory and in S3's protocol.
 
+import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
@@ -11,6 +12,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { Quorate } from "../../src/sdk/index.ts";
 import { control, printed, RunningControl } from "../support/control.ts";
 import { ClusterProcesses } from "../support/processes.ts";
+import { commandOf } from "./running.ts";
 import { S3Server } from "./s3-server.ts";
 
 let directory: string;
@@ -175,3 +177,59 @@ test("an interrupt ends the wait for a snapshot that is still being made", async
   expect(exit).not.toBe(0);
   expect(await readdir(place)).toEqual([]);
 });
+
+test("a member that is cut off gives the backup last, and then none is removed", async () => {
+  await using two = await ClusterProcesses.start(2);
+  await two.members[1]?.stop("SIGKILL");
+  const [alone = "", well = ""] = [two.endpoints[0], cluster.endpoints[0]];
+  // Until its lease on reading has ended.
+  await expect
+    .poll(
+      async () =>
+        (await control([`--endpoints=${alone}`, "--command-timeout=1s", "get", "a"])).exit,
+      { timeout: 20_000 },
+    )
+    .not.toBe(0);
+  const place = join(directory, "cut-off");
+  const save = (...endpoints: string[]): ReturnType<typeof control> =>
+    control([
+      `--endpoints=${endpoints.join()}`,
+      "--command-timeout=2s",
+      "backup",
+      "save",
+      place,
+      "--keep=1",
+    ]);
+  expect((await save(alone, well)).out).toContain("revision 12,");
+  const stale = await save(alone);
+  expect(stale).toMatchObject({ exit: 0, err: expect.stringContaining("may lack the latest") });
+  expect(await readdir(place)).toHaveLength(2);
+}, 60_000);
+
+test("a file that cannot be written to its end is a failure, and an altered one too", async () => {
+  const [file, exported] = [join(directory, "short.db"), join(directory, "short.jsonl")];
+  const own = `--endpoints=${cluster.endpoints[0]}`;
+  await printed([own, "snapshot", "save", file]);
+  const whole = await readFile(file);
+  // The system writes up to the limit, and refuses only the next write.
+  const limited = (sizeBytes: number, script: string): number | null => {
+    const command = [
+      "sh",
+      "-c",
+      `trap "" XFSZ; "$@" ${script}`,
+      "sh",
+      ...commandOf("quoratectl"),
+      own,
+    ];
+    return spawnSync("prlimit", [`--fsize=${sizeBytes}`, ...command]).status;
+  };
+  expect(limited(whole.length - 10, `snapshot save ${file}`)).toBe(5);
+  expect((await readFile(file)).length).toBe(whole.length);
+  expect([
+    limited(8, `get kept -w json > ${exported}`),
+    limited(1e6, `get kept > ${exported}`),
+  ]).toEqual([6, 0]);
+  whole[whole.indexOf("safe")] = 0;
+  await writeFile(file, whole);
+  expect((await control(["snapshot", "status", file])).exit).not.toBe(0);
+}, 60_000);

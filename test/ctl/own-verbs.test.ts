@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { verbs } from "../../src/ctl/command-line/verbs.ts";
 import { runControl } from "../../src/ctl/main.ts";
+import { Quorate } from "../../src/sdk/index.ts";
 import { control, type Outcome, printed } from "../support/control.ts";
 import { MemoryIo } from "../support/memory-io.ts";
 import { ClusterProcesses } from "../support/processes.ts";
@@ -101,6 +102,55 @@ test("revert brings a prefix back, but not over what somebody writes meanwhile",
   const keys = await printed([at, "lease", "timetolive", "--keys", lease]);
   expect(keys).toContain("[v/leased]");
   expect(await printed([...args, "--yes"])).toContain("nothing has changed");
+});
+
+test("revert brings back large values, and says which keys have lost their lease", async () => {
+  await using store = new Quorate({ endpoints: cluster.endpoints });
+  const lease = await store.lease({ ttlSeconds: 600 });
+  await store.put("large/a", "a".repeat(900_000));
+  const { revision } = await store.put("large/b", "b".repeat(900_000), { lease });
+  await lease.revoke();
+  await store.delete("large/a");
+  const exported = await printed([at, "export", `--rev=${revision}`, "large/b"]);
+  const reverted = await control([
+    at,
+    "revert",
+    "--prefix",
+    "--yes",
+    `--rev=${revision}`,
+    "large/",
+  ]);
+  const imported = await control([at, "import", "--leases", "-"], { input: exported });
+  const warned = { exit: 0, err: expect.stringContaining("Warning: 1 keys will not expire") };
+  expect([reverted, imported]).toMatchObject([warned, warned]);
+  expect(await store.count({ prefix: "large/" })).toBe(2);
+});
+
+test("import takes the last line of a key, and tells what it does and has done", async () => {
+  const lines = (...pairs: object[]): string =>
+    pairs.map((each) => JSON.stringify(each)).join("\n");
+  const run = (input: string, ...flags: string[]): Promise<Outcome> =>
+    control([at, "import", ...flags, "-"], { input });
+  const values = [...Array<string>(7).fill("x".repeat(900_000)), "last"];
+  await run(lines(...values.map((value) => ({ key: "twice", value }))));
+  expect(await printed([at, "get", "--print-value-only", "twice"])).toBe("last\n");
+  const trial = await run(
+    lines({ key: "twice" }, { key: "never" }),
+    "--dry-run",
+    "--skip-existing",
+  );
+  expect(trial.out).toBe("1 keys would be imported, 1 skipped: they exist already\n");
+  expect(await printed([at, "get", "never"])).toBe("");
+  const misspelt = await run(lines({ key: "twice" }, { key: "twice" }, { key: "twice", val: "a" }));
+  expect(misspelt.err).toMatch(
+    /^1 keys or more were written.*line 3: it has "val" and no "value"/s,
+  );
+});
+
+test("get --stream refuses another order than that of the keys", async () => {
+  expect(await control([at, "get", "--stream", "--sort-by=MODIFY", "a"])).toMatchObject({
+    exit: 128,
+  });
 });
 
 describe("files of text", () => {

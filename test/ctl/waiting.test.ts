@@ -234,6 +234,13 @@ describe.skipIf(!hasEtcdctl)("lock", () => {
     expect(await lock.end()).toEqual({ exit: 7, out: "", err: "Error: exit status 7\n" });
   });
 
+  it("fails when the lock was lost while its command ran", async () => {
+    const revoke = 'etcdctl lease revoke "$(basename "$ETCD_LOCK_KEY")" > /dev/null';
+    using lock = start("quoratectl", "lock", "taken", "--", "sh", "-c", revoke);
+    const err = "Error: the lock was lost while the command ran\n";
+    expect(await lock.end()).toEqual({ exit: 1, out: "", err });
+  });
+
   it("says so when the wait is interrupted, or the lease is lost", async () => {
     await expectSame(async (tool) => {
       using holder = start(tool, "lock", "lost", "--ttl=12");

@@ -47,7 +47,7 @@ export function systemText(error: unknown): string {
   const [, reason, call, path] = /^E\w+: (.*), (\w+)(?: '(.*)')?$/s.exec(text) ?? [];
   return reason === undefined || call === undefined
     ? text
-    : `${call}${path === undefined ? "" : ` ${path}`}: ${reason}`;
+    : `${call}${path === undefined ? "" : ` ${path.replace("' -> '", " ")}`}: ${reason}`;
 }
 
 /** Runs `call`; a refusal of the server ends the command with its text inside `wrap`. */

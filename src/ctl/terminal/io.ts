@@ -1,8 +1,9 @@
 // The standard streams, the terminal and the interrupt signal, as verbs use them.
 
+import { fstatSync, writeFileSync } from "node:fs";
 import type { Readable } from "node:stream";
 import { TextFault } from "../../base/index.ts";
-import { CommandError, exitCodes } from "../command-line/failure.ts";
+import { CommandError, exitCodes, systemText } from "../command-line/failure.ts";
 import type { Environment } from "../command-line/settings.ts";
 import { InputLines } from "./input.ts";
 import { screenOf, type Terminal } from "./terminal.ts";
@@ -37,6 +38,7 @@ export interface Io extends Output {
 export class ProcessIo implements Io {
   readonly terminal: Terminal;
   readonly #input = new InputLines(process.stdin);
+  readonly #writesToFile = fstatSync(process.stdout.fd).isFile();
   #interruption: AbortSignal | undefined;
 
   constructor(environment: Environment) {
@@ -61,7 +63,17 @@ export class ProcessIo implements Io {
 
   write(...parts: readonly (string | Uint8Array)[]): void {
     const bytes = parts.map((part) => (typeof part === "string" ? Buffer.from(part) : part));
-    process.stdout.write(Buffer.concat(bytes));
+    if (!this.#writesToFile) {
+      process.stdout.write(Buffer.concat(bytes));
+      return;
+    }
+    // The stream of Node.js drops the rest of a short write, as when the disk becomes full.
+    try {
+      writeFileSync(process.stdout.fd, Buffer.concat(bytes));
+    } catch (error) {
+      this.errorLine(`Error: standard output: ${systemText(error)}`);
+      process.exit(exitCodes.io);
+    }
   }
 
   errorWrite(text: string): void {

@@ -2,7 +2,7 @@
 
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import { TextFault, TextLines } from "../../base/index.ts";
+import { bytesToHex, TextFault, TextLines } from "../../base/index.ts";
 import {
   Compare,
   CompareResult,
@@ -114,8 +114,11 @@ class Import {
   readonly #destination: Destination;
   readonly #leases = new Map<bigint, number>();
   readonly #granted = new Set<bigint>();
+  #written = 0;
   #skipped = 0;
   #chosen = 0;
+  /** Keys whose lease the input does not have. */
+  #unleased = 0;
 
   constructor(context: Context, argv: Arguments) {
     this.#context = context;
@@ -131,46 +134,71 @@ class Import {
   }
 
   async run(path: string, total: number | undefined): Promise<void> {
+    const { io } = this.#context;
+    try {
+      await this.#readAndWrite(path, total);
+    } catch (error) {
+      if (this.#written > 0) {
+        io.errorLine(`${this.#written} keys or more were written before the import failed`);
+      }
+      throw error;
+    }
+    const skipped = this.#skipped > 0 ? `, ${this.#skipped} skipped: they exist already` : "";
+    const verb = this.#isTrial ? "would be imported" : "imported";
+    io.line(`${this.#chosen - this.#skipped} keys ${verb}${skipped}`);
+    if (this.#unleased > 0) {
+      io.errorLine(
+        `Warning: ${this.#unleased} keys will not expire: their leases had ended when they were exported`,
+      );
+    }
+  }
+
+  async #readAndWrite(path: string, total: number | undefined): Promise<void> {
     using progress = this.#context.progress("importing");
-    let batch: RequestOp[] = [];
+    /** By the key in hex. They are written in any order, so none stands in it twice. */
+    const batch = new Map<string, PutRequest>();
     let seen = 0;
     for await (const line of linesOf(path, this.#context.io)) {
       if (line.kind === "lease") {
         this.#leases.set(line.id, line.ttl);
       }
-      const operation = line.kind === "pair" ? await this.#operation(line) : undefined;
+      const put = line.kind === "pair" ? await this.#putOf(line) : undefined;
       seen += line.kind === "pair" ? 1 : 0;
-      if (operation !== undefined) {
-        batch.push(operation);
+      if (put === undefined) {
+        continue;
       }
-      if (batch.length >= batchKeys) {
-        await this.#write(batch);
-        batch = [];
+      const name = bytesToHex(put.key);
+      if (batch.size >= batchKeys || batch.has(name)) {
+        await this.#write([...batch.values()]);
+        batch.clear();
         progress.count(seen, "keys", total);
       }
+      batch.set(name, put);
     }
-    await this.#write(batch);
-    progress.end();
-    const skipped = this.#skipped > 0 ? `, ${this.#skipped} skipped: they exist already` : "";
-    const verb = this.#isTrial ? "would be imported" : "imported";
-    this.#context.io.line(`${this.#chosen - this.#skipped} keys ${verb}${skipped}`);
+    await this.#write([...batch.values()]);
   }
 
-  async #operation(line: TransferLine & { kind: "pair" }): Promise<RequestOp | undefined> {
+  async #putOf(line: TransferLine & { kind: "pair" }): Promise<PutRequest | undefined> {
     const key = this.#prefixes.rename(line.key);
     if (key === undefined) {
       return undefined;
     }
+    if (key.length === 0) {
+      throw new CommandError(
+        exitCodes.invalidInput,
+        "a key is the prefix itself, and would have no name without it",
+      );
+    }
     this.#chosen++;
-    const lease = this.#keepsLeases && !this.#isTrial ? await this.#lease(line.lease) : 0n;
-    const value = PutRequest.create({ key, value: line.value, lease });
-    return { request: { kind: "requestPut", value } };
+    const lease = this.#keepsLeases ? await this.#lease(line.lease) : 0n;
+    return PutRequest.create({ key, value: line.value, lease });
   }
 
   /** A lease with the same id, granted when the first of its keys comes. */
   async #lease(id: bigint): Promise<bigint> {
     const ttl = this.#leases.get(id);
-    if (id === 0n || ttl === undefined) {
+    this.#unleased += id !== 0n && ttl === undefined ? 1 : 0;
+    if (id === 0n || ttl === undefined || this.#isTrial) {
       return 0n;
     }
     if (!this.#granted.has(id)) {
@@ -186,30 +214,33 @@ class Import {
     return id;
   }
 
-  async #write(batch: readonly RequestOp[]): Promise<void> {
-    if (this.#isTrial) {
-      return;
-    }
-    if (!this.#skipsExisting) {
-      await this.#destination.putAll(batch);
-      return;
-    }
-    for (let at = 0; at < batch.length; at += txnOpsDefault) {
-      await Promise.all(batch.slice(at, at + txnOpsDefault).map((one) => this.#putNew(one)));
+  async #write(puts: readonly PutRequest[]): Promise<void> {
+    if (this.#skipsExisting) {
+      for (let at = 0; at < puts.length; at += txnOpsDefault) {
+        await Promise.all(puts.slice(at, at + txnOpsDefault).map((one) => this.#putNew(one)));
+      }
+    } else if (!this.#isTrial) {
+      await this.#destination.putAll(puts.map(operationOf));
+      this.#written += puts.length;
     }
   }
 
-  async #putNew(operation: RequestOp): Promise<void> {
-    const key = operation.request?.kind === "requestPut" ? operation.request.value.key : undefined;
+  async #putNew(put: PutRequest): Promise<void> {
     const isAbsent = Compare.create({
-      key: key ?? new Uint8Array(0),
+      key: put.key,
       target: CompareTarget.CREATE,
       result: CompareResult.EQUAL,
       targetUnion: { kind: "createRevision", value: 0 },
     });
-    const txn = this.#context.client.txn({ compare: [isAbsent], success: [operation] });
-    if (!(await orFail(txn)).succeeded) {
+    const success = this.#isTrial ? [] : [operationOf(put)];
+    if ((await orFail(this.#context.client.txn({ compare: [isAbsent], success }))).succeeded) {
+      this.#written += success.length;
+    } else {
       this.#skipped++;
     }
   }
+}
+
+function operationOf(value: PutRequest): RequestOp {
+  return { request: { kind: "requestPut", value } };
 }

@@ -33,6 +33,8 @@ export class Destination {
   #isAway = false;
   /** Operations that are there. */
   count = 0;
+  /** The highest that the destination is known to have had. */
+  revision = 0;
 
   constructor(client: Client, options: DestinationOptions) {
     this.#client = client;
@@ -71,6 +73,18 @@ export class Destination {
       bytes += groupBytes;
     }
     await this.#commitInOrder(batch);
+  }
+
+  /** Waits while the destination is away. Reads `span` only if it seems to be below `expected`. */
+  async learnRevision(expected: number, span: KeySpan): Promise<number> {
+    // It needs no rights, but a member that lags may answer it.
+    await this.#commit([]);
+    if (this.revision < expected) {
+      const asked = this.#client.range({ ...span, limit: 1, keysOnly: true });
+      const { header } = await orFail(asked, undefined, (text) => `the destination: ${text}`);
+      this.revision = header?.revision ?? 0;
+    }
+    return this.revision;
   }
 
   async *keys(span: KeySpan): AsyncGenerator<Uint8Array, void> {
@@ -113,7 +127,8 @@ export class Destination {
     for (let waitMs = retryMsMin; ; waitMs = Math.min(2 * waitMs, retryMsMax)) {
       this.#options.signal.throwIfAborted();
       try {
-        await this.#client.txn({ success });
+        const { header } = await this.#client.txn({ success });
+        this.revision = Math.max(this.revision, header?.revision ?? 0);
         this.count += success.length;
         if (this.#isAway) {
           this.#isAway = false;

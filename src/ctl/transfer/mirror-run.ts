@@ -39,6 +39,9 @@ export interface MirrorOptions {
 /** etcdctl prints its count as often. */
 const reportIntervalMs = 30_000;
 const checkpointIntervalMs = 1_000;
+const copyAnewHint =
+  "delete the --checkpoint file and copy anew with --prune, which also deletes at the " +
+  "destination what was deleted meanwhile";
 
 export class Mirror {
   readonly #context: Context;
@@ -94,6 +97,11 @@ export class Mirror {
     const stored =
       checkpoint === "" ? undefined : await readMirrorState(checkpoint, this.#identity);
     if (stored !== undefined) {
+      // A cluster that is restored from a backup, or begun anew, may have its old id.
+      checkNotBehind("source", await this.#newest(), stored.revision);
+      const span = prefixRange(this.#options.destinationPrefix);
+      const there = await this.#destination.learnRevision(stored.destinationRevision, span);
+      checkNotBehind("destination", there, stored.destinationRevision);
       return stored;
     }
     return fromRevision > 0
@@ -249,7 +257,10 @@ export class Mirror {
     const { checkpoint } = this.#options;
     if (checkpoint !== "" && (now || nowMs - this.#writtenMs > checkpointIntervalMs)) {
       this.#writtenMs = nowMs;
-      await writeMirrorState(checkpoint, this.#identity, point);
+      await writeMirrorState(checkpoint, this.#identity, {
+        ...point,
+        destinationRevision: this.#destination.revision,
+      });
     }
   }
 }
@@ -259,13 +270,22 @@ function isCompacted(error: unknown): boolean {
   return cause instanceof ClientError && cause.code === "compacted";
 }
 
+function checkNotBehind(side: string, revision: number, known: number): void {
+  if (revision < known) {
+    throw new CommandError(
+      exitCodes.error,
+      `the ${side} is at revision ${revision}, and was at ${known} before: it was restored or replaced`,
+      copyAnewHint,
+    );
+  }
+}
+
 /** Changes that nobody can tell any more. */
 function forgotten(revision: number, cause: unknown): CommandError {
   return new CommandError(
     exitCodes.error,
     `the source has compacted what changed after revision ${revision}`,
-    "delete the --checkpoint file and copy anew with --prune, which also deletes at the " +
-      "destination what was deleted meanwhile",
+    copyAnewHint,
     { cause },
   );
 }

@@ -23,11 +23,16 @@ export interface MirrorPoint {
   readonly copyFrom: Uint8Array | undefined;
 }
 
+export interface MirrorState extends MirrorPoint {
+  /** That of the destination when it had all this; 0 if unknown. */
+  readonly destinationRevision: number;
+}
+
 /** Undefined when there is no file yet. Throws CommandError when it is of another mirror. */
 export async function readMirrorState(
   path: string,
   identity: MirrorIdentity,
-): Promise<MirrorPoint | undefined> {
+): Promise<MirrorState | undefined> {
   let text: string;
   try {
     text = await readFile(path, "utf8");
@@ -48,14 +53,17 @@ export async function readMirrorState(
       );
     }
   }
-  const { revision, copyFrom } = stored;
-  return { revision, copyFrom: copyFrom === null ? undefined : Buffer.from(copyFrom, "hex") };
+  const { revision, copyFrom, destinationRevision = 0 } = stored;
+  const from = copyFrom === null ? undefined : Buffer.from(copyFrom, "hex");
+  return { revision, copyFrom: from, destinationRevision };
 }
 
 interface Stored extends MirrorIdentity {
   readonly format: number;
   readonly revision: number;
   readonly copyFrom: string | null;
+  /** Files of the first release lack it. */
+  readonly destinationRevision?: number;
 }
 
 function parse(path: string, text: string): Stored {
@@ -83,10 +91,10 @@ function isPoint({ revision, copyFrom }: Stored): boolean {
 export async function writeMirrorState(
   path: string,
   identity: MirrorIdentity,
-  { revision, copyFrom }: MirrorPoint,
+  { revision, copyFrom, destinationRevision }: MirrorState,
 ): Promise<void> {
   const from = copyFrom === undefined ? null : bytesToHex(copyFrom);
-  const stored: Stored = { format, ...identity, revision, copyFrom: from };
+  const stored: Stored = { format, ...identity, revision, copyFrom: from, destinationRevision };
   const partial = `${path}.part`;
   try {
     const file = await open(partial, "w", 0o600);

@@ -4,7 +4,11 @@
 
 import { grpcStatus } from "../../base/index.ts";
 import { ClientError } from "../../client/index.ts";
-import { type RangeRequest, RangeRequestSortOrder } from "../../wire/index.ts";
+import {
+  type RangeRequest,
+  RangeRequestSortOrder,
+  RangeRequestSortTarget,
+} from "../../wire/index.ts";
 import type { Context } from "../command-line/context.ts";
 import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
 import { readPages } from "./pages.ts";
@@ -15,7 +19,8 @@ export async function printPieces(
   request: Partial<RangeRequest>,
   printer: Printer,
 ): Promise<void> {
-  if (request.sortOrder !== RangeRequestSortOrder.NONE) {
+  const { sortOrder, sortTarget = RangeRequestSortTarget.KEY } = request;
+  if (sortOrder !== RangeRequestSortOrder.NONE || sortTarget !== RangeRequestSortTarget.KEY) {
     throw new CommandError(
       exitCodes.badArguments,
       "--stream prints in the order of keys: --order and --sort-by cannot be used with it",

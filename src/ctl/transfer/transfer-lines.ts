@@ -67,6 +67,10 @@ export function parseLine(text: string): TransferLine {
     if (key.length === 0) {
       throw new LineFault('"key" is empty');
     }
+    const stranger = "value" in fields ? undefined : Object.keys(fields).find(isStranger);
+    if (stranger !== undefined) {
+      throw new LineFault(`it has ${JSON.stringify(stranger)} and no "value"`);
+    }
     const lease = "lease" in fields ? leaseOf(fields["lease"]) : 0n;
     return { kind: "pair", key, value: bytesOf(fields["value"] ?? "", "value"), lease };
   }
@@ -84,6 +88,11 @@ export function parseLine(text: string): TransferLine {
     return { kind: "end", keys: numberOf(fields["keys"]) };
   }
   throw new LineFault('it has no "key"');
+}
+
+/** An empty value may be left out. Beside another field it is more likely misspelt. */
+function isStranger(name: string): boolean {
+  return !["key", "lease", "create_revision", "mod_revision", "version"].includes(name);
 }
 
 /** NaN for what is none. An object in a file may not even convert. */

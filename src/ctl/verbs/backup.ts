@@ -1,7 +1,8 @@
 // backup save, list and fetch: backups by a schedule, in a directory or an S3-compatible storage.
 //
 // A backup is kept under its name only after all of it was read and checked. Old ones are removed
-// after that, so a cluster that cannot be backed up keeps the backups that it has.
+// after that, so a cluster that cannot be backed up keeps the backups that it has. Nor are they
+// removed for the backup of a member that may be cut off, whose data may be older than theirs.
 
 import { rename, rm } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -23,6 +24,7 @@ import {
 import { CommandError, exitCodes, systemText } from "../command-line/failure.ts";
 import { durationFlag, numberFlag, type Verb, valueFlag } from "../command-line/verb.ts";
 import { sizeText } from "../output/go-text.ts";
+import { healthOf } from "./cluster.ts";
 import { checkedSnapshot, saveSnapshot } from "./snapshot.ts";
 
 /** A backup that has failed is tried again after this, or sooner if one is due, milliseconds. */
@@ -110,8 +112,9 @@ async function backUp(
 ): Promise<void> {
   const name = backupName(new Date());
   const path = await store.prepare(name);
+  let isCurrent: boolean;
   try {
-    await saveFromAny(context, path);
+    isCurrent = await saveFromAny(context, path);
     const { revision, totalKeys, sizeBytes } = await checkedSnapshot(path);
     await store.keep(name, path);
     const contents = `revision ${revision}, ${totalKeys} records, ${sizeText(sizeBytes)}`;
@@ -119,7 +122,13 @@ async function backUp(
   } finally {
     await store.discard(path);
   }
-  if (keepMax === 0) {
+  if (!isCurrent) {
+    context.io.errorLine(
+      `Warning: ${name} may lack the latest writes, since its member is not in touch with a ` +
+        "majority. No older backup is removed.",
+    );
+  }
+  if (keepMax === 0 || !isCurrent) {
     return;
   }
   // This one stays, even if the clock is behind those of others.
@@ -130,15 +139,21 @@ async function backUp(
   }
 }
 
-/** From the first member that can give one. */
-async function saveFromAny(context: Context, path: string): Promise<void> {
+/**
+ * From the first member that can give one, those first that have all acknowledged writes. Resolves
+ * with whether it was one of them.
+ */
+async function saveFromAny(context: Context, path: string): Promise<boolean> {
+  // Whoever answers a linearizable read has them.
+  const members = await Promise.all(context.endpoints.map((each) => healthOf(context, each)));
+  members.sort((a, b) => Number(b.health) - Number(a.health));
   const failures: string[] = [];
   // Not inside the loop: the bundler would throw the first error again in each further round.
   using progress = context.progress(path);
-  for (const endpoint of context.endpoints) {
+  for (const { endpoint, health } of members) {
     try {
       await saveSnapshot(context, endpoint, path, progress);
-      return;
+      return health;
     } catch (error) {
       if (context.io.interruption().aborted) {
         throw error;

@@ -85,7 +85,7 @@ async function endpointHashKv(context: Context, argv: Arguments): Promise<void> 
 }
 
 /** A linearizable read through one endpoint; being denied it still shows that consensus works. */
-async function healthOf(context: Context, endpoint: string): Promise<EndpointHealth> {
+export async function healthOf(context: Context, endpoint: string): Promise<EndpointHealth> {
   const client = context.connectTo([endpoint]);
   const start = process.hrtime.bigint();
   const took = (): number => Number(process.hrtime.bigint() - start);

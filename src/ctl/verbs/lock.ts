@@ -4,6 +4,7 @@ import { runChild } from "../terminal/child-process.ts";
 import { type Arguments, type Context, positionals, wholeFlag } from "../command-line/context.ts";
 import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
 import { emptyBytes } from "../../base/index.ts";
+import { onAbort } from "../../client/index.ts";
 import { awaitTurn, checkStop, enter, firstOf, type Place, Session } from "../session.ts";
 import { textOfBytes } from "../terminal/raw-text.ts";
 import { numberFlag, type Verb } from "../command-line/verb.ts";
@@ -28,7 +29,7 @@ async function lock(context: Context, argv: Arguments): Promise<void> {
     const stop = AbortSignal.any([interruption, session.over]);
     const revision = await waitFor(awaitTurn(client, name, place, stop), interruption);
     if (command.length > 0) {
-      return await runLocked(context, command, place, revision);
+      return await runLocked(context, command, place, revision, session);
     }
     const held = await orFail(client.range({ key: place.key }));
     if (held.kvs.length === 0) {
@@ -54,20 +55,28 @@ async function waitFor<T>(wait: Promise<T>, interruption: AbortSignal): Promise<
   }
 }
 
-/** The command's exit code is this one's. */
+/** The command's exit code is this one's. It goes on when the lock is lost; this fails then. */
 async function runLocked(
   context: Context,
   command: readonly string[],
   { key }: Place,
   revision: number,
+  session: Session,
 ): Promise<void> {
+  const warn = (): void => context.io.errorLine("Warning: the lock is lost; the command goes on");
+  const stopWarning = onAbort(session.over, warn);
   const end = await runChild(command, {
     ETCD_LOCK_KEY: textOfBytes(key),
     ETCD_LOCK_REV: String(revision),
     ...context.environment,
-  });
+  }).finally(stopWarning);
   if (end.text !== "") {
     throw new CommandError(end.exitCode, end.text);
+  }
+  // The next renewal, which would tell, may not be due yet.
+  const lease = await context.client.leaseTimeToLive({ id: session.lease }).catch(() => undefined);
+  if (lease === undefined ? session.over.aborted : lease.ttl < 0) {
+    throw new CommandError(exitCodes.error, "the lock was lost while the command ran");
   }
 }
 

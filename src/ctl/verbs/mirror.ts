@@ -168,7 +168,7 @@ export const mirrorVerbs: readonly Verb[] = [
         },
       ),
       valueFlag("checkpoint", "File that stores the progress, from which a later run continues"),
-      boolFlag("prune", "After copying, delete keys that the source does not have"),
+      boolFlag("prune", "After the first copy, delete keys that the source does not have"),
       boolFlag("once", "Exit when the first copy is complete"),
       valueFlag("dest-cacert", "File of authorities that sign the destination's members"),
       valueFlag("dest-cert", "File of this client's certificate for the destination"),

@@ -33,6 +33,8 @@ interface Change {
 }
 
 const txnOpsMax = 128;
+/** etcd takes requests of 1.5 MiB; a larger single value has a transaction to itself. */
+const txnBytesMax = 1024 * 1024;
 
 function spanArgument(argv: Arguments, verb: string): { key: string; span: KeySpan } {
   const [key, ...rest] = positionals(argv);
@@ -198,8 +200,8 @@ async function isConfirmed(
 async function write(context: Context, changes: readonly Change[]): Promise<void> {
   const living = new LivingLeases(context);
   using progress = context.progress("reverting");
-  for (let at = 0; at < changes.length; at += txnOpsMax) {
-    const part = changes.slice(at, at + txnOpsMax);
+  for (let at = 0; at < changes.length; ) {
+    const part = firstPart(changes.slice(at, at + txnOpsMax));
     const compare = part.map(({ key, after }) => unchanged(key, after));
     const success: RequestOp[] = [];
     for (const change of part) {
@@ -214,8 +216,23 @@ async function write(context: Context, changes: readonly Change[]): Promise<void
         "run the command again",
       );
     }
-    progress.count(at + part.length, "keys", changes.length);
+    at += part.length;
+    progress.count(at, "keys", changes.length);
   }
+  progress.end();
+  if (living.missed > 0) {
+    context.io.errorLine(`Warning: ${living.missed} keys will not expire: their leases have ended`);
+  }
+}
+
+/** As many as fit into one request. */
+function firstPart(changes: readonly Change[]): readonly Change[] {
+  let bytes = 0;
+  const count = changes.findIndex(({ key, before }) => {
+    bytes += 2 * key.length + (before?.value.length ?? 0);
+    return bytes > txnBytesMax;
+  });
+  return count < 0 ? changes : changes.slice(0, Math.max(1, count));
 }
 
 /** That a key is still what it was when it was read. */
@@ -233,12 +250,15 @@ async function undoing({ key, before }: Change, living: LivingLeases): Promise<R
     return { request: { kind: "requestDeleteRange", value: DeleteRangeRequest.create({ key }) } };
   }
   const lease = (await living.has(before.lease)) ? before.lease : 0n;
+  living.missed += lease === before.lease ? 0 : 1;
   const value = PutRequest.create({ key, value: before.value, lease });
   return { request: { kind: "requestPut", value } };
 }
 
 /** A key comes back with its lease only if that has not expired meanwhile. */
 class LivingLeases {
+  /** Keys that came back without theirs. */
+  missed = 0;
   readonly #context: Context;
   readonly #known = new Map<bigint, boolean>([[0n, false]]);
 

@@ -116,7 +116,8 @@ async function download(
     const end = Math.max(0, held.length - hashBytes);
     hash.update(held.subarray(0, end));
     last = held.subarray(end);
-    await file.write(blob);
+    // Unlike `write`, it goes on after a short write, and so hears of a full disk.
+    await file.writeFile(blob);
     sizeBytes += blob.length;
     progress.bytes(sizeBytes, sizeBytes + remainingBytes);
   }
@@ -131,10 +132,13 @@ async function download(
 async function status(context: Context, argv: Arguments): Promise<void> {
   const path = fileArgument(argv, "status");
   const printer = context.printer();
-  await stat(path);
+  // A copy of etcd's database file has no hash behind it.
+  const skipHashCheck = (await stat(path)).size % alignmentBytes === 0;
   const { statusOfSnapshot } = await import("../../server/snapshot-files.ts");
   using progress = context.progress(path);
-  const found = await offline(statusOfSnapshot(path, (done, all) => progress.bytes(done, all)));
+  const found = await offline(
+    statusOfSnapshot(path, (done, all) => progress.bytes(done, all), { skipHashCheck }),
+  );
   progress.end();
   printer.snapshotStatus(found);
 }
