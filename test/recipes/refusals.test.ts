@@ -31,7 +31,10 @@ it("an item that the codec refuses stays, and does not hold up the others", asyn
   await untyped.push("no number");
   await untyped.push(7);
   await using queue = new Queue(store, "mixed", { codec: schema(z.number()), ttlSeconds: 60 });
+  const revocations = vi.spyOn(store.client, "leaseRevoke");
   await expect(queue.take()).rejects.toThrow(InvalidValueError);
+  // That would end its claim, a moment later.
+  expect(revocations).not.toHaveBeenCalled();
   const item = await queue.take();
   await item.done();
   expect([item.value, await queue.size()]).toEqual([7, 1]);
