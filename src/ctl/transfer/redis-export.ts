@@ -1,12 +1,16 @@
 // export --redis: writes the keys of Redis clients to a file as Redis saves it, which Redis and
 // import --redis read.
 
+import { concatBytes } from "../../base/index.ts";
 import type { Context } from "../command-line/context.ts";
 import { CommandError, exitCodes } from "../command-line/failure.ts";
 import type { Progress } from "../output/progress.ts";
 import { visible } from "../output/visible.ts";
 import { connectToCluster } from "./redis-connection.ts";
 import { RedisServerKeys } from "./redis-source.ts";
+
+/** A write for each key would take longer than reading it. */
+const writtenBytesTarget = 256 * 1024;
 
 export interface RedisExport {
   readonly keys: number;
@@ -31,6 +35,8 @@ export async function exportRedis(
   const databases = await server.databases();
   const total = [...databases.values()].reduce((sum, count) => sum + count, 0);
   let keys = 0;
+  const unwritten: Uint8Array[] = [];
+  let unwrittenBytes = 0;
   for (const index of databases.keys()) {
     for await (const { dumped, ...key } of server.keys(index, prefix)) {
       if (interruption.aborted) {
@@ -41,11 +47,17 @@ export async function exportRedis(
         const name = `key ${visible(key.key)} of database ${index}`;
         throw new CommandError(exitCodes.error, `${name}: its value has not come whole`);
       }
-      await write(file.key({ ...key, value }));
+      const bytes = file.key({ ...key, value });
+      unwritten.push(bytes);
+      unwrittenBytes += bytes.length;
+      if (unwrittenBytes >= writtenBytesTarget) {
+        await write(concatBytes(unwritten.splice(0)));
+        unwrittenBytes = 0;
+      }
       keys++;
       progress.count(keys, "keys", prefix.length === 0 ? total : undefined);
     }
   }
-  await write(file.end());
+  await write(concatBytes([...unwritten, file.end()]));
   return { keys, libraries: libraries.length };
 }
