@@ -4,8 +4,8 @@
 //   app.use(session({ store: expressSessionStore(session.Store, new Sessions(store)), ... }));
 //
 // The application passes its own `Store` class, so this file does not depend on express-session. A
-// session lives as long as its cookie. If the cookie has no age, the time to live of Sessions
-// applies. `touch` renews without a write, so `resave: false` is right.
+// session lives as long as the longest age that its cookie has had. If the cookie has no age, the
+// time to live of Sessions applies. `touch` renews it, so `resave: false` is right.
 
 import type { Sessions } from "./sessions.ts";
 
@@ -40,12 +40,12 @@ export function expressSessionStore<Base extends object>(
     }
 
     set(id: string, data: SessionData, callback: Callback = () => {}): void {
-      answer(kept.set(id, data, ttlSecondsOf(data)), callback);
+      answer(kept.setAndExtend(id, data, ttlSecondsOf(data)), callback);
     }
 
     touch(id: string, data: SessionData, callback: Callback = () => {}): void {
       answer(
-        kept.touch(id, ttlSecondsOf(data)).then(() => undefined),
+        kept.extend(id, ttlSecondsOf(data)).then(() => undefined),
         callback,
       );
     }

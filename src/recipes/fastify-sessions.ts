@@ -5,8 +5,8 @@
 //   await app.register(fastifySession, { store: sessionStore, secret });
 //
 // @fastify/session saves a session after each request that changed it (with `rolling`, after every
-// request), and saving restarts its time to live. A session lives as long as its cookie. If the
-// cookie has no age, the time to live of Sessions applies.
+// request), and saving restarts its time to live. A session lives as long as the longest age that
+// its cookie has had. If the cookie has no age, the time to live of Sessions applies.
 
 import { answer, ttlSecondsOf } from "./express-sessions.ts";
 import type { Sessions } from "./sessions.ts";
@@ -26,7 +26,7 @@ export function fastifySessionStore(sessions: Sessions): FastifySessionStore {
     set(id, session, callback) {
       // As JSON has it: a session object's methods are not data.
       const data = JSON.parse(JSON.stringify(session)) as Record<string, unknown>;
-      answer(sessions.set(id, data, ttlSecondsOf(session)), callback);
+      answer(sessions.setAndExtend(id, data, ttlSecondsOf(session)), callback);
     },
     destroy(id, callback) {
       answer(

@@ -15,7 +15,7 @@
 //
 // Costs: a new session is a read, a lease and a write. A changed one is a read, a write and a
 // renewal. A touched one is a read and a renewal, which is not a write. Every session has a
-// lease of its own, which takes some hundred bytes in the store. Another time to live needs a new
+// lease of its own, which takes some hundred bytes in the store. A longer time to live needs a new
 // lease and a write.
 
 import { type Codec, type Entry, json, type Quorate } from "../sdk/index.ts";
@@ -52,7 +52,6 @@ const checkOptions = optionCheck<SessionsOptions<never>>("Sessions", {
 
 const ttlSecondsDefault = 86_400;
 const patienceMsDefault = 10_000;
-const ttlSecondsShort = 2;
 const attemptsMax = 20;
 
 /** All calls reject with ClientError, or with InvalidValueError if the codec refuses the data. */
@@ -78,31 +77,44 @@ export class Sessions<D = Record<string, unknown>> {
   }
 
   /**
-   * Stores the data of a session and restarts its time to live. Without `ttlSeconds` a session
-   * keeps the one that it has.
+   * Stores the data of a session and restarts its time to live. `ttlSeconds` applies only to a new
+   * session.
    */
-  async set(id: string, data: D, ttlSeconds?: number): Promise<void> {
-    await this.#untilSettled(id, async (entry) => {
-      if (entry === undefined) {
-        return await this.#putLeased(id, 0, data, ttlSeconds ?? this.#ttlSeconds);
-      }
-      const replaced = await this.#replace(entry, data);
-      return replaced !== undefined && (await this.#renew(replaced, ttlSeconds)) === "done";
-    });
+  async set(id: string, data: D, ttlSeconds = this.#ttlSeconds): Promise<void> {
+    await this.#write(id, data, ttlSeconds);
   }
 
-  /** Restarts the time to live of a session, or gives it another one. False if there is none. */
-  async touch(id: string, ttlSeconds?: number): Promise<boolean> {
+  /** As `set`, but a session whose time to live is shorter than `ttlSeconds` gets that one. */
+  async setAndExtend(id: string, data: D, ttlSeconds: number | undefined): Promise<void> {
+    const grantedSeconds = await this.#write(id, data, ttlSeconds ?? this.#ttlSeconds);
+    if (grantedSeconds < (ttlSeconds ?? 0)) {
+      await this.extend(id, ttlSeconds);
+    }
+  }
+
+  /** Restarts the time to live of a session. False if there is none. */
+  touch(id: string): Promise<boolean> {
+    return this.extend(id, undefined);
+  }
+
+  /**
+   * As `touch`, and a shorter time to live becomes `ttlSeconds`. A longer one stays: a request that
+   * began before a login must not undo it.
+   */
+  async extend(id: string, ttlSeconds: number | undefined): Promise<boolean> {
     let exists = false;
     let endedLeaseId: bigint | undefined;
     await this.#untilSettled(id, async (entry) => {
       if (entry === undefined || (entry.leaseId ?? 0n) === endedLeaseId) {
         return true;
       }
-      const outcome = await this.#renew(entry, ttlSeconds);
-      // The session may have got another lease meanwhile.
-      endedLeaseId = outcome === "ended" ? entry.leaseId : undefined;
-      exists = outcome === "done";
+      const grantedSeconds = await this.#renew(entry);
+      if (grantedSeconds <= 0) {
+        // The session may have got another lease meanwhile.
+        endedLeaseId = entry.leaseId;
+        return false;
+      }
+      exists = grantedSeconds >= (ttlSeconds ?? 0) || (await this.#move(entry, ttlSeconds ?? 0));
       return exists;
     });
     return exists;
@@ -148,12 +160,26 @@ export class Sessions<D = Record<string, unknown>> {
     throw new Error(`session ${id} was changed by others again and again`);
   }
 
+  /** Resolves with the time to live that the session has at least, seconds. */
+  async #write(id: string, data: D, ttlSeconds: number): Promise<number> {
+    let grantedSeconds = 0;
+    await this.#untilSettled(id, async (entry) => {
+      // Renewed first: once others can see the data, it must not be written again.
+      grantedSeconds = entry === undefined ? 0 : await this.#renew(entry);
+      if (entry !== undefined && grantedSeconds > 0) {
+        return await this.#replace(entry, data);
+      }
+      grantedSeconds = ttlSeconds;
+      return await this.#putLeased(id, entry?.modRevision ?? 0, data, ttlSeconds);
+    });
+    return grantedSeconds;
+  }
+
   /**
-   * Undefined if the session was changed or deleted meanwhile. The write requires the previous
-   * data, so a delayed request cannot restore old data.
+   * False if the session was changed or deleted meanwhile. The write requires the previous data, so
+   * a delayed request cannot restore old data.
    */
-  async #replace(entry: Entry<D>, data: D): Promise<Entry<D> | undefined> {
-    const { key, modRevision } = entry;
+  async #replace({ key, modRevision }: Entry<D>, data: D): Promise<boolean> {
     const done = await this.#patiently((call) =>
       this.#store
         .txn()
@@ -161,7 +187,7 @@ export class Sessions<D = Record<string, unknown>> {
         .do(this.#store.op.put(key, data, { keepLease: true }))
         .commit(call),
     );
-    return done.succeeded ? { ...entry, value: data, modRevision: done.revision } : undefined;
+    return done.succeeded;
   }
 
   /** With a new lease. False if the session is not at `modRevision` any more; 0 is for none. */
@@ -194,26 +220,27 @@ export class Sessions<D = Record<string, unknown>> {
     return true;
   }
 
-  /** "ended" is said of its lease, and "changed" of the session. */
-  async #renew(
-    entry: Entry<D>,
-    ttlSeconds: number | undefined,
-  ): Promise<"done" | "ended" | "changed"> {
-    const { key, value, modRevision, leaseId } = entry;
+  /** Resolves with the time to live, seconds; at most 0 if the lease has ended. */
+  async #renew({ leaseId }: Entry<D>): Promise<number> {
     if (leaseId === undefined) {
-      return "done";
+      return Number.POSITIVE_INFINITY;
     }
-    const { ttl } = await this.#patiently((call) =>
+    const reply = await this.#patiently((call) =>
       this.#store.client.leaseKeepAliveOnce(leaseId, call),
     );
-    if (ttl <= 0 || ttlSeconds === undefined || fits(ttl, ttlSeconds)) {
-      return ttl > 0 ? "done" : "ended";
-    }
+    return reply.ttl;
+  }
+
+  /** To a new lease. False if the session was changed or deleted meanwhile. */
+  async #move(
+    { key, value, modRevision, leaseId }: Entry<D>,
+    ttlSeconds: number,
+  ): Promise<boolean> {
     const isMoved = await this.#putLeased(key, modRevision, value, ttlSeconds);
-    if (isMoved) {
+    if (isMoved && leaseId !== undefined) {
       await this.#revoke(leaseId, {}).catch(() => undefined);
     }
-    return isMoved ? "done" : "changed";
+    return isMoved;
   }
 
   async #revoke(leaseId: bigint, call: CallOptions): Promise<void> {
@@ -246,12 +273,4 @@ export class Sessions<D = Record<string, unknown>> {
         : new DeadlineExceededError(`no answer in ${this.#patienceMs} ms`, { cause: obstacle });
     }
   }
-}
-
-/** Servers grant no lease below some seconds. */
-function fits(grantedSeconds: number, wantedSeconds: number): boolean {
-  return (
-    grantedSeconds >= wantedSeconds &&
-    grantedSeconds <= Math.max(Math.ceil(wantedSeconds), ttlSecondsShort)
-  );
 }

@@ -80,25 +80,57 @@ describe("sessions", () => {
     }
   });
 
-  it("get another time to live, and are destroyed even while they do", async () => {
+  it("get a longer time to live where that is asked for, and never a shorter one", async () => {
     const sessions = new Sessions<string>(store, { prefix: "moved/" });
     const leaseOf = async (): Promise<bigint> => (await store.get("moved/s"))?.leaseId ?? 0n;
     const granted = async (id?: bigint): Promise<number> =>
       (await store.client.leaseTimeToLive({ id: id ?? (await leaseOf()) })).grantedTtl;
     await sessions.set("s", "guest", 60);
+    await sessions.set("s", "guest", 600);
     const first = await leaseOf();
-    await sessions.set("s", "ada", 3_600);
-    await sessions.set("s", "grace");
+    expect(await granted()).toBe(60);
+    await sessions.setAndExtend("s", "ada", 3_600);
     expect([await granted(), await granted(first)]).toEqual([3_600, 0]);
-    expect(await sessions.touch("s", 120)).toBe(true);
-    expect([await granted(), await sessions.get("s")]).toEqual([120, "grace"]);
-    const revoke = store.client.leaseRevoke.bind(store.client);
-    vi.spyOn(store.client, "leaseRevoke").mockImplementationOnce(async (id, call) => {
-      await sessions.touch("s", 600);
+    expect([await sessions.extend("s", 120), await granted()]).toEqual([true, 3_600]);
+    expect([await sessions.extend("s", 7_200), await granted()]).toEqual([true, 7_200]);
+    expect(await sessions.get("s")).toBe("ada");
+  });
+
+  it("stay destroyed, whichever of that and a longer time to live comes between", async () => {
+    const sessions = new Sessions<string>(store, { prefix: "raced/" });
+    const { client } = store;
+    const [grant, revoke] = [client.leaseGrant.bind(client), client.leaseRevoke.bind(client)];
+    onTestFinished(() => void vi.restoreAllMocks());
+    await sessions.set("s", "guest", 60);
+    vi.spyOn(client, "leaseRevoke").mockImplementationOnce(async (id, call) => {
+      await sessions.extend("s", 600);
       return revoke(id, call);
     });
-    onTestFinished(() => void vi.restoreAllMocks());
     expect([await sessions.destroy("s"), await sessions.get("s")]).toEqual([true, undefined]);
+    await sessions.set("s", "guest", 60);
+    vi.spyOn(client, "leaseGrant").mockImplementationOnce(async (request, call) => {
+      expect([await sessions.get("s"), await sessions.destroy("s")]).toEqual(["ada", true]);
+      return grant(request, call);
+    });
+    await sessions.setAndExtend("s", "ada", 600);
+    expect(await sessions.get("s")).toBeUndefined();
+  });
+
+  it("of express-session follow the age of their cookie", async () => {
+    const kept = expressSessionStore(session.Store, new Sessions(store, { prefix: "aged/" }));
+    const granted: number[] = [];
+    for (const [method, originalMaxAge] of [
+      ["set", 60_000],
+      ["set", 120_000],
+      ["touch", 180_000],
+      ["touch", 60_000],
+    ] as const) {
+      const data = { cookie: { originalMaxAge } };
+      await new Promise((resolve) => kept[method]("s", data, resolve));
+      const id = (await store.get("aged/s"))?.leaseId ?? 0n;
+      granted.push((await store.client.leaseTimeToLive({ id })).grantedTtl);
+    }
+    expect(granted).toEqual([60, 120, 180, 180]);
   });
 
   it("refuse data that does not fit their schema", async () => {
