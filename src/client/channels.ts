@@ -194,7 +194,7 @@ export class Channels {
     const limits = this.limitsOf(options);
     try {
       for (let staleTokens = 1; ; staleTokens++) {
-        const token = await this.#tokens?.current();
+        const token = await inLimits(Promise.resolve(this.#tokens?.current()), limits);
         try {
           return await channel.unary(method, request, limits, token);
         } catch (error) {

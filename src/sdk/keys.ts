@@ -86,9 +86,12 @@ const boundNames = { prefix: true, from: true, to: true } as const;
 const warnOfStrangers = optionCheck<Bounds>("a range", boundNames);
 const rangeRule = "a range is a key, { prefix } or { from, to }";
 
-function refuseStrangers(range: Bounds): void {
+/** What people write for `to`. */
+const endNames = /^(?:.?to.?|ot|(?:range_?)?end(?:_?key)?|until|till|up_?to|stop|last|lte?|max)$/i;
+
+function refuseStrangers(range: Bounds, names = /./): void {
   const stranger = Object.entries(range).find(
-    ([name, value]) => !Object.hasOwn(boundNames, name) && value !== undefined,
+    ([name, value]) => !Object.hasOwn(boundNames, name) && names.test(name) && value !== undefined,
   );
   if (stranger !== undefined) {
     throw new TypeError(`${rangeRule}, not { ${stranger[0]} }`);
@@ -113,7 +116,7 @@ function checkEnd(range: Bounds): void {
     throw new TypeError(`${rangeRule}, not both`);
   }
   if (prefix === undefined && to === undefined) {
-    refuseStrangers(range);
+    refuseStrangers(range, endNames);
   }
 }
 

@@ -17,6 +17,7 @@ import {
   callOptionNames,
   optionCheck,
   orAborted,
+  takeManyListeners,
 } from "../client/index.ts";
 import type { Codec } from "./codecs.ts";
 import type { Entry } from "./entry.ts";
@@ -109,6 +110,9 @@ export class SharedCache<V = unknown> {
     const { signal, ...shared } = options;
     if (signal?.aborted === true) {
       throw abortedBy(signal);
+    }
+    if (signal !== undefined) {
+      takeManyListeners(signal);
     }
     const loading =
       this.#loading.get(key) ??

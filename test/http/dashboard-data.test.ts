@@ -158,9 +158,14 @@ it("a lock is held by its oldest key, whichever leases are looked at", async () 
     await put(`lock${at}/1`, 1n);
   }
   await put("session", 1n);
+  await put("session/large", 1n, "x".repeat(3_000));
+  await put("shop/a", 1n, '{"Addr":"a:1"}');
   const { leases, queues, isWhole } = (await ask("leases", {}, asked)) as unknown as Leases;
   expect(leases).toHaveLength(200);
-  expect(leases[0]).toMatchObject({ contends: true, keys: [{ key: base64("session") }] });
+  expect(leases[0]).toMatchObject({
+    contends: true,
+    keys: [{ key: base64("session") }, { value: base64('{"Addr":"a:1"}') }],
+  });
   expect(queues.map(({ name, count, holder }) => [atob(name), count, holder?.lease.id])).toEqual([
     ["chief", 2, "255"],
     ...Array.from({ length: 7 }, (_, at) => [`lock${at}`, 1, "1"]),

@@ -100,6 +100,7 @@ it("takes keys, ranges, leases and revisions as it always did", async () => {
   const missing = untyped<number>((await store.get("taken/2"))?.modRevision);
   await store.update("taken/2", "1", missing);
   await expect(store.update("taken/2", "2", missing)).rejects.toThrow(RevisionMismatchError);
+  expect((await store.delete(untyped({ from: "u", reason: "none" }))).deleted).toBe(0);
   expect((await store.delete(number)).deleted).toBe(1);
   expect((await store.delete({ prefix: "taken/" })).deleted).toBe(2);
 });

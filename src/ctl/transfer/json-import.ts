@@ -25,17 +25,32 @@ export async function importJson(context: Context, argv: Arguments, path: string
   // A file is read twice: a mistake in its last line shows before the first key is written. What
   // comes through a pipe, as by <(zcat FILE), can be read only once.
   const isFile = path !== "-" && (await stat(path)).isFile();
-  const total = isFile ? await checkFile(path, context.io) : undefined;
+  const total = isFile ? await checkFile(path, context.io, new KeyPrefixes(argv)) : undefined;
   await new Import(context, argv).run(path, total);
 }
 
 /** Resolves with the number of keys. */
-async function checkFile(path: string, io: Io): Promise<number> {
+async function checkFile(path: string, io: Io, prefixes: KeyPrefixes): Promise<number> {
   let keys = 0;
   for await (const line of linesOf(path, io)) {
-    keys += line.kind === "pair" ? 1 : 0;
+    if (line.kind === "pair") {
+      keys++;
+      renamed(prefixes, line.key);
+    }
   }
   return keys;
+}
+
+/** Undefined for a key that is not taken. Throws CommandError. */
+function renamed(prefixes: KeyPrefixes, key: Uint8Array): Uint8Array | undefined {
+  const name = prefixes.rename(key);
+  if (name?.length === 0) {
+    throw new CommandError(
+      exitCodes.invalidInput,
+      "a key is the prefix itself, and would have no name without it",
+    );
+  }
+  return name;
 }
 
 /** Lines that hold, numbered in errors. An export that does not end is refused at its end. */
@@ -179,15 +194,9 @@ class Import {
   }
 
   async #putOf(line: TransferLine & { kind: "pair" }): Promise<PutRequest | undefined> {
-    const key = this.#prefixes.rename(line.key);
+    const key = renamed(this.#prefixes, line.key);
     if (key === undefined) {
       return undefined;
-    }
-    if (key.length === 0) {
-      throw new CommandError(
-        exitCodes.invalidInput,
-        "a key is the prefix itself, and would have no name without it",
-      );
     }
     this.#chosen++;
     const lease = this.#keepsLeases ? await this.#lease(line.lease) : 0n;

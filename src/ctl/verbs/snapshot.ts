@@ -141,6 +141,11 @@ async function status(context: Context, argv: Arguments): Promise<void> {
   );
   progress.end();
   printer.snapshotStatus(found);
+  if (skipHashCheck) {
+    context.io.errorLine(
+      `Warning: ${path} has no hash at its end, so changes to it cannot be told`,
+    );
+  }
 }
 
 async function restore(context: Context, argv: Arguments): Promise<void> {

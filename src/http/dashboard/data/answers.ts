@@ -42,7 +42,7 @@ export interface LeaseRow {
   readonly keyCount: number;
   /** Whether it holds a lock or an election, or waits for one. */
   readonly contends: boolean;
-  /** Some of its other keys. */
+  /** The first of its other keys, and those with their values that may be of services. */
   readonly keys: readonly { readonly key: string; readonly value: string }[];
 }
 

@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   type Caller,
+  emptyBytes,
   type LeaseId,
   noMember,
   permit,
@@ -21,6 +22,8 @@ const queuesMax = 500;
 /** Of all leases together; each has the same share. */
 const keysMax = 1_000;
 const valueBytesMax = 4 * 1024;
+/** Of what a leader says of itself; a line shows no more. */
+const holderBytesMax = 160;
 /** Part of the time that may go into finding the leases that end first: there may be many. */
 const searchShare = 1 / 20;
 /** How long the page waits for the time that is left of leases, which the leader alone knows. */
@@ -102,9 +105,14 @@ class LeaseSearch {
     this.isWhole &&= others.length <= this.#keysOfLeaseMax;
     const [time, keys] = await Promise.all([
       this.#timeOf(id),
-      Promise.all(others.slice(0, this.#keysOfLeaseMax).map(async (key) => this.#pairOf(key))),
+      Promise.all(others.slice(0, this.#keysOfLeaseMax).map(async (key) => this.#instanceOf(key))),
     ]);
-    return { ...time, keyCount: names.length, contends: others.length < names.length, keys };
+    return {
+      ...time,
+      keyCount: names.length,
+      contends: others.length < names.length,
+      keys: keys.filter(({ value }, at) => at === 0 || value !== ""),
+    };
   }
 
   /** Of those that the leases contend for. Their holders may have other leases. */
@@ -119,7 +127,8 @@ class LeaseSearch {
       return { name, count };
     }
     const lease = await this.#timeOf(toLeaseId(holder.lease));
-    return { name, count, holder: { ...(await this.#pairOf(holder.key)), lease } };
+    const value = toBase64((await this.#valueOf(holder.key)).subarray(0, holderBytesMax));
+    return { name, count, holder: { key: toBase64(holder.key), value, lease } };
   }
 
   /** Returns whether there is one. */
@@ -132,10 +141,18 @@ class LeaseSearch {
     return prefix !== undefined;
   }
 
-  /** A large value is left out. */
-  async #pairOf(key: Uint8Array): Promise<LeaseRow["keys"][number]> {
-    const pair = await this.#keys.small(key, valueBytesMax);
-    return { key: toBase64(key), value: pair === undefined ? "" : toBase64(pair.value) };
+  /** Without its value, unless that may be the address of a service. */
+  async #instanceOf(key: Uint8Array): Promise<LeaseRow["keys"][number]> {
+    const value = await this.#valueOf(key);
+    return {
+      key: toBase64(key),
+      value: Buffer.from(value).includes('"Addr"') ? toBase64(value) : "",
+    };
+  }
+
+  /** Empty for a large one. */
+  async #valueOf(key: Uint8Array): Promise<Uint8Array> {
+    return (await this.#keys.small(key, valueBytesMax))?.value ?? emptyBytes;
   }
 
   #timeOf(id: LeaseId): Promise<LeaseTime> {
