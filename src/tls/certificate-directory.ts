@@ -7,7 +7,8 @@
 //   *.key            the private key of each, readable by its owner alone
 //
 // There are two authorities so that a client's certificate is never good for the peer port.
-// A key is made once and never replaced. Only certificates are written anew.
+// A key is made once and never replaced. Only certificates are written anew, and for that the key
+// of a member or client need not be here any more.
 
 import {
   createHash,
@@ -59,13 +60,13 @@ export class CertificateDirectory {
   /** Makes both authorities. */
   createAuthorities(): CertificateFile[] {
     const existing = authorityNames
-      .map((name) => this.#pathOf(name, "key"))
+      .flatMap((name) => [this.#pathOf(name, "key"), this.#pathOf(name, "crt")])
       .find((path) => existsSync(path));
     if (existing !== undefined) {
       throw new ConfigError(`${existing} exists; choose another directory for a new authority`);
     }
     mkdirSync(this.#path, { recursive: true, mode: 0o700 });
-    return authorityNames.map((name) => this.#issueAuthority(name));
+    return authorityNames.map((name) => this.#issueAuthority(name, this.#newKey(name)));
   }
 
   /** A certificate for both ports of the member `name`, which is reached at `hosts`. */
@@ -95,7 +96,7 @@ export class CertificateDirectory {
     const endMs = Date.now() + days * dayMs;
     const renewed = authorityNames
       .filter((name) => this.#read(name).notAfter.getTime() < endMs)
-      .map((name) => this.#issueAuthority(name));
+      .map((name) => this.#issueAuthority(name, this.#readKey(name)));
     for (const name of this.#issuedNames()) {
       const { subject, hosts } = this.#read(name);
       const isMember = name.startsWith("member-");
@@ -119,8 +120,7 @@ export class CertificateDirectory {
       .sort();
   }
 
-  #issueAuthority(name: AuthorityName): CertificateFile {
-    const signingKey = this.#keyOf(name);
+  #issueAuthority(name: AuthorityName, signingKey: KeyObject): CertificateFile {
     const publicKey = createPublicKey(signingKey);
     const spki = publicKey.export({ type: "spki", format: "der" });
     // Part of the key is in the name, which tells authorities of several clusters apart.
@@ -149,7 +149,7 @@ export class CertificateDirectory {
     return this.#write(name, {
       ...contents,
       issuer: authoritySubject(issuer.subject),
-      publicKey: createPublicKey(this.#keyOf(name)),
+      publicKey: this.#publicKeyOf(name),
       signingKey,
       ...validityOf(days, issuer.notAfter.getTime()),
       isAuthority: false,
@@ -177,16 +177,23 @@ export class CertificateDirectory {
     return readOrRefuse(this.#pathOf(name, "key"), createPrivateKey);
   }
 
-  /** The key that is there, or a new one. */
-  #keyOf(name: string): KeyObject {
-    const path = this.#pathOf(name, "key");
-    if (!existsSync(path)) {
-      const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-      const pem = privateKey.export({ type: "pkcs8", format: "pem" });
-      // With "wx" it fails where a key has appeared in the meantime.
-      writeFileSync(path, pem, { mode: 0o600, flag: "wx" });
+  /** That of the key file, else that of the certificate so far, else that of a new key. */
+  #publicKeyOf(name: string): KeyObject {
+    if (existsSync(this.#pathOf(name, "key"))) {
+      return createPublicKey(this.#readKey(name));
     }
-    return this.#readKey(name);
+    const path = this.#pathOf(name, "crt");
+    return existsSync(path)
+      ? readOrRefuse(path, (file) => new X509Certificate(file).publicKey)
+      : createPublicKey(this.#newKey(name));
+  }
+
+  #newKey(name: string): KeyObject {
+    const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+    const pem = privateKey.export({ type: "pkcs8", format: "pem" });
+    // With "wx" it fails where a key has appeared in the meantime.
+    writeFileSync(this.#pathOf(name, "key"), pem, { mode: 0o600, flag: "wx" });
+    return privateKey;
   }
 
   #pathOf(name: string, extension: "crt" | "key"): string {
@@ -211,7 +218,7 @@ function validityOf(
 
 function readOrRefuse<T>(path: string, parse: (file: Buffer) => T): T {
   if (!existsSync(path)) {
-    const hint = path.includes("s-ca.") ? "; quoratectl certs ca makes the authorities" : "";
+    const hint = path.endsWith("s-ca.crt") ? "; quoratectl certs ca makes the authorities" : "";
     throw new ConfigError(`${path} is missing${hint}`);
   }
   const file = readFileSync(path);

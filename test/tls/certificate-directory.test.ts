@@ -66,6 +66,19 @@ it("keeps each key, and lets nobody else read it", () => {
   expect(keys.map(read)).toEqual(before);
 });
 
+it("renews for keys that were moved away, and never replaces an authority", () => {
+  directory.issueMember("a", ["a.example"], 30);
+  const [member, authority] = [certificate("member-a"), read("members-ca.crt")];
+  rmSync(join(path, "member-a.key"));
+  directory.renew(60);
+  expect(certificate("member-a").serialNumber).not.toBe(member.serialNumber);
+  expect(certificate("member-a").publicKey.equals(member.publicKey)).toBe(true);
+  ["members-ca.key", "clients-ca.key"].forEach((name) => rmSync(join(path, name)));
+  expect(() => directory.renew(4_000)).toThrow(/members-ca.key is missing$/);
+  expect(() => directory.createAuthorities()).toThrow("members-ca.crt exists");
+  expect(read("members-ca.crt")).toEqual(authority);
+});
+
 it("renews an authority that would end too early, for the same key", () => {
   const old = certificate("members-ca");
   directory.issueMember("a", ["a.example"], 5_000);
