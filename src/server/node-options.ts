@@ -1,7 +1,7 @@
 // Checks the options of an embedder and turns them into a ServerConfig. Defaults are those of the
 // `quorate` command, except that addresses are on loopback with free ports.
 
-import { ConfigError, type Logger } from "../base/index.ts";
+import { ConfigError, type Logger, suggest } from "../base/index.ts";
 import { isTlsConfigured, readTlsShape, type TlsRole, type TlsSettings } from "../tls/index.ts";
 import {
   type AutoCompaction,
@@ -111,6 +111,7 @@ const known: ReadonlySet<string> = new Set<keyof NodeOptions>([
   "signal",
 ]);
 
+const tlsFileNames: readonly (keyof TlsFiles)[] = ["certFile", "keyFile", "trustedCaFile"];
 const anyLoopbackPort = "http://127.0.0.1:0";
 
 /** Throws ConfigError, which names the option. */
@@ -123,6 +124,7 @@ export function configOf(options: NodeOptions): ServerConfig {
   const heartbeatIntervalMs = whole("heartbeatIntervalMs", options.heartbeatIntervalMs ?? 100);
   const electionTimeoutMs = whole("electionTimeoutMs", options.electionTimeoutMs ?? 1000);
   inWords(() => checkTimes(heartbeatIntervalMs, electionTimeoutMs));
+  refuseMisspelt("tls", options.tls, ["client", "peer"], tlsFileNames);
   const clientTls = tlsOf("client", options.tls?.client);
   const peerTls = tlsOf("peer", options.tls?.peer);
   const cluster = clusterOf(options, name);
@@ -197,7 +199,10 @@ const fixed = {
 } as const satisfies Partial<ServerConfig>;
 
 function dataDirOf({ dataDir, memory = false }: NodeOptions): string {
-  if (memory === (dataDir !== undefined)) {
+  // In plain JavaScript, neither of these may lead to a store that forgets everything.
+  const isDoubtful =
+    dataDir === null || (dataDir === undefined && /^(?:false|0|null|)$/.test(String(memory)));
+  if (memory === (dataDir !== undefined) || isDoubtful) {
     throw new ConfigError("startNode needs one of dataDir and memory: true, and not both");
   }
   if (dataDir === "") {
@@ -303,10 +308,26 @@ function checkSchemes(
   }
 }
 
+/** What is nearly one of `names`, or is one of `misplaced`, would leave the node unprotected. */
+function refuseMisspelt(
+  option: string,
+  given: object | undefined,
+  names: readonly string[],
+  misplaced: readonly string[],
+): void {
+  const wrong = Object.keys(given ?? {}).find(
+    (key) => !names.includes(key) && (misplaced.includes(key) || suggest(key, names) !== undefined),
+  );
+  if (wrong !== undefined) {
+    throw new ConfigError(`${option} has no option "${wrong}"; it has ${names.join(", ")}`);
+  }
+}
+
 function tlsOf(role: TlsRole, files: TlsFiles | undefined): TlsSettings | undefined {
   if (files === undefined) {
     return undefined;
   }
+  refuseMisspelt(`tls.${role}`, files, tlsFileNames, ["ca", "caFile"]);
   const settings: TlsSettings = {
     role,
     certFile: files.certFile,

@@ -8,6 +8,7 @@
 // process, handles no signals and reads no environment variables. If its disk fails or it is
 // removed from its cluster, it stops by itself, and `failed` resolves with the reason.
 
+import { resolve } from "node:path";
 import { type Logger, silentLogger } from "../base/index.ts";
 import type { NodeStatus } from "../node/handle.ts";
 import { type MemberServer, startServer } from "./member-server.ts";
@@ -75,7 +76,9 @@ export class EmbeddedNode implements AsyncDisposable {
  * ListenError for an address, or the signal's reason.
  */
 export async function startNode(options: NodeOptions): Promise<EmbeddedNode> {
-  const config = configOf(options);
+  const given = configOf(options);
+  // The program may change its working directory.
+  const config = { ...given, dataDir: given.dataDir && resolve(given.dataDir) };
   try {
     const { logger = silentLogger, signal } = options;
     const server = await startServer(config, logger, { signal });

@@ -34,6 +34,7 @@ export class TestMember implements AsyncDisposable {
   readonly #links: Links;
   readonly #disk = new MemoryDisk();
   #server: MemberServer | undefined;
+  #starting: { readonly cancel: AbortController; readonly ended: Promise<unknown> } | undefined;
 
   /** Made by startTestCluster and startTestNode. */
   constructor(place: MemberPlace, options: TestNodeOptions, logger: Logger, links: Links) {
@@ -64,10 +65,10 @@ export class TestMember implements AsyncDisposable {
 
   /**
    * Starts the member, or starts it again with everything that its log contained. Resolves when it
-   * accepts clients.
+   * accepts clients, and rejects if it is killed or stopped before that.
    */
   async start(): Promise<void> {
-    if (this.#server !== undefined) {
+    if (this.#server !== undefined || this.#starting !== undefined) {
       throw new Error(`${this.name} is running`);
     }
     const { name, members } = this.#place;
@@ -81,14 +82,27 @@ export class TestMember implements AsyncDisposable {
       electionTimeoutMs: this.#options.electionTimeoutMs ?? 400,
       quotaBytes: this.#options.quotaBytes ?? Number.POSITIVE_INFINITY,
     });
-    this.#server = await startServer(config, this.#logger, {
+    const cancel = new AbortController();
+    const started = startServer(config, this.#logger, {
       disk: this.#disk,
       wrapTransport: (transport) => this.#links.transportOf(name, transport),
-    });
+      signal: cancel.signal,
+    })
+      .then((server) => {
+        this.#server = server;
+      })
+      .finally(() => {
+        this.#starting = undefined;
+      });
+    this.#starting = { cancel, ended: started.catch(() => undefined) };
+    await started;
   }
 
   /** Ends the member at once, like `kill -9`: connections break, and nothing is handed over. */
   async kill(): Promise<void> {
+    if (this.#starting !== undefined) {
+      await this.#cancelStart();
+    }
     const server = this.#server;
     this.#server = undefined;
     if (server !== undefined) {
@@ -99,6 +113,9 @@ export class TestMember implements AsyncDisposable {
 
   /** Stops the member in order: it hands leadership over and lets running calls end. */
   async stop(): Promise<void> {
+    if (this.#starting !== undefined) {
+      await this.#cancelStart();
+    }
     const server = this.#server;
     this.#server = undefined;
     await server?.stop();
@@ -106,5 +123,10 @@ export class TestMember implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.kill();
+  }
+
+  async #cancelStart(): Promise<void> {
+    this.#starting?.cancel.abort(new Error(`${this.name} was ended while it started`));
+    await this.#starting?.ended;
   }
 }

@@ -3,7 +3,7 @@
 
 import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { silentLogger, StorageError } from "../../src/base/index.ts";
 import { buildConfig, collectSettings, parseArguments } from "../../src/cli/index.ts";
@@ -272,6 +272,13 @@ describe("options", () => {
 
   it.each<[NodeOptions, string]>([
     [{}, "needs one of dataDir and memory: true"],
+    [{ dataDir: null } as never, "needs one of dataDir and memory: true"],
+    [{ memory: "false" } as never, "needs one of dataDir and memory: true"],
+    [{ memory: true, tls: { certFile: "c" } } as never, 'tls has no option "certFile"'],
+    [
+      { memory: true, tls: { peer: { certFile: "c", keyFile: "k", trustedCAFile: "a" } } } as never,
+      'tls.peer has no option "trustedCAFile"',
+    ],
     [{ dataDir: "a", memory: true }, "and not both"],
     [{ dataDir: "" }, "dataDir must not be empty"],
     [{ memory: true, clientUrls: "127.0.0.1:1" }, "clientUrls: URL scheme must be http"],
@@ -297,6 +304,12 @@ describe("options", () => {
     [{ memory: true, port: 1 } as unknown as NodeOptions, 'no option "port"; it has name, dataDir'],
   ])("%j are refused", (options, message) => {
     expect(() => configOf(options)).toThrow(message);
+  });
+
+  it("name a data directory that stays where it is when the program goes elsewhere", async () => {
+    const dataDir = join(directory, "relative");
+    await writeFile(dataDir, "");
+    await expect(startNode({ dataDir: relative(".", dataDir) })).rejects.toThrow(`'${dataDir}'`);
   });
 
   it("are refused by startNode, also for what is found when it starts", async () => {

@@ -171,3 +171,13 @@ describe("a partition", () => {
     await started;
   });
 });
+
+it("a member that still starts is ended with its cluster", async () => {
+  const own = await startTestCluster(2);
+  const killed = await own.killLeader();
+  await own.isolate(killed);
+  const started = killed.start().catch((error: unknown) => error);
+  await own.close();
+  expect([killed.running, await started]).toEqual([false, expect.any(Error)]);
+  await expect(fetch(killed.clientUrl)).rejects.toThrow("fetch failed");
+});
