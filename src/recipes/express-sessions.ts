@@ -11,7 +11,10 @@ import type { Sessions } from "./sessions.ts";
 
 /** The part of a session that a store looks at. */
 interface SessionData {
-  readonly cookie: { readonly originalMaxAge?: number | null | undefined };
+  readonly cookie: {
+    readonly originalMaxAge?: number | null | undefined;
+    readonly expires?: unknown;
+  };
 }
 
 type Callback<T = void> = (error?: unknown, result?: T) => void;
@@ -64,9 +67,11 @@ export function expressSessionStore<Base extends object>(
   return new QuorateStore() as unknown as Base & StoreMethods;
 }
 
-/** Undefined for a cookie without an age. */
+/** Undefined for a cookie with neither an age nor an end. */
 export function ttlSecondsOf({ cookie }: Partial<SessionData>): number | undefined {
-  const ageMs = cookie?.originalMaxAge ?? undefined;
+  const { originalMaxAge, expires } = cookie ?? {};
+  const ageMs =
+    originalMaxAge ?? (expires instanceof Date ? expires.getTime() - Date.now() : undefined);
   return ageMs === undefined ? undefined : ageMs / 1000;
 }
 

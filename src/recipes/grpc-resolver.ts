@@ -151,7 +151,8 @@ function makeResolver(stores: ReadonlyMap<string, Lists>): ResolverConstructor {
     }
 
     static getDefaultAuthority(target: Target): string {
-      return target.path.replace(/^\//, "");
+      // HTTP/2 takes no slash there.
+      return target.path.replace(/^\//, "").replaceAll("/", ".");
     }
 
     updateResolution(): void {

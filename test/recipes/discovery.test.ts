@@ -246,6 +246,15 @@ describe("a grpc-js client that dials quorate:///orders", () => {
     client.close();
   }, 60_000);
 
+  it("calls a service with a slash in its name", async () => {
+    registerGrpcResolver(store, { authority: "teams" });
+    await using server = new OrdersServer("nested");
+    await server.start("team/b", 10);
+    const client = new Client("quorate://teams/team/b", credentials.createInsecure());
+    expect(await call(client)).toBe("nested");
+    client.close();
+  });
+
   it("finds the service anew at each dialing while the store changes its leader", async () => {
     registerGrpcResolver(store, { authority: "second" });
     await using server = new OrdersServer("only");

@@ -11,6 +11,7 @@ import session from "express-session";
 import Fastify from "fastify";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
+import { ttlSecondsOf } from "../../src/recipes/express-sessions.ts";
 import { expressSessionStore, fastifySessionStore, Sessions } from "../../src/recipes/index.ts";
 import { Quorate, schema } from "../../src/sdk/index.ts";
 import type { TestCluster } from "../../src/testing/index.ts";
@@ -131,6 +132,8 @@ describe("sessions", () => {
       granted.push((await store.client.leaseTimeToLive({ id })).grantedTtl);
     }
     expect(granted).toEqual([60, 120, 180, 180]);
+    const expires = new Date(Date.now() + 3_600_000);
+    expect(ttlSecondsOf({ cookie: { originalMaxAge: null, expires } })).toBeCloseTo(3_600, -2);
   });
 
   it("refuse data that does not fit their schema", async () => {
