@@ -15,7 +15,7 @@ import {
 import { argumentsOf, boolOf, type ReadFlag, readLine } from "./command-line/go-flags.ts";
 import type { Io } from "./terminal/io.ts";
 import { type Environment, globalFlags, variableOf } from "./command-line/settings.ts";
-import { settingsOf } from "./command-line/settings-of.ts";
+import { contextWarning, settingsOf } from "./command-line/settings-of.ts";
 import type { Verb } from "./command-line/verb.ts";
 import { verbs } from "./command-line/verbs.ts";
 import { firstWord, nameVerb } from "./command-line/words.ts";
@@ -53,7 +53,12 @@ async function run(args: readonly string[], environment: Environment, io: Io): P
   if (verb === undefined || boolOf(line.flags.get("help") ?? "") === true) {
     return io.write(await helpOn(path, io));
   }
-  const settings = settingsOf(line.flags, environment, path[0] !== "context");
+  const usesContexts = path[0] !== "context";
+  const settings = settingsOf(line.flags, environment, usesContexts);
+  const warning = usesContexts ? contextWarning(line.flags, environment) : undefined;
+  if (warning !== undefined) {
+    io.errorLine(warning);
+  }
   await runVerb(verb, argumentsOf(line, verb.flags), new Context(settings, environment, io));
 }
 

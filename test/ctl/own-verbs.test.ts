@@ -153,6 +153,15 @@ test("get --stream refuses another order than that of the keys", async () => {
   });
 });
 
+test("edit makes no key of nothing, and takes any name and any text", async () => {
+  expect(await printed([at, "edit", "--editor=true", "e/none"])).toBe("nothing was changed\n");
+  for (const key of ["e/..", `e/${"x".repeat(300)}`]) {
+    await put(key, "<<<<<<< mine\nold");
+    await printed([at, "edit", "--editor=sed -i s/old/new/", key]);
+    expect(await printed([at, "get", "--print-value-only", key])).toBe("<<<<<<< mine\nnew\n");
+  }
+});
+
 describe("files of text", () => {
   const line = JSON.stringify({ key: "text/ü", value: "Grüße\u2028from 日本" });
   const at2028 = (): Promise<string> => printed([at, "get", "--print-value-only", "text/ü"]);
@@ -225,6 +234,10 @@ describe("contexts", () => {
     expect(await good("context", "list")).toBe(`* away  127.0.0.1:1\n  home  ${endpoint}\n`);
     expect((await run("--dial-timeout=300ms", "get", "context")).exit).toBe(1);
     expect(await good("--context=home", "get", "context", "--print-value-only")).toBe("here\n");
+    const env = { XDG_CONFIG_HOME: directory, ETCDCTL_ENDPOINTS: endpoint };
+    const overruled = await control(["--context=away", "get", "context"], { env });
+    expect(overruled.err).toContain("ETCDCTL_ENDPOINTS is used, and not the endpoints of");
+    expect(await good("--context=home", "context", "show")).toMatch(/^home:/);
     await good("context", "use", "home");
     expect(await good("get", "context", "--print-value-only")).toBe("here\n");
     expect(await good("context", "show")).toBe(

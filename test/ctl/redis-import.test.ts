@@ -20,6 +20,7 @@ import { RedisConnection } from "../../src/ctl/transfer/redis-connection.ts";
 import { writeInParts } from "../../src/ctl/transfer/redis-large-values.ts";
 import { isRedisInstalled, RedisServer } from "../redis/compare/redis-server.ts";
 import { control, type Outcome } from "../support/control.ts";
+import { freePorts } from "../support/ports.ts";
 import { ClusterProcesses } from "../support/processes.ts";
 
 const deadlineMs = 1_000 * Math.ceil(Date.now() / 1_000 + 3_600);
@@ -291,6 +292,10 @@ describe.skipIf(!isInstalled)("import --redis", () => {
     const cases: [Uint8Array, string][] = [
       [whole.subarray(0, -9), "it ends too early"],
       [flipped, "its checksum is wrong: the file is damaged"],
+      [
+        Buffer.concat([whole, Buffer.from("*1\r\n$4\r\nPING\r\n")]),
+        "it is an append-only file: load it in Redis, and SAVE there",
+      ],
       [Buffer.from("PK and no dump"), "it is not a file that Redis saved"],
     ];
     for (const [bytes, fault] of cases) {
@@ -316,6 +321,26 @@ describe.skipIf(!isInstalled)("import --redis", () => {
         "key m of database 0: values of Redis modules cannot be imported\n" +
         "Error: 1 keys and 1 library of functions cannot be imported; they are named above\n",
     });
+  });
+
+  it("warns of a server that has only a part of a cluster's keys", async () => {
+    const [busPort] = await freePorts(1);
+    await using shard = await RedisServer.start(
+      "--cluster-enabled",
+      "yes",
+      "--cluster-port",
+      String(busPort),
+    );
+    const { err } = await importing(`redis://127.0.0.1:${shard.port}`);
+    expect(err).toContain("is one node of a Redis Cluster");
+  });
+
+  it("takes any password, and a deadline that is very far", async () => {
+    await source.call("ACL", "SETUSER", "ann", "on", ">pä€%s", "~*", "+@all");
+    await source.call("SET", "far:away", "v", "PXAT", "9007199254740993000");
+    const url = `redis://ann:p%C3%A4%E2%82%AC%s@127.0.0.1:${server.port}`;
+    expect(await importing("--prefix=far:", url)).toMatchObject({ exit: 0, err: "" });
+    expect(await target.pttl("far:away")).toBeGreaterThan(1e15);
   });
 
   it("names what is wrong with its arguments, and no password", async () => {

@@ -75,8 +75,8 @@ export class RedisConnection implements Disposable {
     if (username !== "" || password !== "") {
       const reply = await connection.run([
         "AUTH",
-        ...(username === "" ? [] : [username]),
-        password,
+        ...(username === "" ? [] : [Buffer.from(username)]),
+        Buffer.from(password),
       ]);
       if (reply instanceof RedisRefusal) {
         connection[Symbol.dispose]();

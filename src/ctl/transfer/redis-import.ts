@@ -70,6 +70,11 @@ export async function importRedis(
 async function importServer(context: Context, run: RedisImport, url: RedisUrl): Promise<void> {
   using server = await RedisConnection.open(url, timeoutsOf(context.connection));
   const keys = new RedisServerKeys(server, url.name);
+  if (await keys.isShard()) {
+    context.io.errorLine(
+      `Warning: ${url.name} is one node of a Redis Cluster; import from each of its masters`,
+    );
+  }
   await run.takeLibraries(await keys.libraries());
   for (const [index, total] of await keys.databases()) {
     if (url.databaseIndex === undefined || url.databaseIndex === index) {

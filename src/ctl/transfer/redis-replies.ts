@@ -66,7 +66,7 @@ export class ReplyReader {
       case "-":
         return new RedisRefusal(text);
       case ":":
-        return numberOf(text, Number.MAX_SAFE_INTEGER);
+        return numberOf(text, 2 ** 63);
       case "$":
         return this.#bulk(numberOf(text, bulkBytesMax));
       case "*":

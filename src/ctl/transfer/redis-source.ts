@@ -1,6 +1,7 @@
 // Where keys of Redis come from: a file that it saved, or a running server.
 
 import { closeSync, openSync, readSync } from "node:fs";
+import { unescape } from "node:querystring";
 import { totalLength } from "../../base/index.ts";
 import { CommandError, exitCodes } from "../command-line/failure.ts";
 import type { RedisAddress, RedisConnection } from "./redis-connection.ts";
@@ -74,8 +75,8 @@ export function parseRedisUrl(text: string): RedisUrl | undefined {
     port: Number(url.port || 6379),
     // By the authorities that Node.js knows, and those of NODE_EXTRA_CA_CERTS.
     ...(url.protocol === "rediss:" ? { tls: {} } : {}),
-    username: decodeURIComponent(url.username),
-    password: decodeURIComponent(url.password),
+    username: unescape(url.username),
+    password: unescape(url.password),
     databaseIndex: database === "" ? undefined : Number(database),
   };
 }
@@ -103,6 +104,12 @@ export class RedisServerKeys {
     const text = Buffer.from(this.#bytes(await this.#server.run(["INFO", "keyspace"]))).toString();
     const lines = text.matchAll(/^db(\d+):keys=(\d+)/gm);
     return new Map(Array.from(lines, ([, index, keys]) => [Number(index), Number(keys)]));
+  }
+
+  /** Whether it is one node of a Redis Cluster, and so has only some of the keys. */
+  async isShard(): Promise<boolean> {
+    const reply = await this.#server.run(["INFO", "cluster"]);
+    return reply instanceof Uint8Array && Buffer.from(reply).includes("cluster_enabled:1");
   }
 
   /** None of a server from before 7.0. */
@@ -158,7 +165,7 @@ export class RedisServerKeys {
       if (leftMs === -2 || dumped === null) {
         return [];
       }
-      const deadlineMs = leftMs < 0 ? 0 : nowMs + leftMs;
+      const deadlineMs = leftMs < 0 ? 0 : Math.min(nowMs + leftMs, Number.MAX_SAFE_INTEGER);
       return [{ databaseIndex, key, deadlineMs, dumped: () => this.#bytes(dumped) }];
     });
   }

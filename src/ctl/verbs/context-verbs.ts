@@ -120,7 +120,7 @@ async function use(context: Context, argv: Arguments): Promise<void> {
 
 async function show(context: Context, argv: Arguments): Promise<void> {
   const { found } = await load(context);
-  const name = positionals(argv)[0] ?? found.current;
+  const name = positionals(argv)[0] ?? (context.settings.text("context") || found.current);
   if (name === undefined) {
     throw new CommandError(exitCodes.error, "no context is in use", "context add makes one");
   }

@@ -49,9 +49,14 @@ async function edit(context: Context, argv: Arguments): Promise<void> {
   }
 }
 
+const fileNameLengthMax = 100;
+
 /** So that the editor knows the syntax. */
 function fileName(key: Uint8Array, value: Uint8Array, extension: string): string {
-  const name = basename(visible(key)).replaceAll(/[^\w.-]/g, "_") || "value";
+  const name = basename(visible(key))
+    .replaceAll(/[^\w.-]/g, "_")
+    .slice(-fileNameLengthMax)
+    .replace(/^\.*$/, "value");
   const guessed = isJson(value) && !name.includes(".") ? "json" : "";
   const end = extension || guessed;
   return end === "" || name.endsWith(`.${end}`) ? name : `${name}.${end}`;
@@ -102,7 +107,7 @@ class EditSession {
     for (;;) {
       await this.#openEditor();
       const typed = await this.#typed(seen);
-      if (sameValue(typed, seen?.value ?? noBytes) && seen !== undefined) {
+      if (sameValue(typed, seen?.value ?? noBytes)) {
         io.line("nothing was changed");
         return true;
       }
@@ -156,7 +161,12 @@ class EditSession {
 
   #faultOf(typed: Uint8Array, seen: KeyValue | undefined): string | undefined {
     const text = Buffer.from(typed).toString();
-    if (/^(?:<{7}|>{7}) /m.test(text)) {
+    const marks = /^(?:<{7}|>{7}) .*/gm;
+    const before: readonly string[] =
+      Buffer.from(seen?.value ?? noBytes)
+        .toString()
+        .match(marks) ?? [];
+    if (text.match(marks)?.some((line) => !before.includes(line)) === true) {
       return "The marks of a conflict are still in the text";
     }
     if (seen !== undefined && isJson(seen.value)) {

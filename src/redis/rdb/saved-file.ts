@@ -80,6 +80,14 @@ class PieceReader {
     return this.#piece[this.#at++] as number;
   }
 
+  /** Undefined at the end. Nothing is read after it. */
+  byteOrNone(): number | undefined {
+    if (this.#at < this.#end) {
+      return this.#piece[this.#at];
+    }
+    return this.#read(this.#piece) === 0 ? undefined : this.#piece[0];
+  }
+
   /** A few bytes. */
   bytes(length: number): Uint8Array {
     return Uint8Array.from({ length }, () => this.byte());
@@ -169,6 +177,10 @@ class SavedFile {
       if (written.some((byte) => byte !== 0) && !equalBytes(written, expected)) {
         throw new RdbFormatError("its checksum is wrong: the file is damaged");
       }
+    }
+    // As a command or an annotation begins.
+    if (/[*#]/.test(String.fromCharCode(this.#reader.byteOrNone() ?? 0))) {
+      throw new RdbFormatError("it is an append-only file: load it in Redis, and SAVE there");
     }
   }
 
