@@ -157,6 +157,11 @@ export class MetricFamily<S extends Series> {
     return entry.series;
   }
 
+  /** Drops the series of these label values. */
+  remove(...labels: string[]): void {
+    this.#series.delete(labels.join("\u0000"));
+  }
+
   /** Drops every series; for label values that come and go, refilled at collection. */
   clear(): void {
     this.#series.clear();

@@ -105,6 +105,8 @@ export interface PeerMetrics {
   roundTrip(to: MemberId, milliseconds: number): void;
   refused(reason: RefusalReason): void;
   connected(to: MemberId, isConnected: boolean): void;
+  /** It is no member any more, so a missing link to it is no fault. */
+  removed(peer: MemberId): void;
   snapshotSent(to: MemberId, bytes: number, milliseconds: number, delivered: boolean): void;
   snapshotReceived(from: MemberId, bytes: number, milliseconds: number, whole: boolean): void;
 }

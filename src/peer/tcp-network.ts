@@ -111,6 +111,7 @@ export class TcpPeerNetwork implements PeerNetwork {
       this.#messageLinks.get(id)?.close();
       this.#transfers.get(id)?.close();
       this.#heardAtMs.delete(id);
+      this.#config.metrics.removed(id);
     }
     for (const peer of peers) {
       assert(peer.id !== this.#config.memberId, "a member is not its own peer");

@@ -61,6 +61,28 @@ test("the server has each metric that dashboard and alerts ask for", async () =>
   }
 }, 90_000);
 
+test("a member that was removed does not count as unreachable", async () => {
+  await using cluster = await startTestCluster(3);
+  const leader = await cluster.leader();
+  const gone = cluster.members.find((member) => member !== leader) ?? expect.fail("a follower");
+  const { memberId } = gone.status();
+  const links = async (): Promise<string[]> => {
+    const text = await (await fetch(`${leader.clientUrl}/metrics`)).text();
+    return [...text.matchAll(/^etcd_network_active_peers\S+ (\d)/gm)]
+      .map(([, is = ""]) => is)
+      .sort();
+  };
+  await expect.poll(links).toEqual(["1", "1"]);
+  await gone.kill();
+  await expect.poll(links).toEqual(["0", "1"]);
+  const body = JSON.stringify({ ID: String(BigInt.asUintN(64, memberId)) });
+  const remove = async (): Promise<number> =>
+    (await fetch(`${leader.clientUrl}/v3/cluster/member/remove`, { method: "POST", body })).status;
+  // It is refused until the others have been connected for some time.
+  await expect.poll(remove).toBe(200);
+  await expect.poll(links).toEqual(["1"]);
+});
+
 test.skipIf(!isInstalled("promtool"))("promtool accepts the alerts", () => {
   const file = join(folder, "prometheus/alerts.yml");
   expect(execFileSync("promtool", ["check", "rules", file], { encoding: "utf8" })).toContain(

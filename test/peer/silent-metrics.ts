@@ -10,6 +10,7 @@ export const silentPeerMetrics: PeerMetrics = {
   roundTrip() {},
   refused() {},
   connected() {},
+  removed() {},
   snapshotSent() {},
   snapshotReceived() {},
 };

@@ -54,6 +54,7 @@ export function peerMetrics(registry: MetricsRegistry, self: MemberId): PeerMetr
       active.with(local, idToHex(to)).set(isConnected ? 1 : 0);
       disconnected.with(local, idToHex(to)).inc(isConnected ? 0 : 1);
     },
+    removed: (peer) => active.remove(local, idToHex(peer)),
     snapshotSent: (to, _bytes, _milliseconds, delivered) =>
       (delivered ? snapshots : snapshotFailures).with(idToHex(to)).inc(),
     snapshotReceived: (from, _bytes, _milliseconds, whole) =>
