@@ -7,8 +7,8 @@
 //   *.key            the private key of each, readable by its owner alone
 //
 // There are two authorities so that a client's certificate is never good for the peer port.
-// A key is made once and never replaced. Only certificates are written anew, and for that the key
-// of a member or client need not be here any more.
+// A key is made once and never replaced. Only certificates are written anew, and renewing
+// does without the keys of members and clients, which may have been moved to their machines.
 
 import {
   createHash,
@@ -66,26 +66,19 @@ export class CertificateDirectory {
       throw new ConfigError(`${existing} exists; choose another directory for a new authority`);
     }
     mkdirSync(this.#path, { recursive: true, mode: 0o700 });
-    return authorityNames.map((name) => this.#issueAuthority(name, this.#newKey(name)));
+    return authorityNames.map((name) => this.#issueAuthority(name, this.#keyOf(name)));
   }
 
   /** A certificate for both ports of the member `name`, which is reached at `hosts`. */
   issueMember(name: string, hosts: readonly string[], days: number): CertificateFile {
     hosts.forEach(checkHost);
-    return this.#issue(`member-${fileNameOf(name)}`, "members-ca", days, {
-      subject: { commonName: name },
-      hosts: [...new Set([...hosts.map(shortHost), ...localHosts])],
-      usages: ["server", "client"],
-    });
+    const all = [...new Set([...hosts.map(shortHost), ...localHosts])];
+    return this.#issue(`member-${fileNameOf(name)}`, name, all, days);
   }
 
   /** A certificate that logs in as `user`. */
   issueClient(user: string, days: number): CertificateFile {
-    return this.#issue(`client-${fileNameOf(user)}`, "clients-ca", days, {
-      subject: { commonName: user },
-      hosts: [],
-      usages: ["client"],
-    });
+    return this.#issue(`client-${fileNameOf(user)}`, user, [], days);
   }
 
   /**
@@ -98,11 +91,9 @@ export class CertificateDirectory {
       .filter((name) => this.#read(name).notAfter.getTime() < endMs)
       .map((name) => this.#issueAuthority(name, this.#readKey(name)));
     for (const name of this.#issuedNames()) {
-      const { subject, hosts } = this.#read(name);
-      const isMember = name.startsWith("member-");
-      renewed.push(
-        isMember ? this.issueMember(subject, hosts, days) : this.issueClient(subject, days),
-      );
+      const { path, subject, hosts } = this.#read(name);
+      const { publicKey } = readOrRefuse(path, (file) => new X509Certificate(file));
+      renewed.push(this.#issue(name, subject, hosts, days, publicKey));
     }
     return renewed;
   }
@@ -138,18 +129,24 @@ export class CertificateDirectory {
     });
   }
 
+  /** Without `publicKey` for the key that is here, or a new one. */
   #issue(
     name: string,
-    authority: AuthorityName,
+    commonName: string,
+    hosts: readonly string[],
     days: number,
-    contents: Pick<CertificateSpec, "subject" | "hosts" | "usages">,
+    publicKey?: KeyObject,
   ): CertificateFile {
+    const isMember = name.startsWith("member-");
+    const authority: AuthorityName = isMember ? "members-ca" : "clients-ca";
     const issuer = this.#read(authority);
     const signingKey = this.#readKey(authority);
     return this.#write(name, {
-      ...contents,
+      subject: { commonName },
+      hosts,
+      usages: isMember ? ["server", "client"] : ["client"],
       issuer: authoritySubject(issuer.subject),
-      publicKey: this.#publicKeyOf(name),
+      publicKey: publicKey ?? createPublicKey(this.#keyOf(name)),
       signingKey,
       ...validityOf(days, issuer.notAfter.getTime()),
       isAuthority: false,
@@ -177,23 +174,16 @@ export class CertificateDirectory {
     return readOrRefuse(this.#pathOf(name, "key"), createPrivateKey);
   }
 
-  /** That of the key file, else that of the certificate so far, else that of a new key. */
-  #publicKeyOf(name: string): KeyObject {
-    if (existsSync(this.#pathOf(name, "key"))) {
-      return createPublicKey(this.#readKey(name));
+  /** The key that is there, or a new one. */
+  #keyOf(name: string): KeyObject {
+    const path = this.#pathOf(name, "key");
+    if (!existsSync(path)) {
+      const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+      const pem = privateKey.export({ type: "pkcs8", format: "pem" });
+      // With "wx" it fails where a key has appeared in the meantime.
+      writeFileSync(path, pem, { mode: 0o600, flag: "wx" });
     }
-    const path = this.#pathOf(name, "crt");
-    return existsSync(path)
-      ? readOrRefuse(path, (file) => new X509Certificate(file).publicKey)
-      : createPublicKey(this.#newKey(name));
-  }
-
-  #newKey(name: string): KeyObject {
-    const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-    const pem = privateKey.export({ type: "pkcs8", format: "pem" });
-    // With "wx" it fails where a key has appeared in the meantime.
-    writeFileSync(this.#pathOf(name, "key"), pem, { mode: 0o600, flag: "wx" });
-    return privateKey;
+    return this.#readKey(name);
   }
 
   #pathOf(name: string, extension: "crt" | "key"): string {

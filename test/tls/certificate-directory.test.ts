@@ -1,7 +1,7 @@
 // The certificates that `quoratectl certs` makes: whom they are for, and what is never overwritten.
 
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
-import { X509Certificate } from "node:crypto";
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
@@ -73,6 +73,11 @@ it("renews for keys that were moved away, and never replaces an authority", () =
   directory.renew(60);
   expect(certificate("member-a").serialNumber).not.toBe(member.serialNumber);
   expect(certificate("member-a").publicKey.equals(member.publicKey)).toBe(true);
+  // For a key that is lost.
+  directory.issueMember("a", ["a.example"], 30);
+  expect(certificate("member-a").checkPrivateKey(createPrivateKey(read("member-a.key")))).toBe(
+    true,
+  );
   ["members-ca.key", "clients-ca.key"].forEach((name) => rmSync(join(path, name)));
   expect(() => directory.renew(4_000)).toThrow(/members-ca.key is missing$/);
   expect(() => directory.createAuthorities()).toThrow("members-ca.crt exists");
