@@ -111,7 +111,6 @@ const known: ReadonlySet<string> = new Set<keyof NodeOptions>([
   "signal",
 ]);
 
-const tlsFileNames: readonly (keyof TlsFiles)[] = ["certFile", "keyFile", "trustedCaFile"];
 const anyLoopbackPort = "http://127.0.0.1:0";
 
 /** Throws ConfigError, which names the option. */
@@ -124,7 +123,7 @@ export function configOf(options: NodeOptions): ServerConfig {
   const heartbeatIntervalMs = whole("heartbeatIntervalMs", options.heartbeatIntervalMs ?? 100);
   const electionTimeoutMs = whole("electionTimeoutMs", options.electionTimeoutMs ?? 1000);
   inWords(() => checkTimes(heartbeatIntervalMs, electionTimeoutMs));
-  refuseMisspelt("tls", options.tls, ["client", "peer"], tlsFileNames);
+  refuseMisspelt("tls", options.tls, ["client", "peer"], ["certFile", "keyFile"]);
   const clientTls = tlsOf("client", options.tls?.client);
   const peerTls = tlsOf("peer", options.tls?.peer);
   const cluster = clusterOf(options, name);
@@ -308,18 +307,20 @@ function checkSchemes(
   }
 }
 
-/** What is nearly one of `names`, or is one of `misplaced`, would leave the node unprotected. */
+/**
+ * Where none of `names` is given, one that is nearly the same, or one of `mistaken`, would leave
+ * the node unprotected.
+ */
 function refuseMisspelt(
   option: string,
   given: object | undefined,
   names: readonly string[],
-  misplaced: readonly string[],
+  mistaken: readonly string[],
 ): void {
-  const wrong = Object.keys(given ?? {}).find(
-    (key) => !names.includes(key) && (misplaced.includes(key) || suggest(key, names) !== undefined),
-  );
-  if (wrong !== undefined) {
-    throw new ConfigError(`${option} has no option "${wrong}"; it has ${names.join(", ")}`);
+  const keys = Object.keys(given ?? {});
+  const wrong = keys.find((key) => mistaken.includes(key) || suggest(key, names) !== undefined);
+  if (wrong !== undefined && !keys.some((key) => names.includes(key))) {
+    throw new ConfigError(`${option} has no option "${wrong}"; use ${names.join(" or ")}`);
   }
 }
 
@@ -327,7 +328,7 @@ function tlsOf(role: TlsRole, files: TlsFiles | undefined): TlsSettings | undefi
   if (files === undefined) {
     return undefined;
   }
-  refuseMisspelt(`tls.${role}`, files, tlsFileNames, ["ca", "caFile"]);
+  refuseMisspelt(`tls.${role}`, files, ["trustedCaFile"], ["ca", "caFile"]);
   const settings: TlsSettings = {
     role,
     certFile: files.certFile,

@@ -387,7 +387,7 @@ describe("flags", () => {
     [`--auth-token=jwt,sign-method=ES256,priv-key=${ecPath},ttl=soon`, "ttl must be a duration"],
     ["--auth-token=jwt,sign-method=ES256,colour=red", '"colour=red" is not an option of jwt'],
     ["--bcrypt-cost=3", "--bcrypt-cost must be from 4 to 31"],
-    ["--auth-token-ttl=0", "--auth-token-ttl must be >0"],
+    ["--auth-token-ttl=5m", "expected a whole number"],
   ])("%s", (flag, message) => {
     let output = "";
     let exit: number | undefined;
