@@ -108,6 +108,8 @@ const keys = `
 .bar { display: flex; align-items: center; gap: 8px 12px; padding: 8px 12px; flex: none;
   border-bottom: 1px solid var(--line); }
 .bar input[type="search"] { flex: 1; }
+#redis .bar { flex-wrap: wrap; }
+#redis .bar input[type="search"] { flex-basis: 140px; }
 .small { display: flex; align-items: center; gap: 6px; font-size: 12px; white-space: nowrap; }
 #delimiter { width: 34px; text-align: center; font-family: var(--mono); padding: 4px; }
 
@@ -194,6 +196,7 @@ const lists = `
 #changes .bar input { flex: 0 1 340px; }
 time { font-variant-numeric: tabular-nums; white-space: nowrap; }
 .kind { width: 56px; font-size: 12px; }
+#leases-note { margin-bottom: 12px; }
 .gap { padding: 5px 12px; }
 .kind.created { color: var(--good); }
 .kind.deleted { color: var(--critical); }
