@@ -12,7 +12,7 @@
 //   o consumer(8) id(16)        nothing: the pending entries of one consumer
 //   t group(8) time(8) id(16)   nothing: the pending entries by the time of their delivery
 
-import { concatBytes, emptyBytes, writeU64 } from "../base/index.ts";
+import { concatBytes, emptyBytes, successor, writeU64 } from "../base/index.ts";
 import type { Collection } from "./collection.ts";
 import type { StreamEntries } from "./stream-entries.ts";
 import {
@@ -150,7 +150,7 @@ export class StreamGroup {
   consumers(limit: number = Number.MAX_SAFE_INTEGER, after?: Consumer): Consumer[] {
     const [first, end] = this.#consumerRange;
     return this.#collection
-      .rows(limit, after === undefined ? first : keyBehind(this.#consumerKey(after.name)), end)
+      .rows(limit, after === undefined ? first : successor(this.#consumerKey(after.name)), end)
       .map(({ key, value }) => decodeConsumer(key.subarray(numberedAt), value));
   }
 
@@ -254,7 +254,7 @@ export class StreamGroup {
     const [first, end] = this.#timeRange(deliveredMs);
     const last = after && timedId(this.#number, after.deliveredMs, after.id);
     return this.#collection
-      .keys(limit, last === undefined ? first : keyBehind(last), end)
+      .keys(limit, last === undefined ? first : successor(last), end)
       .map((key) => this.pending(readStreamId(key, timedIdAt)) as PendingEntry);
   }
 
@@ -294,10 +294,6 @@ export class StreamGroup {
     this.#collection.delete(timedId(this.#number, entry.deliveredMs, id));
     return true;
   }
-}
-
-function keyBehind(key: Uint8Array): Uint8Array {
-  return concatBytes([key, Uint8Array.of(0)]);
 }
 
 function groupKey(name: Uint8Array): Uint8Array {

@@ -16,7 +16,7 @@ export interface DestinationOptions {
 }
 
 /** etcd takes requests of 1.5 MiB; a larger single value has a transaction to itself. */
-const txnBytesMax = 1024 * 1024;
+export const txnBytesMax = 1024 * 1024;
 const atOnce = 8;
 const retryMsMin = 100;
 const retryMsMax = 3_000;

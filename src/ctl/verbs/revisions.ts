@@ -19,6 +19,7 @@ import {
   wholeFlag,
 } from "../command-line/context.ts";
 import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
+import { txnBytesMax } from "../transfer/mirror-destination.ts";
 import { type KeySpan, keySpan, readPages } from "../transfer/pages.ts";
 import { bytesOf } from "../terminal/raw-text.ts";
 import { sameValue, showDiff } from "../output/show-diff.ts";
@@ -33,8 +34,6 @@ interface Change {
 }
 
 const txnOpsMax = 128;
-/** etcd takes requests of 1.5 MiB; a larger single value has a transaction to itself. */
-const txnBytesMax = 1024 * 1024;
 
 function spanArgument(argv: Arguments, verb: string): { key: string; span: KeySpan } {
   const [key, ...rest] = positionals(argv);

@@ -105,7 +105,7 @@ class LeaseSearch {
     this.isWhole &&= others.length <= this.#keysOfLeaseMax;
     const [time, keys] = await Promise.all([
       this.#timeOf(id),
-      Promise.all(others.slice(0, this.#keysOfLeaseMax).map(async (key) => this.#instanceOf(key))),
+      Promise.all(others.slice(0, this.#keysOfLeaseMax).map(async (key) => this.#keyRow(key))),
     ]);
     return {
       ...time,
@@ -142,7 +142,7 @@ class LeaseSearch {
   }
 
   /** Without its value, unless that may be the address of a service. */
-  async #instanceOf(key: Uint8Array): Promise<LeaseRow["keys"][number]> {
+  async #keyRow(key: Uint8Array): Promise<LeaseRow["keys"][number]> {
     const value = await this.#valueOf(key);
     return {
       key: toBase64(key),
