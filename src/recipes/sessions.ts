@@ -81,13 +81,18 @@ export class Sessions<D = Record<string, unknown>> {
    * session.
    */
   async set(id: string, data: D, ttlSeconds = this.#ttlSeconds): Promise<void> {
-    await this.#write(id, data, ttlSeconds);
+    await this.#untilSettled(id, async (entry) =>
+      // Renewed first: once others can see the data, it must not be written again.
+      entry !== undefined && (await this.#renew(entry)) > 0
+        ? this.#replace(entry, data)
+        : this.#putLeased(id, entry?.modRevision ?? 0, data, ttlSeconds),
+    );
   }
 
-  /** As `set`, but a session whose time to live is shorter than `ttlSeconds` gets that one. */
+  /** `set`, and then `extend` if there is a `ttlSeconds`. */
   async setAndExtend(id: string, data: D, ttlSeconds: number | undefined): Promise<void> {
-    const grantedSeconds = await this.#write(id, data, ttlSeconds ?? this.#ttlSeconds);
-    if (grantedSeconds < (ttlSeconds ?? 0)) {
+    await this.set(id, data, ttlSeconds);
+    if (ttlSeconds !== undefined) {
       await this.extend(id, ttlSeconds);
     }
   }
@@ -158,21 +163,6 @@ export class Sessions<D = Record<string, unknown>> {
       }
     }
     throw new Error(`session ${id} was changed by others again and again`);
-  }
-
-  /** Resolves with the time to live that the session has at least, seconds. */
-  async #write(id: string, data: D, ttlSeconds: number): Promise<number> {
-    let grantedSeconds = 0;
-    await this.#untilSettled(id, async (entry) => {
-      // Renewed first: once others can see the data, it must not be written again.
-      grantedSeconds = entry === undefined ? 0 : await this.#renew(entry);
-      if (entry !== undefined && grantedSeconds > 0) {
-        return await this.#replace(entry, data);
-      }
-      grantedSeconds = ttlSeconds;
-      return await this.#putLeased(id, entry?.modRevision ?? 0, data, ttlSeconds);
-    });
-    return grantedSeconds;
   }
 
   /**

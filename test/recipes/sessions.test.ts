@@ -117,6 +117,18 @@ describe("sessions", () => {
     expect(await sessions.get("s")).toBeUndefined();
   });
 
+  it("of express-session are stored by the `set` of a subclass", async () => {
+    class Marked extends Sessions {
+      override set(id: string, data: Record<string, unknown>, ttlSeconds?: number): Promise<void> {
+        return super.set(id, { ...data, mark: 1 }, ttlSeconds);
+      }
+    }
+    const sessions = new Marked(store, { prefix: "marked/" });
+    const kept = expressSessionStore(session.Store, sessions);
+    await new Promise((resolve) => kept.set("s", { cookie: { originalMaxAge: 60_000 } }, resolve));
+    expect(await sessions.get("s")).toMatchObject({ mark: 1 });
+  });
+
   it("of express-session follow the age of their cookie", async () => {
     const kept = expressSessionStore(session.Store, new Sessions(store, { prefix: "aged/" }));
     const granted: number[] = [];
