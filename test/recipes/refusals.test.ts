@@ -1,9 +1,11 @@
 // Recipes where waiting does not help: values that are refused, a store that is closed.
 
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { z } from "zod";
 import { ClientError } from "../../src/client/index.ts";
-import { acquireLock, Leaderboard, Queue, register, Sessions } from "../../src/recipes/index.ts";
+import { acquireLock, Leaderboard, Queue, Sessions } from "../../src/recipes/index.ts";
 import { InvalidValueError, Quorate, schema } from "../../src/sdk/index.ts";
 import { startTestNode, type TestMember } from "../../src/testing/index.ts";
 
@@ -40,15 +42,16 @@ it("an item that the codec refuses stays, and does not hold up the others", asyn
   expect([item.value, await queue.size()]).toEqual([7, 1]);
 });
 
-it("a registration ends with its store", async () => {
-  const own = new Quorate({ endpoints: [node.endpoint] });
-  await register(own, "closing", { address: "a:1" });
-  const grants = vi.spyOn(own.client, "leaseGrant");
-  own.close();
-  await expect.poll(() => grants.mock.calls.length).toBe(1);
-  // More than two pauses between its tries.
-  await new Promise((resolve) => setTimeout(resolve, 500));
-  expect(grants).toHaveBeenCalledOnce();
+it("a registration lets its process end when the store is closed", async () => {
+  const library = new URL("../../dist/index.js", import.meta.url).href;
+  const program = `
+    const { Quorate, register } = await import(${JSON.stringify(library)});
+    const store = new Quorate({ endpoints: ["${node.endpoint}"] });
+    await register(store, "closing", { address: "a:1" });
+    store.close();`;
+  const args = ["--input-type=module", "--eval", program];
+  await promisify(execFile)(process.execPath, args, { timeout: 20_000 });
+  expect(await store.count({ prefix: "closing/" })).toBe(1);
 });
 
 it("a lock of 60 days is released", async () => {
