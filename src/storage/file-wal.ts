@@ -75,10 +75,16 @@ export class FileWal implements Wal {
   #prepared: boolean;
   /** Ends with the write under way or the last one; never rejects. */
   #last: Promise<void> = Promise.resolve();
+  /** Under way or waiting. */
+  #taskCount = 0;
+  /** Ends with the last removal of segments, which appends do not wait for. */
+  #removing: Promise<void> = Promise.resolve();
   #failure: StorageError | undefined;
   #closed = false;
 
   #writtenBytes = 0;
+  /** Of the write under way or the last one. */
+  #batchBytes = 0;
 
   constructor(state: FileWalState) {
     this.archive = new WalArchive(state.salt, archiveFilesIn(state.directory));
@@ -108,11 +114,18 @@ export class FileWal implements Wal {
 
   markSnapshot(meta: SnapshotMeta, keepFrom: LogIndex): Promise<void> {
     assert(keepFrom <= meta.index + 1, "a log may be cut only below its snapshot mark");
-    return this.#serially(async () => {
+    let obsolete: readonly SegmentInfo[] = [];
+    const marked = this.#serially(async () => {
       await this.#writeBatch(markSizeBytes(meta), (encoder) => encoder.mark(meta));
       this.#snapshot = meta;
-      await this.#removeBelow(keepFrom);
+      // Chosen between two writes: the segment in use then has term, vote and mark on the disk.
+      obsolete = this.#takeBelow(keepFrom);
     });
+    this.#removing = Promise.allSettled([this.#removing, marked]).then(async () => {
+      await marked;
+      await this.#unlessFailed(() => this.#remove(obsolete));
+    });
+    return this.#removing;
   }
 
   writtenBytes(): number {
@@ -131,7 +144,7 @@ export class FileWal implements Wal {
   /** Waits for what is under way, and marks the log as closed in order unless it had failed. */
   async close(): Promise<void> {
     if (this.#closed) {
-      await this.#last;
+      await Promise.allSettled([this.#last, this.#removing]);
       return;
     }
     const marked = this.#serially(async () => {
@@ -143,23 +156,31 @@ export class FileWal implements Wal {
     try {
       await (this.#failure === undefined ? marked : marked.catch(() => undefined));
     } finally {
-      await this.#preparing;
+      await Promise.allSettled([this.#preparing, this.#removing]);
       await this.archive.close();
       await closeSegment(this.#file);
     }
   }
 
-  /** Runs `task` after the one before it; the first failure is the answer to all that follow. */
-  async #serially(task: () => Promise<void>): Promise<void> {
+  /**
+   * Runs `task` after the one before it; the first failure is the answer to all that follow. If
+   * there is none it begins within this call, so the disk works while the caller applies entries.
+   */
+  #serially(task: () => Promise<void>): Promise<void> {
     if (this.#closed) {
-      throw new StorageError("the write-ahead log is closed");
+      return Promise.reject(new StorageError("the write-ahead log is closed"));
     }
-    const before = this.#last;
-    let end = (): void => {};
-    this.#last = new Promise((resolve) => {
-      end = resolve;
-    });
-    await before;
+    const run = (): Promise<void> => this.#unlessFailed(task);
+    const result = this.#taskCount++ === 0 ? run() : this.#last.then(run);
+    this.#last = result.then(this.#endTask, this.#endTask);
+    return result;
+  }
+
+  readonly #endTask = (): void => {
+    this.#taskCount--;
+  };
+
+  async #unlessFailed(task: () => Promise<void>): Promise<void> {
     try {
       if (this.#failure !== undefined) {
         throw this.#failure;
@@ -168,8 +189,6 @@ export class FileWal implements Wal {
     } catch (error) {
       this.#failure ??= storageFailure(`write-ahead log in ${this.#directory}`, error);
       throw this.#failure;
-    } finally {
-      end();
     }
   }
 
@@ -195,6 +214,7 @@ export class FileWal implements Wal {
     sizeBytes: number,
     encode: (encoder: BatchEncoder) => void,
   ): Promise<WritePosition> {
+    this.#batchBytes = sizeBytes;
     const { offset } = this.#position;
     if (offset > segmentHeaderBytes && offset + sizeBytes > this.#segmentInUse.sizeBytes) {
       await this.#rollOver();
@@ -273,23 +293,23 @@ export class FileWal implements Wal {
   #makeNext(): Promise<void> {
     const { sequence, sizeBytes } = this.#segmentInUse;
     const nextBytes = nextSegmentSizeBytes(this.#segmentSizeBytesMax, sizeBytes);
-    return prepareSegment(this.#directory, sequence + 1, nextBytes);
+    return prepareSegment(this.#directory, sequence + 1, nextBytes, () => this.#batchBytes);
+  }
+
+  #takeBelow(keepFrom: LogIndex): readonly SegmentInfo[] {
+    const isKept = (segment: SegmentInfo): boolean =>
+      segment === this.#segmentInUse || segment.lastIndex >= keepFrom;
+    return this.#segments.splice(0, this.#segments.findIndex(isKept));
   }
 
   /** Oldest first, so that a crash on the way leaves no hole. */
-  async #removeBelow(keepFrom: LogIndex): Promise<void> {
-    for (;;) {
-      const oldest = this.#segments[0];
-      if (oldest === undefined || this.#segments.length === 1 || oldest.lastIndex >= keepFrom) {
-        return;
-      }
-      const { sequence, sizeBytes } = oldest;
+  async #remove(segments: readonly SegmentInfo[]): Promise<void> {
+    for (const { sequence, sizeBytes } of segments) {
       const path = segmentPath(this.#directory, sequence);
       await this.archive.retire(sequence, sizeBytes, (isKept) =>
         isKept ? rename(path, asidePath(this.#directory, sequence)) : rm(path),
       );
       await syncDirectory(this.#directory);
-      this.#segments.shift();
     }
   }
 }

@@ -2,10 +2,14 @@
 //
 // A segment is created under a temporary name, filled with zeros, synced and then renamed. All its
 // blocks are then allocated, so a later write changes only data and needs no file-system journal.
-// It is filled in small synchronous pieces. That keeps the log's own writes at 0.7 ms (99th
-// percentile); one large fsync would delay them by 16 ms.
+// It is synced after each mebibyte. That keeps the log's own writes at 0.7 ms (99th percentile); one
+// large fsync would delay them by 16 ms.
+//
+// Linux may cache a file in folios as large as the writes that made it, and a later write of a few
+// bytes then looks at every block of its folio. So a log of small batches gets its zeros in small
+// pieces. Each takes a turn of the event loop, as a batch does, so they grow with the batches.
 
-import { constants, close, fstat, open } from "node:fs";
+import { constants, close, fdatasync, fstat, open } from "node:fs";
 import { open as openHandle, rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -22,6 +26,7 @@ import type { ArchiveFiles } from "./wal-archive.ts";
 
 const openFile = promisify(open);
 const closeFile = promisify(close);
+const syncFile = promisify(fdatasync);
 const statFile = promisify(fstat);
 
 /**
@@ -31,7 +36,10 @@ const statFile = promisify(fstat);
  */
 const firstSegmentSizeBytes = 8 * 1024 * 1024;
 export const segmentSizeBytesMaxDefault = 32 * 1024 * 1024;
-const fillPieceBytes = 1024 * 1024;
+const syncedBytes = 1024 * 1024;
+const pieceBytesMin = 32 * 1024;
+/** A segment is filled with zeros so much faster than the one before it with batches. */
+const batchesPerPiece = 8;
 const readPieceBytes = 256 * 1024;
 const zeroPiece: Buffer = Buffer.alloc(readPieceBytes);
 const namePattern = /^([0-9a-f]{16})\.wal$/;
@@ -139,21 +147,29 @@ export async function readSegment(path: string): Promise<Uint8Array> {
   }
 }
 
-/** Makes an unused segment of `sizeBytes` zeros, durably. */
+/** Makes an unused segment of `sizeBytes` zeros, durably. `batchBytes` is of the log's writes. */
 export async function prepareSegment(
   directory: string,
   sequence: number,
   sizeBytes: number,
+  batchBytes: () => number = () => 0,
 ): Promise<void> {
   const path = segmentPath(directory, sequence);
   const temporary = `${path}${temporarySuffix}`;
   await rm(temporary, { force: true });
-  const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_DSYNC;
+  const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL;
   const file = await openFile(temporary, flags, fileMode);
   try {
-    const zeros = new Uint8Array(Math.min(fillPieceBytes, sizeBytes));
+    const zeros = new Uint8Array(Math.min(syncedBytes, sizeBytes));
     for (let offset = 0; offset < sizeBytes; offset += zeros.length) {
-      await writeFully(file, zeros.subarray(0, sizeBytes - offset), offset);
+      const end = Math.min(offset + zeros.length, sizeBytes);
+      for (let at = offset; at < end; ) {
+        const pieceBytes =
+          pieceBytesMin * Math.ceil((1 + batchesPerPiece * batchBytes()) / pieceBytesMin);
+        await writeFully(file, zeros.subarray(0, Math.min(pieceBytes, end - at)), at);
+        at += pieceBytes;
+      }
+      await syncFile(file);
     }
   } finally {
     await closeFile(file);
