@@ -239,9 +239,19 @@ export class RaftDriver {
     }
   }
 
+  /**
+   * Appends and their answers leave at once, so the others work while this member applies. Other
+   * messages wait for the end of the turn: TLS takes one write in it, which keep-alive.ts may need
+   * to tell the commit index.
+   */
   #send(messages: readonly Message[]): void {
+    let isUrgent = false;
     for (const message of messages) {
       this.#pacer.send(message);
+      isUrgent ||= message.kind === "appendRequest" || message.kind === "appendResponse";
+    }
+    if (isUrgent) {
+      this.#hooks.flush();
     }
   }
 

@@ -1,0 +1,102 @@
+// The order of a member's work: disks and other members get theirs before entries are applied.
+
+import { setImmediate } from "node:timers/promises";
+import { expect, test } from "vitest";
+import { type LogIndex, type MemberId, SeededRng, utf8 } from "../../src/base/index.ts";
+import { RaftDriver } from "../../src/node/loop/raft-driver.ts";
+import { realClock } from "../../src/node/real-clock.ts";
+import { bootstrapState, type Message, RaftNode } from "../../src/raft/index.ts";
+
+const ids = [1n, 2n] as MemberId[];
+const ignore = (): void => undefined;
+
+/** Its writes end and its messages arrive when the test says so. */
+class DrivenMember {
+  readonly raft: RaftNode;
+  readonly driver: RaftDriver;
+  readonly outbox: Message[] = [];
+  readonly work: string[] = [];
+  endWrite = ignore;
+
+  constructor(self: MemberId) {
+    this.raft = new RaftNode({ self, rng: new SeededRng(1), initial: bootstrapState(ids) });
+    const wal = {
+      append: () =>
+        new Promise<void>((resolve) => {
+          this.work.push("write");
+          this.endWrite = resolve;
+        }),
+      markSnapshot: async () => undefined,
+      close: async () => undefined,
+      sizeBytes: () => 0,
+      writtenBytes: () => 0,
+    };
+    this.driver = new RaftDriver(this.raft, wal, realClock, 100, {
+      send: (message) => this.outbox.push(message),
+      flush: () => this.work.push(...this.outbox.map(({ kind }) => kind)),
+      onCommitted: (entries) => {
+        this.work.push("apply");
+        this.driver.appliedTo(entries.at(-1)?.index as LogIndex);
+      },
+      onReads: ignore,
+      onReadsDropped: ignore,
+      installSnapshot: async () => undefined,
+      leaseNow: () => undefined,
+      beforePump: ignore,
+      afterPump: ignore,
+      onWalWrite: ignore,
+      onFatal: (error) => this.work.push(String(error)),
+    });
+  }
+
+  hear(other: DrivenMember): void {
+    other.outbox.splice(0).forEach((message) => this.driver.step(message));
+  }
+
+  /** What it does until the end of the next turn of the event loop. */
+  async turn(): Promise<readonly string[]> {
+    this.work.length = 0;
+    await setImmediate();
+    return this.work;
+  }
+}
+
+async function elect(): Promise<readonly [leader: DrivenMember, follower: DrivenMember]> {
+  const [leader, follower] = ids.map((id) => new DrivenMember(id)) as [DrivenMember, DrivenMember];
+  leader.raft.campaign();
+  leader.driver.schedule();
+  for (let turns = 0; turns < 30; turns++) {
+    leader.endWrite();
+    follower.endWrite();
+    leader.hear(follower);
+    follower.hear(leader);
+    await setImmediate();
+  }
+  expect(leader.raft.status().role).toBe("leader");
+  return [leader, follower];
+}
+
+test("appends, writes and acknowledgements do not wait for entries to be applied", async () => {
+  const [leader, follower] = await elect();
+  leader.driver.propose(utf8("first"));
+  expect(await leader.turn()).toEqual(["appendRequest", "write"]);
+  leader.endWrite();
+  follower.hear(leader);
+  expect(await follower.turn()).toEqual(["write"]);
+  expect(follower.outbox).toEqual([]);
+  follower.endWrite();
+  expect(await follower.turn()).toEqual(["appendResponse"]);
+
+  leader.hear(follower);
+  leader.driver.propose(utf8("second"));
+  expect(await leader.turn()).toEqual(["appendRequest", "write", "apply"]);
+  follower.hear(leader);
+  expect(await follower.turn()).toEqual(["write", "apply"]);
+});
+
+test("a heartbeat waits for the end of the turn", async () => {
+  const [leader] = await elect();
+  leader.driver.tick();
+  expect(await leader.turn()).toEqual([]);
+  expect(leader.outbox).toMatchObject([{ kind: "heartbeatRequest" }]);
+});
