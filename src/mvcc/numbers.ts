@@ -3,7 +3,7 @@
 // checks: the engine has verified the checksum of every record. Variable-width numbers are read
 // with bounds checks, since they determine their own length.
 
-import { CorruptionError, noLease, toLeaseId } from "../base/index.ts";
+import { CorruptionError, joinHalves, noLease, toLeaseId } from "../base/index.ts";
 import type { LeaseId } from "../base/index.ts";
 
 const two32 = 0x1_0000_0000;
@@ -49,7 +49,7 @@ export function headOf(b: Uint8Array, at: number, end: number): number {
 
 /** Six bytes hold any revision or version that this store can reach (2^48). */
 export function getU48(b: Uint8Array, at: number): number {
-  return (((b[at] as number) << 8) | (b[at + 1] as number)) * two32 + getU32(b, at + 2);
+  return joinHalves(((b[at] as number) << 8) | (b[at + 1] as number), getU32(b, at + 2));
 }
 
 export function setU48(b: Uint8Array, at: number, value: number): void {

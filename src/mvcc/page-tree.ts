@@ -134,7 +134,8 @@ export class PageTree {
     const oldVisible = page.visible;
     const weight = this.layout.weigh(page, slot);
     page.remove(slot);
-    this.#add(page.visible - oldVisible, -1, -weight);
+    // Negated, 0 would be the double -0, and V8 would change the shape of all references.
+    this.#add(page.visible - oldVisible, -1, 0 - weight);
     this.pager.resized(page, oldBytes);
     if (page.count === 0) {
       this.#drop(group, this.#refIndex);

@@ -1,6 +1,6 @@
 // The contents of log records. wal-codec.ts has their framing.
 
-import { DecodeError } from "../base/index.ts";
+import { DecodeError, joinHalves } from "../base/index.ts";
 import type {
   ConfState,
   Entry,
@@ -157,7 +157,7 @@ function setCounter(view: DataView, at: number, value: number): void {
 }
 
 function getCounter(view: DataView, at: number): number {
-  const value = view.getUint32(at) * 0x1_0000_0000 + view.getUint32(at + 4);
+  const value = joinHalves(view.getUint32(at), view.getUint32(at + 4));
   if (!Number.isSafeInteger(value)) {
     throw new DecodeError("counter beyond 2^53 - 1");
   }

@@ -22,6 +22,7 @@
 import {
   byteAt,
   concatBytes,
+  joinHalves,
   newBytes,
   partOf,
   putBytes,
@@ -97,7 +98,7 @@ export function writeU48(bytes: Uint8Array, at: number, value: number): void {
 
 export function readU48(bytes: Uint8Array, at: number): number {
   const high = byteAt(bytes, at) * 0x100 + byteAt(bytes, at + 1);
-  return high * 0x1_0000_0000 + readU32(bytes, at + 2);
+  return joinHalves(high, readU32(bytes, at + 2));
 }
 
 /** The record of a key. */

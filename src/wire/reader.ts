@@ -8,7 +8,7 @@
 // - Unknown fields are skipped. A known field with the wrong wire type is an error.
 // - Errors have the texts of Go's generated code, since clients may show them.
 
-import { DecodeError, emptyBytes, txnOpsDefault } from "../base/index.ts";
+import { DecodeError, emptyBytes, joinHalves, txnOpsDefault } from "../base/index.ts";
 
 /**
  * Nesting of messages; beyond it is an error, so that hostile input cannot exhaust the stack. A txn
@@ -42,7 +42,7 @@ export class Reader {
   /** End of the message being read; no read passes it. */
   limit: number;
   #depth = 0;
-  /** Halves of the varint that `varint64` read last. */
+  /** Halves of the varint that `varint64` read last; signed, so that V8 keeps them as integers. */
   #low = 0;
   #high = 0;
 
@@ -162,7 +162,7 @@ export class Reader {
     if (this.#high !== 0) {
       fail(overflow);
     }
-    return this.#low;
+    return this.#low >>> 0;
   }
 
   /** Reads up to 10 bytes into the two halves. */
@@ -192,8 +192,8 @@ export class Reader {
       }
       if (byte < 0x80) {
         this.offset = offset;
-        this.#low = low >>> 0;
-        this.#high = high >>> 0;
+        this.#low = low;
+        this.#high = high;
         return;
       }
     }
@@ -208,12 +208,12 @@ export class Reader {
   /** int32 and enums: 64 bits on the wire, cut to the lower 32. */
   int32(): number {
     this.varint64();
-    return this.#low | 0;
+    return this.#low;
   }
 
   uint32(): number {
     this.varint64();
-    return this.#low;
+    return this.#low >>> 0;
   }
 
   /** An int64 counter, clamped to the safe range. */
@@ -226,7 +226,7 @@ export class Reader {
       }
     }
     this.varint64();
-    const value = (this.#high | 0) * 0x1_0000_0000 + this.#low;
+    const value = joinHalves(this.#high, this.#low >>> 0);
     if (value > Number.MAX_SAFE_INTEGER) {
       return Number.MAX_SAFE_INTEGER;
     }
@@ -236,10 +236,10 @@ export class Reader {
   /** A uint64 counter; beyond 2^53 - 1 is an error. */
   uint64(): number {
     this.varint64();
-    if (this.#high > 0x1f_ffff) {
+    if (this.#high >>> 0 > 0x1f_ffff) {
       fail("proto: counter beyond 2^53 - 1");
     }
-    return this.#high * 0x1_0000_0000 + this.#low;
+    return joinHalves(this.#high, this.#low >>> 0);
   }
 
   int64Big(): bigint {

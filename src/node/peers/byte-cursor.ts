@@ -1,6 +1,14 @@
 // Reads and writes fixed binary formats: big endian, with 8 bytes for counters and ids.
 
-import { DecodeError, assert, newBytes, readU32, writeU32, writeU64 } from "../../base/index.ts";
+import {
+  DecodeError,
+  assert,
+  joinHalves,
+  newBytes,
+  readU32,
+  writeU32,
+  writeU64,
+} from "../../base/index.ts";
 import type { LogIndex, MemberId, Term } from "../../base/index.ts";
 
 /** For ids. A view of each message would cost more than all that is written to it. */
@@ -74,7 +82,7 @@ export class ByteCursor {
     if (high > 0x1f_ffff) {
       throw new DecodeError("counter beyond 2^53 - 1");
     }
-    return high * 0x1_0000_0000 + readU32(this.#bytes, at + 4);
+    return joinHalves(high, readU32(this.#bytes, at + 4));
   }
 
   index(): LogIndex {
