@@ -77,7 +77,7 @@ for (const [path, text] of texts) {
   }
 }
 writeFileSync(join(folder, "callers.json"), JSON.stringify(callers));
-// With the flags of bin/quorate: V8 refuses what was compiled with others.
+// As in bin/quorate: V8 refuses what was compiled with other flags.
 execFileSync(process.execPath, ["--max-semi-space-size=4", join(folder, "code-cache.js")]);
 
 await build({
