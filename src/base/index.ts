@@ -19,6 +19,7 @@ export * from "./log-entry.ts";
 export * from "./metrics-text.ts";
 export * from "./metrics.ts";
 export * from "./numbers.ts";
+export * from "./own-value.ts";
 export * from "./pem.ts";
 export * from "./rising-map.ts";
 export * from "./stackless-error.ts";

@@ -10,7 +10,7 @@ import type * as Yaml from "yaml";
 import { ConfigError } from "./config-error.ts";
 import { type FlagKind, flagTable, lookUpFlag } from "./flags/index.ts";
 import type { Setting } from "./setting.ts";
-import { decodeTextFile, suggest, TextFault } from "../base/index.ts";
+import { decodeTextFile, ownValue, suggest, TextFault } from "../base/index.ts";
 
 /** Keys -> flags, or further sections. */
 interface Section {
@@ -106,7 +106,7 @@ function putSection(
   path: string,
 ): void {
   for (const [key, value] of entriesOf(parsed, written, `${path}: ${name}`)) {
-    const inner = Object.hasOwn(section, key) ? section[key] : undefined;
+    const inner = ownValue(section, key);
     if (inner === undefined) {
       throw unknownKey(`${name}.${key}`, key, Object.keys(section), path);
     }

@@ -180,6 +180,8 @@ export interface DataHandle {
     read: (data: DataReader, nowMs: number) => T,
     isOfOneKey?: boolean,
   ): T | Promise<T>;
+  /** Logs and counts an error that nobody expected of `operation`. */
+  noteFault(operation: string, error: unknown): void;
   /**
    * A linearizable `read` of about so many elements that only begins in `begin`. Its steps follow
    * in later turns, on the data as it was then. It begins anew if a snapshot replaces the data.

@@ -13,7 +13,7 @@ import {
   timingSafeEqual,
   verify,
 } from "node:crypto";
-import { type Caller, pemFault } from "../base/index.ts";
+import { type Caller, ownValue, pemFault } from "../base/index.ts";
 
 interface Method {
   readonly kind: "rsa" | "rsa-pss" | "ec" | "ed25519" | "hmac";
@@ -71,8 +71,8 @@ export class JwtTokens {
 
   /** Throws Error, in the operator's words and without any of the key, for one that is not fit. */
   constructor(options: JwtOptions, wallMs: () => number) {
-    const method = methods[options.signMethod];
-    if (!Object.hasOwn(methods, options.signMethod) || method === undefined) {
+    const method = ownValue(methods, options.signMethod);
+    if (method === undefined) {
       throw new Error(`sign-method must be one of ${Object.keys(methods).join(", ")}`);
     }
     this.#name = options.signMethod;

@@ -1,6 +1,6 @@
 // The settings of TLS for one kind of port, and etcd's names for versions and cipher suites.
 
-import { ConfigError, quoted } from "../base/index.ts";
+import { ConfigError, ownValue, quoted } from "../base/index.ts";
 
 /** Which ports: those of clients, or those between members. */
 export type TlsRole = "client" | "peer";
@@ -95,7 +95,7 @@ export function readTlsShape(min: string, max: string, names: readonly string[])
     throw new ConfigError("cipher suites cannot be configured when only TLS1.3 is enabled");
   }
   const chosen = names.map((name) => {
-    const suite = suites[name] ?? suites13.find((each) => each === name);
+    const suite = ownValue(suites, name) ?? suites13.find((each) => each === name);
     if (suite === undefined) {
       throw new ConfigError(`unexpected TLS cipher suite ${quoted(name)}`);
     }
@@ -106,7 +106,7 @@ export function readTlsShape(min: string, max: string, names: readonly string[])
 }
 
 function versionOf(text: string): TlsVersion {
-  const version = versions[text];
+  const version = ownValue(versions, text);
   if (version === undefined) {
     throw new ConfigError(
       `unexpected TLS version ${quoted(text)} (must be one of: TLS1.2, TLS1.3)`,

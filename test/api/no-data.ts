@@ -9,6 +9,9 @@ export function noDataOf(memberId: MemberId): DataHandle {
       throw new QuorateError("stopped");
     },
     readInSteps: () => Promise.reject(new QuorateError("stopped")),
+    noteFault: (_operation, error) => {
+      throw error;
+    },
     current: () => undefined,
     follow: () => () => undefined,
     revision: toRevision(1),

@@ -171,6 +171,8 @@ describe("versions and suites", () => {
     expect(() => readTlsShape("TLS1.3", "TLS1.2", [])).toThrow(
       "min version (TLS1.3) is greater than max version (TLS1.2)",
     );
+    expect(() => readTlsShape("constructor", "", [])).toThrow("unexpected TLS version");
+    expect(() => readTlsShape("", "", ["constructor"])).toThrow("unexpected TLS cipher suite");
     const suite = "TLS_RSA_WITH_RC4_128_SHA";
     expect(() => readTlsShape("", "", [suite])).toThrow(`unexpected TLS cipher suite "${suite}"`);
     expect(() => readTlsShape("TLS1.3", "", ["TLS_AES_128_GCM_SHA256"])).toThrow(

@@ -8,7 +8,7 @@ import { chmod, mkdir, open, readFile, rename } from "node:fs/promises";
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
-import { decodeTextFile, suggest } from "../../base/index.ts";
+import { decodeTextFile, ownValue, suggest } from "../../base/index.ts";
 import { CommandError, exitCodes, textOf } from "./failure.ts";
 import type { Environment, Layer, Settings } from "./settings.ts";
 
@@ -100,7 +100,7 @@ export async function writeContexts(path: string, { current, contexts }: Context
 
 /** The flags of the context `name`; an error that suggests when there is none. */
 export function contextNamed({ contexts }: Contexts, name: string): ContextFlags {
-  const found = Object.hasOwn(contexts, name) ? contexts[name] : undefined;
+  const found = ownValue(contexts, name);
   if (found === undefined) {
     const near = suggest(name, Object.keys(contexts));
     throw new CommandError(

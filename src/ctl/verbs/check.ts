@@ -1,6 +1,7 @@
 // check perf and check datascale measure whether a cluster can handle a load, and how much memory
 // it needs for it. Loads and limits are those of etcdctl.
 
+import { ownValue } from "../../base/index.ts";
 import { prefixRange } from "../../client/index.ts";
 import { type Arguments, type Context, isSet, textFlag } from "../command-line/context.ts";
 import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
@@ -48,7 +49,7 @@ const limits = { throughputMin: 0.9, slowestSeconds: 0.5, deviationSeconds: 0.1 
 
 function sizeOf(argv: Arguments): Size {
   const text = textFlag(argv, "load") || "s";
-  const size = sizeNames[text];
+  const size = ownValue(sizeNames, text);
   if (size === undefined) {
     throw new CommandError(
       exitCodes.badFeature,

@@ -1,5 +1,6 @@
 // completion prints the script for a shell, and answers the calls of that script.
 
+import { ownValue } from "../../base/index.ts";
 import { complete, filesWanted } from "./complete.ts";
 import { completionScripts } from "../command-line/completion-scripts.ts";
 import { type Arguments, Context, positionals } from "../command-line/context.ts";
@@ -18,7 +19,7 @@ async function completion(
   if (shell === "candidates") {
     return printCandidates(context, words, verbs);
   }
-  const script = shell === undefined ? undefined : completionScripts[shell];
+  const script = shell === undefined ? undefined : ownValue(completionScripts, shell);
   if (script === undefined || words.length > 0) {
     throw new CommandError(
       exitCodes.badArguments,

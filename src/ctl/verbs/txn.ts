@@ -1,5 +1,6 @@
 // txn reads comparisons and two lists of operations from standard input. An empty line ends each.
 
+import { ownValue } from "../../base/index.ts";
 import { Compare, CompareResult, CompareTarget, RequestOp } from "../../wire/index.ts";
 import * as wire from "../../wire/index.ts";
 import { type Arguments, type Context, isSet, positionals } from "../command-line/context.ts";
@@ -88,7 +89,7 @@ export function parseCompare(line: string): Compare {
     throw invalid(`malformed comparison: ${line}; got ${got}`, 'write mod("key") > "0"');
   }
   const [compareTarget, targetUnion] = unionOf(line, target, text);
-  const result = results[operator];
+  const result = ownValue(results, operator);
   if (result === undefined) {
     throw invalid(
       `malformed comparison: ${line} (unknown operator ${operator})`,

@@ -8,7 +8,7 @@
 //
 // Limits: the body of a request is read completely before anything is done.
 
-import { grpcStatus, type GrpcStatus, utf8 } from "../../base/index.ts";
+import { grpcStatus, type GrpcStatus, ownValue, utf8 } from "../../base/index.ts";
 import type { HttpReply, MethodHandler, Service, UnaryHandler } from "../../grpc/contract.ts";
 import { type MethodDescriptor, serviceDescriptors } from "../../wire/index.ts";
 import {
@@ -74,7 +74,7 @@ export class Gateway {
     const prefix = prefixes.find((each) => path.startsWith(each)) ?? path;
     const route = path.slice(prefix.length);
     // Clients name what they like, "constructor" too: only what the table itself has is a route.
-    const known = Object.hasOwn(gatewayRoutes, route) ? gatewayRoutes[route] : undefined;
+    const known = ownValue(gatewayRoutes, route);
     const [service = "", method = ""] = known ?? [];
     const handler = this.#options.services.find(({ name }) => name === service)?.methods[method];
     const descriptor = serviceDescriptors[service]?.[method];

@@ -3,6 +3,7 @@
 // URL-safe, and enums are names or numbers. Unknown fields and unknown enum names are ignored.
 // Duplicate fields, and two fields of which only one may be set, are errors.
 
+import { ownValue } from "../../base/index.ts";
 import {
   enumDescriptors,
   type FieldDescriptor,
@@ -120,7 +121,7 @@ function writeEnumOrMessage(field: FieldDescriptor, value: JsonValue, depth: num
 }
 
 function numberOf(values: Readonly<Record<string, number>>, name: string): number | undefined {
-  return Object.hasOwn(values, name) ? values[name] : undefined;
+  return ownValue(values, name);
 }
 
 function enumNumber(value: JsonValue, { name }: FieldDescriptor): number {

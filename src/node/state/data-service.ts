@@ -151,12 +151,16 @@ export class DataService implements DataHandle {
     return linearizable ? this.#core.currentReads.read(readHere) : readHere();
   }
 
+  noteFault(operation: string, error: unknown): void {
+    this.#parts.metrics.fault(operation, error, this.#parts.clock.monotonicMs());
+  }
+
   #failureOf(error: unknown): unknown {
     if (isOfThisMember(error)) {
       return error;
     }
     // As for commands that write, it concerns nobody but the client.
-    this.#parts.metrics.fault("read", error, this.#parts.clock.monotonicMs());
+    this.noteFault("read", error);
     return new InternalError("a read has failed", { cause: error });
   }
 
@@ -314,7 +318,7 @@ export class DataService implements DataHandle {
         listener(result);
       } catch (error) {
         // It concerns only clients of this member, and they may have missed something.
-        this.#parts.metrics.fault("follow", error, this.#parts.clock.monotonicMs());
+        this.noteFault("follow", error);
         listener({ kind: "dataReplaced" });
       }
     }

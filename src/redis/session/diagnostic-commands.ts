@@ -2,7 +2,7 @@
 // /metrics.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { fromUtf8, utf8 } from "../../base/index.ts";
+import { fromUtf8, ownValue, utf8 } from "../../base/index.ts";
 import { parseDouble } from "../commands/arguments.ts";
 import { parseSamples } from "../commands/memory-usage.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../reply.ts";
@@ -91,7 +91,7 @@ export const diagnosticCommands: readonly SessionCommand[] = [
         usage: "<type>",
         doc: "Reply with a value of that type.",
         execute: (_session, [type = new Uint8Array(0)]) => {
-          const reply = debugReplies[fromUtf8(type)];
+          const reply = ownValue(debugReplies, fromUtf8(type));
           if (reply === undefined) {
             throw new ErrorReply("ERR Wrong protocol type name");
           }

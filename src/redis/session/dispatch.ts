@@ -16,6 +16,7 @@ import { ErrorReply } from "../reply.ts";
 import type { SentCommand } from "./answered.ts";
 import { type Answer, fitsArity, notPermitted, wrongArity } from "./command.ts";
 import type { CommandEntry } from "./command-table.ts";
+import { executeOnSession } from "./execute.ts";
 import { asksForUse, useOfKey } from "./key-use.ts";
 import { isScriptDebug, refusalWithoutDebugger, scriptDebug } from "./script-debugger.ts";
 import type { Session } from "./session.ts";
@@ -108,7 +109,7 @@ export function dispatch(session: Session, request: Request): DataCommand | Turn
     return onData?.waits === undefined ? command : turnOfWaiting(session, command, onData.waits);
   }
   const Kind = isPublishing(entry.name) ? Publishing : Turn;
-  return new Kind(entry.name, () => onSession.execute(session, request.args), {
+  return new Kind(entry.name, () => executeOnSession(session, onSession, request.args), {
     args: request.args,
     typedName: request.name,
   });

@@ -2,7 +2,7 @@
 // accepted and remembered by this member until it stops. Most change nothing here. Those about the
 // limit of the data are the cluster's: every member knows them, and they outlive restarts.
 
-import { utf8 } from "../../base/index.ts";
+import { ownValue, utf8 } from "../../base/index.ts";
 import type { DataLimitsReader, DataStoreSettings } from "../../node/handle.ts";
 import type { EvictionPolicy } from "../../types/index.ts";
 import { lowerCase } from "../commands/arguments.ts";
@@ -61,7 +61,7 @@ export class Settings {
     const checked = new Map<string, string>();
     for (const [name, value] of given) {
       const newer = settingNames.get(name) ?? name;
-      const setting = settingTable[newer];
+      const setting = ownValue(settingTable, newer);
       if (setting === undefined) {
         throw new SettingError(
           `ERR Unknown option or number of arguments for CONFIG SET - '${name}'`,

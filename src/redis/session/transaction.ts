@@ -9,6 +9,7 @@ import { ErrorReply, nullArray, type Reply } from "../reply.ts";
 import { errorReplyOf } from "../errors.ts";
 import { recordAnswered, ScriptCalls } from "./answered.ts";
 import { type Answer, Pushes, type SessionCommand } from "./command.ts";
+import { executeOnSession } from "./execute.ts";
 import type { Session } from "./session.ts";
 
 /** A command on the connection with its arguments. */
@@ -161,7 +162,7 @@ async function run(session: Session, { command, args }: SessionCall): Promise<An
   const sinceMs = performance.now();
   let answer: Answer;
   try {
-    answer = await command.execute(session, args);
+    answer = await executeOnSession(session, command, args);
   } catch (error) {
     answer = errorReplyOf(error);
   }

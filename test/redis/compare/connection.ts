@@ -6,6 +6,15 @@ import { type Answers, parseAnswers } from "./answers.ts";
 
 export type CommandLine = readonly string[];
 
+export function encodeLines(lines: readonly CommandLine[]): string {
+  return lines
+    .flatMap((line) => [
+      `*${line.length}\r\n`,
+      ...line.map((arg) => `$${arg.length}\r\n${arg}\r\n`),
+    ])
+    .join("");
+}
+
 export class Connection implements Disposable {
   readonly #socket: Socket;
 
@@ -21,10 +30,7 @@ export class Connection implements Disposable {
 
   /** Sends all commands at once, and waits for that many answers. */
   async run(lines: readonly CommandLine[], count: number = lines.length): Promise<Answers> {
-    const request = lines.map((line) =>
-      [`*${line.length}`, ...line.flatMap((arg) => [`$${arg.length}`, arg]), ""].join("\r\n"),
-    );
-    this.#socket.write(request.join(""), "latin1");
+    this.#socket.write(encodeLines(lines), "latin1");
     const chunks: Buffer[] = [];
     for (;;) {
       const [chunk] = (await once(this.#socket, "data")) as [Buffer];

@@ -1,6 +1,6 @@
 // Reads the JSON that the page sends. Bytes are base64, as in the JSON gateway.
 
-import { emptyBytes } from "../../../base/index.ts";
+import { emptyBytes, ownValue } from "../../../base/index.ts";
 
 /** The request does not have the form that it must have. */
 export class MalformedError extends Error {
@@ -48,7 +48,7 @@ export class PageRequest {
   }
 
   #own(name: string): unknown {
-    return Object.hasOwn(this.#fields, name) ? this.#fields[name] : undefined;
+    return ownValue(this.#fields, name);
   }
 }
 
