@@ -11,7 +11,7 @@ import {
   RequestOp,
   type ResponseOp,
 } from "../wire/index.ts";
-import { leaseTtlSecondsMax } from "../base/index.ts";
+import { leaseTtlSecondsMax, ownValue } from "../base/index.ts";
 import { type CallOptions, callOptionNames, optionCheck } from "../client/index.ts";
 import type { Awaitable } from "./codecs.ts";
 import type { Entry } from "./entry.ts";
@@ -195,7 +195,20 @@ const results = {
   "!=": CompareResult.NOT_EQUAL,
   ">": CompareResult.GREATER,
   "<": CompareResult.LESS,
+  // As JavaScript writes them.
+  "==": CompareResult.EQUAL,
+  "===": CompareResult.EQUAL,
+  "!==": CompareResult.NOT_EQUAL,
 } as const;
+
+/** A comparison without a result would ask the store for equality. */
+function resultOf(comparison: Comparison): CompareResult {
+  const result = ownValue(results, comparison);
+  if (result === undefined) {
+    throw new TypeError(`a comparison is "=", "!=", ">" or "<", not "${comparison}"`);
+  }
+  return result;
+}
 
 type Counter = "version" | "createRevision" | "modRevision";
 
@@ -245,7 +258,7 @@ export class When<Out, In> {
       compare: async () =>
         Compare.create({
           ...this.#scope.space.rangeToWire(this.#range),
-          result: results[comparison],
+          result: resultOf(comparison),
           target: CompareTarget.VALUE,
           targetUnion: { kind: "value", value: await this.#scope.entries.encode(key, value) },
         }),
@@ -275,7 +288,7 @@ export class When<Out, In> {
     targetUnion: Compare["targetUnion"],
   ): Condition {
     const { key, rangeEnd } = this.#scope.space.rangeToWire(this.#range);
-    const result = results[comparison];
+    const result = resultOf(comparison);
     const compare = Compare.create({ key, rangeEnd, result, target, targetUnion });
     return { compare: () => compare };
   }

@@ -156,6 +156,11 @@ describe.each(targetNames.filter(isInstalled))("%s", (name) => {
       expect(await holds(a.lease("=", lease))).toBe(true);
       expect(await holds(store.when({ prefix: "" }).modRevision("<", revision))).toBe(false);
       expect(await holds(store.when("b").value("=", ""))).toBe(false);
+      // Plain JavaScript may pass anything.
+      expect(await holds(a.version("==" as "=", 1))).toBe(true);
+      expect(await holds(a.version("!==" as "=", 1))).toBe(false);
+      expect(() => a.version(">=" as "=", 0)).toThrow('not ">="');
+      await expect(holds(a.value("<=" as "=", "z"))).rejects.toThrow('not "<="');
     });
 
     it("stand in each other", async () => {
