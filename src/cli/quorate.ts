@@ -77,6 +77,10 @@ function main(): void {
   }
   const request = readRequest(process.argv.slice(2));
   if (request.kind === "print") {
+    // A reader that has seen enough, such as `head`, closes the pipe: that is no failure.
+    process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+      process.exitCode = error.code === "EPIPE" ? 0 : 1;
+    });
     process.stdout.write(request.text);
     return;
   }
