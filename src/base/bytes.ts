@@ -230,8 +230,8 @@ export function readU64(bytes: Uint8Array, offset: number): number {
 }
 
 /**
- * The number with these upper and lower 32 bits. To V8 a product with 2^32 is a double, however small
- * it is. A field that has once held a double takes an allocation of its own in every object.
+ * The number with these upper and lower 32 bits. To V8 a product with 2^32 is a double, however
+ * small. A field that has once held a double takes an allocation of its own in every object.
  */
 export function joinHalves(high: number, low: number): number {
   return high === 0 ? low : high * 0x1_0000_0000 + low;

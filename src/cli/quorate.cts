@@ -25,7 +25,7 @@ const main = join(__dirname, "server.cjs");
 // Before any flag is set: V8 takes bytecode only from a process that had the same flags.
 const script = compile(main);
 setFlagsFromString("--no-parallel-scavenge");
-// Otherwise V8 forgets the shapes of short-lived objects, and with them the optimised code of requests.
+// Otherwise V8 forgets the shapes of short-lived objects, and the code optimised for them.
 setFlagsFromString("--retain-maps-for-n-gc=1000000");
 const run = script.runInThisContext() as (...scope: unknown[]) => void;
 run(exports, require, module, main);

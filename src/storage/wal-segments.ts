@@ -2,8 +2,8 @@
 //
 // A segment is created under a temporary name, filled with zeros, synced and then renamed. All its
 // blocks are then allocated, so a later write changes only data and needs no file-system journal.
-// It is synced after each mebibyte. That keeps the log's own writes at 0.7 ms (99th percentile); one
-// large fsync would delay them by 16 ms.
+// It is synced after each mebibyte. That keeps the log's own writes at 0.7 ms (99th percentile);
+// one large fsync would delay them by 16 ms.
 //
 // Linux may cache a file in folios as large as the writes that made it, and a later write of a few
 // bytes then looks at every block of its folio. So a log of small batches gets its zeros in small
