@@ -47,12 +47,15 @@ test("allkeys-lru: no write fails, and keys that are read survive", async () => 
   expect(await client.send("CONFIG SET maxmemory-policy allkeys-lru")).toBe("OK");
   await fill("read", 50);
   const reading = Array.from({ length: 50 }, (_, i) => `read${i}`).join(" ");
+  const usedBytes = async (): Promise<number> => Number(await info("used_memory"));
   for (let round = 0; round < 20; round++) {
     expect(await fill(`new${round}:`, 100)).toEqual([]);
     await client.send(`MGET ${reading}`);
   }
   expect(Number(await client.send(`EXISTS ${reading}`))).toBeGreaterThan(40);
-  expect(Number(await info("used_memory"))).toBeLessThan(quotaBytes);
+  // Each of the writes that are under way together has found room for itself.
+  expect(await usedBytes()).toBeLessThan(quotaBytes * 1.1);
+  await expect.poll(usedBytes).toBeLessThanOrEqual(quotaBytes * 0.9);
   // Not more than was needed.
   const countKeys = async (): Promise<number> => Number(await client.send("DBSIZE"));
   expect(await countKeys()).toBeGreaterThan(500);
