@@ -198,11 +198,14 @@ const fixed = {
 } as const satisfies Partial<ServerConfig>;
 
 function dataDirOf({ dataDir, memory = false }: NodeOptions): string {
-  // In plain JavaScript, neither of these may lead to a store that forgets everything.
-  const isDoubtful =
-    dataDir === null || (dataDir === undefined && /^(?:false|0|null|)$/.test(String(memory)));
-  if (memory === (dataDir !== undefined) || isDoubtful) {
+  // In plain JavaScript, a "no" must not lead to a store that forgets everything.
+  const isDenied = dataDir === undefined && /^(?:false|0|null|)$/.test(String(memory));
+  if (memory === (dataDir !== undefined) || isDenied) {
     throw new ConfigError("startNode needs one of dataDir and memory: true, and not both");
+  }
+  // Programs written for the first release may mean it.
+  if (dataDir === null) {
+    process.emitWarning("with dataDir: null nothing is stored; if that is meant, use memory: true");
   }
   if (dataDir === "") {
     throw new ConfigError("dataDir must not be empty");
