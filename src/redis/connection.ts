@@ -15,6 +15,7 @@ import {
   PipelinedSocket,
   type WatchedSocket,
 } from "../port/index.ts";
+import { watchAbandonment } from "./abandonment.ts";
 import { Batch, batchCommandsMax } from "./batch.ts";
 import { BatchAnswers } from "./batch-answers.ts";
 import type { DataCommand } from "./data-access.ts";
@@ -119,6 +120,10 @@ export class Connection implements Link, Holder {
 
   refuses(sizeBytes: number): boolean {
     return this.share.total.refuses(sizeBytes);
+  }
+
+  watchAbandonment(): () => boolean {
+    return watchAbandonment(this.#socket);
   }
 
   send(encoded: Uint8Array): void {

@@ -9,6 +9,12 @@ import type { KeyEvent, PlacedMessage } from "./commands/execution.ts";
 import type { LineNews } from "./commands/waiting-lines.ts";
 import type { Reply } from "./reply.ts";
 
+/** Who waits for a reply. */
+export interface Requester {
+  /** Called when a long read begins. Returns whether the client has given up since. */
+  watchAbandonment(): () => boolean;
+}
+
 /** A command of `loggedCommands` whose number of arguments has been checked. */
 export interface DataCommand {
   readonly databaseIndex: number;
@@ -20,6 +26,7 @@ export interface DataCommand {
   readonly typedName?: Uint8Array;
   /** False if keys shall not count as used. Has no effect in an entry of the log. */
   readonly touches?: boolean;
+  readonly requester?: Requester;
   /**
    * For a client that waits if it finds nothing: its ticket, 0 for none yet. The reply is a
    * `TurnReply` then, or an error.

@@ -7,8 +7,13 @@ import type { KeyUses } from "./commands/key-uses.ts";
 import { readStepsMax, tooLarge } from "./commands/limits.ts";
 import { ErrorReply, type Reply } from "./reply.ts";
 
+const cancelled = new ErrorReply(
+  "ERR the read was cancelled: its client has closed the connection",
+);
+
 export interface StepParts {
   readonly pinned: PinnedReader;
+  readonly isAbandoned: (() => boolean) | undefined;
   /** As the one that has deferred the reads, but it defers nothing. */
   executionOn(reader: DataReader): Execution;
   onUsed(uses: KeyUses): void;
@@ -56,7 +61,7 @@ function* replyOf({ work }: Execution, deferred: DeferredRead, parts: StepParts)
     read: (keys, part) =>
       step((execution) => execution.read(databaseIndex, keys === "own" ? "none" : "read", part)),
   });
-  for (;;) {
+  while (parts.isAbandoned?.() !== true) {
     const next = nextOf(steps);
     if (work.steps > stepsEnd) {
       return tooLarge;
@@ -66,6 +71,7 @@ function* replyOf({ work }: Execution, deferred: DeferredRead, parts: StepParts)
     }
     yield next.value;
   }
+  return cancelled;
 }
 
 /** An error that is thrown is the reply, as for any command. */

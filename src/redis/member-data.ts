@@ -323,7 +323,7 @@ export class MemberData implements DataAccess {
     const rangesOfCommand = ({ databaseIndex, name, args }: DataCommand): readonly KeyRange[] =>
       rangesOf(known.get(name) as Command, databaseIndex, args, data.areRightsExact);
     const ranges = auth.enabled ? commands.flatMap(rangesOfCommand) : noRanges;
-    return this.#reads.replies(caller, ranges, read, isOfOneKey(commands));
+    return this.#reads.replies(caller, ranges, read, isOfOneKey(commands), commands[0]?.requester);
   }
 
   async #execute(

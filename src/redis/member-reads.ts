@@ -9,7 +9,7 @@ import { KeyUses } from "./commands/key-uses.ts";
 import type { Deferring } from "./commands/long-reads.ts";
 import { rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
-import type { DataCommand, Lookups, OnExecuted } from "./data-access.ts";
+import type { DataCommand, Lookups, OnExecuted, Requester } from "./data-access.ts";
 import { completeReplies, deferredElementCount } from "./deferred-reads.ts";
 import { ErrorReply, type Reply } from "./reply.ts";
 import { sizeOfReply } from "./reply-size.ts";
@@ -84,6 +84,7 @@ export class MemberReads {
     ranges: readonly KeyRange[],
     read: Read<T>,
     isOfOneKey: boolean,
+    requester: Requester | undefined,
     large: LargeReplies | null = this.#large,
   ): T | Promise<T> {
     const attempt: Read<T | Unfinished> = (execution) => {
@@ -101,10 +102,11 @@ export class MemberReads {
         return value;
       }
       if (value.needs === "steps") {
-        const replies = this.#inSteps(caller, ranges, read, value.size);
+        const replies = this.#inSteps(caller, ranges, read, value.size, requester);
         return replies.then((each) => finish(admitted(each, large)));
       }
-      const again = (): T | Promise<T> => this.replies(caller, ranges, read, false, null);
+      const again = (): T | Promise<T> =>
+        this.replies(caller, ranges, read, false, requester, null);
       return (large as LargeReplies).inTurn(value.size, again, refuse);
     };
     const result = this.run(caller, ranges, attempt, isOfOneKey);
@@ -140,7 +142,9 @@ export class MemberReads {
     ranges: readonly KeyRange[],
     read: Read<T>,
     elementCount: number,
+    requester: Requester | undefined,
   ): Promise<T> {
+    const isAbandoned = requester?.watchAbandonment();
     const seed = this.#rng.below(0x1_0000_0000);
     return this.#handle.data.readInSteps(caller, ranges, elementCount, (data, nowMs) => {
       const execution = this.#execution(caller, data, nowMs, seed, true);
@@ -148,6 +152,7 @@ export class MemberReads {
       return (pinned) =>
         completeReplies(execution, replies, {
           pinned,
+          isAbandoned,
           executionOn: (reader) => this.#execution(caller, reader, nowMs, seed, false),
           onUsed: (uses) => this.note(uses),
         });

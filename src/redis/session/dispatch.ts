@@ -99,6 +99,7 @@ export function dispatch(session: Session, request: Request): DataCommand | Turn
       args: request.args,
       typedName: request.name,
       touches: session.touches,
+      requester: session.link,
     };
     if (asksForUse(command)) {
       return new Turn(entry.name, () => useOfKey(session, command), command);

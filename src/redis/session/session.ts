@@ -3,6 +3,7 @@
 import { type Caller, QuorateError } from "../../base/index.ts";
 import type { Client, PasswordLogin } from "../../requests/index.ts";
 import { rangeOfKey } from "../commands/rights.ts";
+import type { Requester } from "../data-access.ts";
 import type { ProtocolVersion } from "../protocol/reply-writer.ts";
 import { rangeOfSubscription } from "../pubsub/channel-rights.ts";
 import type { SubscriptionKind } from "../pubsub/subscription-kinds.ts";
@@ -12,7 +13,7 @@ import type { QueuedCommands } from "./transaction.ts";
 import { WatchedKeys } from "./watched-keys.ts";
 
 /** The connection, as commands see it. */
-export interface Link {
+export interface Link extends Requester {
   /** Of the client, and the address at which it came in: "10.0.0.7:52100". */
   readonly address: string;
   readonly localAddress: string;

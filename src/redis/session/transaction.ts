@@ -49,7 +49,7 @@ function messagesOf({ commands: all }: QueuedCommands): ReadonlyMap<SessionCall,
  * must be executed by itself.
  */
 export function takeTransaction(session: Session): readonly DataCommand[] | undefined {
-  const { transaction, watched, databaseIndex, touches, member } = session;
+  const { transaction, watched, databaseIndex, touches, member, link: requester } = session;
   if (transaction?.isBroken !== false || !watched.isEmpty || !member.data.mixesPipelines) {
     return undefined;
   }
@@ -59,7 +59,8 @@ export function takeTransaction(session: Session): readonly DataCommand[] | unde
   for (const queued of transaction.commands) {
     const name = "command" in queued ? queued.command.name : queued.name;
     const inTransaction = taken.length === 0 ? "first" : "further";
-    const command: DataCommand = { databaseIndex, name, args: queued.args, touches, inTransaction };
+    const { args } = queued;
+    const command: DataCommand = { databaseIndex, name, args, touches, requester, inTransaction };
     leftBytes -= reachOf(command);
     if (leftBytes < 0 || ("command" in queued && !isPublishing(name))) {
       return undefined;
@@ -89,7 +90,8 @@ async function execute(session: Session): Promise<Answer> {
   const chosen = new Map<object, Answer>();
   for (const queued of transaction.commands) {
     if (!("command" in queued)) {
-      onData.push({ ...queued, databaseIndex: session.databaseIndex, touches: session.touches });
+      const { databaseIndex, touches, link: requester } = session;
+      onData.push({ ...queued, databaseIndex, touches, requester });
     } else if (queued.command.name === "select") {
       chosen.set(queued, await run(session, queued));
     }
