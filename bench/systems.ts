@@ -47,7 +47,7 @@ export class System {
   readonly #nodes: readonly Node[];
   readonly #directory: string;
   readonly #flags: readonly string[];
-  /** For Node itself, such as --cpu-prof; given instead of those that the launcher gives. */
+  /** For Node itself, such as --cpu-prof, beside those of the launcher. */
   readonly #nodeFlags: readonly string[];
   #children: ChildProcess[] = [];
   #peakResidentBytes = 0;
@@ -128,8 +128,12 @@ export class System {
     if (this.name === "etcd") {
       return ["etcd"];
     }
-    const flags = this.#nodeFlags;
-    return flags.length === 0 ? [serverCommand] : [process.execPath, ...flags, serverScript];
+    if (this.#nodeFlags.length === 0) {
+      return [serverCommand];
+    }
+    // The launcher takes no flags for Node.js.
+    const usual = readFileSync(serverCommand, "utf8").match(/(?<=^exec node .*)--\S+/gm) ?? [];
+    return [process.execPath, ...usual, ...this.#nodeFlags, serverScript];
   }
 
   /** Resolves when every member has answered a linearizable read. */
