@@ -55,3 +55,14 @@ it.each([
 ])("the keys of %s: %s", async (command, answer) => {
   expect(await ask(`GETKEYSANDFLAGS ${command}`)).toBe(answer);
 });
+
+it("describes each command and subcommand that it lists", async () => {
+  const names = (await ask("LIST")).split(" ");
+  expect(names).toEqual(expect.arrayContaining(["get", "client|list", "xgroup|create"]));
+  for (const name of names) {
+    expect((await ask(`INFO ${name}`)).split(" ")[0]).toBe(name);
+  }
+  expect(await ask("INFO XGROUP|Create")).toMatch(/^xgroup\|create :-5 .* :2 :2 :1 @/);
+  expect(await ask("INFO xgroup|help")).toContain(":0 :0 :0");
+  expect(await ask("INFO get|key client| client|never client|list|more |")).toBe("");
+});

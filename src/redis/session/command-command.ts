@@ -12,7 +12,7 @@ import {
   type SessionCommand,
   type Subcommand,
 } from "./command.ts";
-import type { CommandEntry } from "./command-table.ts";
+import type { CommandEntry, CommandTable } from "./command-table.ts";
 import { withFlags } from "./key-access.ts";
 import type { Session } from "./session.ts";
 
@@ -29,6 +29,8 @@ const categoryOfGroup: Readonly<Record<string, string>> = {
 const dangerous = new Set("flushall flushdb info keys restore role sort sort_ro swapdb".split(" "));
 
 const unknownCommand = "ERR Invalid command specified";
+const noKeys = [0, 0, 0] as const;
+const verticalBar = 0x7c;
 
 function flagsOf({ onData, onSession }: CommandEntry): readonly string[] {
   return onData?.flags ?? onSession?.flags ?? [];
@@ -49,24 +51,29 @@ export function categoriesOf(entry: CommandEntry): string[] {
   return [...new Set(categories.filter((category) => category !== ""))];
 }
 
-function describe(entry: CommandEntry): Reply {
-  const { name, arity, onData, onSession } = entry;
-  const [first, last, step] = onData?.keys ?? onSession?.keys ?? [0, 0, 0];
+/** `subcommand` is one of `entry.subcommands`; it has the flags of its command. */
+function describe(entry: CommandEntry, subcommand?: string): Reply {
+  const { name, arity, onData, onSession, subcommands = {} } = entry;
+  const keys = onData?.keys ?? onSession?.keys ?? noKeys;
   const flags = new SetReply([...flagsOf(entry)]);
   const categories = new SetReply(categoriesOf(entry).map((category) => `@${category}`));
-  const subcommands = (onSession?.subcommands ?? []).map((each) =>
-    describeSubcommand(name, each, flags, categories),
-  );
-  return [utf8(name), arity, flags, first, last, step, categories, [], [], subcommands];
+  if (subcommand === undefined) {
+    const rows = Object.keys(subcommands).map((each) => describe(entry, each));
+    return [utf8(name), arity, flags, ...keys, categories, [], [], rows];
+  }
+  const own = subcommand.toLowerCase();
+  const ownKeys = onSession?.subcommands?.find((each) => each.name === own)?.keys ?? keys;
+  const head = [utf8(`${name}|${own}`), subcommands[subcommand] as number, flags];
+  return [...head, ...(own === "help" ? noKeys : ownKeys), categories, [], [], []];
 }
 
-function describeSubcommand(
-  name: string,
-  { name: own, arity, keys = [0, 0, 0] }: Subcommand,
-  flags: Reply,
-  categories: Reply,
-): Reply {
-  return [utf8(`${name}|${own}`), arity, flags, ...keys, categories, [], [], []];
+/** Of a command, or of a subcommand such as "client|list". */
+function describeNamed(commands: CommandTable, name: Uint8Array): Reply {
+  const at = name.indexOf(verticalBar);
+  const entry = commands.get(at < 0 ? name : name.subarray(0, at));
+  const subcommand = at < 0 ? undefined : optionOf(name.subarray(at + 1));
+  const isKnown = subcommand === undefined || Object.hasOwn(entry?.subcommands ?? {}, subcommand);
+  return entry !== undefined && isKnown ? describe(entry, subcommand) : nullArray;
 }
 
 /** Of the command and its subcommands, as "client|list". */
@@ -87,7 +94,7 @@ function findKeys({ member }: Session, [name, ...args]: readonly Uint8Array[]) {
   const subcommand = onSession?.subcommands?.find(
     (each) => each.name === optionOf(args[0]).toLowerCase(),
   );
-  const keys = keysOf(onData ?? { keys: subcommand?.keys ?? onSession?.keys ?? [0, 0, 0] }, args);
+  const keys = keysOf(onData ?? { keys: subcommand?.keys ?? onSession?.keys ?? noKeys }, args);
   // A script may do without.
   if (keys.length === 0 && onData?.group !== "scripting") {
     throw new ErrorReply("ERR The command has no key arguments");
@@ -138,12 +145,9 @@ function filterOf(kind: string, value: Uint8Array): Filter {
 function describeMany({ member }: Session, names: readonly Uint8Array[]): Answer {
   const { commands } = member;
   if (names.length === 0) {
-    return commands.entries.map(describe);
+    return commands.entries.map((entry) => describe(entry));
   }
-  return names.map((name) => {
-    const entry = commands.get(name);
-    return entry === undefined ? nullArray : describe(entry);
-  });
+  return names.map((name) => describeNamed(commands, name));
 }
 
 /** Without names redis-cli asks for its help. At an error it shows its own, which tells more. */
