@@ -80,6 +80,45 @@ async function loggedIn(user: string): Promise<Resp3Client> {
   return client;
 }
 
+test.each([
+  ["GET app:dry", ""],
+  ["MGET app:dry other", "access the 'other' key"],
+  ["MSET app:dry other other 1", "access the 'other' key"],
+  ["WATCH app:dry other", "access the 'other' key"],
+  ["MEMORY USAGE other", "access the 'other' key"],
+  ["OBJECT IDLETIME other", "access the 'other' key"],
+  ["EVAL return 1 app:dry", ""],
+  ["EVAL return 0", "run the 'eval' command"],
+  ["SCRIPT LOAD return", ""],
+  ["KEYS app:*", "run the 'keys' command"],
+  ["MOVE app:dry 1", "run the 'move' command"],
+  ["PUBLISH app other", ""],
+  ["PUBLISH other app", "access the 'other' channel"],
+  ["SUBSCRIBE app other", "access the 'other' channel"],
+  ["PSUBSCRIBE app* a*", "access the 'a*' channel"],
+  ["CLIENT ID", ""],
+  ["CLIENT LIST", "run the 'client|list' command"],
+  ["MONITOR", "run the 'monitor' command"],
+  ["ACL DRYRUN app PING", "run the 'acl|dryrun' command"],
+])("ACL DRYRUN foretells whether %s is denied", async (line, lack) => {
+  const [app, root] = [await loggedIn("app"), await loggedIn("root")];
+  expect(await root.send(`ACL DRYRUN root ${line}`)).toBe("OK");
+  const foretold = lack === "" ? "OK" : `This user has no permissions to ${lack}`;
+  expect(await root.send(`ACL DRYRUN app ${line}`)).toBe(foretold);
+  expect(String(await app.send(line)).startsWith("NOPERM")).toBe(lack !== "");
+  expect(await root.send("EXISTS app:dry")).toBe(0);
+});
+
+test("ACL DRYRUN is about the selected database, and names what does not exist", async () => {
+  const root = await loggedIn("root");
+  await root.send("SELECT 1");
+  expect(await root.send("ACL DRYRUN app GET app:dry")).toContain("the 'app:dry' key");
+  expect(await root.send("ACL DRYRUN nobody PING")).toBe("ERR User 'nobody' not found");
+  expect(await root.send("ACL DRYRUN app NEVER")).toBe("ERR Command 'NEVER' not found");
+  expect(await root.send("ACL DRYRUN app GET")).toMatch(/^ERR wrong number .* 'get' command/);
+  expect(await root.send("ACL DRYRUN app CLIENT NEVER")).toMatch(/^ERR unknown subcommand/);
+});
+
 test("a key goes to another database only with the right to it there", async () => {
   const [app, root] = [await loggedIn("app"), await loggedIn("root")];
   await app.send("SET app:moved 1");

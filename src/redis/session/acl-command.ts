@@ -4,14 +4,17 @@
 import { randomBytes } from "node:crypto";
 import { concatBytes, fromUtf8, utf8 } from "../../base/index.ts";
 import { optionOf, parseCount } from "../commands/arguments.ts";
+import { parseSubcommand } from "../commands/subcommands.ts";
 import { ErrorReply, MapReply, nullArray, type Reply, SetReply } from "../reply.ts";
 import { channelPatterns, keyPatterns } from "./acl-patterns.ts";
-import { type Answer, container, type Subcommand } from "./command.ts";
+import { type Answer, container, fitsArity, type Subcommand, wrongArity } from "./command.ts";
 import { categoriesOf } from "./command-command.ts";
+import { missingRight } from "./missing-right.ts";
 import type { Session } from "./session.ts";
 
 const rootRole = "root";
 const deniedShownDefault = 10;
+const quotedBytesMax = 128;
 const passwordBitsDefault = 256;
 const passwordBitsMax = 4_096;
 
@@ -82,6 +85,37 @@ function getUser(session: Session, [name = new Uint8Array(0)]: readonly Uint8Arr
     ["selectors", []],
   ];
   return new MapReply(fields.flatMap(([field, value]) => [utf8(field), value]));
+}
+
+function dryRun(session: Session, words: readonly Uint8Array[]): Answer {
+  const [userName, name, ...args] = words as [Uint8Array, Uint8Array, ...Uint8Array[]];
+  const { commands, requests } = session.member;
+  const user = fromUtf8(userName);
+  if (userOf(session, user) === undefined) {
+    throw notFound("User", userName);
+  }
+  const entry = commands.get(name);
+  if (entry === undefined) {
+    throw notFound("Command", name);
+  }
+  if (!fitsArity(entry.arity, args.length + 1)) {
+    throw wrongArity(entry.name);
+  }
+  if (entry.subcommands !== undefined && args.length > 0) {
+    parseSubcommand(entry.name.toUpperCase(), args, entry.subcommands);
+  }
+  const caller = { user, authRevision: requests.handle.auth.revision };
+  const missing = missingRight(session, caller, entry, args);
+  if (missing === undefined) {
+    return "OK";
+  }
+  const verb = missing.reason === "command" ? "run" : "access";
+  const head = utf8(`This user has no permissions to ${verb} the '`);
+  return concatBytes([head, missing.name, utf8(`' ${missing.reason}`)]);
+}
+
+function notFound(kind: string, name: Uint8Array): ErrorReply {
+  return new ErrorReply(`ERR ${kind} '${fromUtf8(name.subarray(0, quotedBytesMax))}' not found`);
 }
 
 function listCategory({ member }: Session, [category]: readonly Uint8Array[]): Answer {
@@ -166,6 +200,14 @@ export const aclCommand = container(
       usage: "<username>",
       doc: "Return what a user may do.",
       execute: getUser,
+    },
+    {
+      name: "dryrun",
+      isForRoot: true,
+      arity: -4,
+      usage: "<username> <command> [<arg> ...]",
+      doc: "Return whether a user may run a command in the selected database, without running it.",
+      execute: dryRun,
     },
     {
       name: "cat",

@@ -2,12 +2,10 @@
 
 import { emptyBytes, utf8 } from "../../base/index.ts";
 import { latin1, optionOf } from "../commands/arguments.ts";
-import { commands } from "../commands/index.ts";
-import { isWrite, keysOf, rangeOfKey, rightsOf } from "../commands/rights.ts";
-import type { SubscriptionKind } from "../pubsub/subscription-kinds.ts";
 import { DoubleReply, type ErrorReply, MapReply, type Reply } from "../reply.ts";
 import type { SentCommand } from "./answered.ts";
 import { describeClient } from "./client-list.ts";
+import { missingRight } from "./missing-right.ts";
 import type { Session } from "./session.ts";
 
 /** As in Redis: so many are kept, and equal ones that follow within a minute are counted as one. */
@@ -15,12 +13,6 @@ const entriesMax = 128;
 const joinedMs = 60_000;
 /** Of a name. */
 const keptBytesMax = 128;
-
-const subscriptionKinds: Readonly<Record<string, SubscriptionKind>> = {
-  subscribe: "channels",
-  psubscribe: "patterns",
-  ssubscribe: "shardChannels",
-};
 
 /** Names have a character for each byte. */
 interface Denial {
@@ -136,20 +128,7 @@ function deniedName(
   session: Session,
   { name, args }: SentCommand,
 ): Pick<Denial, "reason" | "object"> | undefined {
-  const kind = subscriptionKinds[name];
-  if (kind !== undefined || name === "publish" || name === "spublish") {
-    const channel = args.find((each) => kind === undefined || !session.mayHear(kind, each));
-    return { reason: "channel", object: kept(channel) };
-  }
-  const command = commands.get(name);
-  if (command === undefined) {
-    return undefined;
-  }
-  const rights = rightsOf(session.member.requests.handle.auth, session.caller);
-  const writes = isWrite(command, args);
-  const denied = keysOf(command, args).find((each) => {
-    const { key, rangeEnd } = rangeOfKey(session.databaseIndex, each);
-    return rights.read(key, rangeEnd) ?? (writes ? rights.write(key, rangeEnd) : undefined);
-  });
-  return denied && { reason: "key", object: kept(denied) };
+  const entry = session.member.commands.get(utf8(name));
+  const missing = entry && missingRight(session, session.caller, entry, args);
+  return missing && { reason: missing.reason, object: kept(missing.name) };
 }
