@@ -40,6 +40,11 @@ const pagesReadMany = 100;
 const flushBytesMax = 16 * 1024 * 1024;
 /** Bytes of pages written for each byte of new history, once redo nears its bound. */
 const paceMin = 2;
+/**
+ * With so much new history in a checkpoint the member is busy, and compaction's pages are written
+ * at that pace, too. All at once, compressing and merging them would take most of its CPU time.
+ */
+const busyBytesMin = 256 * 1024;
 
 interface InFlight {
   readonly blocks: number;
@@ -82,7 +87,9 @@ export class CheckpointBuilder {
   get pendingBytes(): number {
     const { history, pager, checkpointWanted } = this.#state;
     const excessBytes = Math.max(0, pager.heldBytes - pager.heldBytesMax);
-    return history.appendedBytes + excessBytes + (checkpointWanted || history.hasRewrites ? 1 : 0);
+    // Of a swept block half is left at most.
+    const rewrittenBytes = Math.ceil(history.replacedBytes / 2);
+    return history.appendedBytes + rewrittenBytes + excessBytes + (checkpointWanted ? 1 : 0);
   }
 
   take(): Checkpoint {
@@ -115,6 +122,7 @@ export class CheckpointBuilder {
     };
     batch.put(pager.records.metaKey, encodeMeta(meta));
     history.appendedBytes = 0;
+    history.replacedBytes = 0;
     this.#inFlight = { blocks: history.pending.length, rewrites, redoRevision, walked };
     return { operations: batch.operations, sizeBytes: batch.sizeBytes };
   }
@@ -187,7 +195,9 @@ export class CheckpointBuilder {
     const pace = Math.max(paceMin, (2 * pager.dirtyBytes) / redoSizeBytesMax);
     const latestStart = redoSizeBytesMax - pager.dirtyBytes / pace;
     const shareEnd = batch.sizeBytes + history.appendedBytes * pace;
-    const flushEnd = batch.sizeBytes + Math.min(memoryBudgetBytes >> 4, flushBytesMax);
+    const { appendedBytes } = history;
+    const pacedBytes = appendedBytes < busyBytesMin ? flushBytesMax : appendedBytes * paceMin;
+    const flushEnd = batch.sizeBytes + Math.min(memoryBudgetBytes >> 4, flushBytesMax, pacedBytes);
     return (group) => {
       const redoBytes = history.starts.bytesSince(group.dirtySince);
       return (

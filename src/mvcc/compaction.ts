@@ -11,6 +11,9 @@
 //    remembers which events it has marked, it is these. Where not, as after a restart, the index
 //    decides again for each event whether it is dead.
 //
+// These steps are a round, which keeps its C when the store is compacted further. Otherwise
+// frequent compactions would never come to a sweep.
+//
 // All of it rests while a reader has pinned a revision below C.
 //
 // After a crash some marks may be made twice, so that a block is examined in vain. None is lost,
@@ -60,6 +63,8 @@ interface Tombstone {
 
 export class Compactor {
   readonly #state: StoreState;
+  /** The compacted revision of this round. */
+  #target: number;
   /** Where the walk goes on. */
   #revision: number;
   #sub = 0;
@@ -79,20 +84,21 @@ export class Compactor {
   constructor(state: StoreState) {
     this.#state = state;
     this.#dead = new DeadEvents(state.config.memoryBudgetBytes);
+    this.#target = state.compacted;
     this.#revision = state.walked;
     this.#markedRevision = state.walked + 1;
   }
 
   get pending(): boolean {
-    const { walked, compacted, history, pinned } = this.#state;
-    if (pinned.some((revision) => revision < compacted)) {
-      return false;
-    }
-    if (walked < compacted) {
-      return true;
-    }
+    const { compacted, pinned } = this.#state;
+    const isHeld = pinned.some((revision) => revision < compacted);
+    return !isHeld && (this.#target < compacted || this.#isInRound);
+  }
+
+  get #isInRound(): boolean {
+    const { walked, history } = this.#state;
     const { visible, total } = history.tree;
-    return this.#sweepFrom !== undefined && visible < total;
+    return walked < this.#target || (this.#sweepFrom !== undefined && visible < total);
   }
 
   get memoryBytes(): number {
@@ -102,10 +108,14 @@ export class Compactor {
   begin(revision: Revision): void {
     const state = this.#state;
     assert(revision > state.compacted || revision === 0, "compaction does not go back");
-    if (this.#revision === state.compacted) {
+    state.compacted = Math.max(state.compacted, revision);
+  }
+
+  #beginRound(): void {
+    if (this.#revision === this.#target) {
       this.#sub = 0;
     }
-    state.compacted = Math.max(state.compacted, revision);
+    this.#target = this.#state.compacted;
     this.#sweepFrom = new Uint8Array(0);
   }
 
@@ -124,12 +134,15 @@ export class Compactor {
     if (!this.pending) {
       return false;
     }
-    if (state.walked < state.compacted) {
+    if (!this.#isInRound) {
+      this.#beginRound();
+    }
+    if (state.walked < this.#target) {
       return this.#walk();
     }
     const { redoRevision, walked } = state.durable;
-    if (walked < state.compacted || redoRevision < state.compacted) {
-      state.flushBefore = state.compacted;
+    if (walked < this.#target || redoRevision < this.#target) {
+      state.flushBefore = this.#target;
       state.checkpointWanted = true;
       return false;
     }
@@ -139,7 +152,8 @@ export class Compactor {
   /** Marks what the next block's events replaced. */
   #walk(): boolean {
     const state = this.#state;
-    const { history, compacted } = state;
+    const { history } = state;
+    const compacted = this.#target;
     const block = history.blockFrom(this.#revision, this.#sub);
     if (block === undefined || block.firstRevision > compacted) {
       this.#walkedAll();
@@ -181,10 +195,10 @@ export class Compactor {
   }
 
   #walkedAll(): void {
-    this.#state.walked = this.#state.compacted;
-    this.#revision = this.#state.compacted;
+    this.#state.walked = this.#target;
+    this.#revision = this.#target;
     this.#sub = 0;
-    this.#noteMarked(this.#state.compacted + 1, 0);
+    this.#noteMarked(this.#target + 1, 0);
   }
 
   #noteMarked(revision: number, sub: number): void {
@@ -205,7 +219,8 @@ export class Compactor {
 
   /** What an event that compaction passes makes dead. */
   #judge(block: HistoryBlock, index: number, marks: Mark[], tombstones: Tombstone[]): void {
-    const { head, pair, compacted } = this.#state;
+    const { head, pair } = this.#state;
+    const compacted = this.#target;
     head.read(block, index);
     const { revision, sub, previousRevision, previousSub, previousSize } = head;
     // A tombstone is marked for its own sake, below; a creating put replaces nothing else.
@@ -267,7 +282,7 @@ export class Compactor {
     const key = findHidden(history.tree, this.#sweepFrom ?? new Uint8Array(0));
     if (key === undefined) {
       this.#sweepFrom = undefined;
-      return false;
+      return this.pending;
     }
     const entry = history.entryAt(key);
     if (history.cached(entry, false) === undefined) {
@@ -347,7 +362,7 @@ export class Compactor {
   /** The events that a read may see, by the index. */
   #newest(block: HistoryBlock): readonly number[] {
     const state = this.#state;
-    const { compacted } = state;
+    const compacted = this.#target;
     const indexes: number[] = [];
     for (let i = 0; i < block.count; i++) {
       if (

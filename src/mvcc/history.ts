@@ -55,6 +55,8 @@ export class History {
   missingSlot = -1;
   /** Bytes appended since the last checkpoint. */
   appendedBytes = 0;
+  /** The size of the blocks that compaction has replaced or removed since then. */
+  replacedBytes = 0;
   readonly starts = new BlockStarts();
   readonly cache: BlockCache;
   readonly #held = new HeldBlocks();
@@ -312,7 +314,8 @@ export class History {
 
   /** Puts `joined` in the place of some adjacent blocks; undefined = nothing is left of them. */
   replaceBlocks(entries: readonly BlockEntry[], joined: HistoryBlock | undefined): void {
-    for (const { revision, sub } of entries) {
+    for (const { revision, sub, sizeBytes } of entries) {
+      this.replacedBytes += sizeBytes;
       const slot = this.tree.locate(this.#keyOf(revision, sub));
       this.tree.group.forced = true;
       this.tree.remove(slot);
@@ -339,10 +342,6 @@ export class History {
       key: this.pager.records.blockKey(firstRevision, firstSub),
       block: joined,
     });
-  }
-
-  get hasRewrites(): boolean {
-    return this.#rewrites.size > 0;
   }
 
   /** What compaction rewrote since the last call; the caller hands it to a checkpoint. */
