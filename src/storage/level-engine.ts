@@ -74,6 +74,8 @@ const linkedBytes = 4 * writeBufferBytes;
 const sizeAgeMsMax = 2000;
 /** Smaller values stay in LevelDB, whose row for a place has 24 bytes. */
 const placedBytesMin = 256;
+/** Values that are copied with one sync. In smaller pieces a busy member frees too slowly. */
+const rewrittenBytesMax = 2 * 1024 * 1024;
 
 type Batch = ReturnType<Database["batch"]>;
 
@@ -383,7 +385,7 @@ class LevelEngine implements Engine {
       const found = stored && openStored(key, stored);
       return stored && isPlaced(found) && found.file === file ? [[key, stored]] : [];
     });
-    for (const { keys, found } of inPieces(same)) {
+    for (const { keys, found } of inPieces(same, rewrittenBytesMax)) {
       const values = await loadValues(this.#values, keys, found);
       const batch = keys.map(
         (key, i) => ({ kind: "put", key, value: values[i] as Uint8Array, isApart: true }) as const,

@@ -2,7 +2,13 @@
 // log.
 
 import type { Level } from "level";
-import { CorruptionError, StorageError, bytesToHex } from "../base/index.ts";
+import {
+  CorruptionError,
+  StorageError,
+  bytesToHex,
+  compareBytes,
+  successor,
+} from "../base/index.ts";
 import { errorCode } from "./durable-files.ts";
 import type { EngineReader, ReadOptions, Row, ScanRange } from "./engine.ts";
 import { checkPlaced, openStored, reservedFrom } from "./engine-records.ts";
@@ -12,6 +18,9 @@ import type { ValueLog } from "./value-log.ts";
 /** Keys that are worth a task of the pool, and tasks for one caller: the log needs some, too. */
 const keysTogether = 32;
 const lookupsMax = 4;
+/** Keys that share an iterator, and the rows that it may pass for each. */
+const runKeysMax = 64;
+const rowsForKeyMax = 8;
 const scanChunkRows = 1000;
 const scanChunkBytes = 256 * 1024;
 
@@ -102,7 +111,7 @@ export class LevelReader implements EngineReader {
         ...range,
         to: end,
       })) {
-        for (const { keys, found } of inPieces(stored)) {
+        for (const { keys, found } of inPieces(stored, scanChunkBytes)) {
           const values = await loadValues(this.#values, keys, found);
           yield keys.map((key, i) => [key, values[i] as Uint8Array]);
           this.#check();
@@ -126,20 +135,54 @@ export async function readNewest(
   snapshot?: Snapshot,
 ): Promise<(Uint8Array | undefined)[]> {
   const found = keys.map((): Uint8Array | undefined => undefined);
-  const left = keys.entries();
+  const sorted = [...keys.entries()].sort(([, a], [, b]) => compareBytes(a, b));
+  let next = 0;
   const readOn = async (): Promise<void> => {
-    for (const [i, key] of left) {
-      const iterator = database.iterator({ gte: key, lte: key, limit: 1, snapshot });
-      try {
-        const rows = await iterator.nextv(1);
-        found[i] = rows[0]?.[1];
-      } finally {
-        await iterator.close();
+    while (next < sorted.length) {
+      const run = sorted.slice(next, next + runKeysMax);
+      next += run.length;
+      if (!(await scanRun(database, snapshot, run, found))) {
+        for (const wanted of run.filter(([index]) => found[index] === undefined)) {
+          await scanRun(database, snapshot, [wanted], found);
+        }
       }
     }
   };
-  await Promise.all(Array.from({ length: Math.min(lookupsMax, keys.length) }, readOn));
+  await Promise.all(Array.from({ length: lookupsMax }, readOn));
   return found;
+}
+
+type Wanted = readonly [index: number, key: Uint8Array];
+
+/**
+ * Looks for sorted keys with one iterator, since each takes two turns of the event loop. False if
+ * too many other rows lie between them. No key is known to be absent then: LevelDB skips what is
+ * damaged, and tells of it only at the end of the range.
+ */
+async function scanRun(
+  database: Database,
+  snapshot: Snapshot | undefined,
+  run: readonly Wanted[],
+  found: (Uint8Array | undefined)[],
+): Promise<boolean> {
+  const [[, from], [, last]] = [run[0], run.at(-1)] as [Wanted, Wanted];
+  const limit = run.length * rowsForKeyMax;
+  let rowCount = 0;
+  let at = 0;
+  for await (const rows of scanStored(database, snapshot, { from, to: successor(last), limit })) {
+    rowCount += rows.length;
+    for (const [rowKey, stored] of rows) {
+      for (; at < run.length; at++) {
+        const [index, key] = run[at] as Wanted;
+        const order = compareBytes(key, rowKey);
+        if (order > 0) {
+          break;
+        }
+        found[index] = order === 0 ? stored : undefined;
+      }
+    }
+  }
+  return rowCount < limit;
 }
 
 /** Rows as they are stored, the engine's own among them. */
@@ -178,12 +221,12 @@ interface Piece {
 }
 
 /** Parts of `stored` whose values are not too much at once. */
-export function* inPieces(stored: readonly StoredRow[]): Generator<Piece> {
+export function* inPieces(stored: readonly StoredRow[], bytesMax: number): Generator<Piece> {
   let piece: Piece = { keys: [], found: [] };
   let bytes = 0;
   for (const [key, value] of stored) {
     const found = openStored(key, value);
-    if (bytes > 0 && bytes + found.length > scanChunkBytes) {
+    if (bytes > 0 && bytes + found.length > bytesMax) {
       yield piece;
       piece = { keys: [], found: [] };
       bytes = 0;
