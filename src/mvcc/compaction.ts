@@ -289,7 +289,7 @@ export class Compactor {
       this.#readAhead(entry);
     }
     const [block] = this.#blocksOf([entry]) as [HistoryBlock];
-    if (this.#isSettled(block)) {
+    if (this.#isSettled(block) && !this.#isPostponed(entry, block)) {
       this.#rewrite(entry, block);
     }
     this.#sweepFrom = positionKey(entry.revision, entry.sub + 1);
@@ -328,6 +328,14 @@ export class Compactor {
   #isSettled(block: HistoryBlock): boolean {
     const { redoRevision, walked } = this.#state.durable;
     return block.lastRevision <= redoRevision && block.lastRevision < walked;
+  }
+
+  /**
+   * Without its marks a block is judged by the history since this round's revision, which takes
+   * ever longer while clients write. So it is left to the next round, if that waits already.
+   */
+  #isPostponed(entry: BlockEntry, block: HistoryBlock): boolean {
+    return this.#target < this.#state.compacted && this.#unmarked(entry, block) === undefined;
   }
 
   /** Indexes of the events that are not dead, for each block. Asks for all that is missing. */
@@ -384,7 +392,11 @@ export class Compactor {
       const blocks = this.#blocksOf(neighbours);
       const entries = neighbours.filter((_, at) => this.#isSettled(blocks[at] as HistoryBlock));
       const settled = blocks.filter((neighbour) => this.#isSettled(neighbour));
-      this.#alive(entries, settled).forEach((otherAlive, at) => {
+      // All or none, since joined blocks must have no other between them.
+      const isAlone = settled.some((each, at) =>
+        this.#isPostponed(entries[at] as BlockEntry, each),
+      );
+      this.#alive(entries, isAlone ? [] : settled).forEach((otherAlive, at) => {
         const [other, neighbour] = [entries[at] as BlockEntry, settled[at] as HistoryBlock];
         parts.push({ entry: other, block: neighbour, alive: otherAlive });
       });

@@ -63,6 +63,30 @@ it("counts what it has swept towards the next checkpoint, so that none grows lar
   expect(pendingBytes).toBeGreaterThanOrEqual(sizeBytes);
 });
 
+it("leaves blocks with forgotten marks to the compaction that waits", () => {
+  const cold = new ColdStore();
+  const overwrite = (): void => {
+    for (let at = 0; at < 1_000; at++) {
+      cold.put(`key ${at % 100}`, new Uint8Array(1_000));
+    }
+    cold.store.compact(cold.store.revision);
+  };
+  overwrite();
+  for (let wait = 0; wait < 3; wait++) {
+    stepUntilItWaits(cold);
+    if (cold.store.compactedVersions === 0) {
+      cold.checkpoint();
+    }
+  }
+  cold.reopen();
+  overwrite();
+  stepUntilItWaits(cold);
+  expect(cold.store.compactedVersions).toBe(0);
+  cold.put("last", "");
+  cold.compactFully(cold.store.revision);
+  expect(cold.store.compactedVersions).toBeGreaterThan(1_890);
+});
+
 function stepUntilItWaits(cold: ColdStore): void {
   while (cold.attempt(() => cold.store.compactStep())) {
     cold.store.trim();
