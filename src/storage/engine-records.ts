@@ -23,7 +23,7 @@ import {
   writeU64,
 } from "../base/index.ts";
 import { checksum } from "./checksum.ts";
-import type { ValuePlace } from "./value-log.ts";
+import type { ValuePlace } from "./value-places.ts";
 
 export const checksumBytes = 4;
 

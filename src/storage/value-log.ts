@@ -17,7 +17,7 @@ import { closeSync, constants, openSync, readSync, readv } from "node:fs";
 import { open, rm, stat } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
-import { CorruptionError, StorageError, totalLength } from "../base/index.ts";
+import { CorruptionError, StorageError } from "../base/index.ts";
 import {
   errorCode,
   fileMode,
@@ -26,6 +26,7 @@ import {
   syncDirectory,
   writeFully,
 } from "./durable-files.ts";
+import { type JoinedRead, joinReads, type ValuePlace } from "./value-places.ts";
 
 /** A file holds this much, or the given share of all: so there are some hundred, not thousands. */
 const fileBytesUsual = 32 * 1024 * 1024;
@@ -34,14 +35,6 @@ const fileShare = 1 / 64;
 const openFilesMax = 64;
 /** Reads that one caller has under way: the thread pool is the log's, too. */
 const lanes = 8;
-/** Values that one read may fill: the system takes 1,024 (IOV_MAX). */
-const readTogetherMax = 256;
-
-export interface ValuePlace {
-  readonly file: number;
-  readonly offset: number;
-  readonly length: number;
-}
 
 interface ValueFile {
   readonly number: number;
@@ -161,21 +154,17 @@ export class ValueLog {
     this.#current = undefined;
   }
 
-  /** The bytes at `places`, in their order, unchecked. Those that touch are read together. */
+  /** The bytes at `places`, in their order, unchecked. Those that lie close are read together. */
   async read(places: readonly ValuePlace[]): Promise<Uint8Array[]> {
     const values = places.map(({ length }) => new Uint8Array(length));
+    const reads = joinReads(places, values);
     let next = 0;
     const readOn = async (): Promise<void> => {
-      while (next < places.length) {
-        const from = next++;
-        const end = Math.min(places.length, from + readTogetherMax);
-        while (next < end && touch(places[next - 1], places[next])) {
-          next++;
-        }
-        await this.#read(places[from] as ValuePlace, values.slice(from, next));
+      while (next < reads.length) {
+        await this.#read(reads[next++] as JoinedRead);
       }
     };
-    await Promise.all(Array.from({ length: Math.min(lanes, places.length) }, readOn));
+    await Promise.all(Array.from({ length: Math.min(lanes, reads.length) }, readOn));
     return values;
   }
 
@@ -302,16 +291,14 @@ export class ValueLog {
     return file.handle;
   }
 
-  /** Fills `values` with what stands from `place` on. */
-  async #read({ file: number, offset }: ValuePlace, values: readonly Uint8Array[]): Promise<void> {
+  async #read({ file: number, offset, length, buffers }: JoinedRead): Promise<void> {
     const file =
       this.#files.get(number) ?? this.#leaving.find(({ file }) => file.number === number)?.file;
     if (file === undefined) {
       throw new CorruptionError(`${this.#path(number)} is not among the files of the store`);
     }
-    const length = totalLength(values);
     try {
-      const bytesRead = await this.#use(file, ({ fd }) => readInto(fd, values, offset));
+      const bytesRead = await this.#use(file, ({ fd }) => readInto(fd, buffers, offset));
       this.#checkLength(number, offset, bytesRead, length);
     } catch (error) {
       throw storageFailure(`reading ${this.#path(number)}`, error);
@@ -346,15 +333,6 @@ const extension = ".values";
 export function fileNumber(name: string): number | undefined {
   const digits = name.endsWith(extension) ? name.slice(0, -extension.length) : "";
   return /^\d{8,}$/.test(digits) ? Number(digits) : undefined;
-}
-
-function touch(before: ValuePlace | undefined, after: ValuePlace | undefined): boolean {
-  return (
-    before !== undefined &&
-    after !== undefined &&
-    before.file === after.file &&
-    before.offset + before.length === after.offset
-  );
 }
 
 /** Resolves with the bytes read. `FileHandle.readv` takes twice the time of the main thread. */
