@@ -1,11 +1,13 @@
 // An entry of the block tree: the position of a block's first event, its flags, size and dead
 // bytes.
 
-import { getU32, getU48, setU32 } from "./numbers.ts";
+import { getU32, getU48, setU32, setU48 } from "./numbers.ts";
 import { hiddenFlag } from "./page-layout.ts";
 import type { Page } from "./page.ts";
 import type { TreeLayout } from "./tree-layout.ts";
 
+/** Of a key of the block tree. */
+export const positionBytes = 10;
 const sizeAt = 1;
 const deadAt = 5;
 const payloadBytes = 8;
@@ -63,4 +65,20 @@ export function writeMoreDead(image: Uint8Array, page: Page, slot: number, bytes
 
 export function blockSizeAt(page: Page, slot: number): number {
   return getU32(page.bytes, page.imageAt(slot) + sizeAt);
+}
+
+/** The key of the block tree for a position; written into `key` if that is given. */
+export function positionKey(
+  revision: number,
+  sub: number,
+  key: Uint8Array = new Uint8Array(positionBytes),
+): Uint8Array {
+  setU48(key, 0, revision);
+  setU32(key, 6, sub);
+  return key;
+}
+
+/** Says what is wrong with a block whose record has another length than its entry. */
+export function sizeMismatch(found: number, expected: number): string {
+  return `has ${found} bytes, not ${expected} as indexed`;
 }

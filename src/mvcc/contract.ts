@@ -332,6 +332,8 @@ export interface Store extends StoreReader {
   compactStep(): boolean;
   /** Whether space below the compacted revision remains to be freed. */
   readonly compactionPending: boolean;
+  /** Whether writes should wait for `compactStep`, since they come faster than it frees space. */
+  readonly isCompactionBehind: boolean;
   /** Installs records loaded for MissingRecords. */
   load(records: readonly LoadedRecord[]): void;
   /**

@@ -8,12 +8,12 @@
 import { CorruptionError } from "../base/index.ts";
 import { BlockCache, blockName } from "./block-cache.ts";
 import { blockLayout, blockSizeAt, readBlockEntry, writeBlockImage } from "./block-entry.ts";
-import type { BlockEntry } from "./block-entry.ts";
+import { type BlockEntry, positionBytes, positionKey, sizeMismatch } from "./block-entry.ts";
 import { BlockStarts, isAtOrAfter } from "./block-starts.ts";
 import type { BlockName } from "./cached-blocks.ts";
 import type { Group } from "./directory.ts";
 import { type EventDraft, HistoryBlock, measureBody } from "./history-block.ts";
-import { getU32, getU48, setU32, setU48 } from "./numbers.ts";
+import { getU32, getU48 } from "./numbers.ts";
 import { visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
 import { PageTree } from "./page-tree.ts";
@@ -22,9 +22,9 @@ import { HistoryMark } from "./history-mark.ts";
 import type { Pager } from "./pager.ts";
 import { describeRecord } from "./record-keys.ts";
 
-/** Blocks asked for ahead when history is read in order. A large one counts for several. */
+/** Blocks asked for ahead when history is read in order, and the size at which no more are. */
 const readAheadBlocks = 16;
-const readAheadBlockBytes = 256 * 1024;
+const readAheadBytesMax = 4 * 1024 * 1024;
 
 export type SeekResult = "found" | "none" | "missing";
 
@@ -65,7 +65,7 @@ export class History {
   /** Of each load under way: blocks rewritten since it began, which it may bring as they were. */
   readonly #loads = new Set<Set<BlockName>>();
   readonly #mark: HistoryMark;
-  readonly #key = new Uint8Array(10);
+  readonly #key = new Uint8Array(positionBytes);
   readonly #image = new Uint8Array(1 + blockLayout.payloadBytes);
 
   constructor(pager: Pager, groups: Group[], blockBytes: number) {
@@ -171,7 +171,11 @@ export class History {
    * The block with the first event at or after a position, or undefined at the end of history.
    * Wants what it misses, some blocks ahead, and throws.
    */
-  blockFrom(revision: number, sub: number): HistoryBlock | undefined {
+  blockFrom(
+    revision: number,
+    sub: number,
+    aheadBlocks = readAheadBlocks,
+  ): HistoryBlock | undefined {
     const newest = this.#inMemory(revision, sub);
     if (newest !== undefined) {
       const isPast = !isAtOrAfter(newest.lastRevision, newest.lastSub, revision, sub);
@@ -181,7 +185,7 @@ export class History {
     if (floor !== undefined) {
       const block = this.cached(floor);
       if (block === undefined) {
-        this.#readAhead(revision, sub);
+        this.#readAhead(revision, sub, aheadBlocks);
         this.pager.throwIfMissing();
       }
       if (block !== undefined && isAtOrAfter(block.lastRevision, block.lastSub, revision, sub)) {
@@ -194,7 +198,7 @@ export class History {
     }
     const block = this.cached(next);
     if (block === undefined) {
-      this.#readAhead(revision, sub);
+      this.#readAhead(revision, sub, aheadBlocks);
       this.pager.throwIfMissing();
     }
     return block;
@@ -413,9 +417,7 @@ export class History {
   }
 
   #keyOf(revision: number, sub: number): Uint8Array {
-    setU48(this.#key, 0, revision);
-    setU32(this.#key, 6, sub);
-    return this.#key;
+    return positionKey(revision, sub, this.#key);
   }
 
   /** The tail or a pending block, if the position is in or behind it. */
@@ -475,25 +477,23 @@ export class History {
     return isIt && block !== this.tail ? block : undefined;
   }
 
-  #readAhead(revision: number, sub: number): void {
-    let left = readAheadBlocks;
+  #readAhead(revision: number, sub: number, blocks: number): void {
+    let left = blocks;
+    let leftBytes = readAheadBytesMax;
     visitEntries(
       this.tree,
       this.#keyOf(revision, sub),
       undefined,
       (page, from, to) => {
-        for (let slot = from; slot < to && left > 0; slot++) {
+        for (let slot = from; slot < to && left > 0 && leftBytes > 0; slot++) {
           const entry = readBlockEntry(page, slot);
           this.cached(entry);
-          left -= Math.ceil(entry.sizeBytes / readAheadBlockBytes);
+          left--;
+          leftBytes -= entry.sizeBytes;
         }
-        return left > 0;
+        return left > 0 && leftBytes > 0;
       },
       () => false,
     );
   }
-}
-
-function sizeMismatch(found: number, expected: number): string {
-  return `has ${found} bytes, not ${expected} as indexed`;
 }

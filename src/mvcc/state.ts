@@ -34,6 +34,8 @@ export interface StoreConfig {
   readonly groupPagesMax: number;
   /** Events since the oldest change not written back, bytes: bounds the redo of a restart. */
   readonly redoSizeBytesMax: number;
+  /** What may be written beyond the pace of compaction however small the store is, bytes. */
+  readonly compactionDebtBytesMin: number;
   /** Keys that a deletion looks at before it pauses. */
   readonly stepKeysMax: number;
   /** Where the records of the store lie in the engine. */
@@ -46,6 +48,7 @@ export const storeConfigDefault: StoreConfig = {
   blockSizeBytesTarget: 8 * 1024,
   groupPagesMax: 128,
   redoSizeBytesMax: 128 * 1024 * 1024,
+  compactionDebtBytesMin: 32 * 1024 * 1024,
   stepKeysMax: 256,
   records: mainRecords,
 };
@@ -76,6 +79,9 @@ export const emptyMeta: StoreMeta = {
   nextGroup: 1,
   stamp: 0,
 };
+
+/** What the index takes for a key, where nobody adds it up, bytes. */
+const keyBytesUsual = 64;
 
 export class StoreState {
   readonly config: StoreConfig;
@@ -139,6 +145,17 @@ export class StoreState {
     this.walked = meta.walked;
     this.stamp = meta.stamp;
     this.durable = { redoRevision: meta.redoRevision, walked: meta.walked };
+  }
+
+  /** Rises with each event. */
+  get writtenBytes(): number {
+    return this.history.starts.endBytes;
+  }
+
+  get sizeInUseBytes(): number {
+    const { keys, leases, history, config } = this;
+    const indexBytes = config.records === dataRecords ? keys.total * keyBytesUsual : keys.weight;
+    return indexBytes + leases.weight + history.tree.weight + history.unindexedBytes;
   }
 
   /** To be called before anything is read or changed from outside a transaction. */

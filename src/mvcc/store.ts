@@ -25,13 +25,9 @@ import { KvHash } from "./hash.ts";
 import { NewestPositions } from "./newest-positions.ts";
 import { PinnedRevision } from "./pinned-revision.ts";
 import { OpenTransaction, Reader } from "./reader.ts";
-import { dataRecords } from "./record-keys.ts";
 import type { StoreState } from "./state.ts";
 import { Writer } from "./transaction.ts";
 import { ValueExporter } from "./value-export.ts";
-
-/** What the index takes for a key, where nobody adds it up, bytes. */
-const keyBytesUsual = 64;
 
 /** Nobody waits for a checkpoint of less: it would free little for what it costs. */
 const checkpointBytesMin = 1024 * 1024;
@@ -123,6 +119,10 @@ export class MvccStore extends Reader implements ValueStore {
 
   get compactionPending(): boolean {
     return this.#compactor.pending;
+  }
+
+  get isCompactionBehind(): boolean {
+    return this.#compactor.isBehind;
   }
 
   load(records: readonly LoadedRecord[]): void {
@@ -227,9 +227,7 @@ export class MvccStore extends Reader implements ValueStore {
   }
 
   get sizeInUseBytes(): number {
-    const { keys, leases, history, config } = this.state;
-    const indexBytes = config.records === dataRecords ? keys.total * keyBytesUsual : keys.weight;
-    return indexBytes + leases.weight + history.tree.weight + history.unindexedBytes;
+    return this.state.sizeInUseBytes;
   }
 
   get liveBytes(): number {

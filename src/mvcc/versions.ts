@@ -4,6 +4,7 @@ import { CorruptionError } from "../base/index.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import type { KeyEntry } from "./key-entry.ts";
 import type { SeekResult } from "./history.ts";
+import type { ReplacedLater } from "./replaced-later.ts";
 import type { StoreState } from "./state.ts";
 
 /**
@@ -93,12 +94,16 @@ export function isNewestAt(
   return isNewest;
 }
 
-/** The same, but what is missing is only wanted; the answer means nothing then. */
+/**
+ * The same, but what is missing is only wanted; the answer means nothing then. `later` is for
+ * `revision`, and spares the search in history.
+ */
 export function seekNewest(
   state: StoreState,
   block: HistoryBlock,
   index: number,
   revision: number,
+  later?: Pick<ReplacedLater, "has">,
 ): boolean {
   const { keys, entry, head, pair } = state;
   const mod = block.revisionAt(index);
@@ -115,6 +120,10 @@ export function seekNewest(
   entry.read(keys.page, slot);
   if (entry.mod <= revision) {
     return entry.mod === mod && entry.sub === sub;
+  }
+  const isReplacedLater = later?.has(mod, sub);
+  if (isReplacedLater !== undefined) {
+    return isReplacedLater;
   }
   const result = seekReplacement(state, entry, revision);
   return result === "found" && head.previousRevision === mod && head.previousSub === sub;

@@ -234,6 +234,7 @@ export class ModelStore implements Store {
 
   readonly pendingBytes = 0;
   readonly compactionPending = false;
+  readonly isCompactionBehind = false;
   readonly sizeInUseBytes = 0;
   readonly putBytes = 0;
   readonly compactedVersions = 0;

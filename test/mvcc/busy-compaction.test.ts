@@ -1,7 +1,8 @@
 // Compaction while clients go on writing.
 
-import { expect, it } from "vitest";
-import { ColdStore } from "./cold-store.ts";
+import { describe, expect, it } from "vitest";
+import { bytesToHex, SeededRng } from "../../src/base/index.ts";
+import { ColdStore, everything, plainQuery } from "./cold-store.ts";
 
 const mebibyte = 1024 * 1024;
 
@@ -63,28 +64,89 @@ it("counts what it has swept towards the next checkpoint, so that none grows lar
   expect(pendingBytes).toBeGreaterThanOrEqual(sizeBytes);
 });
 
-it("leaves blocks with forgotten marks to the compaction that waits", () => {
-  const cold = new ColdStore();
-  const overwrite = (): void => {
-    for (let at = 0; at < 1_000; at++) {
-      cold.put(`key ${at % 100}`, new Uint8Array(1_000));
+it("reads newer history once where it has forgotten its marks, not for each event", () => {
+  const cold = new ColdStore({ memoryBudgetBytes: 2 * mebibyte, redoSizeBytesMax: 0 });
+  const keys = 2_000;
+  const rng = new SeededRng(1);
+  const overwrite = (count: number): void => {
+    for (let at = 0; at < count; at++) {
+      cold.put(`key ${rng.below(keys)}`, new Uint8Array(1_000));
     }
-    cold.store.compact(cold.store.revision);
+    cold.checkpoint();
   };
-  overwrite();
-  for (let wait = 0; wait < 3; wait++) {
+  overwrite(3 * keys);
+  const revision = cold.store.revision;
+  overwrite(4 * keys);
+  const readAll = () =>
+    cold
+      .attempt(() => cold.store.range({ ...plainQuery, ...everything, revision }))
+      .kvs.map(({ message }) => bytesToHex(message));
+  const pairs = readAll();
+  cold.store.compact(revision);
+  stepUntilItWaits(cold);
+  cold.checkpoint();
+  expect(cold.store.compactedVersions).toBe(0);
+  cold.reopen();
+  cold.loads.block = 0;
+  while (cold.store.compactionPending) {
     stepUntilItWaits(cold);
-    if (cold.store.compactedVersions === 0) {
-      cold.checkpoint();
+    cold.checkpoint();
+  }
+  expect(cold.store.compactedVersions).toBeGreaterThan(1.7 * keys);
+  // All of history has some 2,000 blocks.
+  expect(cold.loads.block).toBeLessThan(2_200);
+  expect(readAll()).toEqual(pairs);
+});
+
+describe("behind the writes", () => {
+  const compactionDebtBytesMin = 100_000;
+
+  /** With 1,000 blocks to walk; writes until it has gone beyond what is allowed. */
+  function behind(): ColdStore {
+    const cold = new ColdStore({ compactionDebtBytesMin });
+    write(cold, 8_000_000);
+    cold.checkpoint();
+    cold.store.compact(cold.store.revision);
+    write(cold, 1_000_000);
+    expect(cold.store.isCompactionBehind).toBe(false);
+    write(cold, 300_000);
+    return cold;
+  }
+
+  function write(cold: ColdStore, bytes: number): void {
+    for (let at = 0; at < bytes / 1_000; at++) {
+      cold.put(`key ${at % 100}`, new Uint8Array(960));
     }
   }
-  cold.reopen();
-  overwrite();
-  stepUntilItWaits(cold);
-  expect(cold.store.compactedVersions).toBe(0);
-  cold.put("last", "");
-  cold.compactFully(cold.store.revision);
-  expect(cold.store.compactedVersions).toBeGreaterThan(1_890);
+
+  it("is compaction once an eighth of the store has been written, until it has made up", () => {
+    const cold = behind();
+    expect(cold.store.isCompactionBehind).toBe(true);
+    for (let step = 0; step < 3; step++) {
+      cold.attempt(() => cold.store.compactStep());
+    }
+    expect(cold.store.isCompactionBehind).toBe(false);
+    expect(cold.store.compactionPending).toBe(true);
+    write(cold, 1_000_000);
+    expect(cold.store.isCompactionBehind).toBe(true);
+  });
+
+  it("is none that cannot go on, or has nothing to do", () => {
+    const cold = behind();
+    const pinned = cold.store.pin();
+    cold.put("newer", "");
+    cold.store.compact(cold.store.revision);
+    expect(cold.store.isCompactionBehind).toBe(false);
+    pinned.release();
+    stepUntilItWaits(cold);
+    write(cold, 3_000_000);
+    expect([cold.store.compactionPending, cold.store.isCompactionBehind]).toEqual([true, false]);
+    cold.compactFully(cold.store.revision);
+    write(cold, 3_000_000);
+    expect(cold.store.isCompactionBehind).toBe(false);
+    cold.store.compact(cold.store.revision);
+    expect(cold.store.isCompactionBehind).toBe(false);
+  });
 });
 
 function stepUntilItWaits(cold: ColdStore): void {

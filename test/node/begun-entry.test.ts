@@ -117,6 +117,7 @@ test("lets others have their turn between the parts", async () => {
     onWork: () => {},
     onProgress: (index) => told.push(`applied ${index}`),
     onFull: () => {},
+    onCompactionWait: () => {},
     onFatal: (error) => {
       throw error;
     },

@@ -45,6 +45,10 @@ class Member {
     return this.goOn(forMs);
   }
 
+  hurry(isHurried: boolean): void {
+    this.#work.hurry(isHurried);
+  }
+
   awaitEnd(): void {
     void this.#work.whenIdle();
   }
@@ -103,6 +107,16 @@ it("makes nobody wait for long who waits for the end of the work", () => {
   member.awaitEnd();
   expect(member.goOn(10_000)).toBeGreaterThan(0.08);
   expect(member.isDone).toBe(true);
+});
+
+it("does not rest while it is hurried", () => {
+  const member = new Member();
+  member.requestsMs = 1;
+  member.work(20_000, 100);
+  member.hurry(true);
+  expect(member.goOn(100)).toBeGreaterThan(0.22);
+  member.hurry(false);
+  expect(member.goOn(1_000)).toBeLessThan(0.07);
 });
 
 it("takes more when a busy member goes on and on, and little again after that", () => {

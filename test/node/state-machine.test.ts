@@ -129,6 +129,7 @@ async function makeWorld(): Promise<World> {
     onConfChange: () => {},
     onProgress: () => {},
     onWork: () => {},
+    onCompactionWait: () => {},
     onFull: () => {
       waits.count++;
     },

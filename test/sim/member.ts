@@ -314,6 +314,7 @@ export class SimMember {
         blockSizeBytesTarget: options.blockSizeBytesTarget,
         groupPagesMax: options.groupPagesMax,
         redoSizeBytesMax: options.redoSizeBytesMax,
+        compactionDebtBytesMin: options.redoSizeBytesMax,
         stepKeysMax: options.stepKeysMax,
       },
     };

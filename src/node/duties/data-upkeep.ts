@@ -7,7 +7,7 @@
 //   then. It is a byte, so the time itself need not be in the log before each command.
 // - Between entries each member counts on by itself (data-clock.ts), and the next leader continues
 //   from there.
-// - No client asks for old revisions of this store. They are compacted once they may take half as
+// - No client asks for old revisions of this store. They are compacted once they may take a third as
 //   much space as what is current, and some time after the last change.
 
 import { type Clock, StorageError, type Term, type Timer } from "../../base/index.ts";
@@ -299,7 +299,7 @@ export class DataUpkeep {
   }
 
   #isCompactionDue(): boolean {
-    const { revision, compactedRevision, putBytes, sizeInUseBytes } = this.#node.state().data;
+    const { revision, compactedRevision, putBytes, liveBytes } = this.#node.state().data;
     const atMs = this.#clock.monotonicMs();
     if (compactedRevision !== this.#compactedRevision) {
       this.#compactedRevision = compactedRevision;
@@ -311,7 +311,7 @@ export class DataUpkeep {
     }
     const overwrittenBytes = putBytes - this.#putBytesThen;
     return (
-      overwrittenBytes > Math.max(overwrittenBytesMin, sizeInUseBytes / 3) ||
+      overwrittenBytes > Math.max(overwrittenBytesMin, liveBytes / 3) ||
       (revision > Math.max(1, compactedRevision) && atMs - this.#compactedAtMs >= compactAfterMs)
     );
   }

@@ -19,6 +19,7 @@ export class WorkMetrics {
   readonly hashSeconds: Histogram;
   readonly hashRevisionSeconds: Histogram;
   readonly backupSeconds: Histogram;
+  readonly compactionWaitSeconds: Counter;
   readonly #reclaimSeconds: Histogram;
   readonly #reclaiming: Gauge;
   readonly #compactionPauseMs: Histogram;
@@ -67,6 +68,10 @@ export class WorkMetrics {
     this.#compactionLast = registry.gauge(
       "etcd_debugging_mvcc_db_compaction_last",
       "The unix time of the last compaction. Resets to 0 on start.",
+    );
+    this.compactionWaitSeconds = registry.counter(
+      "quorate_compaction_wait_seconds_total",
+      "Time for which writes have waited because they came faster than compaction freed space.",
     );
     this.#compactedKeys = registry.counter(
       "etcd_debugging_mvcc_db_compaction_keys_total",

@@ -126,6 +126,10 @@ export class MemberCore {
       onProgress: (index) => this.#onProgress(index),
       onWork: this.driver.keepAlive.onWork,
       onFull: () => this.checkpointer.nudge(),
+      onCompactionWait: (waitedMs) => {
+        this.compaction.hurry(waitedMs === undefined);
+        hooks.metrics.work.compactionWaitSeconds.inc((waitedMs ?? 0) / 1000);
+      },
       onFatal: (error) => hooks.onFatal(error),
     });
     this.#readers = new StateReaders(opened.state, () => this.#devices.clock.monotonicMs());
@@ -211,10 +215,7 @@ export class MemberCore {
     return done;
   }
 
-  /**
-   * Compaction stops where a checkpoint must be written first, which nothing else may ask for;
-   * called some times a second.
-   */
+  /** Compaction waits for checkpoints and long reads: called after the first, and now and then. */
   pursueCompaction(): void {
     if (this.machine.state.stores.compactionPending) {
       this.compaction.wake();
@@ -377,7 +378,10 @@ export class MemberCore {
     };
     return new Checkpointer(disk.engine, disk.wal, clock, source, synced, config, {
       onCut: (keep) => this.driver.compactTo(keep),
-      onWrite: (elapsedMs, synced) => this.#hooks.metrics.checkpoint(elapsedMs, synced),
+      onWrite: (elapsedMs, synced) => {
+        this.#hooks.metrics.checkpoint(elapsedMs, synced);
+        this.pursueCompaction();
+      },
       onFatal: (error) => this.#hooks.onFatal(error),
     });
   }

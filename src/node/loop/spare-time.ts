@@ -5,7 +5,7 @@
 // The longer the work goes on, the more of it has gathered, and the larger the share becomes: so it
 // is done in the end, however busy the member stays.
 
-import type { Clock } from "../../base/index.ts";
+import type { Clock, Timer } from "../../base/index.ts";
 
 /**
  * Other events took this long, milliseconds: it was more than a look at what there is, also on a
@@ -16,10 +16,6 @@ const shareMin = 1 / 20;
 const shareMax = 1 / 2;
 /** The share grows by `shareMin` each time that the work has gone on for so long, milliseconds. */
 const growMs = 5_000;
-/** What seems to have been a long step may have been a pause of the whole process. */
-const restMsMax = 200;
-/** The same while somebody waits for the end of the work. */
-const awaitedRestMsMax = 2;
 /** Without a step for so long the work was done, milliseconds, even if it was not told so. */
 const forgetMs = 2_000;
 
@@ -29,16 +25,14 @@ export class SpareTime {
   #sinceMs = Number.NEGATIVE_INFINITY;
   #lastMs = Number.NEGATIVE_INFINITY;
   #wasBusy = false;
+  #rest: { readonly timer: Timer; readonly next: () => void } | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /**
-   * Runs `next` when it is time for it, after a step that took `workMs`; soon if somebody waits for
-   * the end of the work.
-   */
-  wait(workMs: number, isAwaited: () => boolean, next: () => void): void {
+  /** Runs `next` when it is time for it, after a step that took `workMs`. */
+  wait(workMs: number, restMsMax: () => number, next: () => void): void {
     const clock = this.#clock;
     const endedMs = clock.monotonicMs();
     if (endedMs - this.#lastMs > forgetMs) {
@@ -49,14 +43,27 @@ export class SpareTime {
       const othersMs = clock.monotonicMs() - endedMs;
       const isBusy = othersMs > busyMs;
       // Once may be chance: the system, too, lets a process wait.
-      const restMs = isBusy && this.#wasBusy ? workMs / this.#share - workMs - othersMs : 0;
+      const dueMs = isBusy && this.#wasBusy ? workMs / this.#share - workMs - othersMs : 0;
+      const restMs = Math.min(dueMs, restMsMax());
       this.#wasBusy = isBusy;
       if (restMs > 0) {
-        clock.after(Math.min(restMs, isAwaited() ? awaitedRestMsMax : restMsMax), next);
+        const timer = clock.after(restMs, () => {
+          this.#rest = undefined;
+          next();
+        });
+        this.#rest = { timer, next };
       } else {
         next();
       }
     });
+  }
+
+  endRest(): void {
+    if (this.#rest !== undefined) {
+      this.#rest.timer.cancel();
+      this.#clock.soon(this.#rest.next);
+      this.#rest = undefined;
+    }
   }
 
   get #share(): number {

@@ -11,6 +11,11 @@ import { SpareTime } from "./spare-time.ts";
  */
 export type Rest = number | "spare";
 
+/** What seems to have been a long step may have been a pause of the whole process. */
+const restMsMax = 200;
+/** The same while somebody waits for the end of the work. */
+const awaitedRestMsMax = 2;
+
 export interface SteppedWorkOptions {
   /** One bounded piece of work; true while more is left. */
   readonly step: () => boolean;
@@ -27,6 +32,7 @@ export class SteppedWork {
   #workMs = 0;
   #active = false;
   #stopped = false;
+  #isHurried = false;
   #idleWaiters: (() => void)[] = [];
 
   constructor(options: SteppedWorkOptions) {
@@ -39,6 +45,15 @@ export class SteppedWork {
     if (!this.#active && !this.#stopped) {
       this.#active = true;
       this.#next();
+    }
+  }
+
+  /** While others wait for the work, it does not rest. */
+  hurry(isHurried: boolean): void {
+    this.#isHurried = isHurried;
+    if (isHurried) {
+      this.#spare.endRest();
+      this.wake();
     }
   }
 
@@ -62,12 +77,16 @@ export class SteppedWork {
     if (rest === "spare") {
       const workMs = this.#workMs;
       this.#workMs = 0;
-      this.#spare.wait(workMs, () => this.#idleWaiters.length > 0, run);
+      this.#spare.wait(workMs, () => this.#restMsMax, run);
     } else if (rest > 0) {
       clock.after(rest, run);
     } else {
       clock.soon(run);
     }
+  }
+
+  get #restMsMax(): number {
+    return this.#isHurried ? 0 : this.#idleWaiters.length > 0 ? awaitedRestMsMax : restMsMax;
   }
 
   #step(): void {

@@ -18,6 +18,7 @@ import { MissingRecords, nameOfRecord } from "../../mvcc/index.ts";
 import { makeLatch } from "../loop/latch.ts";
 import type { Latch } from "../loop/latch.ts";
 import { BlockingLoads } from "./blocking-loads.ts";
+import { CompactionWait } from "./compaction-wait.ts";
 import { RecordLoader } from "./record-loader.ts";
 import { type ReplicatedState, takeCheckpoint } from "./replicated-state.ts";
 import { isWideLoad, WorkingSet, WorkingSets } from "./working-sets.ts";
@@ -39,6 +40,8 @@ export interface StateMachineHooks {
   readonly onWork: () => void;
   /** Nothing is applied before the next checkpoint. */
   onFull(): void;
+  /** Entries wait for compaction from now on (undefined), or have done so. */
+  onCompactionWait(waitedMs: number | undefined): void;
   onFatal(error: unknown): void;
 }
 
@@ -62,6 +65,7 @@ export class StateMachine {
   /** Counts state replacements; a load begun before one is for nothing. */
   #generation = 0;
   #stopped = false;
+  readonly #compactionWait: CompactionWait;
   readonly #workingSets = new WorkingSets();
   /** Of the entry that is applied next, once it has missed something. */
   #entrySet: WorkingSet | undefined;
@@ -83,6 +87,14 @@ export class StateMachine {
     this.#clock = clock;
     this.#hooks = hooks;
     this.#blocking = this.#makeBlockingLoads(reader);
+    this.#compactionWait = new CompactionWait(clock, {
+      isBehind: () => this.#state.stores.isCompactionBehind,
+      onBegin: () => hooks.onCompactionWait(undefined),
+      onEnd: (waitedMs) => {
+        hooks.onCompactionWait(waitedMs);
+        this.#runLater();
+      },
+    });
     state.applier.onWork(hooks.onWork);
   }
 
@@ -166,7 +178,12 @@ export class StateMachine {
 
   /** Runs a piece of background work, which must not outgrow the budget either. */
   step(work: () => boolean): boolean {
-    const isMoreLeft = work();
+    let isMoreLeft: boolean;
+    try {
+      isMoreLeft = work();
+    } finally {
+      this.#compactionWait.check();
+    }
     this.#trim();
     return isMoreLeft;
   }
@@ -223,6 +240,7 @@ export class StateMachine {
   /** Applies no more, but for the rest of a command that has paused: others wait for its end. */
   stop(): void {
     this.#stopped = true;
+    this.#compactionWait.stop();
     try {
       while (this.#paused !== undefined) {
         this.#applyOne(this.#queue[this.#next] as Entry, 0);
@@ -292,6 +310,9 @@ export class StateMachine {
     if (this.#paused === undefined && this.#state.stores.isFullOfChanges) {
       // `takeCheckpoint` goes on. Reads may have filled the store when no checkpoint was due.
       this.#hooks.onFull();
+      return;
+    }
+    if (this.#paused === undefined && this.#compactionWait.holds()) {
       return;
     }
     const generation = this.#generation;

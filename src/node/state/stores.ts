@@ -90,6 +90,10 @@ export class Stores {
     return this.#main.compactionPending || this.#data.compactionPending;
   }
 
+  get isCompactionBehind(): boolean {
+    return this.#main.isCompactionBehind || this.#data.isCompactionBehind;
+  }
+
   get sizeInUseBytes(): number {
     return this.#main.sizeInUseBytes + this.#data.sizeInUseBytes;
   }

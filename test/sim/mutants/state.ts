@@ -116,7 +116,7 @@ export const stateMutants: readonly Mutant[] = [
     find: "if (head.deleted && revision < compacted) {",
     replace: "if (head.deleted && revision <= compacted) {",
     also: {
-      file: "src/mvcc/compaction.ts",
+      file: "src/mvcc/sweep.ts",
       find: "return block.lastRevision <= redoRevision && block.lastRevision < walked;",
       replace: "return block.lastRevision <= Math.max(walked, redoRevision);",
     },

@@ -3,7 +3,7 @@
 
 import { describe, expect, it } from "vitest";
 import { SeededRng } from "../../src/base/index.ts";
-import { DeadEvents } from "../../src/mvcc/dead-events.ts";
+import { PositionSet } from "../../src/mvcc/position-set.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { ColdStore } from "./cold-store.ts";
 
@@ -12,7 +12,7 @@ const seed = chosenSeed();
 describe(`dead events (SEED=${seed})`, () => {
   it("are those that were added and not deleted", () => {
     const rng = new SeededRng(seed);
-    const dead = new DeadEvents(4 * 1024 * 1024);
+    const dead = new PositionSet(4 * 1024 * 1024);
     const expected = new Set<string>();
     const highest = rng.below(2) === 0 ? 300 : 2 ** 39;
     const revision = (): number => highest - rng.below(300);
@@ -45,7 +45,7 @@ describe(`dead events (SEED=${seed})`, () => {
   });
 
   it("are forgotten rather than mistaken, beyond what the memory is for", () => {
-    const dead = new DeadEvents(200_000);
+    const dead = new PositionSet(200_000);
     for (let revision = 1; revision <= 50_000; revision++) {
       dead.add(revision, 0);
     }

@@ -1,12 +1,12 @@
-// Which events compaction has found dead since the store was opened: a set of positions. It spares
-// the sweep a search of the index for each event of a block.
+// A set of positions in history, such as those of the events that compaction has found dead. It
+// spares the sweep a search for each event of a block.
 //
 // Positions that lie side by side share a slot, with a bit for each: the events of one transaction,
 // and the first events of transactions that follow each other. So the set takes a bit for most
 // events, and 12 bytes for one that stands alone.
 //
 // The set consists of many small tables with open addressing, so that none takes long when it
-// grows. A full table takes nothing in: what is missing here is searched for in the index.
+// grows. A full table takes nothing in: what is missing here must be searched for.
 
 const segmentBits = 6;
 const segments = 2 ** segmentBits;
@@ -62,7 +62,7 @@ class Table {
 
 const noTable = new Table(0);
 
-export class DeadEvents {
+export class PositionSet {
   readonly #slotsMax: number;
   readonly #tables = new Array<Table>(segments).fill(noTable);
   memoryBytes = 0;
@@ -72,9 +72,14 @@ export class DeadEvents {
     this.#slotsMax = slots < slotsMin ? 0 : 2 ** Math.floor(Math.log2(slots));
   }
 
-  add(revision: number, sub: number): void {
-    if (sub >= subsMax || revision >= revisionMax) {
-      return;
+  static canHold(revision: number, sub: number): boolean {
+    return sub < subsMax && revision < revisionMax;
+  }
+
+  /** False if it was not taken in. */
+  add(revision: number, sub: number): boolean {
+    if (!PositionSet.canHold(revision, sub)) {
+      return false;
     }
     const name = nameOf(revision, sub);
     let table = this.#tableOf(name);
@@ -83,7 +88,7 @@ export class DeadEvents {
       const { length } = table.names;
       if (table.count >= length - (length >> 2)) {
         if (length >= this.#slotsMax) {
-          return;
+          return false;
         }
         table = this.#grow(table, hashOf(name) & (segments - 1));
         slot = table.find(name);
@@ -92,6 +97,7 @@ export class DeadEvents {
       table.count++;
     }
     table.bits[slot] = (table.bits[slot] as number) | bitOf(revision, sub);
+    return true;
   }
 
   has(revision: number, sub: number): boolean {
@@ -104,7 +110,6 @@ export class DeadEvents {
     );
   }
 
-  /** The event is not stored any more. */
   delete(revision: number, sub: number): void {
     const name = nameOf(revision, sub);
     const table = this.#tableOf(name);
