@@ -7,7 +7,8 @@ import type { Command, CommandContext } from "./command.ts";
 
 type Args = readonly Uint8Array[];
 
-function quoted(typed: Uint8Array): string {
+/** What a client has typed, as error replies show it. */
+export function quoted(typed: Uint8Array): string {
   return `'${fromUtf8(typed.subarray(0, 128))}'`;
 }
 

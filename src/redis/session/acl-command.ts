@@ -4,7 +4,7 @@
 import { randomBytes } from "node:crypto";
 import { concatBytes, fromUtf8, utf8 } from "../../base/index.ts";
 import { optionOf, parseCount } from "../commands/arguments.ts";
-import { parseSubcommand } from "../commands/subcommands.ts";
+import { parseSubcommand, quoted } from "../commands/subcommands.ts";
 import { ErrorReply, MapReply, nullArray, type Reply, SetReply } from "../reply.ts";
 import { channelPatterns, keyPatterns } from "./acl-patterns.ts";
 import { type Answer, container, fitsArity, type Subcommand, wrongArity } from "./command.ts";
@@ -14,7 +14,6 @@ import type { Session } from "./session.ts";
 
 const rootRole = "root";
 const deniedShownDefault = 10;
-const quotedBytesMax = 128;
 const passwordBitsDefault = 256;
 const passwordBitsMax = 4_096;
 
@@ -115,7 +114,7 @@ function dryRun(session: Session, words: readonly Uint8Array[]): Answer {
 }
 
 function notFound(kind: string, name: Uint8Array): ErrorReply {
-  return new ErrorReply(`ERR ${kind} '${fromUtf8(name.subarray(0, quotedBytesMax))}' not found`);
+  return new ErrorReply(`ERR ${kind} ${quoted(name)} not found`);
 }
 
 function listCategory({ member }: Session, [category]: readonly Uint8Array[]): Answer {

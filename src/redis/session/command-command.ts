@@ -2,7 +2,6 @@
 
 import { utf8 } from "../../base/index.ts";
 import { latin1, lowerCase, optionOf, syntaxError } from "../commands/arguments.ts";
-import { keysOf } from "../commands/rights.ts";
 import { checkPatternLength, Glob } from "../glob.ts";
 import { ErrorReply, MapReply, nullArray, type Reply, SetReply } from "../reply.ts";
 import {
@@ -12,7 +11,7 @@ import {
   type SessionCommand,
   type Subcommand,
 } from "./command.ts";
-import type { CommandEntry, CommandTable } from "./command-table.ts";
+import { type CommandEntry, type CommandTable, keysAmong } from "./command-table.ts";
 import { withFlags } from "./key-access.ts";
 import type { Session } from "./session.ts";
 
@@ -90,13 +89,9 @@ function findKeys({ member }: Session, [name, ...args]: readonly Uint8Array[]) {
   if (!fitsArity(entry.arity, args.length + 1)) {
     throw new ErrorReply("ERR Invalid number of arguments specified for command");
   }
-  const { onData, onSession } = entry;
-  const subcommand = onSession?.subcommands?.find(
-    (each) => each.name === optionOf(args[0]).toLowerCase(),
-  );
-  const keys = keysOf(onData ?? { keys: subcommand?.keys ?? onSession?.keys ?? noKeys }, args);
+  const keys = keysAmong(entry, args);
   // A script may do without.
-  if (keys.length === 0 && onData?.group !== "scripting") {
+  if (keys.length === 0 && entry.onData?.group !== "scripting") {
     throw new ErrorReply("ERR The command has no key arguments");
   }
   return { name: entry.name, args, keys };

@@ -1,8 +1,10 @@
 // All commands. One is found by the bytes of its name, in upper or lower case, without making a
 // string of them.
 
+import { optionOf } from "../commands/arguments.ts";
 import type { Command } from "../commands/command.ts";
-import type { SessionCommand } from "./command.ts";
+import { keysOf } from "../commands/rights.ts";
+import type { SessionCommand, Subcommand } from "./command.ts";
 
 export interface CommandEntry {
   readonly name: string;
@@ -56,6 +58,21 @@ export class CommandTable {
     }
     return undefined;
   }
+}
+
+/** The subcommand of a command on the session that `args` choose, if there is one. */
+export function subcommandOf(
+  { onSession }: CommandEntry,
+  args: readonly Uint8Array[],
+): Subcommand | undefined {
+  const chosen = optionOf(args[0]).toLowerCase();
+  return onSession?.subcommands?.find((each) => each.name === chosen);
+}
+
+/** The keys among `args`, whose number must fit the command. */
+export function keysAmong(entry: CommandEntry, args: readonly Uint8Array[]): readonly Uint8Array[] {
+  const keys = subcommandOf(entry, args)?.keys ?? entry.onSession?.keys ?? [0, 0, 0];
+  return keysOf(entry.onData ?? { keys }, args);
 }
 
 function entryOf(

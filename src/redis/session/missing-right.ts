@@ -2,18 +2,10 @@
 // rights are checked where commands are executed.
 
 import { type Caller, utf8 } from "../../base/index.ts";
-import { optionOf } from "../commands/arguments.ts";
-import {
-  isWrite,
-  keysOf,
-  rangeOfKey,
-  refusalOf,
-  refusalOfMessages,
-  rightsOf,
-} from "../commands/rights.ts";
+import { isWrite, rangeOfKey, refusalOf, refusalOfMessages, rightsOf } from "../commands/rights.ts";
 import { rangeOfSubscription } from "../pubsub/channel-rights.ts";
 import type { SubscriptionKind } from "../pubsub/subscription-kinds.ts";
-import type { CommandEntry } from "./command-table.ts";
+import { type CommandEntry, keysAmong, subcommandOf } from "./command-table.ts";
 import type { Session } from "./session.ts";
 
 export interface MissingRight {
@@ -31,13 +23,14 @@ const subscriptionKinds: ReadonlyMap<string, SubscriptionKind> = new Map([
 export function missingRight(
   { member, databaseIndex }: Session,
   caller: Caller,
-  { name, onData, onSession }: CommandEntry,
+  entry: CommandEntry,
   args: readonly Uint8Array[],
 ): MissingRight | undefined {
   const { auth, data } = member.requests.handle;
   if (!auth.enabled || auth.checkRoot(caller) === undefined) {
     return undefined;
   }
+  const { name, onData, onSession } = entry;
   const rights = rightsOf(auth, caller);
   const deniedKey = (keys: readonly Uint8Array[], writes: boolean): MissingRight | undefined =>
     firstDenied("key", keys, (each) => {
@@ -48,12 +41,11 @@ export function missingRight(
     // It may reach further than its keys, as KEYS and MOVE do.
     return refusalOf(rights, onData, databaseIndex, args, data.areRightsExact) === undefined
       ? undefined
-      : (deniedKey(keysOf(onData, args), isWrite(onData, args)) ?? deniedCommand(name));
+      : (deniedKey(keysAmong(entry, args), isWrite(onData, args)) ?? deniedCommand(name));
   }
-  const chosen = optionOf(args[0]).toLowerCase();
-  const subcommand = onSession?.subcommands?.find((each) => each.name === chosen);
+  const subcommand = subcommandOf(entry, args);
   if (onSession?.flags.includes("admin") === true || subcommand?.isForRoot === true) {
-    return deniedCommand(subcommand === undefined ? name : `${name}|${chosen}`);
+    return deniedCommand(subcommand === undefined ? name : `${name}|${subcommand.name}`);
   }
   if (name === "publish" || name === "spublish") {
     return firstDenied("channel", args.slice(0, 1), (channel) =>
@@ -67,7 +59,7 @@ export function missingRight(
       return rights.read(key, rangeEnd);
     });
   }
-  return deniedKey(keysOf({ keys: subcommand?.keys ?? onSession?.keys ?? [0, 0, 0] }, args), false);
+  return deniedKey(keysAmong(entry, args), false);
 }
 
 function firstDenied(
