@@ -48,7 +48,7 @@ export const storeConfigDefault: StoreConfig = {
   blockSizeBytesTarget: 8 * 1024,
   groupPagesMax: 128,
   redoSizeBytesMax: 128 * 1024 * 1024,
-  compactionDebtBytesMin: 32 * 1024 * 1024,
+  compactionDebtBytesMin: 64 * 1024 * 1024,
   stepKeysMax: 256,
   records: mainRecords,
 };
