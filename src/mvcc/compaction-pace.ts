@@ -20,12 +20,14 @@ export interface PacedStore {
 export class CompactionPace {
   readonly #store: PacedStore;
   readonly #allowedBytesMin: number;
-  #debtBytes = 0;
+  #debtBytes: number;
   #countedBytes: number;
 
   constructor(store: PacedStore, allowedBytesMin: number) {
     this.#store = store;
     this.#allowedBytesMin = allowedBytesMin;
+    // What was owed before a start is not known. Frequent restarts must not forgive it each time.
+    this.#debtBytes = allowedBytesMin;
     this.#countedBytes = store.writtenBytes;
   }
 

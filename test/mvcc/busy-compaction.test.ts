@@ -131,6 +131,17 @@ describe("behind the writes", () => {
     expect(cold.store.isCompactionBehind).toBe(true);
   });
 
+  it("is a compaction that was left at a restart, with the first writes", () => {
+    const cold = new ColdStore({ compactionDebtBytesMin });
+    write(cold, 500_000);
+    cold.store.compact(cold.store.revision);
+    cold.checkpoint();
+    cold.reopen();
+    expect(cold.store.isCompactionBehind).toBe(false);
+    write(cold, 10_000);
+    expect(cold.store.isCompactionBehind).toBe(true);
+  });
+
   it("is none that cannot go on, or has nothing to do", () => {
     const cold = behind();
     const pinned = cold.store.pin();
