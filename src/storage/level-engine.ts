@@ -76,6 +76,9 @@ const sizeAgeMsMax = 2000;
 const placedBytesMin = 256;
 /** Values that are copied with one sync. In smaller pieces a busy member frees too slowly. */
 const rewrittenBytesMax = 2 * 1024 * 1024;
+/** Rows that a pass looks at in one turn of the event loop, of which a busy member has few. */
+const countedBytesMax = 2 * 1024 * 1024;
+const allRows: ScanRange = { from: new Uint8Array(0), to: reservedFrom };
 
 type Batch = ReturnType<Database["batch"]>;
 
@@ -207,6 +210,7 @@ class LevelEngine implements Engine {
       database,
       touch: (keys) => this.#alone(() => this.#touch(keys)),
       isHeld: () => this.#views.size > 0,
+      valueBytes: () => values.sizeBytes,
       isStopped: () => this.#isStopped(),
     });
   }
@@ -300,8 +304,7 @@ class LevelEngine implements Engine {
         files: () => this.#values.files,
         fileBytes: () => this.#values.fileBytes,
         endFile: () => this.#alone(async () => this.#values.endFile()),
-        rows: () =>
-          scanStored(this.#database, undefined, { from: new Uint8Array(0), to: reservedFrom }),
+        rows: () => scanStored(this.#database, undefined, allRows, countedBytesMax),
         rewrite: (keys, file) => this.#alone(() => this.#rewrite(keys, file)),
         forget: (file) => this.#alone(() => this.#forget(file)),
         heldBytes: () => this.#values.heldBytes,

@@ -190,13 +190,14 @@ export async function* scanStored(
   database: Database,
   snapshot: Snapshot | undefined,
   range: ScanRange,
+  chunkBytes: number = scanChunkBytes,
 ): AsyncGenerator<readonly StoredRow[]> {
   const iterator = database.iterator({
     gte: range.from,
     ...(range.to === undefined ? {} : { lt: range.to }),
     reverse: range.reverse ?? false,
     limit: range.limit ?? -1,
-    highWaterMarkBytes: scanChunkBytes,
+    highWaterMarkBytes: chunkBytes,
     snapshot,
   });
   try {

@@ -12,6 +12,9 @@
 //
 // This writes all tables anew, so it waits until a good part of them can be freed. LevelDB
 // compresses rows and does not tell what is garbage: what rows need is known from the last time.
+//
+// It is given up when the value log grows meanwhile by more than it is likely to win. So many
+// writes make LevelDB merge by itself, and the size of its tables then counts as what they need.
 
 import { assert } from "../base/index.ts";
 import { reservedFrom } from "./engine-records.ts";
@@ -25,6 +28,8 @@ interface Compactable {
 /** Garbage that is worth merging everything: this share of what is needed, and so many bytes. */
 const garbageShareMin = 1 / 4;
 const garbageBytesMin = 8 * 1024 * 1024;
+/** Tables that take more than so many times their rows have garbage, whatever a merge has left. */
+const tableShareMax = 2;
 const sliceBytesMax = 32 * 1024 * 1024;
 const restMsMin = 20;
 /** Keys are told apart by so many of their first bytes. */
@@ -37,6 +42,8 @@ export interface ReclaimedRows {
   /** Whether a view holds rows that were replaced. */
   isHeld(): boolean;
   isStopped(): boolean;
+  /** The size of the value log, in which nothing is freed meanwhile. */
+  valueBytes(): number;
 }
 
 export class RowReclaimer {
@@ -63,10 +70,11 @@ export class RowReclaimer {
       return 0;
     }
     const wasHeld = isHeld();
-    await mergeAll(database, this.#rows);
+    const valueBytesMax = this.#rows.valueBytes() + beforeBytes / 2;
+    await mergeAll(database, this.#rows, valueBytesMax);
     const isClean = !wasHeld && !isHeld() && rowBytes > 0;
     const afterBytes = await tableBytes(database);
-    this.#tableShare = isClean ? afterBytes / rowBytes : undefined;
+    this.#tableShare = isClean ? Math.min(tableShareMax, afterBytes / rowBytes) : undefined;
     return beforeBytes - afterBytes;
   }
 }
@@ -76,11 +84,15 @@ function tableBytes(database: Compactable): Promise<number> {
 }
 
 /** Merges everything, slice by slice; ends early once the store is stopped. */
-async function mergeAll(database: Compactable, { touch, isStopped }: ReclaimedRows): Promise<void> {
+async function mergeAll(
+  database: Compactable,
+  { touch, isStopped, valueBytes }: ReclaimedRows,
+  valueBytesMax: number,
+): Promise<void> {
   // What is still in the write buffer has no size: this writes it to tables, and merges nothing.
   await database.compactRange(keyAt(0n), keyAt(0n));
   for await (const { from, to } of slices(database, 0n, 256n ** BigInt(prefixBytes))) {
-    if (isStopped()) {
+    if (isStopped() || valueBytes() > valueBytesMax) {
       return;
     }
     const startedMs = performance.now();

@@ -113,10 +113,13 @@ export class ValueLog {
     return this.#files.has(number) || this.#leaving.some(({ file }) => file.number === number);
   }
 
+  get sizeBytes(): number {
+    return this.files.reduce((sum, file) => sum + file.sizeBytes, 0);
+  }
+
   /** What a file gets before the next one begins, bytes. */
   get fileBytes(): number {
-    const total = this.files.reduce((sum, file) => sum + file.sizeBytes, 0);
-    return Math.max(this.#fileBytesMin, total * fileShare);
+    return Math.max(this.#fileBytesMin, this.sizeBytes * fileShare);
   }
 
   /** What removed files take that somebody may still read, bytes. */
