@@ -46,7 +46,7 @@ export class Sweep {
     return this.#later?.memoryBytes ?? 0;
   }
 
-  /** Rewrites the next block that is mostly dead. Returns the size of what it has worked through. */
+  /** Rewrites the next block that is mostly dead. Returns the size that it has worked through. */
   step(): number {
     const { history } = this.#state;
     if (this.#later?.isCurrent === false) {

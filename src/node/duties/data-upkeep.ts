@@ -7,8 +7,8 @@
 //   then. It is a byte, so the time itself need not be in the log before each command.
 // - Between entries each member counts on by itself (data-clock.ts), and the next leader continues
 //   from there.
-// - No client asks for old revisions of this store. They are compacted once they may take a third as
-//   much space as what is current, and some time after the last change.
+// - No client asks for old revisions of this store. They are compacted once they may take a third
+//   as much space as what is current, and some time after the last change.
 
 import { type Clock, StorageError, type Term, type Timer } from "../../base/index.ts";
 import {
@@ -44,7 +44,8 @@ const sweptMax = 500;
 const timerMsMax = 3_600_000;
 /**
  * Overwritten data that is not worth a compaction of its own, bytes. Each writes all changed pages,
- * and copies more the less is dead: with a quarter of this, a small store takes a sixth fewer writes.
+ * and copies more the less is dead: with a quarter of this, a small store takes a sixth fewer
+ * writes.
  */
 const overwrittenBytesMin = 64 * 1024 * 1024;
 /** Everything that was deleted or overwritten is compacted after this, milliseconds. */

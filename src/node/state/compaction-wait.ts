@@ -1,8 +1,8 @@
 // Makes committed entries wait while compaction is behind (src/mvcc/compaction-pace.ts). Otherwise
 // a member that is written to at its full rate would fill its disk.
 //
-// A wait mostly ends after some milliseconds, when compaction has made up for the last writes. It is
-// bounded, so writes keep a share of the time however slow compaction is.
+// A wait mostly ends after some milliseconds, when compaction has made up for the last writes. It
+// is bounded, so writes keep a share of the time however slow compaction is.
 
 import type { Clock, Timer } from "../../base/index.ts";
 
