@@ -3,7 +3,7 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rm, stat } from "node:fs/promises";
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -180,6 +180,17 @@ export class System {
       peak = Math.max(peak, Number(/VmHWM:\s+(\d+)/.exec(status)?.[1] ?? 0) * 1024);
     }
     return peak;
+  }
+
+  /** Of all files of the first member, those of its log included. */
+  async diskBytes(): Promise<number> {
+    const directory = join(this.#directory, this.#nodes[0]?.name ?? "");
+    const names = await readdir(directory, { recursive: true });
+    // A file may have gone meanwhile.
+    const found = await Promise.all(
+      names.map((name) => stat(join(directory, name)).catch(() => {})),
+    );
+    return found.reduce((sum, file) => sum + (file?.size ?? 0), 0);
   }
 
   /** The process that led when the members were started. */
