@@ -22,7 +22,7 @@ import { HistoryMark } from "./history-mark.ts";
 import type { Pager } from "./pager.ts";
 import { describeRecord } from "./record-keys.ts";
 
-/** Blocks asked for ahead when history is read in order, and the size at which no more are. */
+/** Blocks asked for ahead when history is read in order, and their size at most. */
 const readAheadBlocks = 16;
 const readAheadBytesMax = 4 * 1024 * 1024;
 
@@ -485,13 +485,14 @@ export class History {
       this.#keyOf(revision, sub),
       undefined,
       (page, from, to) => {
-        for (let slot = from; slot < to && left > 0 && leftBytes > 0; slot++) {
-          const entry = readBlockEntry(page, slot);
-          this.cached(entry);
-          left--;
-          leftBytes -= entry.sizeBytes;
+        for (let slot = from; slot < to && left-- > 0; slot++) {
+          leftBytes -= blockSizeAt(page, slot);
+          if (leftBytes < 0) {
+            return false;
+          }
+          this.cached(readBlockEntry(page, slot));
         }
-        return left > 0 && leftBytes > 0;
+        return left > 0;
       },
       () => false,
     );
