@@ -1,43 +1,70 @@
-// Merging all tables of LevelDB while values are written.
+// Giving the space of deleted rows back, also where a long view kept them when they were merged.
 
-import { expect, it } from "vitest";
-import { RowReclaimer } from "../../src/storage/level-reclaim.ts";
+import { randomBytes } from "node:crypto";
+import { expect, test } from "vitest";
+import { utf8 } from "../../src/base/index.ts";
+import type { BatchOperation, Engine } from "../../src/storage/engine.ts";
+import { createLevelEngine, openLevelEngine } from "../../src/storage/index.ts";
+import { temporaryDirectory } from "./wal-fixtures.ts";
 
-const mebibyte = 1024 * 1024;
-const tablesBytes = 256 * mebibyte;
+const rowBytes = 16 * 1024;
+const rowsInAll = 1_024;
+/** What an engine with next to nothing in it takes: its logs, mostly. */
+const emptyBytesMax = 1024 * 1024;
 
-/** Slices that each of two passes merges, where the value log grows by so much during one. */
-async function slicesMerged(
-  growthBytes: number,
-  rowBytes = tablesBytes / 2,
-): Promise<readonly number[]> {
-  let slices = 0;
-  const shareOf = (key: Uint8Array): number => (key.length === 7 ? (key[0] as number) / 256 : 1);
-  const reclaimer = new RowReclaimer({
-    database: {
-      approximateSize: async (from: Uint8Array, to: Uint8Array) =>
-        (shareOf(to) - shareOf(from)) * tablesBytes,
-      compactRange: async () => undefined,
-    },
-    touch: async () => void slices++,
-    isHeld: () => false,
-    isStopped: () => false,
-    valueBytes: () => slices * growthBytes,
-  });
-  await reclaimer.reclaim(rowBytes);
-  const first = slices;
-  await reclaimer.reclaim(rowBytes);
-  return [first, slices - first];
+const keyOf = (i: number): Uint8Array => utf8(`${i % 7}/row/${i}`);
+const all = Array.from({ length: rowsInAll }, (_, i) => i);
+
+async function write(engine: Engine, operations: readonly BatchOperation[]): Promise<void> {
+  for (let at = 0; at < operations.length; at += 64) {
+    await engine.write(operations.slice(at, at + 64), { sync: false });
+  }
 }
 
-it("goes through all of them while few come", async () => {
-  expect(await slicesMerged(mebibyte)).toEqual([8, 0]);
-});
+async function sizeAfterReclaim(engine: Engine): Promise<number> {
+  await engine.reclaim?.();
+  return engine.sizeBytes();
+}
 
-it("is given up where it would keep more from being freed than it wins", async () => {
-  expect(await slicesMerged(100 * mebibyte)).toEqual([2, 0]);
-});
+test("what a view held back is freed by the first pass after it is closed", async () => {
+  const directory = await temporaryDirectory();
+  let engine = await createLevelEngine(directory);
+  await write(
+    engine,
+    all.map((i) => ({ kind: "put", key: keyOf(i), value: randomBytes(rowBytes) })),
+  );
+  const view = engine.view();
+  const isKept = (i: number): boolean => i % 100 === 0;
+  const deletions = all.filter((i) => !isKept(i));
+  await write(
+    engine,
+    deletions.map((i) => ({ kind: "delete", key: keyOf(i) })),
+  );
+  // Twice: the first pass brings the rows and their deletions to the deepest level.
+  await sizeAfterReclaim(engine);
+  expect(await sizeAfterReclaim(engine)).toBeGreaterThan(0.9 * rowsInAll * rowBytes);
+  const [old] = await view.getMany([keyOf(1)]);
+  expect(old).toHaveLength(rowBytes);
+  await view.close();
+  await engine.close();
+  engine = await openLevelEngine(directory);
+  expect(await sizeAfterReclaim(engine)).toBeLessThan(emptyBytesMax);
+  const values = await engine.getMany(all.map(keyOf));
+  expect(all.filter((i) => values[i] !== undefined)).toEqual(all.filter(isKept));
+  await engine.close();
+}, 60_000);
 
-it("is tried again if the tables are mostly garbage", async () => {
-  expect(await slicesMerged(100 * mebibyte, mebibyte)).toEqual([2, 2]);
+test("rows are freed however much garbage there is", async () => {
+  const engine = await createLevelEngine(await temporaryDirectory());
+  await write(
+    engine,
+    all.map((i) => ({ kind: "put", key: keyOf(i), value: randomBytes(rowBytes) })),
+  );
+  await write(
+    engine,
+    all.map((i) => ({ kind: "delete", key: keyOf(i) })),
+  );
+  await engine.reclaim?.(() => true);
+  expect(engine.sizeBytes()).toBeLessThan(emptyBytesMax);
+  await engine.close();
 });

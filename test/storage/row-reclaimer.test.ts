@@ -1,0 +1,43 @@
+// Merging all tables of LevelDB while values are written.
+
+import { expect, it } from "vitest";
+import { RowReclaimer } from "../../src/storage/level-reclaim.ts";
+
+const mebibyte = 1024 * 1024;
+const tablesBytes = 256 * mebibyte;
+
+/** Slices that each of two passes merges, where the value log grows by so much during one. */
+async function slicesMerged(
+  growthBytes: number,
+  rowBytes = tablesBytes / 2,
+): Promise<readonly number[]> {
+  let slices = 0;
+  const shareOf = (key: Uint8Array): number => (key.length === 7 ? (key[0] as number) / 256 : 1);
+  const reclaimer = new RowReclaimer({
+    database: {
+      approximateSize: async (from: Uint8Array, to: Uint8Array) =>
+        (shareOf(to) - shareOf(from)) * tablesBytes,
+      compactRange: async () => undefined,
+    },
+    touch: async () => void slices++,
+    isHeld: () => false,
+    isStopped: () => false,
+    valueBytes: () => slices * growthBytes,
+  });
+  await reclaimer.reclaim(rowBytes);
+  const first = slices;
+  await reclaimer.reclaim(rowBytes);
+  return [first, slices - first];
+}
+
+it("goes through all of them while few come", async () => {
+  expect(await slicesMerged(mebibyte)).toEqual([8, 0]);
+});
+
+it("is given up where it would keep more from being freed than it wins", async () => {
+  expect(await slicesMerged(100 * mebibyte)).toEqual([2, 0]);
+});
+
+it("is tried again if the tables are mostly garbage", async () => {
+  expect(await slicesMerged(100 * mebibyte, mebibyte)).toEqual([2, 2]);
+});
