@@ -80,14 +80,20 @@ class TableCheck {
     }
     const handles = new Varints(footer);
     for (const handle of [handles.handle(), handles.handle()]) {
-      for (const block of blocksOf(this.#block(handle))) {
-        this.#block(block);
+      for (const block of blocksOf(this.#contents(handle))) {
+        this.#checked(block);
       }
     }
   }
 
-  /** A block's contents, after a look at its checksum. */
-  #block({ offset, sizeBytes }: Handle): Uint8Array {
+  #contents(handle: Handle): Uint8Array {
+    const bytes = this.#checked(handle);
+    const contents = bytes.subarray(0, handle.sizeBytes);
+    return bytes[handle.sizeBytes] === 1 ? unsnap(contents) : contents;
+  }
+
+  /** A block as it is stored. Its checksum is of that, so rows need not be uncompressed. */
+  #checked({ offset, sizeBytes }: Handle): Uint8Array {
     if (offset + sizeBytes + trailerBytes > this.#bytes.length - footerBytes) {
       throw this.#damage(offset, "a block reaches beyond the end of the table");
     }
@@ -97,8 +103,7 @@ class TableCheck {
     if (crc32c(bytes.subarray(0, sizeBytes + 1)) !== expected) {
       throw this.#damage(offset, `a block of ${sizeBytes} bytes does not match its checksum`);
     }
-    const contents = bytes.subarray(0, sizeBytes);
-    return bytes[sizeBytes] === 1 ? unsnap(contents) : contents;
+    return bytes;
   }
 
   #damage(offset: number, what: string): CorruptionError {
