@@ -1,4 +1,4 @@
-// Where recent blocks begin, and how many bytes of events follow each. This tells how much a redo
+// Where recent blocks begin, and how many events and bytes follow each. This tells how much a redo
 // would read.
 
 import type { HistoryBlock } from "./history-block.ts";
@@ -11,32 +11,51 @@ export function isAtOrAfter(revision: number, sub: number, than: number, thanSub
 interface BlockStart {
   readonly revision: number;
   readonly sub: number;
-  /** Bytes of all events before the block, from wherever counting began. */
+  /** The events before the block and their bytes, from wherever counting began. */
+  readonly atEvents: number;
   readonly atBytes: number;
 }
 
+export interface HistoryAmount {
+  readonly events: number;
+  readonly bytes: number;
+}
+
 export class BlockStarts {
-  /** Bytes of all events so far. */
+  /** All events so far, and their bytes. */
+  endEvents = 0;
   endBytes = 0;
   #starts: BlockStart[] = [];
+  readonly #marked = { starts: 0, events: 0, bytes: 0 };
 
-  get count(): number {
-    return this.#starts.length;
-  }
-
-  /** A block has its first event; its bytes are added to `endBytes` by the caller. */
+  /** A block has its first event, which `add` has not counted yet. */
   note(block: HistoryBlock): void {
     this.#starts.push({
       revision: block.firstRevision,
       sub: block.firstSub,
+      atEvents: this.endEvents,
       atBytes: this.endBytes,
     });
   }
 
-  /** Forgets the newest starts beyond `count`, and the events that were taken back. */
-  rollback(count: number, bytes: number): void {
-    this.#starts.length = count;
-    this.endBytes -= bytes;
+  add(events: number, bytes: number): void {
+    this.endEvents += events;
+    this.endBytes += bytes;
+  }
+
+  /** Where `rollback` goes back to. */
+  mark(): void {
+    const marked = this.#marked;
+    marked.starts = this.#starts.length;
+    marked.events = this.endEvents;
+    marked.bytes = this.endBytes;
+  }
+
+  rollback(): void {
+    const marked = this.#marked;
+    this.#starts.length = marked.starts;
+    this.endEvents = marked.events;
+    this.endBytes = marked.bytes;
   }
 
   /**
@@ -57,8 +76,8 @@ export class BlockStarts {
     return starts[0] ?? { revision: redoRevision + 1, sub: 0 };
   }
 
-  /** Bytes of events from the start of the block that holds `revision` on. */
-  bytesSince(revision: number): number {
+  /** What there is from the start of the block that holds `revision` on. */
+  since(revision: number): HistoryAmount {
     const starts = this.#starts;
     let low = 0;
     let high = starts.length - 1;
@@ -70,7 +89,7 @@ export class BlockStarts {
         low = middle;
       }
     }
-    const start = starts[low];
-    return start === undefined ? 0 : this.endBytes - start.atBytes;
+    const { atEvents = this.endEvents, atBytes = this.endBytes } = starts[low] ?? {};
+    return { events: this.endEvents - atEvents, bytes: this.endBytes - atBytes };
   }
 }

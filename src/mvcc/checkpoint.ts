@@ -14,6 +14,7 @@
 
 import { assert, CorruptionError } from "../base/index.ts";
 import type { BatchOperation } from "../storage/engine.ts";
+import type { HistoryAmount } from "./block-starts.ts";
 import type { Checkpoint } from "./contract.ts";
 import { encodeGroup } from "./directory.ts";
 import type { Group, PageRef } from "./directory.ts";
@@ -23,7 +24,7 @@ import { putVarint, VarintReader, varintLength } from "./numbers.ts";
 import type { Page } from "./page.ts";
 import { makePatch } from "./page-parts.ts";
 import type { RecordSpace } from "./record-keys.ts";
-import type { StoreMeta, StoreState } from "./state.ts";
+import type { StoreConfig, StoreMeta, StoreState } from "./state.ts";
 
 const metaFormat = 1;
 /**
@@ -77,11 +78,14 @@ export class CheckpointBuilder {
   #writesPagesApart = false;
   /** How many pages had been read when the last one was taken. */
   #pagesRead = 0;
+  /** And how many events had been written. */
+  #events: number;
 
   constructor(state: StoreState) {
     this.#state = state;
     this.#tail = state.history.tail;
     this.#tailEnd = state.history.tail.end;
+    this.#events = state.history.starts.endEvents;
   }
 
   get pendingBytes(): number {
@@ -121,6 +125,7 @@ export class CheckpointBuilder {
       stamp: state.stamp,
     };
     batch.put(pager.records.metaKey, encodeMeta(meta));
+    this.#events = history.starts.endEvents;
     history.appendedBytes = 0;
     history.replacedBytes = 0;
     this.#inFlight = { blocks: history.pending.length, rewrites, redoRevision, walked };
@@ -194,12 +199,13 @@ export class CheckpointBuilder {
     const { heldBytesMax } = pager;
     const pace = Math.max(paceMin, (2 * pager.dirtyBytes) / redoSizeBytesMax);
     const latestStart = redoSizeBytesMax - pager.dirtyBytes / pace;
-    const shareEnd = batch.sizeBytes + history.appendedBytes * pace;
-    const { appendedBytes } = history;
+    const { appendedBytes, starts } = history;
+    const appended = { events: starts.endEvents - this.#events, bytes: appendedBytes };
+    const shareEnd = batch.sizeBytes + redoBytesOf(appended, config) * pace;
     const pacedBytes = appendedBytes < busyBytesMin ? flushBytesMax : appendedBytes * paceMin;
     const flushEnd = batch.sizeBytes + Math.min(memoryBudgetBytes >> 4, flushBytesMax, pacedBytes);
     return (group) => {
-      const redoBytes = history.starts.bytesSince(group.dirtySince);
+      const redoBytes = redoBytesOf(starts.since(group.dirtySince), config);
       return (
         group.forced ||
         pager.heldBytes > heldBytesMax ||
@@ -271,6 +277,11 @@ export class CheckpointBuilder {
       pager.writingGroups.push(group);
     }
   }
+}
+
+/** What some history uses up of the nearer of a redo's two limits, in terms of that on bytes. */
+function redoBytesOf({ events, bytes }: HistoryAmount, config: StoreConfig): number {
+  return Math.max(bytes, (events / config.redoEventsMax) * config.redoSizeBytesMax);
 }
 
 function deletePages(batch: Batch, group: Group, records: RecordSpace): void {

@@ -11,8 +11,6 @@ export class HistoryMark {
   count = 0;
   end = 0;
   offsets: number[] | undefined;
-  /** Known starts of blocks. */
-  starts = 0;
   appendedBytes = 0;
 
   constructor(tail: HistoryBlock) {

@@ -95,7 +95,7 @@ export class History {
       this.starts.note(this.tail);
     }
     this.appendedBytes += size;
-    this.starts.endBytes += size;
+    this.starts.add(1, size);
     return size;
   }
 
@@ -119,8 +119,8 @@ export class History {
     mark.count = tail.count;
     mark.end = tail.end;
     mark.offsets = tail.offsets;
-    mark.starts = this.starts.count;
     mark.appendedBytes = this.appendedBytes;
+    this.starts.mark();
   }
 
   rollback(): void {
@@ -131,7 +131,7 @@ export class History {
     }
     this.tail = mark.tail;
     this.tail.truncate(mark.count, mark.end, mark.offsets);
-    this.starts.rollback(mark.starts, this.appendedBytes - mark.appendedBytes);
+    this.starts.rollback();
     this.appendedBytes = mark.appendedBytes;
   }
 

@@ -35,13 +35,12 @@ import { attachmentImage, detach } from "./transaction.ts";
 export class Recovery {
   readonly #config: StoreConfig;
   readonly #meta: StoreMeta;
+  readonly #budgetBytes: number;
   readonly #groups: Group[] = [];
   #state: StoreState | undefined;
   /** Blocks given and not yet worked through; the next event is `#index` of the first. */
   #blocks: HistoryBlock[] = [];
   #index = 0;
-  /** What the blocks given need is in memory. */
-  #isLookedAhead = true;
   #current: HistoryBlock | undefined;
   /** The last block worked through; whether it is the tail shows when no other follows. */
   #held: HistoryBlock | undefined;
@@ -49,8 +48,14 @@ export class Recovery {
   #sub = -1;
   readonly #image = new Uint8Array(keyImageBytesMax);
 
-  constructor(config: StoreConfig, meta: Uint8Array | undefined) {
+  /** `budgetBytes`: as in `Store.trim`. */
+  constructor(
+    config: StoreConfig,
+    meta: Uint8Array | undefined,
+    budgetBytes: number = config.memoryBudgetBytes,
+  ) {
     this.#config = config;
+    this.#budgetBytes = budgetBytes;
     this.#meta = meta === undefined ? emptyMeta : decodeMeta(meta);
     this.#revision = this.#meta.redoRevision;
   }
@@ -85,7 +90,6 @@ export class Recovery {
       }
       this.#blocks.push(block);
     }
-    this.#isLookedAhead = false;
   }
 
   load(
@@ -98,7 +102,6 @@ export class Recovery {
   step(): void {
     const state = this.#opened();
     state.history.tree.pinLast();
-    this.#lookAhead();
     for (;;) {
       const block = this.#blocks[0];
       if (block === undefined) {
@@ -107,7 +110,7 @@ export class Recovery {
       if (this.#current !== block) {
         this.#indexHeld();
         state.history.starts.note(block);
-        state.history.starts.endBytes += block.end;
+        state.history.starts.add(block.count, block.end);
         this.#current = block;
       }
       while (this.#index < block.count) {
@@ -117,6 +120,10 @@ export class Recovery {
       this.#held = block;
       this.#blocks.shift();
       this.#index = 0;
+      if (this.#blocks.length === 0) {
+        // The data store may have changed far more pages than fit, and kept only their patches.
+        state.pager.evict(this.#budgetBytes);
+      }
     }
   }
 
@@ -168,16 +175,14 @@ export class Recovery {
   }
 
   /**
-   * Wants what all events of the blocks given need, so that it is loaded together: keys that were
+   * Wants what the events that are left need, so that it is loaded together: keys that were
    * written at random need a page each, and a turn for each would be most of a start.
    */
   #lookAhead(): void {
-    if (this.#isLookedAhead) {
-      return;
-    }
     const { keys, leases, head, pair, pager } = this.#opened();
     for (const block of this.#blocks) {
-      for (let index = 0; index < block.count && !pager.wantsEnough; index++) {
+      const first = block === this.#current ? this.#index : 0;
+      for (let index = first; index < block.count && !pager.wantsEnough; index++) {
         head.read(block, index);
         if (head.revision <= this.#meta.redoRevision) {
           continue;
@@ -195,8 +200,6 @@ export class Recovery {
         }
       }
     }
-    pager.throwIfMissing();
-    this.#isLookedAhead = true;
   }
 
   #redo(block: HistoryBlock, index: number): void {
@@ -213,7 +216,10 @@ export class Recovery {
     const to = attachment(head.lease, head.previousLease, key);
     const detaches = from !== undefined && needs(state.leases, from, head.revision);
     const attaches = to !== undefined && needs(state.leases, to, head.revision);
-    pager.throwIfMissing();
+    if (pager.wantsAny) {
+      this.#lookAhead();
+      pager.throwIfMissing();
+    }
     // Nothing below can fail for want of a record.
     this.#checkOrder(head.revision, head.sub);
     pager.revision = head.revision - 1;

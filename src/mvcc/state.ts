@@ -34,6 +34,8 @@ export interface StoreConfig {
   readonly groupPagesMax: number;
   /** Events since the oldest change not written back, bytes: bounds the redo of a restart. */
   readonly redoSizeBytesMax: number;
+  /** The same as a number: a small event takes a redo nearly as long as a large one. */
+  readonly redoEventsMax: number;
   /** What may be written beyond the pace of compaction however small the store is, bytes. */
   readonly compactionDebtBytesMin: number;
   /** Keys that a deletion looks at before it pauses. */
@@ -48,6 +50,7 @@ export const storeConfigDefault: StoreConfig = {
   blockSizeBytesTarget: 8 * 1024,
   groupPagesMax: 128,
   redoSizeBytesMax: 128 * 1024 * 1024,
+  redoEventsMax: Number.POSITIVE_INFINITY,
   compactionDebtBytesMin: 64 * 1024 * 1024,
   stepKeysMax: 256,
   records: mainRecords,

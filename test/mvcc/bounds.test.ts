@@ -1,9 +1,8 @@
-// What an operation may cost: records loaded, memory held, bytes written, events redone.
+// What an operation may cost: records loaded, memory held, bytes written.
 
 import { describe, expect, it } from "vitest";
 import { finish, noLease, SeededRng, toLeaseId, utf8 } from "../../src/base/index.ts";
 import type { Revision } from "../../src/base/index.ts";
-import { parseRecordKey } from "../../src/mvcc/record-keys.ts";
 import { ColdStore, everything, plainQuery } from "./cold-store.ts";
 
 const value = new Uint8Array(100).fill(0x76);
@@ -206,111 +205,6 @@ describe("memory", () => {
     loads();
     loads();
     expect(loads()).toBe(0);
-  });
-});
-
-describe("redo", () => {
-  it("reads no more than the bound says, whatever was written", () => {
-    const bound = 200_000;
-    const cold = new ColdStore({ redoSizeBytesMax: bound });
-    const rng = new SeededRng(3);
-    for (let n = 0; n < 20_000; n++) {
-      cold.put(name(rng.below(2_000)), value);
-      if (n % 100 === 0) {
-        cold.checkpoint();
-      }
-      if (n % 1000 === 999) {
-        cold.checkpoint();
-        cold.reopen();
-        expect(cold.redoBytes).toBeLessThan(bound + 30_000);
-      }
-    }
-    expect(cold.store.revision).toBe(20_001);
-  });
-
-  it("writes pages as late as the bound allows, and never many together", () => {
-    const bound = 1_000_000;
-    const cold = new ColdStore({
-      redoSizeBytesMax: bound,
-      pageSizeBytesMax: 600,
-      groupPagesMax: 8,
-    });
-    const rng = new SeededRng(4);
-    const keys = 3_000;
-    for (let n = 0; n < keys; n++) {
-      cold.put(name(n), value);
-    }
-    let historyBytes = 0;
-    let pageBytes = 0;
-    let largestShare = 0;
-    while (historyBytes < 10 * bound) {
-      for (let n = 0; n < 100; n++) {
-        cold.put(name(rng.below(keys)), value);
-      }
-      const { operations } = cold.store.checkpoint();
-      cold.engine.write(operations, 0, true);
-      cold.store.checkpointDone();
-      const bytes = { group: 0, page: 0, patch: 0, block: 0, other: 0 };
-      for (const operation of operations) {
-        const { kind } = parseRecordKey(operation.key);
-        bytes[kind] += operation.kind === "put" ? operation.value.length : 0;
-      }
-      historyBytes += bytes.block;
-      pageBytes += bytes.page;
-      largestShare = Math.max(largestShare, bytes.page / bytes.block);
-    }
-    const treeBytes = keys * 55;
-    expect(pageBytes).toBeGreaterThan(treeBytes * 8);
-    expect(pageBytes).toBeLessThan((treeBytes * historyBytes) / (bound * 0.7));
-    expect(largestShare).toBeLessThan(3);
-  });
-
-  it("has nothing to read once all is written back, a share at a time", () => {
-    const memoryBudgetBytes = 4 * 1024 * 1024;
-    const cold = new ColdStore({ memoryBudgetBytes, groupPagesMax: 4 });
-    for (let n = 0; n < 20_000; n++) {
-      cold.put(name(n), value);
-    }
-    cold.checkpoint();
-    for (let n = 0; n < 20_000; n += 20) {
-      cold.put(name(n), value);
-    }
-    cold.checkpoint();
-    expect(cold.store.isWrittenBack).toBe(false);
-    cold.store.writeBack();
-    const sizes: number[] = [];
-    while (!cold.store.isWrittenBack) {
-      const { operations, sizeBytes } = cold.store.checkpoint();
-      cold.engine.write(operations, 0, true);
-      cold.store.checkpointDone();
-      sizes.push(sizeBytes);
-    }
-    expect(sizes.length).toBeGreaterThan(1);
-    expect(Math.max(...sizes)).toBeLessThan(memoryBudgetBytes / 8);
-    cold.loads = { group: 0, page: 0, block: 0, rounds: 0 };
-    cold.reopen();
-    // Of the newest event, which the redo begins with.
-    expect(cold.loads.page).toBeLessThanOrEqual(1);
-    expect(cold.store.revision).toBe(21_001);
-  });
-
-  it("loads the pages of many events together", () => {
-    const cold = new ColdStore({ pageSizeBytesMax: 600, redoSizeBytesMax: 100_000 });
-    for (let n = 0; n < 3_000; n++) {
-      cold.put(name(n), value);
-      if (n % 50 === 49) {
-        cold.checkpoint();
-      }
-    }
-    const rng = new SeededRng(4);
-    for (let n = 0; n < 200; n++) {
-      cold.put(name(rng.below(2_000)), value);
-    }
-    cold.checkpoint();
-    cold.loads = { group: 0, page: 0, block: 0, rounds: 0 };
-    cold.reopen();
-    expect(cold.loads.page).toBeGreaterThan(100);
-    expect(cold.loads.rounds).toBeLessThan(20);
   });
 });
 

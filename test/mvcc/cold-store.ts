@@ -3,6 +3,7 @@
 import { finish, noLease, utf8 } from "../../src/base/index.ts";
 import type { Revision } from "../../src/base/index.ts";
 import type { Commit, RangeQuery, Store, ValueStore } from "../../src/mvcc/contract.ts";
+import { HistoryBlock } from "../../src/mvcc/history-block.ts";
 import { MissingRecords, Recovery, storeConfigDefault } from "../../src/mvcc/index.ts";
 import type { StoreConfig } from "../../src/mvcc/index.ts";
 import { parseRecordKey } from "../../src/mvcc/record-keys.ts";
@@ -40,6 +41,7 @@ export class ColdStore {
   store: ValueStore;
   loads: Loads = { group: 0, page: 0, block: 0, rounds: 0 };
   redoBytes = 0;
+  redoEvents = 0;
 
   /** `roundsMax`: of loading, for one operation. */
   constructor(config: Partial<StoreConfig> = {}, engine = new FakeEngine(), roundsMax = 10_000) {
@@ -120,10 +122,14 @@ export class ColdStore {
     const recovery = new Recovery(this.config, this.engine.get(metaKey));
     recovery.addGroups(this.engine.scanRange(groupRange));
     this.redoBytes = 0;
+    this.redoEvents = 0;
     const rows = this.engine.scanRange(recovery.redoRange());
     for (let i = 0; i < rows.length; i += redoRowsAtOnce) {
       const some = rows.slice(i, i + redoRowsAtOnce);
-      this.redoBytes += some.reduce((sum, [, block]) => sum + block.length, 0);
+      for (const [, block] of some) {
+        this.redoBytes += block.length;
+        this.redoEvents += HistoryBlock.parse(block, "block").count;
+      }
       recovery.addBlocks(some);
       this.attempt(() => recovery.step(), recovery);
     }

@@ -23,6 +23,7 @@ const config = {
   blockSizeBytesTarget: 128,
   groupPagesMax: 4,
   redoSizeBytesMax: 1024,
+  redoEventsMax: Number.POSITIVE_INFINITY,
   compactionDebtBytesMin: 1024 * 1024,
   stepKeysMax: 256,
   records: mainRecords,

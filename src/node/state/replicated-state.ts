@@ -16,7 +16,7 @@ import type { BatchOperation, Engine } from "../../storage/engine.ts";
 import { engineMemoryBytes } from "../../storage/index.ts";
 import { logMemoryBytes } from "../loop/log-cut.ts";
 import { openStore } from "./open-store.ts";
-import { Stores } from "./stores.ts";
+import { budgetBeside, Stores } from "./stores.ts";
 
 /**
  * The record of the applied index and term, 8 bytes each; in every batch. If some parts of the next
@@ -26,10 +26,10 @@ const appliedKey: Uint8Array = Uint8Array.of(0x69);
 const appliedBytes = 16;
 
 /**
- * What a start reads again of the data store, bytes. Its values are often small, so this is half a
- * million events; its pages are written in parts, so writing them this often costs little.
+ * Events that a start applies again in the data store. Its values are often small, and each may
+ * need another page from the disk.
  */
-const dataRedoBytesMax = 32 * 1024 * 1024;
+const dataRedoEventsMax = 500_000;
 
 export interface ReplicatedState extends ReplicatedParts {
   /** `store` and `data`, for what concerns both. */
@@ -89,11 +89,11 @@ export async function openState(engine: Engine, options: StateOptions): Promise<
     memoryBudgetBytes: storeShare(options.memoryBudgetBytes),
   };
   const store = await openStore(engine, storeOptions);
-  const data = await openStore(engine, {
-    ...storeOptions,
-    redoSizeBytesMax: dataRedoBytesMax,
-    records: dataRecords,
-  });
+  const data = await openStore(
+    engine,
+    { ...storeOptions, redoEventsMax: dataRedoEventsMax, records: dataRecords },
+    budgetBeside(store, storeOptions.memoryBudgetBytes),
+  );
   const parts = { store, data, lessor, membership, alarms, auth, features };
   const hub = new WatchHub(store, {
     rng: options.rng,

@@ -74,11 +74,10 @@ export class Stores {
     return this.#data.revision > 1;
   }
 
-  /** Each store may use what the other one leaves, and has half of the budget for itself. */
   trim(extraBytes = 0): void {
     const total = this.#memoryBudgetBytes + extraBytes;
-    this.#main.trim(Math.max(total / 2, total - this.#data.memoryBytes));
-    this.#data.trim(Math.max(total / 2, total - this.#main.memoryBytes));
+    this.#main.trim(budgetBeside(this.#data, total));
+    this.#data.trim(budgetBeside(this.#main, total));
   }
 
   compactStep(): boolean {
@@ -97,6 +96,11 @@ export class Stores {
   get sizeInUseBytes(): number {
     return this.#main.sizeInUseBytes + this.#data.sizeInUseBytes;
   }
+}
+
+/** Each store may use what the other one leaves, and has half of the budget for itself. */
+export function budgetBeside(other: Store, totalBytes: number): number {
+  return Math.max(totalBytes / 2, totalBytes - other.memoryBytes);
 }
 
 /** Gives each store its own of the records. */

@@ -1,0 +1,184 @@
+// What a start after a crash may cost: history read again, records loaded, memory held.
+
+import { describe, expect, it } from "vitest";
+import { SeededRng, utf8 } from "../../src/base/index.ts";
+import { dataRecords, parseRecordKey } from "../../src/mvcc/record-keys.ts";
+import { ColdStore, plainQuery } from "./cold-store.ts";
+
+const value = new Uint8Array(100).fill(0x76);
+
+function name(n: number): string {
+  return `/keys/${String(n).padStart(6, "0")}`;
+}
+
+describe("redo", () => {
+  it("reads no more than the bound says, whatever was written", () => {
+    const bound = 200_000;
+    const cold = new ColdStore({ redoSizeBytesMax: bound });
+    const rng = new SeededRng(3);
+    for (let n = 0; n < 20_000; n++) {
+      cold.put(name(rng.below(2_000)), value);
+      if (n % 100 === 0) {
+        cold.checkpoint();
+      }
+      if (n % 1000 === 999) {
+        cold.checkpoint();
+        cold.reopen();
+        expect(cold.redoBytes).toBeLessThan(bound + 30_000);
+      }
+    }
+    expect(cold.store.revision).toBe(20_001);
+  });
+
+  it.each([
+    { valueBytes: 1, nearer: "events" },
+    { valueBytes: 1_000, nearer: "bytes" },
+  ])("with values of $valueBytes bytes keeps to the bound on $nearer", ({ valueBytes }) => {
+    const [bytesMax, eventsMax] = [1_000_000, 4_000];
+    const cold = new ColdStore({
+      redoSizeBytesMax: bytesMax,
+      redoEventsMax: eventsMax,
+      pageSizeBytesMax: 600,
+      groupPagesMax: 8,
+    });
+    const rng = new SeededRng(5);
+    let largestShare = 0;
+    let mostPages = 0;
+    for (let checkpoints = 0; checkpoints < 400; checkpoints++) {
+      for (let n = 0; n < 50; n++) {
+        cold.put(name(rng.below(2_000)), new Uint8Array(valueBytes));
+      }
+      const { operations } = cold.store.checkpoint();
+      cold.engine.write(operations, 0, true);
+      cold.store.checkpointDone();
+      const pages = operations.filter(({ key }) => parseRecordKey(key).kind === "page");
+      mostPages = checkpoints < 200 ? 0 : Math.max(mostPages, pages.length);
+      if (checkpoints % 10 === 0) {
+        const { redoBytes, redoEvents } = new ColdStore(cold.config, cold.engine);
+        largestShare = Math.max(largestShare, redoBytes / bytesMax, redoEvents / eventsMax);
+      }
+    }
+    expect(largestShare).toBeGreaterThan(0.7);
+    expect(largestShare).toBeLessThan(1.1);
+    // Of some 280. They would all be written together if the bound came as a surprise.
+    expect(mostPages).toBeLessThan(100);
+  });
+
+  it("writes pages as late as the bound allows, and never many together", () => {
+    const bound = 1_000_000;
+    const cold = new ColdStore({
+      redoSizeBytesMax: bound,
+      pageSizeBytesMax: 600,
+      groupPagesMax: 8,
+    });
+    const rng = new SeededRng(4);
+    const keys = 3_000;
+    for (let n = 0; n < keys; n++) {
+      cold.put(name(n), value);
+    }
+    let historyBytes = 0;
+    let pageBytes = 0;
+    let largestShare = 0;
+    while (historyBytes < 10 * bound) {
+      for (let n = 0; n < 100; n++) {
+        cold.put(name(rng.below(keys)), value);
+      }
+      const { operations } = cold.store.checkpoint();
+      cold.engine.write(operations, 0, true);
+      cold.store.checkpointDone();
+      const bytes = { group: 0, page: 0, patch: 0, block: 0, other: 0 };
+      for (const operation of operations) {
+        const { kind } = parseRecordKey(operation.key);
+        bytes[kind] += operation.kind === "put" ? operation.value.length : 0;
+      }
+      historyBytes += bytes.block;
+      pageBytes += bytes.page;
+      largestShare = Math.max(largestShare, bytes.page / bytes.block);
+    }
+    const treeBytes = keys * 55;
+    expect(pageBytes).toBeGreaterThan(treeBytes * 8);
+    expect(pageBytes).toBeLessThan((treeBytes * historyBytes) / (bound * 0.7));
+    expect(largestShare).toBeLessThan(3);
+  });
+
+  it("has nothing to read once all is written back, a share at a time", () => {
+    const memoryBudgetBytes = 4 * 1024 * 1024;
+    const cold = new ColdStore({ memoryBudgetBytes, groupPagesMax: 4 });
+    for (let n = 0; n < 20_000; n++) {
+      cold.put(name(n), value);
+    }
+    cold.checkpoint();
+    for (let n = 0; n < 20_000; n += 20) {
+      cold.put(name(n), value);
+    }
+    cold.checkpoint();
+    expect(cold.store.isWrittenBack).toBe(false);
+    cold.store.writeBack();
+    const sizes: number[] = [];
+    while (!cold.store.isWrittenBack) {
+      const { operations, sizeBytes } = cold.store.checkpoint();
+      cold.engine.write(operations, 0, true);
+      cold.store.checkpointDone();
+      sizes.push(sizeBytes);
+    }
+    expect(sizes.length).toBeGreaterThan(1);
+    expect(Math.max(...sizes)).toBeLessThan(memoryBudgetBytes / 8);
+    cold.loads = { group: 0, page: 0, block: 0, rounds: 0 };
+    cold.reopen();
+    // Of the newest event, which the redo begins with.
+    expect(cold.loads.page).toBeLessThanOrEqual(1);
+    expect(cold.store.revision).toBe(21_001);
+  });
+
+  it("loads the pages of many events together", () => {
+    const cold = new ColdStore({ pageSizeBytesMax: 600, redoSizeBytesMax: 100_000 });
+    for (let n = 0; n < 3_000; n++) {
+      cold.put(name(n), value);
+      if (n % 50 === 49) {
+        cold.checkpoint();
+      }
+    }
+    const rng = new SeededRng(4);
+    for (let n = 0; n < 200; n++) {
+      cold.put(name(rng.below(2_000)), value);
+    }
+    cold.checkpoint();
+    cold.loads = { group: 0, page: 0, block: 0, rounds: 0 };
+    cold.reopen();
+    expect(cold.loads.page).toBeGreaterThan(100);
+    expect(cold.loads.rounds).toBeLessThan(20);
+  });
+
+  it("keeps to the budget when its events have changed more pages than fit", () => {
+    const memoryBudgetBytes = 1_000_000;
+    const cold = new ColdStore({ records: dataRecords });
+    const keys = 100_000;
+    for (let n = 0; n < keys; n++) {
+      cold.put(name(n), "old");
+    }
+    cold.store.writeBack();
+    while (!cold.store.isWrittenBack) {
+      cold.checkpoint();
+    }
+    cold.reopen();
+    const rng = new SeededRng(6);
+    const changed = new Set(Array.from({ length: 1_000 }, () => rng.below(keys)));
+    for (const n of changed) {
+      cold.put(name(n), value);
+    }
+    cold.checkpoint();
+    expect(cold.store.memoryBytes).toBeGreaterThan(4 * memoryBudgetBytes);
+
+    const opened = new ColdStore({ records: dataRecords, memoryBudgetBytes }, cold.engine);
+    expect(opened.redoEvents).toBeGreaterThanOrEqual(changed.size);
+    expect(opened.store.memoryBytes).toBeLessThan(1.2 * memoryBudgetBytes);
+    for (const n of changed) {
+      const query = { ...plainQuery, key: utf8(name(n)), rangeEnd: new Uint8Array(0) };
+      const fields = [opened, cold].map(
+        (each) => each.attempt(() => each.store.range(query)).kvs[0]?.field,
+      );
+      expect(fields[0]).toEqual(fields[1]);
+      expect(fields[0]?.length).toBeGreaterThan(value.length);
+    }
+  });
+});
