@@ -2,8 +2,8 @@
 
 import { Queue, Worker } from "bullmq";
 
-/** In each measurement: a second or a few. */
-const jobs = 500;
+/** In each measurement: more than are kept, so that most jobs also remove an old one. */
+const jobs = 3_000;
 /** In one call. */
 const bulkCount = 100;
 /** Callers that add jobs, and jobs that are done at a time. */
