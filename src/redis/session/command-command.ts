@@ -11,7 +11,7 @@ import {
   type SessionCommand,
   type Subcommand,
 } from "./command.ts";
-import { type CommandEntry, type CommandTable, keysAmong } from "./command-table.ts";
+import { type CommandEntry, type CommandTable, keysAmong, noKeys } from "./command-table.ts";
 import { withFlags } from "./key-access.ts";
 import type { Session } from "./session.ts";
 
@@ -28,7 +28,6 @@ const categoryOfGroup: Readonly<Record<string, string>> = {
 const dangerous = new Set("flushall flushdb info keys restore role sort sort_ro swapdb".split(" "));
 
 const unknownCommand = "ERR Invalid command specified";
-const noKeys = [0, 0, 0] as const;
 const verticalBar = 0x7c;
 
 function flagsOf({ onData, onSession }: CommandEntry): readonly string[] {

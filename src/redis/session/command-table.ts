@@ -20,6 +20,8 @@ interface Slot {
   readonly entry: CommandEntry;
 }
 
+/** First key, last key and step of a command without keys. */
+export const noKeys = [0, 0, 0] as const;
 const bucketCount = 1_024;
 /** Longer names do not exist. */
 const hashedBytesMax = 32;
@@ -71,7 +73,7 @@ export function subcommandOf(
 
 /** The keys among `args`, whose number must fit the command. */
 export function keysAmong(entry: CommandEntry, args: readonly Uint8Array[]): readonly Uint8Array[] {
-  const keys = subcommandOf(entry, args)?.keys ?? entry.onSession?.keys ?? [0, 0, 0];
+  const keys = subcommandOf(entry, args)?.keys ?? entry.onSession?.keys ?? noKeys;
   return keysOf(entry.onData ?? { keys }, args);
 }
 
