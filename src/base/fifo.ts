@@ -18,6 +18,11 @@ export class Fifo<T> {
     this.#front.push(item);
   }
 
+  /** The item that `shift` would take. */
+  peek(): T | undefined {
+    return this.#front.length > 0 ? this.#front.at(-1) : this.#back[0];
+  }
+
   shift(): T | undefined {
     if (this.#front.length === 0 && this.#back.length > 0) {
       [this.#front, this.#back] = [this.#back.reverse(), this.#front];

@@ -117,7 +117,8 @@ test("lets others have their turn between the parts", async () => {
     onWork: () => {},
     onProgress: (index) => told.push(`applied ${index}`),
     onFull: () => {},
-    onCompactionWait: () => {},
+    onCompactionWaitBegin: () => {},
+    onCompactionWaitEnd: () => {},
     onFatal: (error) => {
       throw error;
     },

@@ -37,6 +37,7 @@ beforeEach(() => {
     },
     status: () => ({ ...status, conf: confOf(memberCount) }),
     isBehind: () => false,
+    backlogMs: () => 0,
     features: () => ({ value: level }),
     onRepeated: (count: number) => {
       repeated += count;

@@ -129,7 +129,8 @@ async function makeWorld(): Promise<World> {
     onConfChange: () => {},
     onProgress: () => {},
     onWork: () => {},
-    onCompactionWait: () => {},
+    onCompactionWaitBegin: () => {},
+    onCompactionWaitEnd: () => {},
     onFull: () => {
       waits.count++;
     },

@@ -75,6 +75,31 @@ test("a write that has waited for too long fails, and is not done later", async 
 });
 
 test.each(["leader", "follower"] as const)(
+  "a write of etcd passes a flood of Redis writes through the %s",
+  async (role) => {
+    const redis = await RedisCluster.start(3, { segmentBytes: 8 * 1024 * 1024 });
+    const member = redis.cluster[role];
+    const args = [utf8("missing"), new Uint8Array(10_000), utf8("XX")];
+    const commands = Array.from({ length: 10 }, () => ({ ...commandOf("SET"), args }));
+    let answered = 0;
+    let answeredBeforePut = Number.NaN;
+    await redis.on(member, async (data) => {
+      const flood = Array.from({ length: 50 }, async () => {
+        await data.run(nobody, commands);
+        answered++;
+      });
+      await flood[0];
+      redis.cluster.put(member, "key", () => {
+        answeredBeforePut = answered;
+      });
+      await Promise.all(flood);
+    });
+    expect(answered).toBe(50);
+    expect(answeredBeforePut).toBeLessThan(10);
+  },
+);
+
+test.each(["leader", "follower"] as const)(
   "more bytes at once than may be uncommitted are all written through the %s",
   async (role) => {
     const redis = await RedisCluster.start(3, { segmentBytes: 8 * 1024 * 1024 });

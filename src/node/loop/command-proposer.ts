@@ -14,21 +14,21 @@
 //
 // While too much is not committed or not applied, etcd's commands are refused, as by etcd.
 // What clients of Redis and Memcached need waits here instead: they do not try again after an
-// error, and their connections bring nothing further until they have their answers.
+// error, and their connections bring nothing further until they have their answers. Their
+// operations get here only as fast as they are applied (operation-window.ts).
 
 import { encodeCommand, repeatedCommandsLevel } from "../../apply/index.ts";
 import type { FeatureLevel } from "../../apply/index.ts";
 import { must, QuorateError } from "../../base/index.ts";
-import type { Caller, Term } from "../../base/index.ts";
+import type { Caller, ErrorCode, Term } from "../../base/index.ts";
 import type { RaftStatus } from "../../raft/index.ts";
 import { withLastTerm } from "../../wire/index.ts";
 import type { CommandKind, CommandResult } from "../handle.ts";
+import { OperationWindow } from "./operation-window.ts";
 import type { OnPart, Proposals, Waiter } from "./proposals.ts";
 import type { RaftDriver } from "./raft-driver.ts";
 
 const parkedMax = 10_000;
-/** Operations wait beyond so many bytes under way, so that a leader has room for all members. */
-const offeredBytesMax = 8 * 1024 * 1024;
 
 /**
  * A larger entry would not fit into a message between members, and nothing behind it would ever be
@@ -41,6 +41,8 @@ export interface ProposerCore {
   status(): Pick<RaftStatus, "term" | "role" | "conf">;
   /** Too many entries are committed and not applied. */
   isBehind(): boolean;
+  /** For how long the oldest of them has waited. */
+  backlogMs(): number;
   features(): Pick<FeatureLevel, "value">;
   /** So many commands are proposed again. */
   onRepeated(count: number): void;
@@ -49,6 +51,7 @@ export interface ProposerCore {
 export class CommandProposer {
   readonly #core: ProposerCore;
   readonly #proposals: Proposals;
+  readonly #window: OperationWindow;
   /** In the order of their numbers. None of them is in the log, or can get there. */
   #parked: Waiter[] = [];
   #appliedTerm = 0;
@@ -56,6 +59,12 @@ export class CommandProposer {
   constructor(core: ProposerCore, proposals: Proposals) {
     this.#core = core;
     this.#proposals = proposals;
+    this.#window = new OperationWindow(() => core.backlogMs());
+  }
+
+  /** Commands that have no answer yet. */
+  get pending(): number {
+    return this.#proposals.pending + this.#window.waitingCount;
   }
 
   /** The first that is parked; all after it are, too. */
@@ -67,13 +76,33 @@ export class CommandProposer {
   propose(
     kind: CommandKind,
     encoded: Uint8Array,
-    { user, authRevision }: Caller,
+    caller: Caller,
     deadlineMs: number,
     onPart?: OnPart,
   ): Promise<CommandResult> {
     if (encoded.length > replicatedBytesMax && this.#hasPeers) {
       throw new QuorateError("requestTooLarge");
     }
+    return kind === "operation"
+      ? this.#window.run(encoded.length, deadlineMs, () =>
+          this.#number(kind, encoded, caller, deadlineMs, onPart),
+        )
+      : this.#number(kind, encoded, caller, deadlineMs, onPart);
+  }
+
+  /** Gives up on all commands that are overdue. Returns how many. */
+  expire(nowMs: number, code: ErrorCode): number {
+    return this.#window.expire(nowMs, code) + this.#proposals.expire(nowMs, code);
+  }
+
+  /** Commands go to the core in the order of the numbers that they get here. */
+  #number(
+    kind: CommandKind,
+    encoded: Uint8Array,
+    { user, authRevision }: Caller,
+    deadlineMs: number,
+    onPart: OnPart | undefined,
+  ): Promise<CommandResult> {
     const isPatient = kind === "operation" || kind === "dataSettings" || kind === "featureLevel";
     if (!isPatient && this.#core.isBehind()) {
       throw new QuorateError("tooManyRequests");
@@ -163,7 +192,6 @@ export class CommandProposer {
     const lost = this.#offered().filter(({ lastTerm }) => lastTerm < this.#appliedTerm);
     if (lost.length > 0) {
       this.#core.onRepeated(lost.length);
-      lost.forEach((each) => this.#proposals.setOffered(each, false));
       this.#parked = [...lost, ...this.#parked].sort((a, b) => a.sequence - b.sequence);
       this.retry();
     }
@@ -183,8 +211,7 @@ export class CommandProposer {
 
   /** False when it must wait. */
   #offer(waiter: Waiter): boolean {
-    const isBusy = this.#proposals.offeredBytes >= offeredBytesMax || this.#core.isBehind();
-    if (isBusy && waiter.isPatient) {
+    if (waiter.isPatient && this.#core.isBehind()) {
       return false;
     }
     const lastTerm = this.#lastTerm;
@@ -194,7 +221,6 @@ export class CommandProposer {
     }
     const outcome = this.#core.propose(waiter.command);
     if (outcome.kind !== "refused") {
-      this.#proposals.setOffered(waiter, true);
       return true;
     }
     switch (outcome.reason) {

@@ -63,6 +63,7 @@ export interface MemberCoreHooks {
 
 export class MemberCore {
   readonly proposals: Proposals;
+  readonly proposer: CommandProposer;
   readonly reads: PendingReads;
   readonly currentReads: CurrentReads;
   readonly driver: RaftDriver;
@@ -73,7 +74,6 @@ export class MemberCore {
   readonly #devices: NodeDevices;
   readonly #hooks: MemberCoreHooks;
   readonly #raft: RaftNode;
-  readonly #proposer: CommandProposer;
   readonly #former: FormerLeadership;
   readonly #standstills = new Standstills();
   readonly #catchUp: SteppedWork;
@@ -115,10 +115,11 @@ export class MemberCore {
       },
       status: () => this.#status,
       isBehind: () => this.#status.commit - this.machine.applied > applyBacklogEntriesMax,
+      backlogMs: () => this.machine.backlogMs,
       features: () => this.machine.state.features,
       onRepeated: (count: number) => hooks.metrics.agreements.proposalsRepeated.inc(count),
     };
-    this.#proposer = new CommandProposer(proposing, this.proposals);
+    this.proposer = new CommandProposer(proposing, this.proposals);
     this.#former = new FormerLeadership(raft.status().term, config.electionTimeoutMs);
     this.machine = new StateMachine(opened.state, disk.engine, opened.applied, clock, {
       onApplied: (outcome, elapsedMs, nowMs) => this.#onApplied(outcome, elapsedMs, nowMs),
@@ -126,9 +127,10 @@ export class MemberCore {
       onProgress: (index) => this.#onProgress(index),
       onWork: this.driver.keepAlive.onWork,
       onFull: () => this.checkpointer.nudge(),
-      onCompactionWait: (waitedMs) => {
-        this.compaction.hurry(waitedMs === undefined);
-        hooks.metrics.work.compactionWaitSeconds.inc((waitedMs ?? 0) / 1000);
+      onCompactionWaitBegin: () => this.compaction.hurry(true),
+      onCompactionWaitEnd: (waitedMs) => {
+        this.compaction.hurry(false);
+        hooks.metrics.work.compactionWaitSeconds.inc(waitedMs / 1000);
       },
       onFatal: (error) => hooks.onFatal(error),
     });
@@ -184,7 +186,7 @@ export class MemberCore {
     if (encoded.length > (kind === "operation" ? operationSizeBytesMax : requestSizeBytesMax)) {
       throw new QuorateError("requestTooLarge");
     }
-    return this.#proposer.propose(kind, encoded, caller, this.deadlineMs(), onPart);
+    return this.proposer.propose(kind, encoded, caller, this.deadlineMs(), onPart);
   };
 
   /** Takes a message of another member, which may bring commands to a leader. */
@@ -215,7 +217,7 @@ export class MemberCore {
     return done;
   }
 
-  /** Compaction waits for checkpoints and long reads: called after the first, and now and then. */
+  /** Lets compaction go on if it has stopped to wait for a checkpoint or a long read. */
   pursueCompaction(): void {
     if (this.machine.state.stores.compactionPending) {
       this.compaction.wake();
@@ -235,7 +237,7 @@ export class MemberCore {
   /** Gives up on those who have waited too long, or in vain; called some times a second. */
   expireWaiters(nowMs: number): void {
     const { metrics } = this.#hooks;
-    this.#proposer.tick(nowMs);
+    this.proposer.tick(nowMs);
     metrics.slowReadIndexes.inc(this.reads.retryStale(nowMs - readRetryMs));
     if (this.#standstills.isRecent(nowMs)) {
       return;
@@ -244,7 +246,7 @@ export class MemberCore {
     const overdue = isLeaderless ? "timeoutLeaderFailure" : "timeout";
     const lost = this.#former.lostUpTo(this.machine.appliedTerm, nowMs);
     const failed = this.proposals.giveUp(lost, "timeoutLeaderFailure");
-    metrics.proposalsFailed.inc(failed + this.proposals.expire(nowMs, overdue));
+    metrics.proposalsFailed.inc(failed + this.proposer.expire(nowMs, overdue));
     metrics.readIndexesFailed.inc(this.reads.expire(nowMs, isLeaderless ? "noLeader" : "timeout"));
   }
 
@@ -322,7 +324,7 @@ export class MemberCore {
     this.#catchUp.stop();
     this.machine.state.hub.close();
     await this.driver.stop();
-    this.proposals.failAll("stopped");
+    this.proposer.expire(Number.POSITIVE_INFINITY, "stopped");
     this.reads.failAll("stopped");
     this.machine.stop();
     await this.checkpointer.stop();
@@ -395,7 +397,7 @@ export class MemberCore {
     if (this.#status.leader === noMember) {
       return;
     }
-    this.#proposer.retry();
+    this.proposer.retry();
     if (this.reads.hasGathering) {
       this.driver.readIndex(this.reads.ask(this.#devices.clock.monotonicMs()));
     }
@@ -405,7 +407,7 @@ export class MemberCore {
     const before = this.#status;
     const now = this.driver.raft.status();
     this.#status = now;
-    this.#former.follow(now.term, (this.#proposer.first ?? this.proposals.next) - 1);
+    this.#former.follow(now.term, (this.proposer.first ?? this.proposals.next) - 1);
     if (before.leader !== now.leader || before.term !== now.term || before.role !== now.role) {
       this.#hooks.onRaftChange(before, now);
       // What waited for a leader waits for the next pump.
@@ -455,7 +457,7 @@ export class MemberCore {
 
   #onProgress(index: LogIndex): void {
     this.driver.appliedTo(index);
-    this.#proposer.applied(this.machine.appliedTerm);
+    this.proposer.applied(this.machine.appliedTerm);
     const snapshots = this.#hooks.snapshots();
     if (snapshots.hasReceived) {
       // What waited for this may have turned out to be of no use.
@@ -481,7 +483,7 @@ export class MemberCore {
     const { hub } = this.machine.state;
     this.#opened = opened;
     opened.state.hub.onCatchUp(() => this.#catchUp.wake());
-    this.#proposer.stateReplaced();
+    this.proposer.stateReplaced();
     this.machine.replace(opened.state, engine, opened.applied);
     this.#readers = new StateReaders(opened.state, () => this.#devices.clock.monotonicMs());
     opened.state.hub.adopt(hub);

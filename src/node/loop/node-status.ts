@@ -37,7 +37,7 @@ export function statusOf(config: NodeConfig, core: MemberCore): NodeStatus {
     featureLevel: core.machine.state.features.value,
     safeFollowerCount: Math.floor(raft.conf.voters.length / 2),
     otherMemberCount: Math.max(0, raft.conf.voters.length + raft.conf.learners.length - 1),
-    pendingProposals: core.proposals.pending,
+    pendingProposals: core.proposer.pending,
     logWriteMs,
     isLogStalled: logWriteMs >= stalledTimeouts * config.electionTimeoutMs,
   };
@@ -53,7 +53,7 @@ export function makeMetrics(
   const state = (): MemberCore["machine"]["state"] => core().machine.state;
   const source: NodeMetricsSource = {
     status: () => statusOf(config, core()),
-    pendingProposals: () => core().proposals.pending,
+    pendingProposals: () => core().proposer.pending,
     store: () => state().store,
     watch: () => state().hub.stats(),
     alarms: () => state().alarms.list(),

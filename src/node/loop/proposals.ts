@@ -30,8 +30,6 @@ export interface Waiter {
   readonly onPart: OnPart | undefined;
   /** It waits while the member has too much to do, where others are refused. */
   isPatient: boolean;
-  /** Its share of `Proposals.offeredBytes`. */
-  offeredBytes: number;
   /** As it was proposed last; empty for a change of the members. */
   command: Uint8Array;
   /** The last term in which that is valid; 0 if it must not be proposed again. */
@@ -50,7 +48,6 @@ export class Proposals {
   #answeredBefore = 0;
   /** When that was last seen to rise. */
   #risenAtMs = 0;
-  #offeredBytes = 0;
 
   constructor(origin: bigint) {
     this.origin = origin;
@@ -58,18 +55,6 @@ export class Proposals {
 
   get pending(): number {
     return this.#waiters.size;
-  }
-
-  /** Of the commands that are on their way through the log. */
-  get offeredBytes(): number {
-    return this.#offeredBytes;
-  }
-
-  /** Says whether a command is on that way. */
-  setOffered(waiter: Waiter, isOffered: boolean): void {
-    const bytes = isOffered ? waiter.command.length : 0;
-    this.#offeredBytes += bytes - waiter.offeredBytes;
-    waiter.offeredBytes = bytes;
   }
 
   /** The sequence number that is given next. */
@@ -101,7 +86,6 @@ export class Proposals {
         reject,
         onPart,
         isPatient: false,
-        offeredBytes: 0,
         command,
         lastTerm,
         overdueAtMs: 0,
@@ -130,7 +114,6 @@ export class Proposals {
       queueMicrotask(() => waiter?.onPart?.(result));
     } else if (waiter !== undefined) {
       this.#waiters.delete(sequence);
-      this.setOffered(waiter, false);
       waiter.resolve(result);
     }
   }
@@ -163,7 +146,6 @@ export class Proposals {
     const waiter = this.#waiters.get(sequence);
     if (waiter !== undefined) {
       this.#waiters.delete(sequence);
-      this.setOffered(waiter, false);
       waiter.reject(new QuorateError(code));
     }
   }
@@ -179,10 +161,6 @@ export class Proposals {
    */
   giveUp(last: number, code: ErrorCode): number {
     return this.#failAll(code, ({ sequence, lastTerm }) => sequence <= last && lastTerm === 0);
-  }
-
-  failAll(code: ErrorCode): void {
-    this.#failAll(code, () => true);
   }
 
   #failAll(code: ErrorCode, isMeant: (waiter: Waiter) => boolean): number {

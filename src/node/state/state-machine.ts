@@ -17,6 +17,7 @@ import type { EngineReader } from "../../storage/engine.ts";
 import { MissingRecords, nameOfRecord } from "../../mvcc/index.ts";
 import { makeLatch } from "../loop/latch.ts";
 import type { Latch } from "../loop/latch.ts";
+import { BacklogAge } from "./backlog-age.ts";
 import { BlockingLoads } from "./blocking-loads.ts";
 import { CompactionWait } from "./compaction-wait.ts";
 import { RecordLoader } from "./record-loader.ts";
@@ -40,8 +41,9 @@ export interface StateMachineHooks {
   readonly onWork: () => void;
   /** Nothing is applied before the next checkpoint. */
   onFull(): void;
-  /** Entries wait for compaction from now on (undefined), or have done so. */
-  onCompactionWait(waitedMs: number | undefined): void;
+  /** Entries wait for compaction from now on. */
+  onCompactionWaitBegin(): void;
+  onCompactionWaitEnd(waitedMs: number): void;
   onFatal(error: unknown): void;
 }
 
@@ -58,6 +60,7 @@ export class StateMachine {
   #appliedTerm: Term;
   #queue: Entry[] = [];
   #next = 0;
+  readonly #backlog: BacklogAge;
   #loading = false;
   /** Queued entries that missed nothing when they were looked at. */
   #settled: ReadonlySet<LogIndex> = new Set();
@@ -86,12 +89,13 @@ export class StateMachine {
     this.#appliedTerm = at.term;
     this.#clock = clock;
     this.#hooks = hooks;
+    this.#backlog = new BacklogAge(clock);
     this.#blocking = this.#makeBlockingLoads(reader);
     this.#compactionWait = new CompactionWait(clock, {
       isBehind: () => this.#state.stores.isCompactionBehind,
-      onBegin: () => hooks.onCompactionWait(undefined),
+      onBegin: () => hooks.onCompactionWaitBegin(),
       onEnd: (waitedMs) => {
-        hooks.onCompactionWait(waitedMs);
+        hooks.onCompactionWaitEnd(waitedMs);
         this.#runLater();
       },
     });
@@ -110,6 +114,11 @@ export class StateMachine {
     return this.#appliedTerm;
   }
 
+  /** For how long the next entry has waited to be applied; 0 without one. */
+  get backlogMs(): number {
+    return this.#backlog.ageMs(this.#applied);
+  }
+
   /** Resolves when the command that has paused is applied; undefined when none has. */
   get paused(): Promise<void> | undefined {
     return this.#paused?.over.opened;
@@ -125,6 +134,7 @@ export class StateMachine {
       this.#queue.push(entry);
     }
     this.#run();
+    this.#backlog.note(entries.at(-1)?.index ?? this.#applied, this.#applied);
   }
 
   /** What changed since the last call, to be written. */

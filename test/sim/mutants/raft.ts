@@ -128,8 +128,8 @@ export const raftMutants: readonly Mutant[] = [
     name: "retry-forwarded",
     bug: "a proposal that was given to the leader is given again",
     file: "src/node/loop/command-proposer.ts",
-    find: "setOffered(waiter, true);\n      return true;",
-    replace: 'setOffered(waiter, true);\n      return outcome.kind === "appended";',
+    find: '!== "refused") {\n      return true;',
+    replace: '!== "refused") {\n      return outcome.kind === "appended";',
   },
   {
     name: "old-command-counts",

@@ -1,0 +1,84 @@
+// Bounds what a member's Redis and Memcached clients have in the log at a time.
+//
+// Entries are applied in order, so etcd's writes and all linearizable reads wait for whatever is
+// committed before them. Operations therefore wait here instead, where others can pass them.
+//
+// The bound adapts as TCP's congestion window does. It grows while it is used and entries are
+// applied soon after their commit, and shrinks otherwise. The time up to the commit does not count:
+// slow disks and links need a large window, and delay nobody more for it.
+
+import { type ErrorCode, Fifo, QuorateError } from "../../base/index.ts";
+
+/** Enough that the records of many commands are loaded together. */
+export const windowBytesMin: number = 128 * 1024;
+/** It leaves a leader room for the other members. */
+export const windowBytesMax: number = 8 * 1024 * 1024;
+/** What a committed entry should wait at most. */
+export const backlogMsMax = 50;
+/** By this share the window changes while all that it holds is answered. */
+const stepShare = 1 / 2;
+const waitingMax = 10_000;
+
+interface Waiting {
+  readonly deadlineMs: number;
+  readonly begin: () => void;
+  readonly reject: (error: Error) => void;
+}
+
+export class OperationWindow {
+  readonly #backlogMs: () => number;
+  readonly #waiting = new Fifo<Waiting>();
+  #windowBytes = windowBytesMin;
+  #usedBytes = 0;
+
+  /** `backlogMs`: for how long the oldest committed entry has waited to be applied. */
+  constructor(backlogMs: () => number) {
+    this.#backlogMs = backlogMs;
+  }
+
+  get waitingCount(): number {
+    return this.#waiting.length;
+  }
+
+  /** Calls `propose` when there is room, in the order of these calls. */
+  run<T>(bytes: number, deadlineMs: number, propose: () => Promise<T>): Promise<T> {
+    if (this.#waiting.length === 0 && this.#usedBytes < this.#windowBytes) {
+      return this.#begin(bytes, propose);
+    }
+    if (this.#waiting.length >= waitingMax) {
+      return Promise.reject(new QuorateError("tooManyRequests"));
+    }
+    return new Promise((resolve, reject) => {
+      const begin = (): void => resolve(this.#begin(bytes, propose));
+      this.#waiting.push({ deadlineMs, begin, reject });
+    });
+  }
+
+  /** Gives up on those that still wait at their deadline. Returns how many. */
+  expire(nowMs: number, code: ErrorCode): number {
+    const before = this.#waiting.length;
+    while (this.#waiting.length > 0 && (this.#waiting.peek() as Waiting).deadlineMs <= nowMs) {
+      this.#waiting.shift()?.reject(new QuorateError(code));
+    }
+    return before - this.#waiting.length;
+  }
+
+  #begin<T>(bytes: number, propose: () => Promise<T>): Promise<T> {
+    const answer = propose();
+    const end = (): void => this.#end(bytes);
+    this.#usedBytes += bytes;
+    answer.then(end, end);
+    return answer;
+  }
+
+  #end(bytes: number): void {
+    const isUsed = this.#waiting.length > 0 || this.#usedBytes > this.#windowBytes / 2;
+    const grows = isUsed && this.#backlogMs() <= backlogMsMax;
+    const windowBytes = this.#windowBytes + (grows ? bytes : -bytes) * stepShare;
+    this.#windowBytes = Math.min(windowBytesMax, Math.max(windowBytesMin, windowBytes));
+    this.#usedBytes -= bytes;
+    while (this.#waiting.length > 0 && this.#usedBytes < this.#windowBytes) {
+      this.#waiting.shift()?.begin();
+    }
+  }
+}
