@@ -24,7 +24,7 @@ import { putVarint, VarintReader, varintLength } from "./numbers.ts";
 import type { Page } from "./page.ts";
 import { makePatch } from "./page-parts.ts";
 import type { RecordSpace } from "./record-keys.ts";
-import type { StoreConfig, StoreMeta, StoreState } from "./state.ts";
+import type { StoreMeta, StoreState } from "./state.ts";
 
 const metaFormat = 1;
 /**
@@ -41,6 +41,8 @@ const pagesReadMany = 100;
 const flushBytesMax = 16 * 1024 * 1024;
 /** Bytes of pages written for each byte of new history, once redo nears its bound. */
 const paceMin = 2;
+/** So many times a byte of history counts for a redo at most (`StoreConfig.redoKeysMany`). */
+const redoWeightMax = 4;
 /**
  * With so much new history in a checkpoint the member is busy, and compaction's pages are written
  * at that pace, too. All at once, compressing and merging them would take most of its CPU time.
@@ -201,11 +203,11 @@ export class CheckpointBuilder {
     const latestStart = redoSizeBytesMax - pager.dirtyBytes / pace;
     const { appendedBytes, starts } = history;
     const appended = { events: starts.endEvents - this.#events, bytes: appendedBytes };
-    const shareEnd = batch.sizeBytes + redoBytesOf(appended, config) * pace;
+    const shareEnd = batch.sizeBytes + redoBytesOf(appended, this.#state) * pace;
     const pacedBytes = appendedBytes < busyBytesMin ? flushBytesMax : appendedBytes * paceMin;
     const flushEnd = batch.sizeBytes + Math.min(memoryBudgetBytes >> 4, flushBytesMax, pacedBytes);
     return (group) => {
-      const redoBytes = redoBytesOf(starts.since(group.dirtySince), config);
+      const redoBytes = redoBytesOf(starts.since(group.dirtySince), this.#state);
       return (
         group.forced ||
         pager.heldBytes > heldBytesMax ||
@@ -280,8 +282,9 @@ export class CheckpointBuilder {
 }
 
 /** What some history uses up of the nearer of a redo's two limits, in terms of that on bytes. */
-function redoBytesOf({ events, bytes }: HistoryAmount, config: StoreConfig): number {
-  return Math.max(bytes, (events / config.redoEventsMax) * config.redoSizeBytesMax);
+function redoBytesOf({ events, bytes }: HistoryAmount, { config, keys }: StoreState): number {
+  const weight = Math.min(redoWeightMax, Math.max(1, keys.total / config.redoKeysMany));
+  return Math.max(bytes * weight, (events / config.redoEventsMax) * config.redoSizeBytesMax);
 }
 
 function deletePages(batch: Batch, group: Group, records: RecordSpace): void {

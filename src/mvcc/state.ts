@@ -36,6 +36,11 @@ export interface StoreConfig {
   readonly redoSizeBytesMax: number;
   /** The same as a number: a small event takes a redo nearly as long as a large one. */
   readonly redoEventsMax: number;
+  /**
+   * With more keys a redo reads fewer bytes, down to a quarter: ever more of its events need a page
+   * of their own from the disk.
+   */
+  readonly redoKeysMany: number;
   /** What may be written beyond the pace of compaction however small the store is, bytes. */
   readonly compactionDebtBytesMin: number;
   /** Keys that a deletion looks at before it pauses. */
@@ -51,6 +56,7 @@ export const storeConfigDefault: StoreConfig = {
   groupPagesMax: 128,
   redoSizeBytesMax: 128 * 1024 * 1024,
   redoEventsMax: Number.POSITIVE_INFINITY,
+  redoKeysMany: Number.POSITIVE_INFINITY,
   compactionDebtBytesMin: 64 * 1024 * 1024,
   stepKeysMax: 256,
   records: mainRecords,

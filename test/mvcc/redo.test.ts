@@ -64,6 +64,26 @@ describe("redo", () => {
     expect(mostPages).toBeLessThan(100);
   });
 
+  it.each([
+    { redoKeysMany: 1_000, share: 1 },
+    { redoKeysMany: 500, share: 1 / 2 },
+    { redoKeysMany: 50, share: 1 / 4 },
+  ])("reads $share of the bound where $redoKeysMany keys are many", ({ redoKeysMany, share }) => {
+    const bound = 400_000;
+    const cold = new ColdStore({ redoSizeBytesMax: bound, redoKeysMany });
+    let mostBytes = 0;
+    for (let n = 0; n < 8_000; n++) {
+      cold.put(name(n % 1_000), value);
+      if (n % 100 === 99) {
+        cold.checkpoint();
+        const { redoBytes } = new ColdStore(cold.config, cold.engine);
+        mostBytes = n < 4_000 ? 0 : Math.max(mostBytes, redoBytes);
+      }
+    }
+    expect(mostBytes / bound).toBeGreaterThan(0.7 * share);
+    expect(mostBytes / bound).toBeLessThan(1.1 * share);
+  });
+
   it("writes pages as late as the bound allows, and never many together", () => {
     const bound = 1_000_000;
     const cold = new ColdStore({

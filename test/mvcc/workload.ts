@@ -67,6 +67,7 @@ export class Workload {
       groupPagesMax: [2, 4, 8][rng.below(3)] as number,
       redoSizeBytesMax: [0, 2_000, 20_000, 1_000_000][rng.below(4)] as number,
       redoEventsMax: seed % 5 === 0 ? 30 : Number.POSITIVE_INFINITY,
+      redoKeysMany: seed % 7 === 0 ? 10 : Number.POSITIVE_INFINITY,
       compactionDebtBytesMin: 2_000,
       stepKeysMax: [1, 3, 256][seed % 3] as number,
       records: seed % 2 === 0 ? mainRecords : dataRecords,

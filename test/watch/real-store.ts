@@ -24,6 +24,7 @@ const config = {
   groupPagesMax: 4,
   redoSizeBytesMax: 1024,
   redoEventsMax: Number.POSITIVE_INFINITY,
+  redoKeysMany: Number.POSITIVE_INFINITY,
   compactionDebtBytesMin: 1024 * 1024,
   stepKeysMax: 256,
   records: mainRecords,

@@ -26,10 +26,10 @@ const appliedKey: Uint8Array = Uint8Array.of(0x69);
 const appliedBytes = 16;
 
 /**
- * Events that a start applies again in the data store. Its values are often small, and each may
- * need another page from the disk.
+ * What a start applies again in the data store. Its values are often small, and it may have changed
+ * more pages than fit into memory (docs/decisions/restart.md).
  */
-const dataRedoEventsMax = 500_000;
+const dataRedo = { redoEventsMax: 500_000, redoKeysMany: 3_000_000 };
 
 export interface ReplicatedState extends ReplicatedParts {
   /** `store` and `data`, for what concerns both. */
@@ -91,7 +91,7 @@ export async function openState(engine: Engine, options: StateOptions): Promise<
   const store = await openStore(engine, storeOptions);
   const data = await openStore(
     engine,
-    { ...storeOptions, redoEventsMax: dataRedoEventsMax, records: dataRecords },
+    { ...storeOptions, ...dataRedo, records: dataRecords },
     budgetBeside(store, storeOptions.memoryBudgetBytes),
   );
   const parts = { store, data, lessor, membership, alarms, auth, features };
