@@ -17,7 +17,7 @@ class Clients {
   readonly window = new OperationWindow(() => this.backlogMs);
   /** The numbers of the operations, as they were proposed. */
   readonly proposed: number[] = [];
-  readonly failures: unknown[] = [];
+  readonly failures: string[] = [];
   #inLog: PromiseWithEnd[] = [];
   #sent = 0;
 
