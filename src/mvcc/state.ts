@@ -34,11 +34,11 @@ export interface StoreConfig {
   readonly groupPagesMax: number;
   /** Events since the oldest change not written back, bytes: bounds the redo of a restart. */
   readonly redoSizeBytesMax: number;
-  /** The same as a number: a small event takes a redo nearly as long as a large one. */
+  /** Bounds the number of those events: a small one takes nearly as long as a large one. */
   readonly redoEventsMax: number;
   /**
-   * With more keys a redo reads fewer bytes, down to a quarter: ever more of its events need a page
-   * of their own from the disk.
+   * Beyond so many keys the bound on bytes falls, to a quarter at four times as many. The more keys
+   * there are, the more events of a redo must load a page from the disk.
    */
   readonly redoKeysMany: number;
   /** What may be written beyond the pace of compaction however small the store is, bytes. */

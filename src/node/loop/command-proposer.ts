@@ -14,8 +14,8 @@
 //
 // While too much is not committed or not applied, etcd's commands are refused, as by etcd.
 // What clients of Redis and Memcached need waits here instead: they do not try again after an
-// error, and their connections bring nothing further until they have their answers. Their
-// operations get here only as fast as they are applied (operation-window.ts).
+// error, and their connections bring nothing further until they have their answers. A flood of
+// their operations waits before it gets numbers, so other commands pass it (operation-window.ts).
 
 import { encodeCommand, repeatedCommandsLevel } from "../../apply/index.ts";
 import type { FeatureLevel } from "../../apply/index.ts";
@@ -41,7 +41,7 @@ export interface ProposerCore {
   status(): Pick<RaftStatus, "term" | "role" | "conf">;
   /** Too many entries are committed and not applied. */
   isBehind(): boolean;
-  /** For how long the oldest of them has waited. */
+  /** For how long the oldest committed entry has waited to be applied. */
   backlogMs(): number;
   features(): Pick<FeatureLevel, "value">;
   /** So many commands are proposed again. */
@@ -85,9 +85,9 @@ export class CommandProposer {
     }
     return kind === "operation"
       ? this.#window.run(encoded.length, deadlineMs, () =>
-          this.#number(kind, encoded, caller, deadlineMs, onPart),
+          this.#submit(kind, encoded, caller, deadlineMs, onPart),
         )
-      : this.#number(kind, encoded, caller, deadlineMs, onPart);
+      : this.#submit(kind, encoded, caller, deadlineMs, onPart);
   }
 
   /** Gives up on all commands that are overdue. Returns how many. */
@@ -95,8 +95,8 @@ export class CommandProposer {
     return this.#window.expire(nowMs, code) + this.#proposals.expire(nowMs, code);
   }
 
-  /** Commands go to the core in the order of the numbers that they get here. */
-  #number(
+  /** Gives a command its sequence number. Commands go to the core in the order of these. */
+  #submit(
     kind: CommandKind,
     encoded: Uint8Array,
     { user, authRevision }: Caller,

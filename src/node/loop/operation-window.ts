@@ -15,7 +15,7 @@ export const windowBytesMin: number = 128 * 1024;
 export const windowBytesMax: number = 8 * 1024 * 1024;
 /** What a committed entry should wait at most. */
 export const backlogMsMax = 50;
-/** By this share the window changes while all that it holds is answered. */
+/** Each answer grows or shrinks the window by this share of its operation's size. */
 const stepShare = 1 / 2;
 const waitingMax = 10_000;
 
