@@ -201,6 +201,7 @@ describe("decoder", () => {
       { weight: 8, arbitrary: fc.array(field, { maxLength: 12 }) },
       { weight: 1, arbitrary: fc.integer({ min: 0, max: 4_096 }) },
     );
+    const emptiedAndGrown = [[{ name: "a", value: "b", huffman: false }], 0, 34, 34, []];
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const decoder = new HpackDecoder(limits);
@@ -216,6 +217,7 @@ describe("decoder", () => {
           expect(decoder.tableSizeBytes).toBe(model.sizeBytes);
         }
       }),
+      { examples: [[emptiedAndGrown]] },
     );
   });
 
@@ -236,7 +238,9 @@ class ModelEncoder {
   sizeBytes = 0;
 
   resize(maxBytes: number): void {
-    this.#updates = [...this.#updates, maxBytes].slice(-2);
+    // Of several changes between two blocks, the smallest and the last are sent (RFC 7541, 4.2).
+    this.#updates = this.#updates.length === 0 ? [] : [Math.min(...this.#updates)];
+    this.#updates.push(maxBytes);
     this.#maxBytes = maxBytes;
     this.#evict(maxBytes);
   }
