@@ -8,6 +8,7 @@
 import { commonLength, compareBytes, CorruptionError, emptyBytes } from "../base/index.ts";
 import { headOf, putVarint, VarintReader, varintLength } from "./numbers.ts";
 import type { Page } from "./page.ts";
+import { PrefixSums } from "./prefix-sums.ts";
 
 /** In the second form each reference has the stamp of its patch, too. */
 const format = 1;
@@ -35,6 +36,8 @@ export class PageRef {
   keptPatch: Page | undefined;
   /** Place among the pages in memory. */
   ring = -1;
+  /** Place in the group, while that has `visibleSums`. */
+  index = 0;
 
   constructor(id: number, firstKey: Uint8Array, group: Group) {
     this.id = id;
@@ -50,6 +53,7 @@ export class Group {
   /** Undefined while not in memory. After a change of the list: `refsChanged`. */
   refs: PageRef[] | undefined;
   #index: FirstKeys | undefined;
+  #visibleSums: PrefixSums | undefined;
   visible = 0;
   total = 0;
   weight = 0;
@@ -83,6 +87,27 @@ export class Group {
 
   refsChanged(): void {
     this.#index = undefined;
+    this.#visibleSums = undefined;
+  }
+
+  /** Of `visible` in the references, which are in memory. Made when first asked for. */
+  get visibleSums(): PrefixSums {
+    if (this.#visibleSums === undefined) {
+      const refs = this.refs as PageRef[];
+      for (const [index, ref] of refs.entries()) {
+        ref.index = index;
+      }
+      this.#visibleSums = new PrefixSums(refs.map((ref) => ref.visible));
+    }
+    return this.#visibleSums;
+  }
+
+  /** Changes `visible` of a reference, but not the group's own. */
+  addVisible(ref: PageRef, change: number): void {
+    if (change !== 0) {
+      ref.visible += change;
+      this.#visibleSums?.add(ref.index, change);
+    }
   }
 
   /** Index of the reference to the page where `key` belongs. The references are in memory. */

@@ -15,6 +15,7 @@ import {
 import { countAt } from "./range.ts";
 import { latest } from "./row-walk.ts";
 import type { StoreState } from "./state.ts";
+import { visibleAtRank, visibleBefore } from "./visible-slots.ts";
 
 /** The value of a key, or undefined. */
 export function readValue(state: StoreState, key: Uint8Array): Uint8Array | undefined {
@@ -122,26 +123,25 @@ export function keyAtRank(
       continue;
     }
     const refs = keys.refsOf(group);
-    const firstPage = isInside ? 0 : group.find(start);
-    for (let i = firstPage; i < refs.length; i++) {
-      const ref = refs[i] as PageRef;
-      const isWhole = i > firstPage || compareBytes(ref.firstKey, start) >= 0;
-      if (isWhole && left >= ref.visible) {
-        left -= ref.visible;
-        continue;
-      }
-      const page = keys.pageOf(ref);
-      const from = isWhole ? 0 : page.lowerBound(start);
-      // Without deleted keys the rank tells the place.
-      const skipped = page.visible === page.count ? Math.min(left, page.count - from) : 0;
-      left -= skipped;
-      for (let slot = from + skipped; slot < page.count; slot++) {
-        if (!isDeletedAt(page, slot) && left-- === 0) {
-          const key = page.keyAt(slot);
-          return compareBytes(key, end) < 0 ? key : undefined;
-        }
+    const sums = group.visibleSums;
+    if (!isInside) {
+      // From here on the rank counts from the beginning of the group.
+      const index = group.find(start);
+      const ref = refs[index] as PageRef;
+      left += sums.before(index);
+      if (ref.visible > 0 && compareBytes(ref.firstKey, start) < 0) {
+        const page = keys.pageOf(ref);
+        left += visibleBefore(page, page.lowerBound(start));
       }
     }
+    if (left >= group.visible) {
+      left -= group.visible;
+      continue;
+    }
+    const index = sums.indexAtRank(left);
+    const page = keys.pageOf(refs[index] as PageRef);
+    const key = page.keyAt(visibleAtRank(page, left - sums.before(index)));
+    return compareBytes(key, end) < 0 ? key : undefined;
   }
   return undefined;
 }

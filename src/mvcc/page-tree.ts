@@ -176,7 +176,7 @@ export class PageTree {
   /** Counts a change of the page that the last `locate` found, on all levels. */
   #add(visible: number, total: number, weight: number): void {
     const { ref, group } = this;
-    ref.visible += visible;
+    group.addVisible(ref, visible);
     ref.total += total;
     ref.weight += weight;
     this.#addTo(group, visible, total, weight);
@@ -370,7 +370,7 @@ export class PageTree {
     }
   }
 
-  /** Counts a page's entries anew. */
+  /** Counts a page's entries anew, when the list of its group changes. */
   #measure(ref: PageRef): void {
     const page = ref.page as Page;
     ref.visible = page.visible;

@@ -13,7 +13,8 @@ export type SpanVisitor = (page: Page, from: number, to: number) => boolean;
 /**
  * Calls `visit` for the pages of [start, end) in order. A page that is not in memory is wanted
  * and passed over, with `absent` telling how many visible entries it may hold; the caller throws
- * afterwards (`pager.throwIfMissing`). The walk stops when a callback returns false.
+ * afterwards (`pager.throwIfMissing`). The walk stops when a callback returns false. With a
+ * `revision` (Infinity = latest) it leaves out pages that have had no visible entry since then.
  */
 export function visitEntries(
   tree: PageTree,
@@ -21,11 +22,15 @@ export function visitEntries(
   end: Uint8Array | undefined,
   visit: SpanVisitor,
   absent: (visible: number) => boolean,
+  revision = -1,
 ): void {
   for (let g = tree.findGroup(start); g < tree.groups.length; g++) {
     const group = tree.groups[g] as Group;
     if (end !== undefined && g > 0 && compareBytes(group.firstKey, end) >= 0) {
       return;
+    }
+    if (isEmptySince(group, revision)) {
+      continue;
     }
     if (group.refs === undefined) {
       tree.pager.wantGroup(group);
@@ -41,11 +46,32 @@ export function visitEntries(
       if (end !== undefined && compareBytes(ref.firstKey, end) >= 0 && ref.firstKey.length > 0) {
         return;
       }
-      if (!visitPage(tree.pager, ref, start, end, visit, absent)) {
+      if (isEmptySince(ref, revision)) {
+        i = nextPageSince(group, i, revision, false) - 1;
+      } else if (!visitPage(tree.pager, ref, start, end, visit, absent)) {
         return;
       }
     }
   }
+}
+
+/** Whether a group or page has no visible entry, and has had none since a revision. */
+export function isEmptySince({ visible, newest }: Group | PageRef, revision: number): boolean {
+  return visible === 0 && newest <= revision;
+}
+
+/** Where a walk goes on from a page that is empty since a revision; maybe outside the group. */
+export function nextPageSince(
+  group: Group,
+  index: number,
+  revision: number,
+  isReverse: boolean,
+): number {
+  if (group.newest > revision) {
+    return isReverse ? index - 1 : index + 1;
+  }
+  const rank = group.visibleSums.before(index) - (isReverse ? 1 : 0);
+  return rank < 0 ? -1 : group.visibleSums.indexAtRank(rank);
 }
 
 /** How far a count may go, and how far it went. */
@@ -154,6 +180,11 @@ function countGroup(
   for (let i = first; i <= last && i < refs.length; i++) {
     const ref = refs[i] as PageRef;
     const inside = (i > first || compareBytes(start, ref.firstKey) <= 0) && i < last;
+    if (inside && group.newest <= revision) {
+      sum += group.visibleSums.before(last) - group.visibleSums.before(i);
+      i = last - 1;
+      continue;
+    }
     if (inside && ref.newest <= revision) {
       sum += ref.visible;
       continue;

@@ -28,6 +28,7 @@ import {
   putHead,
   slotBytes,
 } from "./page-layout.ts";
+import type { VisibleSlots } from "./visible-slots.ts";
 
 export const extrasMax = 7;
 
@@ -46,6 +47,7 @@ export class Page {
   count = 0;
   /** Entries without the hidden flag. */
   visible = 0;
+  visibleSlots: VisibleSlots | undefined;
   touched = true;
   dirty = false;
   /** Dirty, and can only go when it was written. */
@@ -182,6 +184,7 @@ export class Page {
     if (((image[0] as number) & hiddenFlag) === 0) {
       this.visible++;
     }
+    this.visibleSlots?.insert(slot, image[0] as number);
   }
 
   /** Overwrites an entry's image. */
@@ -201,6 +204,7 @@ export class Page {
       entry = this.#relocate(slot, entry, length);
     }
     this.visible += (oldFlags & hiddenFlag) - (flags & hiddenFlag);
+    this.visibleSlots?.set(slot, flags);
     for (let i = 0, at = entry + 3; i < length; i++) {
       b[at++] = image[i] as number;
     }
@@ -214,6 +218,7 @@ export class Page {
     writer.write(b, at);
     const change = wasHidden - ((b[at] as number) & hiddenFlag);
     this.visible += change;
+    this.visibleSlots?.set(slot, b[at] as number);
     return change;
   }
 
@@ -254,6 +259,7 @@ export class Page {
   remove(slot: number): void {
     const b = this.bytes;
     this.isRebuilt = true;
+    this.visibleSlots = undefined;
     const entry = this.#entryAt(slot);
     this.#garbageBytes += this.#entryBytes(entry);
     if (((b[entry + 3] as number) & hiddenFlag) === 0) {
@@ -288,6 +294,7 @@ export class Page {
     const upper = this.#copy(slot, this.count, undefined, slack);
     this.#adopt(this.#copy(0, slot, undefined, slack));
     this.isRebuilt = true;
+    this.visibleSlots = undefined;
     return upper;
   }
 

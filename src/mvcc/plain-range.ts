@@ -12,6 +12,7 @@ import { visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
 import type { StoreState } from "./state.ts";
 import { seekVersion } from "./versions.ts";
+import { nextVisible } from "./visible-slots.ts";
 
 /** `kvs` is made when asked for: an answer takes the fields. */
 class PlainResult implements RangeResult {
@@ -94,6 +95,7 @@ class Fields {
         this.#found += this.#revision === Number.POSITIVE_INFINITY ? visible : Math.max(visible, 1);
         return this.#found < this.#max;
       },
+      this.#revision,
     );
   }
 
@@ -107,14 +109,19 @@ class Fields {
     }
     const found = this.#found;
     const listed = this.list.length;
+    const isLatest = this.#revision === Number.POSITIVE_INFINITY;
     for (let slot = from; slot < to; slot++) {
+      slot = isLatest ? nextVisible(page, slot) : slot;
+      if (slot >= to) {
+        break;
+      }
       this.#add(page, slot);
       if (this.more || pager.wantsEnough) {
         return false;
       }
     }
     const hasAll = this.#found - found === this.list.length - listed;
-    if (wantsPairs && hasAll && this.#revision === Number.POSITIVE_INFINITY) {
+    if (wantsPairs && hasAll && isLatest) {
       pager.joined.passed(page, from, to, this.list.slice(listed));
     }
     return true;

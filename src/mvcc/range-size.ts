@@ -1,10 +1,11 @@
 // Estimates the size of a range from the entries of its keys, without reading values.
 
 import type { KeyRange } from "./contract.ts";
-import { eventSizeAt, isDeletedAt } from "./key-entry.ts";
+import { eventSizeAt } from "./key-entry.ts";
 import { toBounds } from "./key-range.ts";
 import { visitEntries } from "./page-walk.ts";
 import type { StoreState } from "./state.ts";
+import { nextVisible } from "./visible-slots.ts";
 
 /**
  * Bytes of the latest pairs of a range of several keys, the first `keysMax` of them, roughly. Stops
@@ -27,11 +28,10 @@ export function rangeSizeBytes(
     start,
     end,
     (page, from, to) => {
-      for (let slot = from; slot < to && keys < keysMax; slot++) {
-        if (!isDeletedAt(page, slot)) {
-          keys++;
-          bytes += eventSizeAt(page, slot);
-        }
+      let slot = nextVisible(page, from);
+      for (; slot < to && keys < keysMax; slot = nextVisible(page, slot + 1)) {
+        keys++;
+        bytes += eventSizeAt(page, slot);
       }
       return keys < keysMax && bytes <= bytesMax;
     },
@@ -39,6 +39,7 @@ export function rangeSizeBytes(
       keys += visible;
       return keys < keysMax;
     },
+    Number.POSITIVE_INFINITY,
   );
   state.pager.throwIfMissing();
   return bytes;

@@ -24,6 +24,7 @@ import { plainRange } from "./plain-range.ts";
 import type { StoreState } from "./state.ts";
 import { metaOf } from "./transaction.ts";
 import { existedAt, isNewestAt, seekVersion } from "./versions.ts";
+import { nextVisible, visibleBefore } from "./visible-slots.ts";
 
 /** One key of the answer, before its pair is encoded. */
 interface Row {
@@ -147,8 +148,8 @@ export function countAt(
 ): number {
   const { keys, entry, countBounds } = state;
   return countVisible(keys, start, end, revision, countBounds, (page, from, to) => {
-    if (revision === Number.POSITIVE_INFINITY && page.visible === page.count) {
-      return Math.max(to - from, 0);
+    if (revision === Number.POSITIVE_INFINITY) {
+      return Math.max(visibleBefore(page, to) - visibleBefore(page, from), 0);
     }
     let sum = 0;
     for (let slot = from; slot < to; slot++) {
@@ -214,6 +215,10 @@ class Collector {
       end,
       (page, from, to) => {
         for (let slot = from; slot < to && this.found < this.#max; slot++) {
+          slot = latest ? nextVisible(page, slot) : slot;
+          if (slot >= to) {
+            break;
+          }
           this.add(page, slot);
           if (this.#state.pager.wantsEnough) {
             return false;
@@ -226,6 +231,7 @@ class Collector {
         this.found += latest ? visible : Math.max(visible, 1);
         return this.found < this.#max;
       },
+      this.#revision,
     );
   }
 

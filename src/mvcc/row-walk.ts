@@ -1,11 +1,14 @@
 // Walks through the keys that a range has now, or had at a revision, in either direction.
 
-import { compareBytes, successor } from "../base/index.ts";
+import { compareBytes, equalBytes, successor } from "../base/index.ts";
 import type { Group, PageRef } from "./directory.ts";
 import { eventSizeAt, isDeletedAt, modRevisionAt, modSubAt } from "./key-entry.ts";
 import type { Page } from "./page.ts";
+import { isEmptySince, nextPageSince } from "./page-walk.ts";
+import type { Pager } from "./pager.ts";
 import type { StoreState } from "./state.ts";
 import { seekVersion } from "./versions.ts";
+import { nextVisible, previousVisible } from "./visible-slots.ts";
 
 /** In place of a revision. */
 export const latest: number = Number.POSITIVE_INFINITY;
@@ -22,7 +25,7 @@ export function collect(
   let from = start;
   let to = end;
   while (!collector.isFull && compareBytes(from, to) < 0) {
-    (isReverse ? collectBackward : collectForward)(state, collector, from, to);
+    walk(state, collector, from, to, isReverse);
     const missing = state.pager.takeMissing();
     if (missing === undefined) {
       return;
@@ -38,8 +41,8 @@ export function collect(
 /** Takes keys until a record is missing. From then on it only finds others that are. */
 export abstract class Collector {
   protected readonly state: StoreState;
+  readonly revision: number;
   readonly #limit: number;
-  readonly #revision: number;
   /** The key in hand was changed since, and history has found what it was. */
   #isChanged = false;
   /** Keys gathered, and those that missing records may hold. */
@@ -51,7 +54,7 @@ export abstract class Collector {
 
   constructor(state: StoreState, limit: number, revision: number) {
     this.state = state;
-    this.#revision = revision;
+    this.revision = revision;
     this.#limit = limit;
   }
 
@@ -67,13 +70,8 @@ export abstract class Collector {
     this.#found += visible;
   }
 
-  /** False if a group or page has none of the keys. */
-  mayFind({ visible, newest }: Group | PageRef): boolean {
-    return visible > 0 || newest > this.#revision;
-  }
-
   add(page: Page, slot: number): void {
-    this.#isChanged = this.#revision !== latest && modRevisionAt(page, slot) > this.#revision;
+    this.#isChanged = this.revision !== latest && modRevisionAt(page, slot) > this.revision;
     if (this.#isChanged ? !this.#findPast(page, slot) : isDeletedAt(page, slot)) {
       return;
     }
@@ -89,7 +87,7 @@ export abstract class Collector {
   #findPast(page: Page, slot: number): boolean {
     const { entry } = this.state;
     entry.read(page, slot);
-    const result = seekVersion(this.state, entry, this.#revision);
+    const result = seekVersion(this.state, entry, this.revision);
     this.skip(result === "missing" ? 1 : 0);
     return result === "found";
   }
@@ -124,97 +122,101 @@ export abstract class Collector {
   protected abstract take(page: Page, slot: number): void;
 }
 
-function collectForward(
+function walk(
   { keys, pager }: StoreState,
   rows: Collector,
   start: Uint8Array,
   end: Uint8Array,
+  isReverse: boolean,
 ): void {
-  for (let g = keys.findGroup(start); g < keys.groups.length && !rows.isFull; g++) {
+  const first = keys.findGroup(start);
+  const last = lastBelow(keys.groups, keys.findGroup(end), end);
+  for (let passed = 0; passed <= last - first; passed++) {
+    const g = isReverse ? last - passed : first + passed;
     const group = keys.groups[g] as Group;
-    if (compareBytes(group.firstKey, end) >= 0) {
-      return;
-    }
-    if (!rows.mayFind(group)) {
+    if (isEmptySince(group, rows.revision)) {
       continue;
     }
     if (group.refs === undefined) {
       pager.wantGroup(group);
       rows.skip(group.visible);
-      continue;
-    }
-    group.touched = true;
-    const first = compareBytes(group.firstKey, start) < 0 ? group.find(start) : 0;
-    for (let i = first; i < group.refs.length && !rows.isFull; i++) {
-      const ref = group.refs[i] as PageRef;
-      if (compareBytes(ref.firstKey, end) >= 0) {
-        return;
-      }
-      if (!rows.mayFind(ref)) {
-        continue;
-      }
-      const { page } = ref;
-      if (page === undefined) {
-        pager.wantPage(ref);
-        rows.skip(ref.visible);
-        continue;
-      }
-      page.touched = true;
-      const to = page.lowerBound(end);
-      for (let slot = page.lowerBound(start); slot < to && !rows.isFull; slot++) {
-        rows.add(page, slot);
-      }
-    }
-  }
-}
-
-function collectBackward(
-  { keys, pager }: StoreState,
-  rows: Collector,
-  start: Uint8Array,
-  end: Uint8Array,
-): void {
-  for (let g = keys.findGroup(end); g >= 0 && !rows.isFull; g--) {
-    const group = keys.groups[g] as Group;
-    if (rows.mayFind(group) && group.refs === undefined) {
-      pager.wantGroup(group);
-      rows.skip(group.visible);
-    } else if (rows.mayFind(group) && group.refs !== undefined) {
+    } else {
       group.touched = true;
-      const isBorder = compareBytes(group.firstKey, end) < 0;
-      const last = isBorder ? group.find(end) : group.refs.length - 1;
-      for (let i = last; i >= 0 && !rows.isFull; i--) {
-        collectPageBackward(pager, rows, group.refs[i] as PageRef, start, end);
-        if (compareBytes((group.refs[i] as PageRef).firstKey, start) <= 0) {
-          return;
-        }
-      }
+      const from = g === first ? start : undefined;
+      walkGroup(pager, rows, group, from, g === last ? end : undefined, isReverse);
     }
-    if (compareBytes(group.firstKey, start) <= 0) {
+    if (rows.isFull) {
       return;
     }
   }
 }
 
-function collectPageBackward(
-  pager: StoreState["pager"],
+/** `index` is where `end` belongs. An item that begins with it has nothing of the range. */
+function lastBelow(items: readonly (Group | PageRef)[], index: number, end: Uint8Array): number {
+  return equalBytes((items[index] as Group | PageRef).firstKey, end) ? index - 1 : index;
+}
+
+/** A border that lies outside the group is undefined. */
+function walkGroup(
+  pager: Pager,
   rows: Collector,
-  ref: PageRef,
-  start: Uint8Array,
-  end: Uint8Array,
+  group: Group,
+  start: Uint8Array | undefined,
+  end: Uint8Array | undefined,
+  isReverse: boolean,
 ): void {
-  if (!rows.mayFind(ref)) {
-    return;
+  const refs = group.refs as PageRef[];
+  const first = start === undefined ? 0 : group.find(start);
+  const last = end === undefined ? refs.length - 1 : lastBelow(refs, group.find(end), end);
+  const step = isReverse ? -1 : 1;
+  let i = isReverse ? last : first;
+  while (i >= first && i <= last && !rows.isFull) {
+    const ref = refs[i] as PageRef;
+    if (isEmptySince(ref, rows.revision)) {
+      i = first < last ? nextPageSince(group, i, rows.revision, isReverse) : i + step;
+      continue;
+    }
+    const { page } = ref;
+    if (page === undefined) {
+      pager.wantPage(ref);
+      rows.skip(ref.visible);
+    } else {
+      page.touched = true;
+      const from = i === first && start !== undefined ? page.lowerBound(start) : 0;
+      const to = i === last && end !== undefined ? page.lowerBound(end) : page.count;
+      (isReverse ? walkPageBackward : walkPage)(rows, page, from, to, ref.newest <= rows.revision);
+    }
+    i += step;
   }
-  const { page } = ref;
-  if (page === undefined) {
-    pager.wantPage(ref);
-    rows.skip(ref.visible);
-    return;
+}
+
+/** `isVisibleOnly`: what is hidden now was so at the revision that is read. */
+function walkPage(
+  rows: Collector,
+  page: Page,
+  from: number,
+  to: number,
+  isVisibleOnly: boolean,
+): void {
+  for (let slot = from; slot < to && !rows.isFull; slot++) {
+    slot = isVisibleOnly ? nextVisible(page, slot) : slot;
+    if (slot < to) {
+      rows.add(page, slot);
+    }
   }
-  page.touched = true;
-  const from = page.lowerBound(start);
-  for (let slot = page.lowerBound(end) - 1; slot >= from && !rows.isFull; slot--) {
-    rows.add(page, slot);
+}
+
+function walkPageBackward(
+  rows: Collector,
+  page: Page,
+  from: number,
+  to: number,
+  isVisibleOnly: boolean,
+): void {
+  for (let slot = to - 1; slot >= from && !rows.isFull; slot--) {
+    slot = isVisibleOnly ? previousVisible(page, slot) : slot;
+    if (slot >= from) {
+      rows.add(page, slot);
+    }
   }
 }

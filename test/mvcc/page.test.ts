@@ -5,6 +5,12 @@ import { compareBytes, CorruptionError, SeededRng } from "../../src/base/index.t
 import { imageLength, Page } from "../../src/mvcc/page.ts";
 import { extraBytes } from "../../src/mvcc/page-layout.ts";
 import { appendPage } from "../../src/mvcc/page-parts.ts";
+import {
+  nextVisible,
+  previousVisible,
+  visibleAtRank,
+  visibleBefore,
+} from "../../src/mvcc/visible-slots.ts";
 
 const payloadBytes = 5;
 
@@ -44,6 +50,25 @@ function expectSame(page: Page, entries: readonly Entry[]): void {
   });
 }
 
+function expectVisible(page: Page, entries: readonly Entry[]): void {
+  const visible = entries.flatMap(({ image }, slot) => ((image[0] as number) & 1 ? [] : [slot]));
+  const slots = [...entries.keys()];
+  expect(visible.map((_, rank) => visibleAtRank(page, rank))).toEqual(visible);
+  expect(
+    slots.map((slot) => [
+      nextVisible(page, slot),
+      previousVisible(page, slot),
+      visibleBefore(page, slot + 1),
+    ]),
+  ).toEqual(
+    slots.map((slot) => [
+      visible.find((other) => other >= slot) ?? page.count,
+      visible.findLast((other) => other <= slot) ?? -1,
+      visible.filter((other) => other <= slot).length,
+    ]),
+  );
+}
+
 function play(seed: number): void {
   const rng = new SeededRng(seed);
   let page = new Page(payloadBytes, 64);
@@ -67,6 +92,7 @@ function play(seed: number): void {
       page.replace(place, image);
       entries[place] = { key, image };
     }
+    expectVisible(page, entries);
     if (rng.below(10) === 0) {
       page = Page.parse(page.serialize(step, 0), payloadBytes, "page");
     }
