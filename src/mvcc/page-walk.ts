@@ -6,6 +6,7 @@ import { hiddenFlag } from "./page-layout.ts";
 import type { Page } from "./page.ts";
 import type { PageTree } from "./page-tree.ts";
 import type { Pager } from "./pager.ts";
+import { nextVisible } from "./visible-slots.ts";
 
 /** Called for the part of each page that lies in a range; false stops the walk. */
 export type SpanVisitor = (page: Page, from: number, to: number) => boolean;
@@ -118,6 +119,23 @@ export function countVisible(
     }
   }
   return sum;
+}
+
+/** The first entry of [start, end) that is visible, as a key. May throw MissingRecords. */
+export function findVisible(
+  tree: PageTree,
+  start: Uint8Array,
+  end: Uint8Array | undefined,
+): Uint8Array | undefined {
+  let key: Uint8Array | undefined;
+  const look: SpanVisitor = (page, from, to) => {
+    const slot = nextVisible(page, from);
+    key = slot < to ? page.keyAt(slot) : undefined;
+    return key === undefined;
+  };
+  visitEntries(tree, start, end, look, () => false, Number.POSITIVE_INFINITY);
+  tree.pager.throwIfMissing();
+  return key;
 }
 
 /** The first entry that is hidden and whose key is not below `start`, as a key. */

@@ -14,7 +14,7 @@ import { type EventDraft, EventHead } from "./history-block.ts";
 import { hasLeaseAt, isDeletedAt, keyImageBytesMax, levelOf } from "./key-entry.ts";
 import { isSingleKey, toBounds } from "./key-range.ts";
 import { type PairNumbers, PairView } from "./key-value-codec.ts";
-import { visitEntries } from "./page-walk.ts";
+import { findVisible, visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
 import { dataRecords } from "./record-keys.ts";
 import { ReplacedImages } from "./replaced-images.ts";
@@ -191,8 +191,10 @@ export class Writer {
     const { start, end, empty } = toBounds(range);
     const previous = empty ? [] : yield* this.#prepare(start, end, wantPrevious);
     const before = this.#written;
-    for (let from = empty ? undefined : start; from !== undefined; ) {
-      from = this.#deleteInPage(from, end);
+    const { keys } = this.#state;
+    for (let from = empty ? undefined : findVisible(keys, start, end); from !== undefined; ) {
+      const next = this.#deleteInPage(from, end);
+      from = next && findVisible(keys, next, end);
       if (this.#mayPause()) {
         yield;
       }
@@ -312,7 +314,8 @@ export class Writer {
 
   /**
    * Calls `see` for the slots from `from` on, page by page, until it is time to pause. Returns where
-   * to go on; undefined at the end. Pages not in memory are wanted.
+   * to go on; undefined at the end. Pages not in memory are wanted, unless all their keys are
+   * deleted.
    */
   #visit(
     from: Uint8Array,
@@ -334,6 +337,7 @@ export class Writer {
         return next === undefined;
       },
       () => true,
+      Number.POSITIVE_INFINITY,
     );
     return next;
   }

@@ -1,7 +1,7 @@
 // Reads of ranges in which most keys are deleted and not yet compacted, as in a queue.
 
 import { describe, expect, it, vi } from "vitest";
-import { fromUtf8, SeededRng, utf8 } from "../../src/base/index.ts";
+import { finish, fromUtf8, SeededRng, utf8 } from "../../src/base/index.ts";
 import type { Revision } from "../../src/base/index.ts";
 import type { RangeQuery, RangeResult, ValueStore } from "../../src/mvcc/contract.ts";
 import type { StoreConfig } from "../../src/mvcc/index.ts";
@@ -140,6 +140,21 @@ it("pages that hold only deleted keys stay on disk", () => {
     expect(page, name).toBeGreaterThan(0);
     expect(page, name).toBeLessThanOrEqual(5);
   }
+});
+
+it("a deletion loads no page that holds only deleted keys", () => {
+  const { cold } = drainedQueue({ redoSizeBytesMax: 0 });
+  cold.put(keyOf(19_000), "job");
+  cold.checkpoint();
+  cold.checkpoint();
+  cold.reopen();
+  const { value } = cold.attempt(() =>
+    cold.store.transact((txn) => finish(txn.deleteRange(range, true))),
+  );
+  expect(value.deleted).toBe(11);
+  expect(value.previous).toHaveLength(11);
+  expect(cold.attempt(() => cold.store.count(start, end))).toBe(0);
+  expect(cold.loads.page).toBeLessThan(10);
 });
 
 it(`prefix sums agree with a list of counts (seed ${seed})`, () => {
