@@ -157,6 +157,20 @@ it("a deletion loads no page that holds only deleted keys", () => {
   expect(cold.loads.page).toBeLessThan(10);
 });
 
+it("a deletion pauses where a few keys are left in many pages", () => {
+  const cold = new ColdStore();
+  for (let number = 0; number < 20_000; number++) {
+    cold.put(keyOf(number), "job");
+    if (number % 200 !== 0) {
+      cold.delete(keyOf(number));
+    }
+  }
+  const { value: pauses } = cold.store.transact((txn) => [...txn.deleteRange(range, false)].length);
+  expect(cold.store.count(start, end)).toBe(0);
+  // The hundred keys alone would make none.
+  expect(pauses).toBeGreaterThan(20);
+});
+
 it(`prefix sums agree with a list of counts (seed ${seed})`, () => {
   const rng = new SeededRng(seed);
   for (let length = 1; length <= 130; length++) {

@@ -348,13 +348,12 @@ describe("a command that deletes all keys", () => {
     expect(fatal).toEqual([]);
   });
 
-  test("pauses too where all keys are gone already", async () => {
+  test("is done at once where all keys are gone already", async () => {
     const { machine, turn } = await begun();
     while (turn()) {}
     expect(machine.applied).toBe(index);
     machine.enqueue([{ ...entry, index: toLogIndex(index + 1) }]);
-    expect(machine.paused).toBeDefined();
-    while (turn()) {}
+    expect(machine.paused).toBeUndefined();
     expect(machine.applied).toBe(index + 1);
     expect(machine.state.store.revision).toBe(keys + 2);
   });
