@@ -5,6 +5,7 @@
 // are identities) and errors.ts (every error that a client can see).
 
 export * from "./assert.ts";
+export * from "./bits.ts";
 export * from "./bytes.ts";
 export * from "./caller.ts";
 export * from "./config-error.ts";

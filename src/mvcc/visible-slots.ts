@@ -4,6 +4,7 @@
 // passes 32 of them in a step. A page gets them when it is first read while it has hidden entries,
 // and keeps them current from then on. They are not stored.
 
+import { lowestBit, onesOf } from "../base/index.ts";
 import { hiddenFlag } from "./page-layout.ts";
 
 /** What is needed of a page. */
@@ -106,9 +107,9 @@ export class VisibleSlots {
 
   countBefore(slot: number): number {
     const at = slot >>> 5;
-    let sum = countBits((this.#words[at] as number) & ~(-1 << (slot & 31)));
+    let sum = onesOf((this.#words[at] as number) & ~(-1 << (slot & 31)));
     for (let i = 0; i < at; i++) {
-      sum += countBits(this.#words[i] as number);
+      sum += onesOf(this.#words[i] as number);
     }
     return sum;
   }
@@ -118,7 +119,7 @@ export class VisibleSlots {
     let left = rank;
     for (let at = 0; at < words.length; at++) {
       let word = words[at] as number;
-      const count = countBits(word);
+      const count = onesOf(word);
       if (left < count) {
         for (; left > 0; left--) {
           word &= word - 1;
@@ -129,15 +130,4 @@ export class VisibleSlots {
     }
     return this.#count;
   }
-}
-
-function lowestBit(word: number): number {
-  return 31 - Math.clz32(word & -word);
-}
-
-/** Adds neighbouring bits, then pairs, then nibbles, then the four bytes. */
-function countBits(word: number): number {
-  const pairs = (word - ((word >>> 1) & 0x55555555)) | 0;
-  const nibbles = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
-  return Math.imul((nibbles + (nibbles >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
 }

@@ -1,14 +1,9 @@
 // Counts, searches and combines long runs of bytes, four at a time.
 
+import { onesOf } from "../../base/index.ts";
+
 function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
   return new DataView(buffer, byteOffset, length);
-}
-
-/** How many bits are set, of 32 at most. */
-export function onesOf(word: number): number {
-  const pairs = word - ((word >>> 1) & 0x5555_5555);
-  const nibbles = (pairs & 0x3333_3333) + ((pairs >>> 2) & 0x3333_3333);
-  return Math.imul((nibbles + (nibbles >>> 4)) & 0x0f0f_0f0f, 0x0101_0101) >>> 24;
 }
 
 export function onesIn(bytes: Uint8Array): number {

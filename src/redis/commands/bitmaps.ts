@@ -1,10 +1,10 @@
 // Strings as rows of bits, the highest bit of a byte first.
 
-import { emptyBytes } from "../../base/index.ts";
+import { emptyBytes, onesOf } from "../../base/index.ts";
 import type { Database } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { integerOf, optionOf, parseCount, parseInteger, syntaxError } from "./arguments.ts";
-import { type BitOperator, combine, endOfRun, onesIn, onesOf } from "./bit-runs.ts";
+import { type BitOperator, combine, endOfRun, onesIn } from "./bit-runs.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { stringBytesMax } from "./strings.ts";
 

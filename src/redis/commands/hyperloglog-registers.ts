@@ -9,7 +9,7 @@
 //   01llllll llllllll  the same for longer runs
 //   1vvvvvll           l + 1 registers are v + 1
 
-import { copyBytes, newBytes } from "../../base/index.ts";
+import { copyBytes, lowestBit, newBytes } from "../../base/index.ts";
 
 export const registersMax = 16_384;
 const indexBits = 14;
@@ -285,10 +285,6 @@ function registerOf(element: Uint8Array): Register {
   const count =
     rest !== 0 ? lowestBit(rest) + 1 : upper !== 0 ? 32 + lowestBit(upper) + 1 : countedBits + 1;
   return ((low & (registersMax - 1)) << valueBits) | count;
-}
-
-function lowestBit(value: number): number {
-  return 31 - Math.clz32(value & -value);
 }
 
 /** 1 / (2 ln 2) */
