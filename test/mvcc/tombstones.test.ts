@@ -50,26 +50,27 @@ function keysOf({ kvs }: RangeResult): string[] {
 const first = (keys: readonly (Uint8Array | undefined)[]): string =>
   fromUtf8(keys[0] ?? utf8("none"));
 
-const reads: [string, (store: ValueStore) => unknown, unknown][] = [
-  ["the first key", (store) => first(store.keys(start, end, 1, false)), keyOf(10_000)],
-  ["the last key", (store) => first(store.keys(start, end, 1, true)), keyOf(10_009)],
-  ["a count", (store) => store.count(utf8(keyOf(9_999)), utf8(keyOf(19_000))), 10],
-  ["a key by rank", (store) => first([store.keyAt(start, end, 5)]), keyOf(10_005)],
-  ["the size of a range", (store) => store.rangeSizeBytes(range, 1, 0) > 0, true],
-  ["a range with a limit", (store) => firstOfRange(store), keyOf(10_000)],
-  ["a sorted range", (store) => firstOfRange(store, { sortOrder: "descend" }), keyOf(10_009)],
+/** A name, the read, its result, and how often it may look at an entry. */
+const reads: [string, (store: ValueStore) => unknown, unknown, number][] = [
+  ["the first key", (store) => first(store.keys(start, end, 1, false)), keyOf(10_000), 1],
+  ["the last key", (store) => first(store.keys(start, end, 1, true)), keyOf(10_009), 1],
+  ["a count", (store) => store.count(utf8(keyOf(9_999)), utf8(keyOf(19_000))), 10, 0],
+  ["a key by rank", (store) => first([store.keyAt(start, end, 5)]), keyOf(10_005), 0],
+  ["the size of a range", (store) => store.rangeSizeBytes(range, 1, 0) > 0, true, 1],
+  ["a range with a limit", (store) => firstOfRange(store), keyOf(10_000), 5],
+  ["a sorted range", (store) => firstOfRange(store, { sortOrder: "descend" }), keyOf(10_009), 30],
 ];
 
 describe("among deleted keys", () => {
   const { cold, fullRevision } = drainedQueue();
 
-  it.each(reads)("%s is found without looking at them", (_name, read, expected) => {
+  it.each(reads)("%s is found without looking at them", (_name, read, expected, looksMax) => {
     // The first read of a page makes its bits.
     read(cold.store);
     const looks = vi.spyOn(Page.prototype, "imageAt");
     try {
       expect(read(cold.store)).toBe(expected);
-      expect(looks.mock.calls.length).toBeLessThan(50);
+      expect(looks.mock.calls.length).toBeLessThanOrEqual(looksMax);
     } finally {
       looks.mockRestore();
     }
