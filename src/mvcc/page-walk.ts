@@ -15,7 +15,8 @@ export type SpanVisitor = (page: Page, from: number, to: number) => boolean;
  * Calls `visit` for the pages of [start, end) in order. A page that is not in memory is wanted
  * and passed over, with `absent` telling how many visible entries it may hold; the caller throws
  * afterwards (`pager.throwIfMissing`). The walk stops when a callback returns false. With a
- * `revision` (Infinity = latest) it leaves out pages that have had no visible entry since then.
+ * `revision` (Infinity = latest) it leaves out pages that have had no visible entry since then;
+ * without one it leaves out none.
  */
 export function visitEntries(
   tree: PageTree,
