@@ -87,8 +87,6 @@ export class BlockCache {
     const name = blockName(block.firstRevision, block.firstSub);
     this.drop(name);
     block.touched = true;
-    // A search notes which events are asked for.
-    this.pairs.drop(block);
     this.#blocks.add(new Cached(name, block));
     this.bytes += costOf(block);
   }

@@ -16,4 +16,13 @@ export class HistoryMark {
   constructor(tail: HistoryBlock) {
     this.tail = tail;
   }
+
+  set(pending: number, tail: HistoryBlock, appendedBytes: number): void {
+    this.pending = pending;
+    this.tail = tail;
+    this.count = tail.count;
+    this.end = tail.end;
+    this.offsets = tail.offsets;
+    this.appendedBytes = appendedBytes;
+  }
 }

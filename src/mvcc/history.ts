@@ -112,14 +112,7 @@ export class History {
 
   /** Where `rollback` goes back to; one place, for transactions do not nest. */
   mark(): void {
-    const { tail } = this;
-    const mark = this.#mark;
-    mark.pending = this.pending.length;
-    mark.tail = tail;
-    mark.count = tail.count;
-    mark.end = tail.end;
-    mark.offsets = tail.offsets;
-    mark.appendedBytes = this.appendedBytes;
+    this.#mark.set(this.pending.length, this.tail, this.appendedBytes);
     this.starts.mark();
   }
 
@@ -128,7 +121,9 @@ export class History {
     for (const block of this.pending.splice(mark.pending)) {
       this.#pendingBytes -= block.bytes.length;
       this.#sealedBytes -= block.recordBytes;
+      this.cache.pairs.drop(block);
     }
+    this.cache.pairs.drop(this.tail);
     this.tail = mark.tail;
     this.tail.truncate(mark.count, mark.end, mark.offsets);
     this.starts.rollback();

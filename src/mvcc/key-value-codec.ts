@@ -182,11 +182,13 @@ export class PairReader {
   valueStart = 0;
   valueEnd = 0;
   lease: LeaseId = noLease;
+  #start = 0;
   readonly #reader = new VarintReader(noBytes, 0);
 
   /** Reads the field (tag 0x12, length, KeyValue) at `start`. */
   read(bytes: Uint8Array, start: number): void {
     this.bytes = bytes;
+    this.#start = start;
     this.create = 0;
     this.mod = 0;
     this.version = 0;
@@ -208,6 +210,11 @@ export class PairReader {
 
   get value(): Uint8Array {
     return this.bytes.subarray(this.valueStart, this.valueEnd);
+  }
+
+  /** The pair as it is encoded. Stays valid when the next one is read. */
+  view(): PairView {
+    return new PairView(this.bytes, this.#start, this.#reader.at);
   }
 
   isOf(key: Uint8Array): boolean {

@@ -2,9 +2,10 @@
 // neither the index nor the block tree, whose searches cost it more than all the rest.
 //
 // The table has places in blocks that are in memory, by a hash of the key. The bytes there tell
-// whether the place is the key's. That nothing newer was written is up to the writer, which has the
-// places forgotten of all that it writes. Blocks are numbered here. One that leaves memory loses
-// its number, and nothing finds a place in it any more.
+// whether the place is the key's. That nothing newer was written is up to the writer: it moves the
+// place of a key that it puts, and has that of a deleted one forgotten. Blocks are numbered here.
+// One that leaves memory, or of which events are taken back, loses its number, and nothing finds a
+// place in it any more.
 
 import type { HistoryBlock } from "./history-block.ts";
 import type { PairReader } from "./key-value-codec.ts";
@@ -81,28 +82,39 @@ export class KnownPairs {
     const table = this.#table;
     const start = (hash & this.#bucketMask) * bucketWords;
     const last = start + bucketWords - placeWords;
-    this.#pushedOut += this.#blockOf(table[last] as number) === undefined ? 0 : 1;
-    table.copyWithin(start + placeWords, start, last);
+    // The others move up as far as the first free place, or the oldest one goes.
+    let free = start;
+    while (free < last && table[free] !== 0) {
+      free += placeWords;
+    }
+    const replaced = table[free] as number;
+    this.#pushedOut += replaced === 0 || this.#blockOf(replaced) === undefined ? 0 : 1;
+    for (let at = free - 1; at >= start; at--) {
+      table[at + placeWords] = table[at] as number;
+    }
     table[start] = number;
     table[start + 1] = (hash & ~offsetMask) | offset;
   }
 
-  /** Its newest pair is, or may be, another one from now on. */
-  forget(key: Uint8Array): void {
+  /** Its newest pair is, or may be, another one from now on. Returns whether it had a place. */
+  forget(key: Uint8Array): boolean {
     const table = this.#table;
     if (table.length === 0) {
-      return;
+      return false;
     }
     const hash = hashOf(key);
     const start = (hash & this.#bucketMask) * bucketWords;
+    let hadPlace = false;
     for (let at = start; at < start + bucketWords; at += placeWords) {
       if (isOf(table[at + 1] as number, hash)) {
+        hadPlace ||= table[at] !== 0;
         table[at] = 0;
       }
     }
+    return hadPlace;
   }
 
-  /** The block leaves memory, or what is read in it shall be searched for once more. */
+  /** The block leaves memory, or events of it are taken back. */
   drop(block: HistoryBlock | undefined): void {
     if (block !== undefined && this.#blockOf(block.number) === block) {
       this.#blocks[block.number & (this.#blocks.length - 1)] = undefined;

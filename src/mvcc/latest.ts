@@ -9,7 +9,6 @@ import {
   dataKeyLayout,
   isDeletedAt,
   modRevisionAt,
-  modSubAt,
   numberAt,
 } from "./key-entry.ts";
 import { countAt } from "./range.ts";
@@ -31,22 +30,7 @@ export function readValue(state: StoreState, key: Uint8Array): Uint8Array | unde
     return undefined;
   }
   state.located.noteRead(slot);
-  return readValueAt(state, slot, key);
-}
-
-/** That of a key which was located at the slot. */
-function readValueAt(state: StoreState, slot: number, key: Uint8Array): Uint8Array {
-  const { keys, history, pair } = state;
-  const revision = modRevisionAt(keys.page, slot);
-  state.mustFind(revision, modSubAt(keys.page, slot));
-  const { block } = history;
-  const offset = block.fieldAt(history.index);
-  // What an open transaction has written may yet be taken back.
-  if (revision <= state.revision) {
-    history.cache.pairs.note(key, block, offset);
-  }
-  pair.read(block.bytes, offset);
-  return pair.value;
+  return state.readNewest(slot, key).value;
 }
 
 /**
@@ -70,7 +54,7 @@ export function readPresence(state: StoreState, key: Uint8Array): Presence {
   if (number !== 0) {
     return number;
   }
-  const value = readValueAt(state, slot, key);
+  const { value } = state.readNewest(slot, key);
   return value[0] === 0 ? "zero" : value;
 }
 

@@ -111,19 +111,27 @@ function pairAt(block: HistoryBlock, index: number): PairView {
   return new PairView(block.bytes, block.fieldAt(index), block.endAt(index));
 }
 
+/** The read that nearly all clients nearly always send. */
+function rangeNewest(state: StoreState, key: Uint8Array): RangeResult {
+  const { keys, history, pair } = state;
+  if (!history.cache.pairs.find(key, pair)) {
+    const slot = keys.locate(key);
+    if (slot < 0 || isDeletedAt(keys.page, slot)) {
+      return emptyResult;
+    }
+    state.readNewest(slot, key);
+  }
+  return { kvs: [pair.view()], more: false, count: 1 };
+}
+
 function rangeOne(state: StoreState, query: RangeQuery, revision: number): RangeResult {
+  if (revision === Number.POSITIVE_INFINITY && isPlain(query) && !query.countOnly) {
+    return rangeNewest(state, query.key);
+  }
   const { keys, entry, pager } = state;
   const slot = keys.locate(query.key);
   if (slot < 0) {
     return emptyResult;
-  }
-  if (revision === Number.POSITIVE_INFINITY && isPlain(query) && !query.countOnly) {
-    // The read that nearly all clients nearly always send.
-    if (isDeletedAt(keys.page, slot)) {
-      return emptyResult;
-    }
-    state.mustFind(modRevisionAt(keys.page, slot), modSubAt(keys.page, slot));
-    return { kvs: [pairAt(state.history.block, state.history.index)], more: false, count: 1 };
   }
   entry.read(keys.page, slot);
   if (query.countOnly) {

@@ -7,7 +7,14 @@ import type { BlockName } from "./cached-blocks.ts";
 import { type LoadedRecord, MissingRecords, type RecordSource } from "./contract.ts";
 import { History } from "./history.ts";
 import { EventHead } from "./history-block.ts";
-import { dataKeyLayout, KeyEntry, keyLayout, leaseLayout } from "./key-entry.ts";
+import {
+  dataKeyLayout,
+  KeyEntry,
+  keyLayout,
+  leaseLayout,
+  modRevisionAt,
+  modSubAt,
+} from "./key-entry.ts";
 import { setLease } from "./numbers.ts";
 import { LocatedKeys } from "./located-keys.ts";
 import { NewKeys } from "./new-keys.ts";
@@ -215,6 +222,17 @@ export class StoreState {
   treeOf(id: number): PageTree {
     const { keys, leases, history } = this;
     return id === keyLayout.id ? keys : id === leaseLayout.id ? leases : history.tree;
+  }
+
+  /** Reads the newest pair of a key that exists, and was located at the slot. Notes its place. */
+  readNewest(slot: number, key: Uint8Array): PairReader {
+    const { keys, history, pair } = this;
+    this.mustFind(modRevisionAt(keys.page, slot), modSubAt(keys.page, slot));
+    const { block } = history;
+    const offset = block.fieldAt(history.index);
+    history.cache.pairs.note(key, block, offset);
+    pair.read(block.bytes, offset);
+    return pair;
   }
 
   /** `history.find` of an event that a page or another event points to. */

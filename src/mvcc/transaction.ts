@@ -367,8 +367,11 @@ export class Writer {
     draft.sub = this.#written;
     draft.depth = (entry.depth + 1) >>> 0;
     draft.level = levelOf(draft.depth);
-    history.cache.pairs.forget(key);
     const size = history.append(draft);
+    const { pairs } = history.cache;
+    if (pairs.forget(key) && !draft.deleted) {
+      pairs.note(key, history.block, history.block.end - history.bodyBytes);
+    }
     if (this.keepsEvents) {
       this.#keepEvent();
     }

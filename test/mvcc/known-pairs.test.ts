@@ -1,34 +1,54 @@
 // Keys that are read again and again are found without a search: whatever happened to them in
 // between must show.
 
-import { describe, expect, it } from "vitest";
-import { noLease, SeededRng, utf8 } from "../../src/base/index.ts";
-import type { ValueStore } from "../../src/mvcc/contract.ts";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import { emptyBytes, fromUtf8, noLease, SeededRng, utf8 } from "../../src/base/index.ts";
+import type { StoreReader, ValueReader } from "../../src/mvcc/contract.ts";
+import { dataRecords, mainRecords } from "../../src/mvcc/index.ts";
+import { Page } from "../../src/mvcc/page.ts";
+import { KeyValue } from "../../src/wire/index.ts";
 import { chosenSeed } from "../support/seed.ts";
-import { ColdStore } from "./cold-store.ts";
+import { ColdStore, plainQuery } from "./cold-store.ts";
 
 const seed = chosenSeed();
 
 class Refused extends Error {}
 
-describe(`reading the same keys (SEED=${seed})`, () => {
+type Read = (reader: StoreReader & ValueReader, key: Uint8Array) => Uint8Array | undefined;
+
+const asValue: Read = (reader, key) => reader.value(key);
+const asRange: Read = (reader, key) => {
+  const [pair] = reader.range({ ...plainQuery, key, rangeEnd: emptyBytes }).kvs;
+  return pair && KeyValue.decode(pair.message).value;
+};
+
+afterEach(() => {
+  vi.restoreAllMocks();
+});
+
+describe.each([
+  { way: "values", records: dataRecords, readIn: asValue },
+  { way: "ranges", records: mainRecords, readIn: asRange },
+])(`reading the same keys as $way (SEED=${seed})`, ({ records, readIn }) => {
+  function read(cold: ColdStore, key: string): string | undefined {
+    const value = cold.attempt(() => readIn(cold.store, utf8(key)));
+    return value && fromUtf8(value);
+  }
+
   it("shows what was written last, whatever was taken back, evicted or compacted", () => {
     const rng = new SeededRng(seed);
-    const config = { memoryBudgetBytes: 150_000, blockSizeBytesTarget: 1_000 };
+    const config = { memoryBudgetBytes: 150_000, blockSizeBytesTarget: 1_000, records };
     const cold = new ColdStore(config);
     const values = new Map<string, string>();
     const name = (): string => `key${rng.below(400)}`;
     const text = (): string => `${rng.below(1e9)}`.padEnd(rng.below(400), "x");
-    const read = (key: string): string | undefined => {
-      const value = cold.attempt(() => (cold.store as ValueStore).value(utf8(key)));
-      return value && Buffer.from(value).toString();
-    };
     const refuse = (keys: readonly string[]): void => {
       const change = (): unknown =>
-        (cold.store as ValueStore).transact((txn) => {
+        cold.store.transact((txn) => {
           for (const key of keys) {
-            txn.put(utf8(key), utf8("never"), noLease);
-            expect(txn.value(utf8(key))).toEqual(utf8("never"));
+            const never = utf8(`never ${text()}`);
+            txn.put(utf8(key), never, noLease);
+            expect(readIn(txn, utf8(key))).toEqual(never);
           }
           throw new Refused();
         });
@@ -45,15 +65,41 @@ describe(`reading the same keys (SEED=${seed})`, () => {
         cold.delete(key);
         values.delete(key);
       } else if (chance < 12) {
-        refuse([key, name()]);
+        refuse([key, name(), key, name()]);
       } else if (chance === 12) {
         cold.checkpoint();
       } else if (turn % 3_000 === 13) {
         cold.compactFully(cold.store.revision);
       } else {
-        expect(read(key)).toBe(values.get(key));
+        expect(read(cold, key)).toBe(values.get(key));
       }
     }
     expect(cold.store.memoryBytes).toBeLessThan(3 * config.memoryBudgetBytes);
+  });
+
+  it("does not show a put that was taken back, after its block was filled and left", () => {
+    const cold = new ColdStore({ blockSizeBytesTarget: 1_000, records });
+    cold.put("key", "kept");
+    expect(read(cold, "key")).toBe("kept");
+    const change = (): unknown =>
+      cold.store.transact((txn) => {
+        txn.put(utf8("key"), utf8("never"), noLease);
+        txn.put(utf8("other"), new Uint8Array(2_000), noLease);
+        throw new Refused();
+      });
+    expect(change).toThrow(Refused);
+    expect(read(cold, "key")).toBe("kept");
+  });
+
+  it("searches no page, also after the keys were put anew and a checkpoint has written them", () => {
+    const cold = new ColdStore({ blockSizeBytesTarget: 1_000, records });
+    const keys = Array.from({ length: 100 }, (_, number) => `key${number}`);
+    keys.forEach((key) => cold.put(key, "first"));
+    keys.forEach((key) => read(cold, key));
+    keys.forEach((key) => cold.put(key, "second"));
+    cold.checkpoint();
+    const searches = vi.spyOn(Page.prototype, "find");
+    expect(keys.map((key) => read(cold, key))).toEqual(keys.map(() => "second"));
+    expect(searches).not.toHaveBeenCalled();
   });
 });
