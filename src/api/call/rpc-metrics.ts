@@ -78,7 +78,10 @@ export class RpcMetrics {
   readonly #received: Counter;
   readonly #sent: Counter;
   readonly #clientRequests: MetricFamily<Counter>;
-  readonly #clientVersions = new Map<string, Counter>();
+  readonly #clientVersions = {
+    unary: new Map<string, Counter>(),
+    stream: new Map<string, Counter>(),
+  };
 
   constructor(registry: MetricsRegistry, slow: SlowRequests) {
     this.#slow = slow;
@@ -138,13 +141,14 @@ export class RpcMetrics {
   }
 
   clientRequest(type: "unary" | "stream", version: string): void {
-    const id = type + version;
-    let counter = this.#clientVersions.get(id);
+    const { unary, stream } = this.#clientVersions;
+    const counters = type === "unary" ? unary : stream;
+    let counter = counters.get(version);
     if (counter === undefined) {
-      const known = this.#clientVersions.size < clientVersionsMax;
+      const known = unary.size + stream.size < clientVersionsMax;
       counter = this.#clientRequests.with(type, known ? version : "other");
       if (known) {
-        this.#clientVersions.set(id, counter);
+        counters.set(version, counter);
       }
     }
     counter.inc();
