@@ -159,7 +159,7 @@ export class HistoryBlock {
       at += 8;
     }
     this.end = putBody(b, at, draft);
-    return this.#entered(start);
+    return this.#entered(start, revision, draft.sub);
   }
 
   /** Appends the entries from..to of another block as they are. */
@@ -169,7 +169,8 @@ export class HistoryBlock {
     this.bytes.set(other.bytes.subarray(first, other.endAt(to - 1)), start);
     for (let index = from; index < to; index++) {
       this.end = start + other.endAt(index) - first;
-      this.#entered(start + other.offsetAt(index) - first);
+      const at = start + other.offsetAt(index) - first;
+      this.#entered(at, getU48(this.bytes, at + 1), getU32(this.bytes, at + 7));
     }
   }
 
@@ -327,11 +328,11 @@ export class HistoryBlock {
       : revision - this.firstRevision;
   }
 
-  #entered(start: number): number {
+  #entered(start: number, revision: number, sub: number): number {
     (this.#offsets as number[]).push(start);
     this.count++;
-    this.lastRevision = getU48(this.bytes, start + 1);
-    this.lastSub = getU32(this.bytes, start + 7);
+    this.lastRevision = revision;
+    this.lastSub = sub;
     if (this.count === 1) {
       this.firstRevision = this.lastRevision;
       this.firstSub = this.lastSub;

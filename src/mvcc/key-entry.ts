@@ -42,7 +42,6 @@ export const keyImageBytesMax = anchorsAt + extrasMax * extraBytes;
 export const keyLayout: TreeLayout = {
   id: 1,
   payloadBytes: keyPayloadBytes,
-  weigh: (page, slot) => page.weightAt(slot),
   revisionOf: (page, slot) => {
     const at = page.imageAt(slot);
     const isDeleted = ((page.bytes[at] as number) & hiddenFlag) !== 0;
@@ -66,7 +65,6 @@ export const dataKeyLayout: TreeLayout = {
 export const leaseLayout: TreeLayout = {
   id: 2,
   payloadBytes: 0,
-  weigh: (page, slot) => page.weightAt(slot),
   revisionOf: () => 0,
   pinLast: false,
 };
@@ -160,11 +158,12 @@ export class KeyEntry {
 
   /** Notes how the value of its newest event begins. */
   noteValue(value: Uint8Array): void {
-    this.beginsWithZero = value[0] === 0;
+    // Code that has read beyond an array's end is slower from then on.
+    this.beginsWithZero = value.length > 0 && value[0] === 0;
     const hasNumber =
       this.#isOfData &&
-      value[0] === numberMark &&
       value.length >= numberBytes + 1 &&
+      value[0] === numberMark &&
       // A greater one is left to the value.
       value[1] === 0 &&
       value[2] === 0;

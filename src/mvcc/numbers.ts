@@ -84,7 +84,7 @@ export function varintLength(value: number): number {
     return 1;
   }
   let length = 2;
-  for (let rest = value / 0x4000; rest >= 1; rest /= 0x80) {
+  for (let bound = 0x4000; value >= bound; bound *= 0x80) {
     length++;
   }
   return length;

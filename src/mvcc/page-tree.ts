@@ -11,7 +11,7 @@ import { FirstKeys, Group, PageRef, separator } from "./directory.ts";
 import { type ImageWriter, Page } from "./page.ts";
 import { appendPage } from "./page-parts.ts";
 import type { Pager } from "./pager.ts";
-import type { TreeLayout } from "./tree-layout.ts";
+import { type TreeLayout, weightOf } from "./tree-layout.ts";
 
 /** Where a page is cut when an entry was added at its end, as rising keys do. */
 const appendSplitShare = 0.9;
@@ -76,14 +76,14 @@ export class PageTree {
     const oldVisible = page.visible;
     this.pager.markDirty(group, page);
     if (slot >= 0) {
-      const oldWeight = layout.weigh(page, slot);
+      const oldWeight = weightOf(layout, page, slot);
       page.replace(slot, image);
-      const weight = layout.weigh(page, slot) - oldWeight;
+      const weight = weightOf(layout, page, slot) - oldWeight;
       this.#add(page.visible - oldVisible, 0, weight);
     } else {
       const at = -1 - slot;
       page.insert(at, key, image);
-      this.#add(page.visible - oldVisible, 1, layout.weigh(page, at));
+      this.#add(page.visible - oldVisible, 1, weightOf(layout, page, at));
     }
     if (page.visible !== oldVisible) {
       this.#noteChange(revision);
@@ -101,10 +101,10 @@ export class PageTree {
   /** `set` for an entry that exists and keeps its length: it writes itself into the page. */
   rewrite(slot: number, entry: ImageWriter, revision: number): void {
     const { group, page, layout } = this;
-    const oldWeight = layout.weigh(page, slot);
+    const oldWeight = layout.weigh?.(page, slot) ?? 0;
     this.pager.markDirty(group, page);
     const visible = page.rewrite(slot, entry);
-    this.#add(visible, 0, layout.weigh(page, slot) - oldWeight);
+    this.#add(visible, 0, (layout.weigh?.(page, slot) ?? 0) - oldWeight);
     if (visible !== 0) {
       this.#noteChange(revision);
     }
@@ -132,7 +132,7 @@ export class PageTree {
     this.pager.markDirty(group, page);
     const oldBytes = page.bytes.length;
     const oldVisible = page.visible;
-    const weight = this.layout.weigh(page, slot);
+    const weight = weightOf(this.layout, page, slot);
     page.remove(slot);
     // Negated, 0 would be the double -0, and V8 would change the shape of all references.
     this.#add(page.visible - oldVisible, -1, 0 - weight);
@@ -378,7 +378,7 @@ export class PageTree {
     ref.weight = 0;
     ref.newest = 0;
     for (let slot = 0; slot < page.count; slot++) {
-      ref.weight += this.layout.weigh(page, slot);
+      ref.weight += weightOf(this.layout, page, slot);
       ref.newest = Math.max(ref.newest, this.layout.revisionOf(page, slot));
     }
   }

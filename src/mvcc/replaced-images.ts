@@ -1,12 +1,46 @@
 // The images of key entries that a transaction has replaced, so that it can be undone. They are a
-// stack: each image is followed by its length, which is 0 for a key that had no entry.
+// stack: each image is followed by its length, which is 0 for a key that had no entry. For most
+// deletions the first byte is enough, since their events tell the rest.
 
+import type { EventDraft } from "./history-block.ts";
 import { keyImageBytesMax, keyPayloadBytes } from "./key-entry.ts";
 import { imageLength, type Page } from "./page.ts";
 import { copyShort } from "./page-layout.ts";
+import type { StoreState } from "./state.ts";
 
-/** They are kept in pieces: to copy those of a million deletions would take too long. */
+/** They are kept in pieces: to copy those of a million writes would take too long. */
 const pieceBytes = 64 * 1024;
+
+/** A deletion's event names what it changes in the entry, except for anchors and a number. */
+export function areFlagsEnough({ deleted, level, before }: EventDraft): boolean {
+  return deleted && level === 0 && before.number === 0;
+}
+
+const rebuilt = new Uint8Array(keyImageBytesMax);
+
+/**
+ * The image that an entry had before the event `sub` of the open transaction, from what was `noted`
+ * of it. The entry was located at the slot, and is as that event left it. Good until the next call.
+ */
+export function wholeImage(
+  { keys, entry, head, history, revision }: StoreState,
+  noted: Uint8Array,
+  slot: number,
+  sub: number,
+): Uint8Array {
+  if (noted.length > 1) {
+    return noted;
+  }
+  history.seek(revision + 1, sub);
+  head.read(history.block, history.index);
+  entry.read(keys.page, slot);
+  entry.lease = head.previousLease;
+  const { depth, previousRevision, previousSub, previousSize } = head;
+  entry.advance((depth - 1) >>> 0, 0, previousRevision, previousSub, previousSize);
+  entry.write(rebuilt);
+  rebuilt.set(noted);
+  return rebuilt;
+}
 
 export class ReplacedImages {
   #piece: Uint8Array = new Uint8Array(pieceBytes);
@@ -15,7 +49,7 @@ export class ReplacedImages {
   readonly #full: Uint8Array[] = [];
 
   /** Notes the image in a slot; below 0 for a key without an entry. */
-  push(page: Page, slot: number): void {
+  push(page: Page, slot: number, isFlagsOnly = false): void {
     if (this.#end + keyImageBytesMax >= this.#piece.length) {
       this.#full.push(this.#piece.subarray(0, this.#end));
       this.#piece = new Uint8Array(pieceBytes);
@@ -27,7 +61,7 @@ export class ReplacedImages {
     if (slot >= 0) {
       const { bytes } = page;
       const at = page.imageAt(slot);
-      length = imageLength(keyPayloadBytes, bytes[at] as number);
+      length = isFlagsOnly ? 1 : imageLength(keyPayloadBytes, bytes[at] as number);
       copyShort(bytes, at, piece, end, length);
     }
     piece[end + length] = length;

@@ -17,7 +17,7 @@ import { type PairNumbers, PairView } from "./key-value-codec.ts";
 import { findVisible, visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
 import { dataRecords } from "./record-keys.ts";
-import { ReplacedImages } from "./replaced-images.ts";
+import { areFlagsEnough, ReplacedImages, wholeImage } from "./replaced-images.ts";
 import { attachmentKey } from "./state.ts";
 import type { StoreState } from "./state.ts";
 
@@ -243,7 +243,7 @@ export class Writer {
       if (image === undefined) {
         keys.remove(slot);
       } else {
-        keys.set(slot, key, image, 0);
+        keys.set(slot, key, wholeImage(this.#state, image, slot, i), 0);
       }
     }
     history.rollback();
@@ -375,7 +375,7 @@ export class Writer {
     if (this.keepsEvents) {
       this.#keepEvent();
     }
-    this.#replaced.push(keys.page, slot);
+    this.#replaced.push(keys.page, slot, areFlagsEnough(draft));
     this.#written++;
     const keepsLength = slot >= 0 && draft.level <= entry.anchors;
     entry.deleted = draft.deleted;
