@@ -31,6 +31,7 @@ const bulkRows: Readonly<Record<string, (system: System) => Promise<number>>> = 
     return performance.now() - sinceMs;
   },
   "longest pause while a watcher gets 100,000 deletions with previous pairs, ms": longestPauseMs,
+  "range with a limit of 1 behind 90,000 deleted keys, µs": rangeBehindDeletedMicroseconds,
   "resident memory of a lease, bytes": async (system) => {
     // The first ones also fill the log in memory and the heap's room for garbage.
     await grantLeases(system.endpoints);
@@ -50,6 +51,20 @@ async function deleteKeys(endpoints: readonly string[], keys: number): Promise<v
   if (RangeResponse.decode(reply).count !== 0) {
     throw new Error("the keys were not deleted");
   }
+}
+
+/** The median, for a client that sends one after the other. */
+async function rangeBehindDeletedMicroseconds({ endpoints }: System): Promise<number> {
+  await fill(endpoints, 100_000);
+  await deleteKeys(endpoints, 90_000);
+  const range = RangeRequest.create({ key: keyOf(0), rangeEnd: keyOf(100_000), limit: 1 });
+  const request = { path: "/etcdserverpb.KV/Range", message: RangeRequest.encode(range) };
+  const load = { endpoints, inFlight: 1, connections: 1, seconds: 2, next: () => request };
+  const { p50Ms, errors } = await closedLoop(load);
+  if (errors > 0) {
+    throw new Error(`${errors} ranges have failed`);
+  }
+  return p50Ms * 1_000;
 }
 
 async function grantLeases(endpoints: readonly string[]): Promise<void> {

@@ -15,6 +15,8 @@ import { ClusterProcesses } from "../test/support/processes.ts";
 import { type JobStep, jobSteps, measureJobs } from "./job-queues.ts";
 import { median } from "./measure.ts";
 import { measureMemcached, type MemcachedLoad } from "./memcached-clients.ts";
+import { queueClients, queueLoads } from "./queues.ts";
+import { redisBenchmark, type RedisClients } from "./redis-benchmark.ts";
 import { sharedLoads } from "./shared-connections.ts";
 import { leaderFirst } from "./systems.ts";
 
@@ -39,10 +41,8 @@ export interface DoorFigures {
   readonly perSecond: readonly [number, number];
 }
 
-interface Load {
+interface Load extends RedisClients {
   readonly command: "set" | "get";
-  readonly clients: number;
-  readonly pipeline: number;
   /** A second on redis-server, roughly: how many requests make a round. */
   readonly perSecond: number;
 }
@@ -75,18 +75,9 @@ const memcachedLoads: readonly MemcachedLoad[] = [
   { command: "get", clients: 50 },
 ];
 
-async function measureRedis(
-  port: number,
-  load: Load,
-  seconds: number,
-  requestsMin = 1,
-): Promise<number> {
+function measureRedis(port: number, load: Load, seconds: number, requestsMin = 1): Promise<number> {
   const requests = Math.max(requestsMin, Math.ceil(load.perSecond * seconds));
-  const { stdout } = await run("redis-benchmark", [
-    ...["-p", String(port), "-t", load.command, "-d", "256", "-r", "100000", "--csv"],
-    ...["-c", String(load.clients), "-P", String(load.pipeline), "-n", String(requests)],
-  ]);
-  return Number(/"(?:SET|GET)","([\d.]+)"/.exec(stdout)?.[1]);
+  return redisBenchmark(port, load, requests, ["-t", load.command, "-d", "256", "-r", "100000"]);
 }
 
 async function warmUpJobs(port: number, step: JobStep): Promise<void> {
@@ -98,6 +89,43 @@ async function warmUpJobs(port: number, step: JobStep): Promise<void> {
 async function leaderPortOf({ members }: ClusterProcesses): Promise<number> {
   const [leader = ""] = await leaderFirst(members.map(({ endpoint }) => endpoint));
   return Number(leader.split(":")[1]);
+}
+
+/** Measures one row on the peer and on the clusters. */
+type Compare = (
+  row: string,
+  peer: { readonly name: DoorFigures["peer"]; readonly port: number },
+  measureRate: (port: number) => Promise<number>,
+  warmUp?: (port: number) => Promise<unknown>,
+) => Promise<void>;
+
+async function compareRedis(compare: Compare, seconds: number): Promise<void> {
+  await using redis = await RedisServer.start(...redisFlags);
+  const peer = { name: "redis-server", port: redis.port } as const;
+  for (const load of loads) {
+    const row = redisRow(load.command, load.clients, load.pipeline);
+    await compare(
+      row,
+      peer,
+      (port) => measureRedis(port, load, seconds),
+      (port) => measureRedis(port, load, seconds, warmUpRequests),
+    );
+  }
+  for (const [row, measureRate] of Object.entries(sharedLoads)) {
+    await compare(row, peer, (port) => measureRate(port, seconds));
+  }
+  for (const step of jobSteps) {
+    await compare(
+      `jobs of BullMQ, ${step}`,
+      peer,
+      (port) => measureJobs(port, step),
+      (port) => warmUpJobs(port, step),
+    );
+  }
+  for (const [command, measureRate] of Object.entries(queueLoads)) {
+    const row = redisRow(command, queueClients.clients, queueClients.pipeline);
+    await compare(row, peer, measureRate);
+  }
 }
 
 /** Measures rows one by one, and hands each on when it is there. */
@@ -112,12 +140,7 @@ export async function measureDoors(
   await using three = await ClusterProcesses.start(3);
   const clusterPorts = await Promise.all([one, three].map(leaderPortOf));
 
-  const compare = async (
-    row: string,
-    { name, port }: { readonly name: DoorFigures["peer"]; readonly port: number },
-    measureRate: (port: number) => Promise<number>,
-    warmUp: (port: number) => Promise<unknown> = measureRate,
-  ): Promise<void> => {
+  const compare: Compare = async (row, { name, port }, measureRate, warmUp = measureRate) => {
     const ports = [port, ...clusterPorts];
     for (const each of ports) {
       await warmUp(each);
@@ -135,28 +158,7 @@ export async function measureDoors(
   };
 
   if (isRedisInstalled()) {
-    await using redis = await RedisServer.start(...redisFlags);
-    const peer = { name: "redis-server", port: redis.port } as const;
-    for (const load of loads) {
-      const row = redisRow(load.command, load.clients, load.pipeline);
-      await compare(
-        row,
-        peer,
-        (port) => measureRedis(port, load, seconds),
-        (port) => measureRedis(port, load, seconds, warmUpRequests),
-      );
-    }
-    for (const [row, measureRate] of Object.entries(sharedLoads)) {
-      await compare(row, peer, (port) => measureRate(port, seconds));
-    }
-    for (const step of jobSteps) {
-      await compare(
-        `jobs of BullMQ, ${step}`,
-        peer,
-        (port) => measureJobs(port, step),
-        (port) => warmUpJobs(port, step),
-      );
-    }
+    await compareRedis(compare, seconds);
   }
   if (isMemcachedInstalled()) {
     await using memcached = await MemcachedServer.start();
