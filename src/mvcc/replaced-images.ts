@@ -16,11 +16,9 @@ export function areFlagsEnough({ deleted, level, before }: EventDraft): boolean 
   return deleted && level === 0 && before.number === 0;
 }
 
-const rebuilt = new Uint8Array(keyImageBytesMax);
-
 /**
  * The image that an entry had before the event `sub` of the open transaction, from what was `noted`
- * of it. The entry was located at the slot, and is as that event left it. Good until the next call.
+ * of it. The entry was located at the slot, and is as that event left it.
  */
 export function wholeImage(
   { keys, entry, head, history, revision }: StoreState,
@@ -37,9 +35,10 @@ export function wholeImage(
   entry.lease = head.previousLease;
   const { depth, previousRevision, previousSub, previousSize } = head;
   entry.advance((depth - 1) >>> 0, 0, previousRevision, previousSub, previousSize);
-  entry.write(rebuilt);
-  rebuilt.set(noted);
-  return rebuilt;
+  const image = new Uint8Array(imageLength(keyPayloadBytes, noted[0] as number));
+  entry.write(image);
+  image.set(noted);
+  return image;
 }
 
 export class ReplacedImages {

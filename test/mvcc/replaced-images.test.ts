@@ -38,19 +38,19 @@ function writtenImages({ store }: ColdStore): Map<string, string> {
 }
 
 describe.each([
-  { name: "etcd's store", records: mainRecords, leases: [noLease, toLeaseId(5n)] },
+  { name: "etcd's store", records: mainRecords, leases: [toLeaseId(5n), noLease] },
   { name: "the data store", records: dataRecords, leases: [noLease] },
 ])(`a deletion that is taken back in $name (SEED=${seed})`, ({ records, leases }) => {
   /** Keys have up to 17 versions, so some have anchors and some get one by the deletion. */
   function filled(): ColdStore {
     const rng = new SeededRng(seed);
-    const anyOf = <T>(items: readonly T[]): T => items[rng.below(items.length)] as T;
     const cold = new ColdStore({ records });
     for (let version = 0; version < 17; version++) {
       cold.store.transact((txn) => {
         for (let number = 0; number < keyCount; number++) {
           if (version <= number % 17) {
-            txn.put(utf8(`key${number}`), anyOf(values), anyOf(leases));
+            const value = values[rng.below(values.length)] as Uint8Array;
+            txn.put(utf8(`key${number}`), value, leases[number % leases.length] ?? noLease);
           }
         }
       });
