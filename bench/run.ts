@@ -10,7 +10,7 @@
 // and the rows of Redis and Memcached clients follow (doors.ts).
 // `--all` adds the rows with a million keys and a restart (million.ts), large deletions and many
 // leases (bulk.ts), the comparison with what is possible (limits.ts) and the curves (scaling.ts):
-// some 45 minutes. `npm run bench:docs` does that and puts the results into docs/performance.md.
+// some 50 minutes. `npm run bench:docs` does that and puts the results into docs/performance.md.
 
 import { mkdir, writeFile } from "node:fs/promises";
 import { cpus, totalmem } from "node:os";
