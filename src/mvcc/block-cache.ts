@@ -1,8 +1,10 @@
 // A cache of history blocks read from the engine.
 //
-// When a block is evicted, the events of it that were requested stay behind as a smaller block.
+// When a block is evicted, the events that were searched for in it stay behind as a smaller block.
 // Frequently read keys that are scattered over history then need the memory of their pairs instead
 // of whole blocks. These parts may take half of the cache and are evicted only beyond that.
+// A pair whose place was known before its block came here (known-pairs.ts) needs no search, so it
+// is loaded once more before it stays.
 
 import { type BlockName, Cached, CachedBlocks } from "./cached-blocks.ts";
 import type { HistoryBlock } from "./history-block.ts";

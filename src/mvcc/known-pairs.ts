@@ -68,6 +68,27 @@ export class KnownPairs {
 
   /** The newest pair of `key` is the field at `offset` of the block. */
   note(key: Uint8Array, block: HistoryBlock, offset: number): void {
+    this.#place(hashOf(key), block, offset);
+  }
+
+  /** As `note`, after a put: only a key that had a place gets the new one. */
+  move(key: Uint8Array, block: HistoryBlock, offset: number): void {
+    if (this.#table.length > 0) {
+      const hash = hashOf(key);
+      if (this.#clear(hash)) {
+        this.#place(hash, block, offset);
+      }
+    }
+  }
+
+  /** The key is deleted. */
+  forget(key: Uint8Array): void {
+    if (this.#table.length > 0) {
+      this.#clear(hashOf(key));
+    }
+  }
+
+  #place(hash: number, block: HistoryBlock, offset: number): void {
     if (offset > offsetMask) {
       return;
     }
@@ -78,7 +99,6 @@ export class KnownPairs {
       this.#begin(Math.max(placesMin, (this.#table.length / placeWords) * growth));
     }
     const number = this.#numberOf(block);
-    const hash = hashOf(key);
     const table = this.#table;
     const start = (hash & this.#bucketMask) * bucketWords;
     const last = start + bucketWords - placeWords;
@@ -96,13 +116,9 @@ export class KnownPairs {
     table[start + 1] = (hash & ~offsetMask) | offset;
   }
 
-  /** Its newest pair is, or may be, another one from now on. Returns whether it had a place. */
-  forget(key: Uint8Array): boolean {
+  /** Frees the places that may be of a key with this hash. Returns whether there was one. */
+  #clear(hash: number): boolean {
     const table = this.#table;
-    if (table.length === 0) {
-      return false;
-    }
-    const hash = hashOf(key);
     const start = (hash & this.#bucketMask) * bucketWords;
     let hadPlace = false;
     for (let at = start; at < start + bucketWords; at += placeWords) {

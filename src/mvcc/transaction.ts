@@ -369,8 +369,10 @@ export class Writer {
     draft.level = levelOf(draft.depth);
     const size = history.append(draft);
     const { pairs } = history.cache;
-    if (pairs.forget(key) && !draft.deleted) {
-      pairs.note(key, history.block, history.block.end - history.bodyBytes);
+    if (draft.deleted) {
+      pairs.forget(key);
+    } else {
+      pairs.move(key, history.block, history.block.end - history.bodyBytes);
     }
     if (this.keepsEvents) {
       this.#keepEvent();
