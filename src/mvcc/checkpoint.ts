@@ -14,6 +14,7 @@
 
 import { assert, CorruptionError } from "../base/index.ts";
 import type { BatchOperation } from "../storage/engine.ts";
+import { blockLayout } from "./block-entry.ts";
 import type { HistoryAmount } from "./block-starts.ts";
 import type { Checkpoint } from "./contract.ts";
 import { encodeGroup } from "./directory.ts";
@@ -114,7 +115,7 @@ export class CheckpointBuilder {
     state.checkpointWanted = false;
     this.#takeHistory(batch);
     const rewrites = this.#takeRewrites(batch);
-    this.#takeGroups(batch);
+    this.#takeGroups(batch, this.#policy(batch));
     const { redoRevision, walked } = dirtyBounds(state);
     const meta: StoreMeta = {
       revision: state.revision,
@@ -143,6 +144,32 @@ export class CheckpointBuilder {
     history.settleRewrites(inFlight.rewrites);
     pager.checkpointDone();
     this.#state.durable = { redoRevision: inFlight.redoRevision, walked: inFlight.walked };
+  }
+
+  /**
+   * Some of the groups that a part of a redo has changed; undefined when none is left. The redo
+   * still begins where `meta` says, for the other groups and the block tree.
+   */
+  takeRedone(meta: StoreMeta): readonly BatchOperation[] | undefined {
+    const state = this.#state;
+    const { pager } = state;
+    const batch = new Batch();
+    const bytesMax = Math.min(state.config.memoryBudgetBytes / 16, flushBytesMax);
+    this.#writesPagesApart = true;
+    state.stamp++;
+    this.#takeGroups(
+      batch,
+      ({ tree, forced }) => tree !== blockLayout.id && (forced || batch.sizeBytes < bytesMax),
+    );
+    if (batch.operations.length === 0) {
+      return undefined;
+    }
+    const { nextPage, nextGroup } = pager;
+    batch.put(
+      pager.records.metaKey,
+      encodeMeta({ ...meta, nextPage, nextGroup, stamp: state.stamp }),
+    );
+    return batch.operations;
   }
 
   #takeHistory(batch: Batch): void {
@@ -175,9 +202,8 @@ export class CheckpointBuilder {
     return rewrites;
   }
 
-  #takeGroups(batch: Batch): void {
+  #takeGroups(batch: Batch, isDue: (group: Group) => boolean): void {
     const { pager } = this.#state;
-    const isDue = this.#policy(batch);
     const groups = [...pager.dirtyGroups].sort(
       (a, b) => a.dirtySince - b.dirtySince || a.id - b.id,
     );

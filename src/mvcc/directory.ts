@@ -232,6 +232,16 @@ export class FirstKeys {
   }
 }
 
+/** Those of one tree, in the order of their keys. */
+export function groupsOfTree<T extends Pick<Group, "tree" | "firstKey">>(
+  groups: readonly T[],
+  tree: number,
+): T[] {
+  return groups
+    .filter((group) => group.tree === tree)
+    .sort((a, b) => compareBytes(a.firstKey, b.firstKey));
+}
+
 /** The shortest key that is above `below` and not above `first`. */
 export function separator(below: Uint8Array, first: Uint8Array): Uint8Array {
   let length = 0;
@@ -311,6 +321,17 @@ export function decodeGroupHeader(tree: number, id: number, record: Uint8Array):
   return group;
 }
 
+/** How many pages a group record refers to. */
+export function pageCountOf(record: Uint8Array): number {
+  return readPageCount(new VarintReader(record, 1));
+}
+
+function readPageCount(reader: VarintReader): number {
+  readKey(reader);
+  reader.next();
+  return reader.next();
+}
+
 /** The checkpoint that wrote a group record. */
 export function groupStampOf(record: Uint8Array): number {
   return isKnown(record) ? decodeGroupHeader(0, 0, record).stamp : -1;
@@ -323,9 +344,7 @@ function isKnown(record: Uint8Array): boolean {
 /** Fills in the references of `group` from its record. */
 export function decodeGroupRefs(group: Group, record: Uint8Array): PageRef[] {
   const reader = new VarintReader(record, 1);
-  readKey(reader);
-  reader.next();
-  const count = reader.next();
+  const count = readPageCount(reader);
   for (let i = 0; i < 5; i++) {
     reader.next();
   }

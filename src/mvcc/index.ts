@@ -17,7 +17,7 @@
 //   records in the middle of an operation (reader.ts).
 // - History is written at every checkpoint. Pages are an index of it and are written later, whole
 //   groups at a time (checkpoint.ts). When a store is opened, the newer events are applied to its
-//   pages (recovery.ts).
+//   pages (recovery.ts), in parts if these do not fit into memory (redo-plan.ts).
 // - References name the version of the record they mean: pages and groups by the checkpoint that
 //   wrote them, blocks by their length. A record of another version, or none, is a CorruptionError
 //   with the record's name. The engine verifies checksums.
@@ -55,5 +55,6 @@ export { MissingRecords, numberMark } from "./contract.ts";
 export { HistoryImport } from "./import.ts";
 export type { ImportedEvent } from "./import.ts";
 export { Recovery } from "./recovery.ts";
+export { type RedoPart, RedoPlan } from "./redo-plan.ts";
 export { dataRecords, isDataRecord, mainRecords, nameOfRecord } from "./record-keys.ts";
 export { storeConfigDefault, type StoreConfig } from "./state.ts";

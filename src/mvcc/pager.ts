@@ -15,9 +15,9 @@ import { describeRecord } from "./record-keys.ts";
 import type { RecordSpace } from "./record-keys.ts";
 
 /** What an object of a page in memory costs besides its buffer, bytes (measured, rounded up). */
-const pageOverheadBytes = 400;
+export const pageOverheadBytes = 400;
 /** What one reference in memory costs, bytes. */
-const refOverheadBytes = 250;
+export const refOverheadBytes = 250;
 /** A record may come late, after it was written anew: so often it is asked for again. */
 const mismatchesMax = 16;
 /** Pages and groups looked at in one call, to find some that can be evicted. */

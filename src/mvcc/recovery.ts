@@ -13,21 +13,24 @@
 //      `step()`, which throws MissingRecords until all it needs has been given to `load`
 //   4. finish(), likewise
 //
+// If the changed pages would not fit into memory (redo-plan.ts), these steps are first taken for
+// each part of the page groups. They then end with writing what `finishPart()` returns. After each
+// of these batches the store is whole, with some groups newer than others, as after a checkpoint.
+//
 // This piece of history is never compacted, so a gap in it is a loss of data and refused.
 
-import { assert, CorruptionError, noLease } from "../base/index.ts";
-import type { LeaseId } from "../base/index.ts";
-import type { Row } from "../storage/engine.ts";
-import { decodeMeta } from "./checkpoint.ts";
+import { assert, CorruptionError } from "../base/index.ts";
+import type { BatchOperation, Row } from "../storage/engine.ts";
+import { CheckpointBuilder, decodeMeta } from "./checkpoint.ts";
 import type { ValueStore } from "./contract.ts";
-import { decodeGroupHeader } from "./directory.ts";
 import type { Group } from "./directory.ts";
-import { HistoryBlock } from "./history-block.ts";
+import type { HistoryBlock } from "./history-block.ts";
 import { keyImageBytesMax } from "./key-entry.ts";
 import type { PageTree } from "./page-tree.ts";
-import { describeRecord, parseRecordKey } from "./record-keys.ts";
 import type { RecordRange } from "./record-keys.ts";
-import { attachmentKey, emptyMeta, StoreState } from "./state.ts";
+import { attachment, parseBlock, parseGroup } from "./redo-input.ts";
+import type { RedoPart } from "./redo-plan.ts";
+import { emptyMeta, StoreState } from "./state.ts";
 import type { StoreConfig, StoreMeta } from "./state.ts";
 import { MvccStore } from "./store.ts";
 import { attachmentImage, detach } from "./transaction.ts";
@@ -35,7 +38,7 @@ import { attachmentImage, detach } from "./transaction.ts";
 export class Recovery {
   readonly #config: StoreConfig;
   readonly #meta: StoreMeta;
-  readonly #budgetBytes: number;
+  readonly #part: RedoPart | undefined;
   readonly #groups: Group[] = [];
   #state: StoreState | undefined;
   /** Blocks given and not yet worked through; the next event is `#index` of the first. */
@@ -48,25 +51,21 @@ export class Recovery {
   #sub = -1;
   readonly #image = new Uint8Array(keyImageBytesMax);
 
-  /** `budgetBytes`: as in `Store.trim`. */
-  constructor(
-    config: StoreConfig,
-    meta: Uint8Array | undefined,
-    budgetBytes: number = config.memoryBudgetBytes,
-  ) {
+  /** With a `part`, other groups are left as they are. */
+  constructor(config: StoreConfig, meta: Uint8Array | undefined, part?: RedoPart) {
     this.#config = config;
-    this.#budgetBytes = budgetBytes;
+    this.#part = part;
     this.#meta = meta === undefined ? emptyMeta : decodeMeta(meta);
     this.#revision = this.#meta.redoRevision;
   }
 
   addGroups(rows: readonly Row[]): void {
-    for (const [key, value] of rows) {
-      const name = parseRecordKey(key);
-      if (name.kind !== "group") {
-        throw new CorruptionError(`${describeRecord(key)} is no page group`);
+    for (const group of rows.map(parseGroup)) {
+      if (this.#part?.has(group.id) === false) {
+        // No event is newer, so the group is neither loaded nor written.
+        group.goodRevision = this.#meta.revision;
       }
-      this.#groups.push(decodeGroupHeader(name.tree, name.group, value));
+      this.#groups.push(group);
     }
   }
 
@@ -77,18 +76,8 @@ export class Recovery {
   }
 
   addBlocks(rows: readonly Row[]): void {
-    for (const [key, value] of rows) {
-      const name = parseRecordKey(key);
-      const described = describeRecord(key);
-      const block = HistoryBlock.parse(value, described);
-      if (
-        name.kind !== "block" ||
-        name.revision !== block.firstRevision ||
-        name.sub !== block.firstSub
-      ) {
-        throw new CorruptionError(`${described} holds other events`);
-      }
-      this.#blocks.push(block);
+    for (const row of rows) {
+      this.#blocks.push(parseBlock(row));
     }
   }
 
@@ -120,24 +109,17 @@ export class Recovery {
       this.#held = block;
       this.#blocks.shift();
       this.#index = 0;
-      if (this.#blocks.length === 0) {
-        // The data store may have changed far more pages than fit, and kept only their patches.
-        state.pager.evict(this.#budgetBytes);
-      }
     }
   }
 
   /** The store, when all has been given. Throws MissingRecords. */
   finish(): ValueStore {
+    assert(this.#part === undefined, "a store needs all its groups redone");
     this.step();
+    this.#checkEnd();
     const state = this.#opened();
     const { history } = state;
     const last = this.#held;
-    // The newest revision is never compacted, so its block is always among those read.
-    const end = last?.lastRevision ?? emptyMeta.revision;
-    if (end !== this.#meta.revision) {
-      throw new CorruptionError(`history ends at revision ${end}, not ${this.#meta.revision}`);
-    }
     const { blockSizeBytesTarget } = this.#config;
     if (last !== undefined && last.recordBytes > blockSizeBytesTarget) {
       // As the tail it would be written again with the next event.
@@ -148,6 +130,27 @@ export class Recovery {
     state.pager.revision = state.revision;
     history.appendedBytes = 0;
     return new MvccStore(state);
+  }
+
+  /** The batches that write the part, once `step` has worked through all blocks. */
+  *finishPart(): Generator<readonly BatchOperation[]> {
+    this.#checkEnd();
+    const checkpoints = new CheckpointBuilder(this.#opened());
+    for (;;) {
+      const batch = checkpoints.takeRedone(this.#meta);
+      if (batch === undefined) {
+        return;
+      }
+      yield batch;
+    }
+  }
+
+  #checkEnd(): void {
+    // The newest revision is never compacted, so its block is always among those read.
+    const end = this.#held?.lastRevision ?? emptyMeta.revision;
+    if (end !== this.#meta.revision) {
+      throw new CorruptionError(`history ends at revision ${end}, not ${this.#meta.revision}`);
+    }
   }
 
   #opened(): StoreState {
@@ -269,11 +272,6 @@ export class Recovery {
     this.#revision = revision;
     this.#sub = sub;
   }
-}
-
-/** The attachment that `lease` has and `other` has not, if any. */
-function attachment(lease: LeaseId, other: LeaseId, key: Uint8Array): Uint8Array | undefined {
-  return lease === noLease || lease === other ? undefined : attachmentKey(lease, key);
 }
 
 /** Whether an event must be applied to the page of `key`; wants the page then. */

@@ -1,6 +1,6 @@
 // The data of a store. The other modules in this folder implement its operations.
 
-import { assert, compareBytes, CorruptionError } from "../base/index.ts";
+import { assert, CorruptionError } from "../base/index.ts";
 import type { LeaseId } from "../base/index.ts";
 import { blockLayout } from "./block-entry.ts";
 import type { BlockName } from "./cached-blocks.ts";
@@ -21,7 +21,7 @@ import { NewKeys } from "./new-keys.ts";
 import { PageTree } from "./page-tree.ts";
 import { CountBounds } from "./page-walk.ts";
 import { Pager } from "./pager.ts";
-import type { Group } from "./directory.ts";
+import { type Group, groupsOfTree } from "./directory.ts";
 import { dataRecords, mainRecords, parseRecordKey } from "./record-keys.ts";
 import type { RecordSpace } from "./record-keys.ts";
 import { PairReader } from "./key-value-codec.ts";
@@ -143,10 +143,7 @@ export class StoreState {
     this.pager.nextPage = meta.nextPage;
     this.pager.nextGroup = meta.nextGroup;
     this.pager.revision = meta.redoRevision;
-    const of = (tree: number): Group[] =>
-      groups
-        .filter((group) => group.tree === tree)
-        .toSorted((a, b) => compareBytes(a.firstKey, b.firstKey));
+    const of = (tree: number): Group[] => groupsOfTree(groups, tree);
     const isOfData = config.records === dataRecords;
     this.entry = new KeyEntry(isOfData);
     const layout = isOfData ? dataKeyLayout : keyLayout;

@@ -145,6 +145,7 @@ export class QuorateNode implements NodeHandle {
       this.#core.machine,
       (restMs, step) => this.#core.steppedWork(restMs, step),
       () => this.#core.engineView(),
+      () => devices.disk.createScratchFile?.(),
       devices.clock,
       this.#metrics.work,
     );

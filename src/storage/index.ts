@@ -11,7 +11,8 @@
 //   memory-disk.ts is the same without files. inspect-directory.ts examines a directory without
 //   changing it.
 // - incarnations.ts identifies this directory and remembers those of the other members.
-// - snapshot-stream.ts sends a whole state to another member. byte-files.ts holds backups.
+// - snapshot-stream.ts sends a whole state to another member. byte-files.ts holds backups, and
+//   overlay.ts what is written to a view while one is made.
 //
 // Rules:
 // - After the first failed write or sync everything fails with StorageError, and the node stops.
@@ -60,6 +61,7 @@ export { createLevelEngine, engineMemoryBytes, openLevelEngine } from "./level-e
 export { LogImage } from "./log-image.ts";
 export { MemoryDisk } from "./memory-disk.ts";
 export { createMemoryEngine } from "./memory-engine.ts";
+export { type CreateScratchFile, Overlay } from "./overlay.ts";
 export { createWal, openWal } from "./open-wal.ts";
 export type { WalBeginning, WalOptions } from "./open-wal.ts";
 export { fillFromSnapshot, streamSnapshot } from "./snapshot-stream.ts";

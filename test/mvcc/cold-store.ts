@@ -8,6 +8,7 @@ import { MissingRecords, Recovery, storeConfigDefault } from "../../src/mvcc/ind
 import type { StoreConfig } from "../../src/mvcc/index.ts";
 import { parseRecordKey } from "../../src/mvcc/record-keys.ts";
 import { FakeEngine } from "./fake-engine.ts";
+import { openAtOnce } from "./open.ts";
 
 export interface Loads {
   group: number;
@@ -118,21 +119,16 @@ export class ColdStore {
   }
 
   #open(): ValueStore {
-    const { metaKey, groupRange } = this.config.records;
-    const recovery = new Recovery(this.config, this.engine.get(metaKey));
-    recovery.addGroups(this.engine.scanRange(groupRange));
+    const { engine, config } = this;
+    const attempt = this.attempt.bind(this);
+    const store = openAtOnce({ engine, config, blocksAtOnce: redoRowsAtOnce, attempt });
+    const range = new Recovery(config, engine.get(config.records.metaKey)).redoRange();
     this.redoBytes = 0;
     this.redoEvents = 0;
-    const rows = this.engine.scanRange(recovery.redoRange());
-    for (let i = 0; i < rows.length; i += redoRowsAtOnce) {
-      const some = rows.slice(i, i + redoRowsAtOnce);
-      for (const [, block] of some) {
-        this.redoBytes += block.length;
-        this.redoEvents += HistoryBlock.parse(block, "block").count;
-      }
-      recovery.addBlocks(some);
-      this.attempt(() => recovery.step(), recovery);
+    for (const [, block] of engine.scanRange(range)) {
+      this.redoBytes += block.length;
+      this.redoEvents += HistoryBlock.parse(block, "block").count;
     }
-    return this.attempt(() => recovery.finish(), recovery);
+    return store;
   }
 }

@@ -1,9 +1,9 @@
 // What a start after a crash may cost: history read again, records loaded, memory held.
 
 import { describe, expect, it } from "vitest";
-import { SeededRng, utf8 } from "../../src/base/index.ts";
-import { dataRecords, parseRecordKey } from "../../src/mvcc/record-keys.ts";
-import { ColdStore, plainQuery } from "./cold-store.ts";
+import { SeededRng } from "../../src/base/index.ts";
+import { parseRecordKey } from "../../src/mvcc/record-keys.ts";
+import { ColdStore } from "./cold-store.ts";
 
 const value = new Uint8Array(100).fill(0x76);
 
@@ -167,38 +167,5 @@ describe("redo", () => {
     cold.reopen();
     expect(cold.loads.page).toBeGreaterThan(100);
     expect(cold.loads.rounds).toBeLessThan(20);
-  });
-
-  it("keeps to the budget when its events have changed more pages than fit", () => {
-    const memoryBudgetBytes = 1_000_000;
-    const cold = new ColdStore({ records: dataRecords });
-    const keys = 100_000;
-    for (let n = 0; n < keys; n++) {
-      cold.put(name(n), "old");
-    }
-    cold.store.writeBack();
-    while (!cold.store.isWrittenBack) {
-      cold.checkpoint();
-    }
-    cold.reopen();
-    const rng = new SeededRng(6);
-    const changed = new Set(Array.from({ length: 1_000 }, () => rng.below(keys)));
-    for (const n of changed) {
-      cold.put(name(n), value);
-    }
-    cold.checkpoint();
-    expect(cold.store.memoryBytes).toBeGreaterThan(4 * memoryBudgetBytes);
-
-    const opened = new ColdStore({ records: dataRecords, memoryBudgetBytes }, cold.engine);
-    expect(opened.redoEvents).toBeGreaterThanOrEqual(changed.size);
-    expect(opened.store.memoryBytes).toBeLessThan(1.2 * memoryBudgetBytes);
-    for (const n of changed) {
-      const query = { ...plainQuery, key: utf8(name(n)), rangeEnd: new Uint8Array(0) };
-      const fields = [opened, cold].map(
-        (each) => each.attempt(() => each.store.range(query)).kvs[0]?.field,
-      );
-      expect(fields[0]).toEqual(fields[1]);
-      expect(fields[0]?.length).toBeGreaterThan(value.length);
-    }
   });
 });

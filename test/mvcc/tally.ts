@@ -9,6 +9,8 @@ export interface Tally {
   checkpoints: number;
   crashes: number;
   lostBatches: number;
+  /** Written by redos in parts. */
+  redoBatches: number;
   compactions: number;
   sweeps: number;
   lateRecords: number;
@@ -29,6 +31,7 @@ export function emptyTally(): Tally {
     checkpoints: 0,
     crashes: 0,
     lostBatches: 0,
+    redoBatches: 0,
     compactions: 0,
     sweeps: 0,
     lateRecords: 0,

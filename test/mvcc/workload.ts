@@ -13,7 +13,7 @@ import type {
   ValueStore,
   WriteTransaction,
 } from "../../src/mvcc/contract.ts";
-import { dataRecords, mainRecords, MissingRecords, Recovery } from "../../src/mvcc/index.ts";
+import { dataRecords, mainRecords, MissingRecords } from "../../src/mvcc/index.ts";
 import type { StoreConfig } from "../../src/mvcc/index.ts";
 import { parseRecordKey } from "../../src/mvcc/record-keys.ts";
 import type { BatchOperation } from "../../src/storage/engine.ts";
@@ -26,6 +26,7 @@ import { expectClosed, expectEvents, expectHash, expectRange, hex, hexPair } fro
 import { FakeEngine } from "./fake-engine.ts";
 import { Model } from "./model.ts";
 import type { ModelEvent } from "./model.ts";
+import { openAtOnce, type Opening, redoParts } from "./open.ts";
 import { PinnedReads } from "./pinned-reads.ts";
 import { emptyTally } from "./tally.ts";
 
@@ -312,6 +313,7 @@ export class Workload {
     this.tally.crashes++;
     this.tally.lostBatches += losable - kept;
     checkDirectory(this.#engine, this.#config.records);
+    this.#redoInParts(tag);
     this.#store = this.#open();
     const after = this.#after[tag] as { revision: number; compacted: number };
     assert.equal(this.#store.revision, after.revision);
@@ -347,16 +349,26 @@ export class Workload {
     }
   }
 
+  /** A start with another budget, which may be killed after any of its batches. */
+  #redoInParts(tag: number): void {
+    const memoryBudgetBytes = [1_000, 8_000, 20_000_000][this.#chance.below(3)] as number;
+    for (const batch of redoParts(this.#opening({ ...this.#config, memoryBudgetBytes }))) {
+      this.#engine.write(batch, tag, false);
+      this.tally.redoBatches++;
+      checkDirectory(this.#engine, this.#config.records);
+      if (this.#chance.below(8) === 0) {
+        return;
+      }
+    }
+  }
+
   #open(): ValueStore {
-    const recovery = new Recovery(this.#config, this.#engine.get(this.#config.records.metaKey));
-    for (const row of this.#engine.scanRange(this.#config.records.groupRange)) {
-      recovery.addGroups([row]);
-    }
-    for (const row of this.#engine.scanRange(recovery.redoRange())) {
-      recovery.addBlocks([row]);
-      this.#attempt(() => recovery.step(), recovery);
-    }
-    return this.#attempt(() => recovery.finish(), recovery);
+    return openAtOnce(this.#opening(this.#config));
+  }
+
+  #opening(config: StoreConfig): Opening {
+    const blocksAtOnce = this.#chance.below(2) === 0 ? 1 : 100;
+    return { engine: this.#engine, config, blocksAtOnce, attempt: this.#attempt.bind(this) };
   }
 
   // Reading.

@@ -14,19 +14,17 @@ import type { HistoryRow, SnapshotContents } from "../../etcd-snapshot/index.ts"
 import { leaseRange } from "../../lease/index.ts";
 import { membershipKey } from "../../membership/index.ts";
 import type { Store, ValueStore } from "../../mvcc/contract.ts";
-import { dataRecords } from "../../mvcc/index.ts";
-import type { ScratchFile } from "../../storage/index.ts";
+import { dataRecords, mainRecords } from "../../mvcc/index.ts";
+import { type CreateScratchFile, Overlay, type ScratchFile } from "../../storage/index.ts";
 import type { EngineReader, EngineView, Row, ScanRange } from "../../storage/engine.ts";
 import { AlarmRecord, AuthRecord, MembershipRecord } from "../../wire/index.ts";
 import { loading } from "./loading.ts";
-import { openStore } from "./open-store.ts";
 import { keysInPiece } from "./piece-size.ts";
 import { sortedValues, type ValueSort } from "./sorted-values.ts";
+import { copyMemoryBytes, openCopy } from "./store-copy.ts";
 
-/** For the pages and blocks that are looked at, bytes. */
-const memoryBudgetBytes = 16 * 1024 * 1024;
-/** After so many others get their turn. */
-const blocksAtOnce = 4;
+/** Others get their turn after this long. Shorter turns would starve it on a busy member. */
+const turnMs = 4;
 const dataRowsAtOnce = 200;
 /** Values that are larger on average fill much of their blocks, and are read key by key. */
 const sortedRecordBytesMax = 4 * 1024;
@@ -36,8 +34,7 @@ type Pause = ValueSort["pause"];
 export interface BackupSource {
   /** The engine with everything applied so far, and where that stands. */
   view(): Promise<{ readonly meta: SnapshotMeta; readonly view: EngineView }>;
-  /** Undefined where there are no files. */
-  createFile(): Promise<ScratchFile> | undefined;
+  readonly createFile: CreateScratchFile;
   readonly clock: Clock;
 }
 
@@ -50,11 +47,11 @@ export async function makeBackup(
   const file = await createFile(source);
   try {
     const { meta, view } = await source.view();
+    const overlay = new Overlay(readerUntil(signal, view), source.createFile);
     try {
-      const reader = readerUntil(signal, view);
-      await writeSnapshot(file, await contentsOf(reader, meta, storageVersion, source, signal));
+      await writeSnapshot(file, await contentsOf(overlay, meta, storageVersion, source, signal));
     } finally {
-      await view.close();
+      await Promise.all([overlay.close(), view.close()]);
     }
   } catch (error) {
     await file.close();
@@ -84,14 +81,19 @@ function readerUntil(signal: AbortSignal, reader: EngineReader): EngineReader {
 }
 
 async function contentsOf(
-  view: EngineReader,
+  view: Overlay,
   meta: SnapshotMeta,
   storageVersion: string,
   source: BackupSource,
   signal: AbortSignal,
 ): Promise<SnapshotContents> {
+  const { clock } = source;
+  let resumedMs = clock.monotonicMs();
   const pause = async (): Promise<void> => {
-    await new Promise<void>((resolve) => source.clock.soon(resolve));
+    if (clock.monotonicMs() - resumedMs >= turnMs) {
+      await new Promise<void>((resolve) => clock.soon(resolve));
+      resumedMs = clock.monotonicMs();
+    }
     signal.throwIfAborted();
   };
   const [members, alarms, auth] = await view.getMany([membershipKey, alarmsKey, authKey], {
@@ -99,7 +101,7 @@ async function contentsOf(
   });
   const membership = MembershipRecord.decode(members ?? new Uint8Array(0));
   const authentication = auth === undefined ? undefined : AuthRecord.decode(auth);
-  const store = await openStore(view, { memoryBudgetBytes });
+  const store = await openCopy(view, mainRecords);
   return {
     index: meta.index,
     term: meta.term,
@@ -130,13 +132,13 @@ async function* namedRows(view: EngineReader, range: ScanRange): AsyncGenerator<
 
 /** Only the newest of each: nobody reads old revisions of it. */
 async function* dataRows(
-  view: EngineReader,
+  view: Overlay,
   source: BackupSource,
   pause: Pause,
 ): AsyncGenerator<readonly Row[]> {
-  const store = await openStore(view, { memoryBudgetBytes, records: dataRecords });
+  const store = await openCopy(view, dataRecords);
   const { liveBytes, keyCount, sizeInUseBytes } = store;
-  if (sizeInUseBytes < memoryBudgetBytes / 2 || liveBytes > keyCount * sortedRecordBytesMax) {
+  if (sizeInUseBytes < copyMemoryBytes / 2 || liveBytes > keyCount * sortedRecordBytesMax) {
     yield* valuesByKey(view, store, pause);
     return;
   }
@@ -177,10 +179,8 @@ async function* historyRows(
   pause: Pause,
 ): AsyncGenerator<readonly HistoryRow[]> {
   const history = store.beginExport();
-  for (let block = 1; ; block++) {
-    if (block % blocksAtOnce === 0) {
-      await pause();
-    }
+  for (;;) {
+    await pause();
     const rows = await loading(view, store, () => history.next());
     if (rows === undefined) {
       return;

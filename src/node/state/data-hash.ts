@@ -10,23 +10,21 @@ import { QuorateError, type Revision } from "../../base/index.ts";
 import { dataRecords } from "../../mvcc/index.ts";
 import type { HashWalk, Store } from "../../mvcc/contract.ts";
 import type { EngineReader } from "../../storage/engine.ts";
+import type { Overlay } from "../../storage/index.ts";
 import type { HashResult } from "../handle.ts";
 import { loading } from "./loading.ts";
-import { openStore } from "./open-store.ts";
-
-/** For the pages and blocks that are looked at, bytes. */
-const memoryBudgetBytes = 16 * 1024 * 1024;
+import { openCopy } from "./store-copy.ts";
 
 /**
  * `rest` is called after each step. Throws QuorateError for a revision that `reader` does not
  * have, or has no more.
  */
 export async function hashData(
-  reader: EngineReader,
+  reader: Overlay,
   revision: Revision,
   rest: () => Promise<void>,
 ): Promise<HashResult> {
-  const store = await openStore(reader, { memoryBudgetBytes, records: dataRecords });
+  const store = await openCopy(reader, dataRecords);
   const { hash, compactedRevision } = await hashCopy(reader, store, revision, rest);
   return { hash, compactedRevision, hashRevision: revision };
 }

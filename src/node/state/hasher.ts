@@ -5,6 +5,7 @@ import type { Clock, Revision } from "../../base/index.ts";
 import { crc32c, emptyBytes, equalBytes, QuorateError } from "../../base/index.ts";
 import { dataRecords, mainRecords } from "../../mvcc/index.ts";
 import type { EngineView } from "../../storage/engine.ts";
+import { type CreateScratchFile, Overlay } from "../../storage/index.ts";
 import type { HashResult } from "../handle.ts";
 import type { StateMachine } from "./state-machine.ts";
 import type { SteppedWork } from "../loop/stepped-work.ts";
@@ -15,6 +16,7 @@ export class Hasher {
   readonly #machine: StateMachine;
   readonly #work: (restMs: number, step: () => boolean) => SteppedWork;
   readonly #view: () => Promise<EngineView>;
+  readonly #createFile: CreateScratchFile;
   readonly #clock: Clock;
   readonly #metrics: Pick<WorkMetrics, "hashSeconds" | "hashRevisionSeconds">;
 
@@ -23,12 +25,14 @@ export class Hasher {
     machine: StateMachine,
     work: (restMs: number, step: () => boolean) => SteppedWork,
     view: () => Promise<EngineView>,
+    createFile: CreateScratchFile,
     clock: Clock,
     metrics: Pick<WorkMetrics, "hashSeconds" | "hashRevisionSeconds">,
   ) {
     this.#machine = machine;
     this.#work = work;
     this.#view = view;
+    this.#createFile = createFile;
     this.#clock = clock;
     this.#metrics = metrics;
   }
@@ -106,10 +110,11 @@ export class Hasher {
       new Promise((resolve) => {
         this.#clock.after(restMs, resolve);
       });
+    const overlay = new Overlay(view, this.#createFile);
     try {
-      return await hashData(view, revision, rest);
+      return await hashData(overlay, revision, rest);
     } finally {
-      await view.close();
+      await Promise.all([overlay.close(), view.close()]);
     }
   }
 }

@@ -1,24 +1,64 @@
-// Opens the store from its engine. mvcc's Recovery does the work but cannot await; this file reads
-// the records for it.
+// Opens the store from its engine. mvcc's RedoPlan and Recovery do the work but cannot await; this
+// file reads and writes the records for them.
 
-import { Recovery, storeConfigDefault } from "../../mvcc/index.ts";
-import type { StoreConfig } from "../../mvcc/index.ts";
+import { Recovery, RedoPlan, storeConfigDefault } from "../../mvcc/index.ts";
+import type { RedoPart, StoreConfig } from "../../mvcc/index.ts";
 import type { ValueStore } from "../../mvcc/contract.ts";
-import type { EngineReader } from "../../storage/engine.ts";
+import type { Engine, EngineReader } from "../../storage/engine.ts";
 import { loading } from "./loading.ts";
 
 /**
  * The store as the engine's last batch left it; an empty engine gives an empty store.
- * `budgetBytes`: the memory that it may use meanwhile, if another store has some of its budget.
+ * `budgetBytes`: the memory that it may use meanwhile, if that differs from its own budget. Changed
+ * pages that do not fit are written.
  */
 export async function openStore(
-  engine: EngineReader,
+  engine: EngineReader & Pick<Engine, "write">,
   options: Partial<StoreConfig> = {},
   budgetBytes?: number,
 ): Promise<ValueStore> {
   const config = { ...storeConfigDefault, ...options };
-  const [meta] = await engine.getMany([config.records.metaKey], { isExact: true });
-  const recovery = new Recovery(config, meta, budgetBytes);
+  for (const part of await planRedo(engine, config, budgetBytes ?? config.memoryBudgetBytes)) {
+    await redoPart(engine, config, part);
+  }
+  const recovery = await redo(engine, config);
+  return loading(engine, recovery, () => recovery.finish());
+}
+
+async function planRedo(
+  engine: EngineReader,
+  config: StoreConfig,
+  budgetBytes: number,
+): Promise<readonly RedoPart[]> {
+  const plan = new RedoPlan(config, await readMeta(engine, config), budgetBytes);
+  if (!plan.hasEvents) {
+    return [];
+  }
+  for await (const rows of engine.scan(config.records.groupRange)) {
+    plan.addGroups(rows);
+  }
+  const range = plan.redoRange();
+  if (range !== undefined) {
+    for await (const rows of engine.scan(range)) {
+      plan.addBlocks(rows);
+    }
+  }
+  return plan.parts();
+}
+
+async function redoPart(
+  engine: EngineReader & Pick<Engine, "write">,
+  config: StoreConfig,
+  part: RedoPart,
+): Promise<void> {
+  const recovery = await redo(engine, config, part);
+  for (const batch of recovery.finishPart()) {
+    await engine.write(batch, { sync: false });
+  }
+}
+
+async function redo(engine: EngineReader, config: StoreConfig, part?: RedoPart): Promise<Recovery> {
+  const recovery = new Recovery(config, await readMeta(engine, config), part);
   for await (const rows of engine.scan(config.records.groupRange)) {
     recovery.addGroups(rows);
   }
@@ -26,5 +66,13 @@ export async function openStore(
     recovery.addBlocks(rows);
     await loading(engine, recovery, () => recovery.step());
   }
-  return loading(engine, recovery, () => recovery.finish());
+  return recovery;
+}
+
+async function readMeta(
+  engine: EngineReader,
+  { records }: StoreConfig,
+): Promise<Uint8Array | undefined> {
+  const [meta] = await engine.getMany([records.metaKey], { isExact: true });
+  return meta;
 }

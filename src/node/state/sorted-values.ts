@@ -39,7 +39,7 @@ export interface ValueSort {
   readonly store: ValueStore;
   /** Empty. */
   readonly file: ScratchFile;
-  /** Resolves when others have had their turn; rejects when the values are no longer wanted. */
+  /** Lets others have their turn if it is due; rejects when the values are no longer wanted. */
   pause(): Promise<void>;
 }
 
