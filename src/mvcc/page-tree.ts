@@ -417,7 +417,8 @@ export class PageTree {
     const at = this.#indexOf(group);
     const before = this.groups[at - 1];
     const taker = refs.length > 1 ? refs[index === 0 ? 1 : index - 1] : before?.refs?.at(-1);
-    if (taker?.page === undefined) {
+    // A redo would skip events of this range that are older than the other group's record.
+    if (taker?.page === undefined || taker.group.goodRevision > this.pager.revision) {
       return;
     }
     this.#takeOut(group, index);

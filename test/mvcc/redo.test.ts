@@ -1,8 +1,12 @@
 // What a start after a crash may cost: history read again, records loaded, memory held.
 
 import { describe, expect, it } from "vitest";
-import { SeededRng } from "../../src/base/index.ts";
-import { parseRecordKey } from "../../src/mvcc/record-keys.ts";
+import { compareBytes, fromUtf8, type LeaseId, SeededRng, utf8 } from "../../src/base/index.ts";
+import { groupsOfTree } from "../../src/mvcc/directory.ts";
+import { leaseLayout } from "../../src/mvcc/key-entry.ts";
+import { mainRecords, parseRecordKey } from "../../src/mvcc/record-keys.ts";
+import { parseGroup } from "../../src/mvcc/redo-input.ts";
+import { attachmentKey } from "../../src/mvcc/state.ts";
 import { ColdStore } from "./cold-store.ts";
 
 const value = new Uint8Array(100).fill(0x76);
@@ -167,5 +171,38 @@ describe("redo", () => {
     cold.reopen();
     expect(cold.loads.page).toBeGreaterThan(100);
     expect(cold.loads.rounds).toBeLessThan(20);
+  });
+
+  it("keeps a key of a lease whose group was empty for a while, behind a newer group", () => {
+    const lease = 7n as LeaseId;
+    const cold = new ColdStore({ pageSizeBytesMax: 300, groupPagesMax: 2 });
+    for (let n = 0; n < 200; n++) {
+      cold.put(name(n), "old", lease);
+    }
+    cold.checkpoint();
+    cold.reopen();
+    const headers = cold.engine.scanRange(mainRecords.groupRange).map(parseGroup);
+    const [, newer, emptied, next] = groupsOfTree(headers, leaseLayout.id).map(({ firstKey }) =>
+      Array.from({ length: 200 }, (_, n) => attachmentKey(lease, utf8(name(n)))).findIndex(
+        (key) => compareBytes(key, firstKey) >= 0,
+      ),
+    ) as [number, number, number, number];
+    // The group stays, since the page before it is not in memory.
+    for (let n = emptied; n < next; n++) {
+      cold.delete(name(n));
+    }
+    cold.put(name(emptied), "again", lease);
+    // The group before it splits, so it is written. Then its last page changes.
+    for (let n = 0; n < 30; n++) {
+      cold.put(`${name(newer)}/${n}`, "new", lease);
+    }
+    cold.checkpoint();
+    cold.delete(name(emptied - 1));
+    cold.checkpoint();
+    const attached = (): string[] => cold.attempt(() => cold.store.leaseKeys(lease)).map(fromUtf8);
+    const before = attached();
+    expect(before).toContain(name(emptied));
+    cold.reopen();
+    expect(attached()).toEqual(before);
   });
 });
