@@ -11,6 +11,11 @@ const pagesForBlock = 4;
 /** Records that were not in memory and are looked back on, roughly. */
 const remembered = 2_000;
 
+/** Blocks that are read ahead must fit into the least share, or be evicted before their turn. */
+export function readAheadBytesMax(memoryBudgetBytes: number): number {
+  return Math.min(4 * 1024 * 1024, (memoryBudgetBytes * shareMin) / 2);
+}
+
 export class CacheShare {
   #pages = 0;
   #blocks = 0;

@@ -4,6 +4,7 @@
 
 import type { Revision } from "../base/index.ts";
 import type { ExportedEvent, HistoryExport } from "./contract.ts";
+import { scanAheadBlocks } from "./history.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import { keptEvents } from "./kept-events.ts";
 import { messageStart } from "./key-value-codec.ts";
@@ -18,14 +19,14 @@ export class Exporter implements HistoryExport {
 
   constructor(state: StoreState) {
     this.#state = state;
-    this.#newest = new NewestPositions(state, state.compacted);
+    this.#newest = new NewestPositions(state, state.compacted, { checksKeys: false });
   }
 
   next(): readonly ExportedEvent[] | undefined {
     if (this.#newest.readOn()) {
       return [];
     }
-    const block = this.#state.history.blockFrom(this.#revision, this.#sub);
+    const block = this.#state.history.blockFrom(this.#revision, this.#sub, scanAheadBlocks);
     if (block === undefined) {
       return undefined;
     }

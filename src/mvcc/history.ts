@@ -10,6 +10,7 @@ import { BlockCache, blockName } from "./block-cache.ts";
 import { blockLayout, blockSizeAt, readBlockEntry, writeBlockImage } from "./block-entry.ts";
 import { type BlockEntry, positionBytes, positionKey, sizeMismatch } from "./block-entry.ts";
 import { BlockStarts, isAtOrAfter } from "./block-starts.ts";
+import { readAheadBytesMax } from "./cache-share.ts";
 import type { BlockName } from "./cached-blocks.ts";
 import type { Group } from "./directory.ts";
 import { type EventDraft, HistoryBlock, measureBody } from "./history-block.ts";
@@ -22,9 +23,10 @@ import { HistoryMark } from "./history-mark.ts";
 import type { Pager } from "./pager.ts";
 import { describeRecord } from "./record-keys.ts";
 
-/** Blocks asked for ahead when history is read in order, and their size at most. */
+/** Blocks asked for ahead when history is read in order. */
 const readAheadBlocks = 16;
-const readAheadBytesMax = 4 * 1024 * 1024;
+/** The number for readers that go through all of it. */
+export const scanAheadBlocks = 128;
 
 export type SeekResult = "found" | "none" | "missing";
 
@@ -474,7 +476,7 @@ export class History {
 
   #readAhead(revision: number, sub: number, blocks: number): void {
     let left = blocks;
-    let leftBytes = readAheadBytesMax;
+    let leftBytes = readAheadBytesMax(this.pager.limits.memoryBudgetBytes);
     visitEntries(
       this.tree,
       this.#keyOf(revision, sub),

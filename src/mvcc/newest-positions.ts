@@ -1,17 +1,20 @@
 // Tells a walk through history which events were the newest of their keys at a revision, without a
 // search in the index for each (docs/decisions/backups.md). The store must not change meanwhile.
 //
-// The index is read in its own order, and the positions that it names are kept in sorted runs. If
-// they are too many, only the earlier ones are kept, and the index is read again for the rest.
+// The index is read in its own order, and the positions that it names are kept in sorted runs. For
+// keys that were changed after the revision, the later history is read in its order: their first
+// change names the event that it replaced. If the positions are too many, only the earlier ones are
+// kept, and both are read again for the rest.
 
 import { CorruptionError, crc32c, emptyBytes, lowerBound } from "../base/index.ts";
 import { blockName } from "./block-cache.ts";
 import type { BlockName } from "./cached-blocks.ts";
+import { scanAheadBlocks } from "./history.ts";
 import type { HistoryBlock } from "./history-block.ts";
+import { isDeletedAt, modRevisionAt, modSubAt } from "./key-entry.ts";
 import { visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
 import type { StoreState } from "./state.ts";
-import { mayExistAt, seekReplacement } from "./versions.ts";
 
 /** Positions may take twice the store's budget, 8 bytes each. */
 const budgetBytesPerPosition = 4;
@@ -19,8 +22,8 @@ const runsMax = 128;
 /** Entries of the index that one step looks at, and pages that it asks for together. */
 const stepEntries = 2_048;
 const stepPages = 32;
-/** And blocks that it reads for keys which were changed later. */
-const stepHistoryBytes = 512 * 1024;
+/** What stays of the positions when they have become too many. */
+const keptShare = 3 / 4;
 /** A position is one number: its revision, counted from the first one, and its sub below this. */
 const subsMax = 2 ** 20;
 
@@ -33,13 +36,16 @@ interface Run {
 export class NewestPositions {
   readonly #state: StoreState;
   readonly #revision: number;
+  readonly #checksKeys: boolean;
   readonly #positionsMax: number;
   #firstRevision = 0;
-  /** Positions from `#from` to before `#end` are known, once the index is read. */
+  /** Positions from `#from` to before `#end` are known, once `readOn` has ended. */
   #from = 0;
   #end = 0;
   /** Where reading the index goes on; undefined when it is done. */
   #nextKey: Uint8Array | undefined;
+  /** The same for the later history. */
+  #nextEvent: { readonly revision: number; readonly sub: number } | undefined;
   #unsorted: number[] = [];
   #runs: Run[] = [];
   #prepared: BlockName | undefined;
@@ -50,18 +56,26 @@ export class NewestPositions {
   #indexSum = 0;
   #historySum = 0;
 
-  constructor(state: StoreState, revision: number) {
+  /** `checksKeys`: whether `checkKeys` will be called. */
+  constructor(state: StoreState, revision: number, { checksKeys }: { checksKeys: boolean }) {
+    this.#checksKeys = checksKeys;
     this.#state = state;
     this.#revision = revision;
     this.#positionsMax = state.config.memoryBudgetBytes / budgetBytesPerPosition;
   }
 
-  /** Reads a piece of the index if that is due; false if it is not. May throw MissingRecords. */
+  /** Collects some positions if that is due; false if it is not. May throw MissingRecords. */
   readOn(): boolean {
-    if (this.#nextKey === undefined) {
+    if (this.#nextKey !== undefined) {
+      this.#readIndex(this.#nextKey);
+    } else if (this.#nextEvent !== undefined) {
+      this.#readLater(this.#nextEvent.revision, this.#nextEvent.sub);
+    } else {
       return false;
     }
-    this.#readIndex(this.#nextKey);
+    if (this.#nextEvent === undefined || this.#unsorted.length >= this.#positionsMax / runsMax) {
+      this.#endRun();
+    }
     return true;
   }
 
@@ -76,6 +90,7 @@ export class NewestPositions {
       this.#from = this.#positionOf(firstRevision, firstSub);
       this.#end = Number.MAX_SAFE_INTEGER;
       this.#nextKey = emptyBytes;
+      this.#nextEvent = { revision: this.#revision + 1, sub: 0 };
       this.#runs = [];
       this.#passes++;
       return false;
@@ -124,65 +139,88 @@ export class NewestPositions {
   }
 
   #readIndex(start: Uint8Array): void {
-    const { keys, entry, head, pager, config } = this.#state;
-    const found: number[] = [];
+    const { keys, pager } = this.#state;
+    const spans: (readonly [page: Page, from: number])[] = [];
     let entries = 0;
-    let historyBytes = 0;
     let nextKey: Uint8Array | undefined;
-    let sum = this.#indexSum;
-    const add = (page: Page, slot: number, revision: number, sub: number): void => {
-      found.push(this.#positionOf(revision, sub));
-      if (this.#passes === 1) {
-        sum = (sum + this.#checksumOf(page.keyAt(slot), revision, sub)) >>> 0;
-      }
-    };
     const take = (page: Page, from: number, to: number): boolean => {
-      for (let slot = from; slot < to; slot++) {
-        if (entries++ >= stepEntries || historyBytes >= stepHistoryBytes) {
-          nextKey = page.keyAt(slot);
-          return false;
-        }
-        entry.read(page, slot);
-        if (entry.mod > this.#revision) {
-          if (!mayExistAt(entry, this.#revision)) {
-            continue;
-          }
-          historyBytes += Math.max(entry.size, config.blockSizeBytesTarget);
-          if (seekReplacement(this.#state, entry, this.#revision) === "found") {
-            add(page, slot, head.previousRevision, head.previousSub);
-          }
-        } else if (!entry.deleted) {
-          add(page, slot, entry.mod, entry.sub);
-        }
+      if (entries >= stepEntries && from < to) {
+        nextKey = page.keyAt(from);
+        return false;
       }
+      entries += to - from;
+      spans.push([page, from]);
       return true;
     };
     let missing = 0;
     visitEntries(keys, start, undefined, take, () => ++missing < stepPages);
     pager.throwIfMissing();
     this.#nextKey = nextKey;
-    this.#indexSum = sum;
-    for (const position of found) {
-      if (position >= this.#from && position < this.#end) {
-        this.#unsorted.push(position);
+    for (const [page, from] of spans) {
+      for (let slot = from; slot < page.count; slot++) {
+        const revision = modRevisionAt(page, slot);
+        if (revision <= this.#revision && !isDeletedAt(page, slot)) {
+          this.#add(revision, modSubAt(page, slot), this.#sumsKeys ? page.keyAt(slot) : undefined);
+        }
       }
     }
-    if (nextKey === undefined || this.#unsorted.length >= this.#positionsMax / runsMax) {
-      this.#endRun();
+  }
+
+  #readLater(revision: number, sub: number): void {
+    const { history, head, pair } = this.#state;
+    const block = history.blockFrom(revision, sub, scanAheadBlocks);
+    this.#nextEvent = block && { revision: block.lastRevision, sub: block.lastSub + 1 };
+    if (block === undefined) {
+      return;
+    }
+    for (let index = block.lowerBound(revision, sub); index < block.count; index++) {
+      head.read(block, index);
+      const { previousRevision, previousSub } = head;
+      // What a creating put follows is a tombstone or nothing.
+      if (!head.created && previousRevision !== 0 && previousRevision <= this.#revision) {
+        pair.read(block.bytes, head.fieldStart);
+        this.#add(previousRevision, previousSub, this.#sumsKeys ? pair.key : undefined);
+      }
+    }
+  }
+
+  get #sumsKeys(): boolean {
+    return this.#checksKeys && this.#passes === 1;
+  }
+
+  #add(revision: number, sub: number, key: Uint8Array | undefined): void {
+    const position = this.#positionOf(revision, sub);
+    if (position >= this.#from && position < this.#end && revision <= this.#state.compacted) {
+      this.#unsorted.push(position);
+    }
+    if (key !== undefined) {
+      this.#indexSum = (this.#indexSum + this.#checksumOf(key, revision, sub)) >>> 0;
     }
   }
 
   #endRun(): void {
     this.#runs.push({ positions: Float64Array.from(this.#unsorted).sort(), next: 0 });
     this.#unsorted = [];
-    const all = this.#runs.map(({ positions }) => positions);
-    if (all.reduce((sum, { length }) => sum + length, 0) > this.#positionsMax) {
-      // Each run is a sample of all, so this is about the median.
-      const longest = all.reduce((a, b) => (b.length > a.length ? b : a));
-      this.#end = (longest[longest.length >> 1] as number) + 1;
-      for (const run of this.#runs) {
-        run.positions = run.positions.slice(0, lowerBound(run.positions, this.#end));
+    if (this.#countBelow(this.#end) <= this.#positionsMax) {
+      return;
+    }
+    // By bisection. No run can stand for the others: keys may have been written in their order.
+    for (let low = this.#from; this.#end - low > 1; ) {
+      const middle = low + Math.floor((this.#end - low) / 2);
+      if (this.#countBelow(middle) > this.#positionsMax * keptShare) {
+        this.#end = middle;
+      } else {
+        low = middle;
       }
     }
+    for (const run of this.#runs) {
+      const kept = lowerBound(run.positions, this.#end);
+      run.positions = kept < run.positions.length ? run.positions.slice(0, kept) : run.positions;
+    }
+    this.#runs = this.#runs.filter(({ positions }) => positions.length > 0);
+  }
+
+  #countBelow(end: number): number {
+    return this.#runs.reduce((sum, { positions }) => sum + lowerBound(positions, end), 0);
   }
 }

@@ -203,7 +203,11 @@ export class MvccStore extends Reader implements ValueStore {
   }
 
   beginCopyHash(revision: Revision): HashWalk {
-    return new KvHash(this.state, revision, new NewestPositions(this.state, revision));
+    return new KvHash(
+      this.state,
+      revision,
+      new NewestPositions(this.state, revision, { checksKeys: true }),
+    );
   }
 
   beginExport(): HistoryExport {

@@ -1,6 +1,7 @@
 // Reads the index and history of a store apart, each in its own order, for a backup of its values.
 
 import type { KeyRun, PutVisitor, ValueExport } from "./contract.ts";
+import { scanAheadBlocks } from "./history.ts";
 import { eventSizeAt, isDeletedAt, modRevisionAt, modSubAt } from "./key-entry.ts";
 import { visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
@@ -46,7 +47,7 @@ export class ValueExporter implements ValueExport {
 
   nextPuts(visitor: PutVisitor): boolean {
     const { history, pair } = this.#state;
-    const block = history.blockFrom(this.#revision, this.#sub);
+    const block = history.blockFrom(this.#revision, this.#sub, scanAheadBlocks);
     if (block === undefined) {
       return false;
     }

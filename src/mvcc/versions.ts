@@ -25,7 +25,7 @@ export function seekVersion(state: StoreState, entry: KeyEntry, revision: number
  * Finds the event that replaced the pair which the key had at `revision`, below its newest event:
  * "found", with the event in `head`; else as `seekVersion`.
  */
-export function seekReplacement(state: StoreState, entry: KeyEntry, revision: number): SeekResult {
+function seekReplacement(state: StoreState, entry: KeyEntry, revision: number): SeekResult {
   if (!mayExistAt(entry, revision)) {
     return "none";
   }
@@ -130,7 +130,7 @@ export function seekNewest(
 }
 
 /** False if all events of the key are known to be younger. */
-export function mayExistAt(entry: KeyEntry, revision: number): boolean {
+function mayExistAt(entry: KeyEntry, revision: number): boolean {
   return entry.create <= revision || entry.depth !== entry.version + (entry.deleted ? 1 : 0);
 }
 

@@ -1,7 +1,7 @@
 // Hash and export of a store that stands still do not read a page for each event.
 
 import { expect, it, vi } from "vitest";
-import { noLease, type Revision, SeededRng, utf8 } from "../../src/base/index.ts";
+import { emptyBytes, noLease, type Revision, SeededRng, utf8 } from "../../src/base/index.ts";
 import { dataRecords } from "../../src/mvcc/index.ts";
 import { parseRecordKey } from "../../src/mvcc/record-keys.ts";
 import { KeyValue } from "../../src/wire/index.ts";
@@ -87,6 +87,45 @@ it("exports the pairs that were current at the compacted revision", () => {
   }
   expect(pairs).toEqual(existing);
   expect(cold.loads.page - before).toBeLessThan(usual.pages / 2);
+});
+
+/** Keys written in their order, compacted, and then `changes` of them at random. */
+function exportInOrder(memoryBudgetBytes: number, changes: number) {
+  const sizes = { pageSizeBytesMax: 2_048, blockSizeBytesTarget: 1_024 };
+  const cold = new ColdStore(sizes);
+  const keys = 60_000;
+  const put = (n: number): unknown => cold.put(`key ${String(n).padStart(5, "0")}`, "value");
+  for (let n = 0; n < keys; n++) {
+    put(n);
+  }
+  cold.compactFully(cold.store.revision);
+  const rng = new SeededRng(1);
+  for (let n = 0; n < changes; n++) {
+    put(rng.below(keys));
+  }
+  cold.store.writeBack();
+  do {
+    cold.checkpoint();
+  } while (!cold.store.isWrittenBack);
+  const copy = new ColdStore({ ...sizes, memoryBudgetBytes }, cold.engine);
+  const history = copy.store.beginExport();
+  let exported = 0;
+  for (let events; (events = copy.attempt(() => history.next())); copy.store.trim()) {
+    exported += events.length;
+  }
+  expect(exported).toBe(keys + changes);
+  const kinds = cold.engine.scan(emptyBytes, undefined).map(([key]) => parseRecordKey(key).kind);
+  const timesRead = (kind: "page" | "block"): number =>
+    copy.loads[kind] / kinds.filter((each) => each === kind).length;
+  return { pages: timesRead("page"), blocks: timesRead("block") };
+}
+
+it("reads the index a few times where keys were written in their order", () => {
+  expect(exportInOrder(160_000, 0).pages).toBeLessThan(5);
+});
+
+it("reads no block for each key that has changed since the compaction", () => {
+  expect(exportInOrder(1_000_000, 40_000).blocks).toBeLessThan(2);
 });
 
 it("finds an entry of the index whose key alone is wrong", () => {
