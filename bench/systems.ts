@@ -95,7 +95,7 @@ export class System {
   }
 
   /** Starts every member and waits for an answer. */
-  async launch(): Promise<void> {
+  async launch(quorateFlags: readonly string[] = this.#flags): Promise<void> {
     const cluster = this.#nodes.map((n) => `${n.name}=http://127.0.0.1:${n.peerPort}`).join(",");
     this.#children = this.#nodes.map((node) => {
       const client = `http://127.0.0.1:${node.clientPort}`;
@@ -111,7 +111,7 @@ export class System {
         "--log-level=error",
         // etcd's largest; large.ts goes beyond.
         `--quota-backend-bytes=${this.name === "etcd" ? 8 * 1024 ** 3 : -1}`,
-        ...(this.name === "etcd" ? ["--logger=zap"] : this.#flags),
+        ...(this.name === "etcd" ? ["--logger=zap"] : quorateFlags),
       ];
       const said = openSync(join(this.#directory, `${node.name}.log`), "a");
       const [command, ...before] = this.#command();

@@ -1,0 +1,125 @@
+// npm run bench:recovery: backups and starts after a kill, of one member whose keys were
+// overwritten at random just before. Nearly all pages of its index are unwritten then.
+//
+//   npm run bench:recovery -- --keys=3000000 --stores=quorate,etcd,redis-keys
+
+import { execFile } from "node:child_process";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs, promisify } from "node:util";
+import { readArguments } from "../test/support/read-arguments.ts";
+import { closedLoop } from "./load/closed-loop.ts";
+import { median, systemNames } from "./measure.ts";
+import { redisBenchmark } from "./redis-benchmark.ts";
+import { System, type SystemName } from "./systems.ts";
+import { compact, fill, put } from "./workloads.ts";
+
+const valueBytes = 100;
+const overwrites = 400_000;
+/** Of one round of the load that runs beside a backup. */
+const roundWrites = 10_000;
+const backupSecondsMax = 600;
+const client = new URL("../dist/cli/quoratectl.js", import.meta.url).pathname;
+
+interface Store {
+  readonly system: SystemName;
+  fill(system: System, keys: number): Promise<unknown>;
+  /** Resolves with writes a second. */
+  overwrite(system: System, keys: number, count: number): Promise<number>;
+}
+
+const etcdKeys: Omit<Store, "system"> = {
+  fill: ({ endpoints }, keys) => fill(endpoints, keys, valueBytes).then(() => compact(endpoints)),
+  overwrite: async ({ endpoints }, keys, requestsMax) => {
+    const load = { endpoints, inFlight: 500, connections: 10, seconds: 600, requestsMax };
+    return (await closedLoop({ ...load, next: () => put(keys, valueBytes) })).perSecond;
+  },
+};
+
+function setAtRandom({ endpoints }: System, keys: number, count: number): Promise<number> {
+  const what = ["-t", "set", "-r", String(keys), "-d", String(valueBytes)];
+  const port = Number(endpoints[0]?.split(":")[1]);
+  return redisBenchmark(port, { clients: 10, pipeline: 50 }, count, what);
+}
+
+const stores = new Map<string, Store>([
+  ...systemNames.map((system): [string, Store] => [system, { system, ...etcdKeys }]),
+  [
+    "redis-keys",
+    {
+      system: "quorate",
+      fill: (system, keys) => setAtRandom(system, keys, keys),
+      overwrite: setAtRandom,
+    },
+  ],
+]);
+
+async function saveBackup({ endpoints }: System): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), "bench-backup-"));
+  try {
+    const words = [`--endpoints=${endpoints[0]}`, "snapshot", "save", join(directory, "backup.db")];
+    await promisify(execFile)(process.execPath, [client, ...words], {
+      timeout: backupSecondsMax * 1_000,
+    });
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}
+
+/** Prints how long `work` takes, and the resident memory before it and at its peak. */
+async function report(system: System, name: string, work: () => Promise<unknown>): Promise<void> {
+  const residentMiB = (): number => Math.round(system.usage().residentBytes / 2 ** 20);
+  const samples = [residentMiB()];
+  const sampler = setInterval(() => samples.push(residentMiB()), 50);
+  const sinceMs = performance.now();
+  await work().finally(() => clearInterval(sampler));
+  const seconds = ((performance.now() - sinceMs) / 1_000).toFixed(1);
+  console.log(`  ${name}: ${seconds} s, from ${samples[0]} to ${Math.max(...samples)} MiB`);
+}
+
+async function measure(store: Store, system: System, keys: number): Promise<void> {
+  await store.fill(system, keys);
+  const alone = await store.overwrite(system, keys, overwrites);
+  await report(system, "backup", () => saveBackup(system));
+  const rates: number[] = [];
+  let isSaved = false;
+  const write = async (): Promise<void> => {
+    while (!isSaved) {
+      rates.push(await store.overwrite(system, keys, roundWrites));
+    }
+  };
+  const saved = report(system, "backup beside writes", () => saveBackup(system));
+  await Promise.all([saved.finally(() => (isSaved = true)), write()]);
+  console.log(
+    `  writes a second: ${median(rates).toFixed(0)} beside it, ${alone.toFixed(0)} alone`,
+  );
+  await system.halt("SIGKILL");
+  await report(system, "start after a kill", () => system.launch());
+  if (store.system === "quorate") {
+    await system.halt("SIGKILL");
+    await report(system, "the same with 128 MiB", () => system.launch(["--memory-budget=128MiB"]));
+  }
+}
+
+const { values } = readArguments(() =>
+  parseArgs({
+    options: {
+      keys: { type: "string", default: "3000000" },
+      stores: { type: "string", default: [...stores.keys()].join() },
+    },
+  }),
+);
+for (const name of values.stores.split(",")) {
+  const store = stores.get(name);
+  if (store === undefined) {
+    throw new Error(`no such store; there are: ${[...stores.keys()].join(", ")}`);
+  }
+  console.log(name);
+  const system = await System.start(store.system, 1, ["--memory-budget=1GiB"]);
+  try {
+    await measure(store, system, Number(values.keys));
+  } finally {
+    await system.stop();
+  }
+}
