@@ -10,13 +10,14 @@
 
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { CorruptionError, crc32c } from "../base/index.ts";
+import { CorruptionError } from "../base/index.ts";
 import { errorCode, listDirectory } from "./durable-files.ts";
+import { hasChecksum, Varints } from "./level-coding.ts";
+import { readLiveTables } from "./level-manifest.ts";
 
 const footerBytes = 48;
 const trailerBytes = 5;
 const magic = 0xdb4775248b80fb57n;
-const maskDelta = 0xa282ead8;
 
 interface Handle {
   readonly offset: number;
@@ -25,11 +26,15 @@ interface Handle {
 
 const tableName = /\.(?:ldb|sst)$/;
 
-/** The tables in a LevelDB directory. */
+/**
+ * The tables that LevelDB uses. Any other is obsolete, or was being written when the process died:
+ * LevelDB removes it when it opens the directory, and may give its name to a new one.
+ */
 export async function tablesIn(directory: string): Promise<string[]> {
   const entries = (await listDirectory(directory)) ?? [];
+  const live = await readLiveTables(directory);
   return entries
-    .filter(({ name }) => tableName.test(name))
+    .filter(({ name }) => tableName.test(name) && live.has(Number.parseInt(name, 10)))
     .map(({ name }) => join(directory, name));
 }
 
@@ -79,7 +84,7 @@ class TableCheck {
       throw this.#damage(footerAt, "the table's footer is damaged, or its end is cut off");
     }
     const handles = new Varints(footer);
-    for (const handle of [handles.handle(), handles.handle()]) {
+    for (const handle of [readHandle(handles), readHandle(handles)]) {
       for (const block of blocksOf(this.#contents(handle))) {
         this.#checked(block);
       }
@@ -99,8 +104,7 @@ class TableCheck {
     }
     const bytes = this.#bytes.subarray(offset, offset + sizeBytes + trailerBytes);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    const expected = unmask(view.getUint32(sizeBytes + 1, true));
-    if (crc32c(bytes.subarray(0, sizeBytes + 1)) !== expected) {
+    if (!hasChecksum(bytes.subarray(0, sizeBytes + 1), view.getUint32(sizeBytes + 1, true))) {
       throw this.#damage(offset, `a block of ${sizeBytes} bytes does not match its checksum`);
     }
     return bytes;
@@ -111,34 +115,8 @@ class TableCheck {
   }
 }
 
-function unmask(masked: number): number {
-  const rotated = (masked - maskDelta) >>> 0;
-  return ((rotated >>> 17) | (rotated << 15)) >>> 0;
-}
-
-/** Reads varints; past the end they are 0. */
-class Varints {
-  readonly #bytes: Uint8Array;
-  at = 0;
-
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
-  }
-
-  next(): number {
-    let value = 0;
-    for (let factor = 1; ; factor *= 128) {
-      const byte = this.#bytes[this.at++] ?? 0;
-      value += (byte & 0x7f) * factor;
-      if (byte < 0x80) {
-        return value;
-      }
-    }
-  }
-
-  handle(): Handle {
-    return { offset: this.next(), sizeBytes: this.next() };
-  }
+function readHandle(reader: Varints): Handle {
+  return { offset: reader.next(), sizeBytes: reader.next() };
 }
 
 /** The blocks that an index names. Its checksum has been looked at. */
@@ -153,7 +131,7 @@ function blocksOf(index: Uint8Array): Handle[] {
     const unshared = reader.next();
     const valueBytes = reader.next();
     const value = new Varints(index.subarray(reader.at + unshared));
-    handles.push(value.handle());
+    handles.push(readHandle(value));
     reader.at += unshared + valueBytes;
   }
   return handles;

@@ -293,6 +293,14 @@ describe("damage to the state", () => {
     expect(findings[0]?.advice).toContain("quoratectl member remove");
   });
 
+  test("a table that was being written at the kill is not wrong", async () => {
+    const { problems } = await damaged((path) => {
+      const table = stateFiles(path, /\.ldb$/)[0] ?? "";
+      writeFileSync(join(table, "..", "009999.ldb"), readFileSync(table).subarray(0, 100));
+    });
+    expect(problems).toEqual([]);
+  });
+
   test("a table gone, cut and altered", async () => {
     const tables = stateFiles(whole, /\.ldb$/);
     expect(tables.length).toBeGreaterThan(0);

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { must, toClusterId, toMemberId, utf8 } from "../../src/base/index.ts";
+import { uncheckedName } from "../../src/storage/crash-check.ts";
 import type { Engine } from "../../src/storage/engine.ts";
 import { createDataDirectory, openDataDirectory } from "../../src/storage/index.ts";
 import { tablesIn, verifyTable } from "../../src/storage/level-tables.ts";
@@ -73,6 +74,21 @@ test("a process that dies of something else leaves nothing to be found", async (
   await expect(access(join(path, "holder"))).resolves.toBeUndefined();
   await next.close();
   await expect(access(join(path, "holder"))).rejects.toThrow("ENOENT");
+}, 60_000);
+
+test("a table that LevelDB was writing at a second kill is no damage", async () => {
+  const path = await newDirectory();
+  const reader = startReader(path);
+  await once(reader.stdout, "data");
+  reader.kill("SIGKILL");
+  await once(reader, "exit");
+  await writeFile(join(path, uncheckedName), "");
+  const begun = (await readFile(await largestTable(path))).subarray(0, 20_000);
+  await writeFile(join(path, "state-1", "000099.ldb"), begun);
+  const next = await openDataDirectory(path);
+  await expect(next.crashChecked).resolves.toBeUndefined();
+  expect((await next.engine.getMany([utf8("row 63")]))[0]?.length).toBe(16_384);
+  await next.close();
 }, 60_000);
 
 test("a directory that cannot be opened is left as if nobody had tried", async () => {
