@@ -72,16 +72,30 @@ export async function syncDirectory(path: string): Promise<void> {
   }
 }
 
+/** For the files of an open LevelDB, which removes one only when what replaces it is synced. */
+export async function syncUnlessGone(
+  path: string,
+  how: "sync" | "datasync" = "sync",
+): Promise<void> {
+  try {
+    const handle = await open(path, constants.O_RDONLY);
+    try {
+      await handle[how]();
+    } finally {
+      await handle.close();
+    }
+  } catch (error) {
+    if (errorCode(error) !== "ENOENT") {
+      throw error;
+    }
+  }
+}
+
 /** Makes durable the files directly in `path`, their names and the name of `path` itself. */
 export async function syncTree(path: string): Promise<void> {
   for (const entry of (await listDirectory(path)) ?? []) {
     if (entry.isFile()) {
-      const handle = await open(join(path, entry.name), constants.O_RDONLY);
-      try {
-        await handle.sync();
-      } finally {
-        await handle.close();
-      }
+      await syncUnlessGone(join(path, entry.name));
     }
   }
   await syncDirectory(path);

@@ -5,10 +5,8 @@
 // After a power failure it could exist while earlier batches are gone. Therefore older logs are
 // synced first, then the current one.
 
-import { constants } from "node:fs";
-import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { errorCode, listDirectory, syncDirectory } from "./durable-files.ts";
+import { listDirectory, syncDirectory, syncUnlessGone } from "./durable-files.ts";
 
 export class LevelLogs {
   readonly #directory: string;
@@ -41,21 +39,9 @@ export class LevelLogs {
     }
   }
 
-  /** A log that is gone has become a table, which LevelDB syncs. */
   async #sync(number: number): Promise<void> {
     const path = join(this.#directory, `${String(number).padStart(6, "0")}.log`);
-    try {
-      const handle = await open(path, constants.O_RDONLY);
-      try {
-        await handle.datasync();
-      } finally {
-        await handle.close();
-      }
-    } catch (error) {
-      if (errorCode(error) !== "ENOENT") {
-        throw error;
-      }
-    }
+    await syncUnlessGone(path, "datasync");
   }
 }
 
