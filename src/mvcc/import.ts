@@ -55,6 +55,9 @@ const markEvent = {
   isAttached: false,
 };
 
+/** An import that is cut off is begun anew, so no page need be written to keep a redo short. */
+const redoSizeBytesMax = Number.MAX_SAFE_INTEGER;
+
 export class HistoryImport {
   readonly store: Store;
   readonly #state: StoreState;
@@ -63,9 +66,17 @@ export class HistoryImport {
   #sub = -1;
 
   constructor(config: StoreConfig) {
-    this.#state = new StoreState(config, emptyMeta, []);
+    this.#state = new StoreState({ ...config, redoSizeBytesMax }, emptyMeta, []);
     this.#state.history.tree.pinLast();
     this.store = new MvccStore(this.#state);
+  }
+
+  /** Throws together the pages that these keys miss. Keys in no order need one each. */
+  prefetch(keys: readonly Uint8Array[]): void {
+    for (const key of keys) {
+      this.#state.keys.isLoaded(key);
+    }
+    this.#state.pager.throwIfMissing();
   }
 
   /** Throws MissingRecords, having changed nothing; CorruptionError when events do not fit. */
@@ -115,6 +126,12 @@ export class HistoryImport {
     state.compacted = compactedRevision;
     state.walked = Math.min(freedTo, compactedRevision);
     this.store.writeBack();
+  }
+
+  /** After a checkpoint. Nobody reads the history that it has written. */
+  trim(): void {
+    this.#state.history.cache.evict(0);
+    this.store.trim();
   }
 
   /** Whether the last checkpoint left nothing to be written. */

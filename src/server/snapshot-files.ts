@@ -20,6 +20,7 @@ import type {
 } from "../node/index.ts";
 import { openFile } from "../storage/index.ts";
 import { checkInitialCluster, parseInitialCluster } from "./initial-cluster.ts";
+import { defaultMemoryBudgetBytes } from "./memory-budget.ts";
 import { registeredOperations } from "./operations.ts";
 import { parseUrls } from "./urls.ts";
 
@@ -69,5 +70,6 @@ export function restoreFile(path: string, flags: RestoreFlags): Promise<Restored
   const advertised = parseUrls(flags.advertisePeerUrls).map((url) => url.text);
   checkInitialCluster(members, flags.name, advertised, true);
   const rng = new SeededRng(randomBytes(6).readUIntBE(0, 6));
-  return restoreSnapshot(path, { ...flags, members, rng });
+  const { memoryBudgetBytes = defaultMemoryBudgetBytes() } = flags;
+  return restoreSnapshot(path, { ...flags, memoryBudgetBytes, members, rng });
 }

@@ -11,13 +11,14 @@ import { authKey, roleRange, userRange } from "../../auth/index.ts";
 import { countingReads, EtcdSnapshot } from "../../etcd-snapshot/index.ts";
 import type { SnapshotEvent, SnapshotLease } from "../../etcd-snapshot/index.ts";
 import { leaseRange } from "../../lease/index.ts";
-import { HistoryImport, MissingRecords, storeConfigDefault } from "../../mvcc/index.ts";
+import { HistoryImport, storeConfigDefault } from "../../mvcc/index.ts";
 import { createDataDirectory, openFile } from "../../storage/index.ts";
 import type { NewDataDirectory } from "../../storage/index.ts";
 import type { BatchOperation, Engine } from "../../storage/engine.ts";
 import { AuthRecord, LeaseRecord, Role, User } from "../../wire/index.ts";
 import { foundingState } from "./open-member.ts";
 import { restoreData } from "./restore-data.ts";
+import { loading } from "../state/loading.ts";
 import { foundingRecords } from "../state/replicated-state.ts";
 
 /** Changes are handed to the engine when they are so many, bytes. */
@@ -112,13 +113,17 @@ class HistoryRestore {
 
   async run(snapshot: EtcdSnapshot): Promise<Restored> {
     for await (const events of snapshot.history()) {
-      for (const event of events) {
-        await this.#add(event);
-      }
+      let next = 0;
+      await this.#loading(() => {
+        this.#import.prefetch(events.slice(next).map(({ pair }) => pair.key));
+        for (; next < events.length; next++) {
+          this.#add(events[next] as SnapshotEvent);
+        }
+      });
       this.#rows += events.length;
       if (this.#import.store.pendingBytes >= batchBytes) {
         await this.#write();
-        this.#import.store.trim();
+        this.#import.trim();
       }
     }
     const { scheduled, finished } = await snapshot.compaction();
@@ -133,7 +138,7 @@ class HistoryRestore {
     return { revision, compactedRevision, rows: this.#rows };
   }
 
-  async #add(event: SnapshotEvent): Promise<void> {
+  #add(event: SnapshotEvent): void {
     const { revision, sub, isTombstone, pair } = event;
     // etcdutl marks a bumped revision by a pair without a key.
     const isMark = pair.key.length === 0;
@@ -152,23 +157,12 @@ class HistoryRestore {
       lease,
       isAttached: this.#leases.has(lease),
     };
-    await this.#loading(() => this.#import.add(imported));
+    this.#import.add(imported);
     this.#revision = revision;
   }
 
-  async #loading(work: () => void): Promise<void> {
-    for (;;) {
-      try {
-        work();
-        return;
-      } catch (error) {
-        if (!(error instanceof MissingRecords)) {
-          throw error;
-        }
-        const values = await this.#engine.getMany(error.keys, { isExact: error.isRepeated });
-        this.#import.store.load(error.keys.map((key, i) => ({ key, value: values[i] })));
-      }
-    }
+  #loading(work: () => void): Promise<void> {
+    return loading(this.#engine, this.#import.store, work);
   }
 
   async #write(): Promise<void> {
