@@ -4,17 +4,12 @@
 // take memory for nothing then, and pages be evicted before the commands that wait for them run.
 
 /** Of the budget. */
-const shareMax = 3 / 8;
-const shareMin = 1 / 16;
+const blockShareMax = 3 / 8;
+export const blockShareMin = 1 / 16;
 /** A block missed for so many pages is enough for the whole share. */
 const pagesForBlock = 4;
 /** Records that were not in memory and are looked back on, roughly. */
 const remembered = 2_000;
-
-/** Blocks that are read ahead must fit into the least share, or be evicted before their turn. */
-export function readAheadBytesMax(memoryBudgetBytes: number): number {
-  return Math.min(4 * 1024 * 1024, (memoryBudgetBytes * shareMin) / 2);
-}
 
 export class CacheShare {
   #pages = 0;
@@ -33,8 +28,8 @@ export class CacheShare {
       this.#pages /= excess;
       this.#blocks /= excess;
     }
-    const wanted = (shareMax * pagesForBlock * this.#blocks) / Math.max(1, this.#pages);
+    const wanted = (blockShareMax * pagesForBlock * this.#blocks) / Math.max(1, this.#pages);
     const isKnown = this.#pages + this.#blocks > remembered / 2;
-    return isKnown ? Math.min(shareMax, Math.max(shareMin, wanted)) : shareMax;
+    return isKnown ? Math.min(blockShareMax, Math.max(blockShareMin, wanted)) : blockShareMax;
   }
 }

@@ -24,12 +24,11 @@ import { blockLayout, positionBytes, positionKey, writeMoreDead } from "./block-
 import { CompactionPace } from "./compaction-pace.ts";
 import { MissingRecords } from "./contract.ts";
 import type { PageRef } from "./directory.ts";
-import { scanAheadBlocks } from "./history.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import type { Page } from "./page.ts";
 import { PositionSet } from "./position-set.ts";
 import type { StoreState } from "./state.ts";
-import { Sweep } from "./sweep.ts";
+import { aheadBlocks, Sweep } from "./sweep.ts";
 
 /** Blocks walked or swept in one step: some tenths of a millisecond. */
 const stepBlocks = 8;
@@ -185,7 +184,7 @@ export class Compactor {
     const state = this.#state;
     const { history } = state;
     const compacted = this.#target;
-    const block = history.blockFrom(this.#revision, this.#sub, scanAheadBlocks);
+    const block = history.blockFrom(this.#revision, this.#sub, aheadBlocks);
     if (block === undefined || block.firstRevision > compacted) {
       this.#walkedAll();
       return true;

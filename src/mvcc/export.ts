@@ -4,11 +4,11 @@
 
 import type { Revision } from "../base/index.ts";
 import type { ExportedEvent, HistoryExport } from "./contract.ts";
-import { scanAheadBlocks } from "./history.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import { keptEvents } from "./kept-events.ts";
 import { messageStart } from "./key-value-codec.ts";
 import { NewestPositions } from "./newest-positions.ts";
+import { scanFrom } from "./scan-history.ts";
 import type { StoreState } from "./state.ts";
 
 export class Exporter implements HistoryExport {
@@ -26,7 +26,7 @@ export class Exporter implements HistoryExport {
     if (this.#newest.readOn()) {
       return [];
     }
-    const block = this.#state.history.blockFrom(this.#revision, this.#sub, scanAheadBlocks);
+    const block = scanFrom(this.#state, this.#revision, this.#sub);
     if (block === undefined) {
       return undefined;
     }

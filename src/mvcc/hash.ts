@@ -16,6 +16,7 @@ import type { HistoryBlock } from "./history-block.ts";
 import { keptEvents } from "./kept-events.ts";
 import { messageStart } from "./key-value-codec.ts";
 import type { NewestPositions } from "./newest-positions.ts";
+import { scanFrom } from "./scan-history.ts";
 import type { StoreState } from "./state.ts";
 
 const bucketName = utf8("key");
@@ -69,7 +70,10 @@ export class KvHash implements HashWalk {
       return true;
     }
     const { history } = this.#state;
-    const block = history.blockFrom(this.#revision, this.#sub);
+    const block =
+      this.#newest === undefined
+        ? history.blockFrom(this.#revision, this.#sub)
+        : scanFrom(this.#state, this.#revision, this.#sub);
     if (block === undefined || block.firstRevision > this.#upTo) {
       return false;
     }

@@ -10,7 +10,6 @@ import { BlockCache, blockName } from "./block-cache.ts";
 import { blockLayout, blockSizeAt, readBlockEntry, writeBlockImage } from "./block-entry.ts";
 import { type BlockEntry, positionBytes, positionKey, sizeMismatch } from "./block-entry.ts";
 import { BlockStarts, isAtOrAfter } from "./block-starts.ts";
-import { readAheadBytesMax } from "./cache-share.ts";
 import type { BlockName } from "./cached-blocks.ts";
 import type { Group } from "./directory.ts";
 import { type EventDraft, HistoryBlock, measureBody } from "./history-block.ts";
@@ -23,10 +22,9 @@ import { HistoryMark } from "./history-mark.ts";
 import type { Pager } from "./pager.ts";
 import { describeRecord } from "./record-keys.ts";
 
-/** Blocks asked for ahead when history is read in order. */
+/** Blocks asked for ahead when history is read in order, and their size at most. */
 const readAheadBlocks = 16;
-/** The number for readers that go through all of it. */
-export const scanAheadBlocks = 128;
+const readAheadBytesMax = 4 * 1024 * 1024;
 
 export type SeekResult = "found" | "none" | "missing";
 
@@ -172,6 +170,7 @@ export class History {
     revision: number,
     sub: number,
     aheadBlocks = readAheadBlocks,
+    aheadBytes = readAheadBytesMax,
   ): HistoryBlock | undefined {
     const newest = this.#inMemory(revision, sub);
     if (newest !== undefined) {
@@ -182,7 +181,7 @@ export class History {
     if (floor !== undefined) {
       const block = this.cached(floor);
       if (block === undefined) {
-        this.#readAhead(revision, sub, aheadBlocks);
+        this.#readAhead(revision, sub, aheadBlocks, aheadBytes);
         this.pager.throwIfMissing();
       }
       if (block !== undefined && isAtOrAfter(block.lastRevision, block.lastSub, revision, sub)) {
@@ -195,7 +194,7 @@ export class History {
     }
     const block = this.cached(next);
     if (block === undefined) {
-      this.#readAhead(revision, sub, aheadBlocks);
+      this.#readAhead(revision, sub, aheadBlocks, aheadBytes);
       this.pager.throwIfMissing();
     }
     return block;
@@ -474,9 +473,9 @@ export class History {
     return isIt && block !== this.tail ? block : undefined;
   }
 
-  #readAhead(revision: number, sub: number, blocks: number): void {
+  #readAhead(revision: number, sub: number, blocks: number, bytes: number): void {
     let left = blocks;
-    let leftBytes = readAheadBytesMax(this.pager.limits.memoryBudgetBytes);
+    let leftBytes = bytes;
     visitEntries(
       this.tree,
       this.#keyOf(revision, sub),

@@ -9,11 +9,11 @@
 import { CorruptionError, crc32c, emptyBytes, lowerBound } from "../base/index.ts";
 import { blockName } from "./block-cache.ts";
 import type { BlockName } from "./cached-blocks.ts";
-import { scanAheadBlocks } from "./history.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import { isDeletedAt, modRevisionAt, modSubAt } from "./key-entry.ts";
 import { visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
+import { scanFrom } from "./scan-history.ts";
 import type { StoreState } from "./state.ts";
 
 /** Positions may take twice the store's budget, 8 bytes each. */
@@ -167,8 +167,8 @@ export class NewestPositions {
   }
 
   #readLater(revision: number, sub: number): void {
-    const { history, head, pair } = this.#state;
-    const block = history.blockFrom(revision, sub, scanAheadBlocks);
+    const { head, pair } = this.#state;
+    const block = scanFrom(this.#state, revision, sub);
     this.#nextEvent = block && { revision: block.lastRevision, sub: block.lastSub + 1 };
     if (block === undefined) {
       return;

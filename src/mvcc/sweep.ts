@@ -6,7 +6,6 @@
 // the index decides again for each event whether it is dead (replaced-later.ts).
 
 import { type BlockEntry, positionKey } from "./block-entry.ts";
-import { scanAheadBlocks } from "./history.ts";
 import { HistoryBlock } from "./history-block.ts";
 import { findHidden } from "./page-walk.ts";
 import type { PositionSet } from "./position-set.ts";
@@ -16,7 +15,8 @@ import { seekNewest } from "./versions.ts";
 
 /** Neighbours joined with a swept block on either side. */
 const joinedBlocksMax = 8;
-/** Of the blocks that are read together. */
+/** So many blocks are read together, but large ones only up to so many bytes. */
+export const aheadBlocks = 128;
 const aheadBytesMax = 1024 * 1024;
 
 export class Sweep {
@@ -50,7 +50,7 @@ export class Sweep {
   step(): number {
     const { history } = this.#state;
     if (this.#later?.isCurrent === false) {
-      return this.#later.readOn(scanAheadBlocks);
+      return this.#later.readOn(aheadBlocks);
     }
     const key = findHidden(history.tree, this.#from ?? new Uint8Array(0));
     if (key === undefined) {
@@ -77,7 +77,7 @@ export class Sweep {
     const needed: BlockEntry[] = [];
     let next: Uint8Array | undefined = positionKey(first.revision, first.sub);
     let bytes = 0;
-    for (let ahead = 0; ahead < scanAheadBlocks && next !== undefined; ahead++) {
+    for (let ahead = 0; ahead < aheadBlocks && next !== undefined; ahead++) {
       const entry = history.entryAt(next);
       bytes += entry.sizeBytes;
       if (ahead > 0 && bytes > aheadBytesMax) {

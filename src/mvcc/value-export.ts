@@ -1,10 +1,10 @@
 // Reads the index and history of a store apart, each in its own order, for a backup of its values.
 
 import type { KeyRun, PutVisitor, ValueExport } from "./contract.ts";
-import { scanAheadBlocks } from "./history.ts";
 import { eventSizeAt, isDeletedAt, modRevisionAt, modSubAt } from "./key-entry.ts";
 import { visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
+import { scanFrom } from "./scan-history.ts";
 import type { StoreState } from "./state.ts";
 
 /** Asked for together, since it is not known how many of them a run takes. */
@@ -46,8 +46,8 @@ export class ValueExporter implements ValueExport {
   }
 
   nextPuts(visitor: PutVisitor): boolean {
-    const { history, pair } = this.#state;
-    const block = history.blockFrom(this.#revision, this.#sub, scanAheadBlocks);
+    const { pair } = this.#state;
+    const block = scanFrom(this.#state, this.#revision, this.#sub);
     if (block === undefined) {
       return false;
     }
