@@ -12,7 +12,11 @@ import type { CommandResult, CommitSink } from "./command.ts";
 import { CommandTable } from "./command-table.ts";
 import type { CommandDefinition, Execution, Position, ReplicatedParts } from "./definition.ts";
 import type { AnyOperation } from "./operation.ts";
-import { dataTrialLimits, RecordingTransaction } from "./recording-transaction.ts";
+import {
+  dataTrialLimits,
+  namedTogetherMin,
+  RecordingTransaction,
+} from "./recording-transaction.ts";
 import { UnknownCommandError } from "./unknown-command.ts";
 
 /** What the applier takes of a log entry. */
@@ -266,7 +270,7 @@ export class Applier {
    * that do not parse miss nothing: `apply` tells what is wrong with them. `index` is that of its
    * entry, if some parts of it may be executed.
    */
-  missing(data: Uint8Array, index?: LogIndex): readonly Uint8Array[] {
+  missing(data: Uint8Array, index?: LogIndex): Pick<MissingRecords, "keys" | "sizeBytes"> {
     const { store, data: dataStore } = this.#parts;
     try {
       const command = decodeRawCommand(data);
@@ -277,10 +281,10 @@ export class Applier {
           : new RecordingTransaction(store, dataStore);
       trial.onWork = this.#commits.onWork;
       definition.touch(trial, definition.message.decode(command.body), this.#partOf(index));
-      return trial.missing;
+      return { keys: trial.missing, sizeBytes: trial.missingBytes };
     } catch (error) {
       if (error instanceof DecodeError) {
-        return [];
+        return { keys: [], sizeBytes: 0 };
       }
       throw error;
     }
@@ -288,9 +292,11 @@ export class Applier {
 
   /** Adds what the rest of the command will miss, so that one round of loading mostly suffices. */
   #alsoMissing(first: MissingRecords, { data, index }: CommandEntry): MissingRecords {
+    if (first.keys.length >= namedTogetherMin) {
+      return first;
+    }
     const more = this.missing(data, index);
-    return more.length === 0
-      ? first
-      : new MissingRecords([...first.keys, ...more], first.isRepeated);
+    const sizeBytes = Math.max(first.sizeBytes, more.sizeBytes);
+    return new MissingRecords([...first.keys, ...more.keys], first.isRepeated, sizeBytes);
   }
 }

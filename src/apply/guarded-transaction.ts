@@ -2,7 +2,7 @@
 // and bounds what one part of an operation may do: until it ends, the member does nothing else.
 
 import type { LeaseId } from "../base/index.ts";
-import type { KeyMeta, Presence, ValueRow } from "../mvcc/contract.ts";
+import type { KeyMeta, Presence, ReadAhead, ValueRow } from "../mvcc/contract.ts";
 import { TooMuchWork } from "../types/index.ts";
 import type { DataTransaction } from "./operation.ts";
 
@@ -14,6 +14,11 @@ const togetherRecordsMax = 2_000;
 const entryRecordsMax = 24_000;
 /** A record that is written takes as long as so many that are read. */
 const readsPerWrite = 2;
+/**
+ * A little more than a command may read (types/work.ts). It counts values as it uses them, and
+ * would have all of a collection loaded before it is refused.
+ */
+const readAheadBytesMax = 450_000_000;
 
 export class GuardedTransaction implements DataTransaction {
   readonly onWork: DataTransaction["onWork"];
@@ -23,6 +28,7 @@ export class GuardedTransaction implements DataTransaction {
   #spent = 0;
   #unreportedRecords = 0;
   #thrown: unknown;
+  #readAhead: ReadAhead | undefined;
 
   constructor(inner: DataTransaction, onWork = inner.onWork) {
     this.onWork = onWork;
@@ -179,7 +185,10 @@ export class GuardedTransaction implements DataTransaction {
   }
 
   rows(start: Uint8Array, end: Uint8Array, limit: number, isReverse: boolean): readonly ValueRow[] {
-    return this.#list(start, end, limit, (inner) => inner.rows(start, end, limit, isReverse));
+    this.#readAhead ??= { bytesLeft: readAheadBytesMax, noteError: (error) => this.#noted(error) };
+    return this.#list(start, end, limit, (inner) =>
+      inner.rows(start, end, limit, isReverse, this.#readAhead),
+    );
   }
 
   keys(
@@ -187,8 +196,11 @@ export class GuardedTransaction implements DataTransaction {
     end: Uint8Array,
     limit: number,
     isReverse: boolean,
+    bytesMax?: number,
   ): readonly Uint8Array[] {
-    return this.#list(start, end, limit, (inner) => inner.keys(start, end, limit, isReverse));
+    return this.#list(start, end, limit, (inner) =>
+      inner.keys(start, end, limit, isReverse, bytesMax),
+    );
   }
 
   /**

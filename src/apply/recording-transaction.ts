@@ -11,6 +11,7 @@ import type {
   Presence,
   RangeQuery,
   RangeResult,
+  ReadAhead,
   RowVisitor,
   StoredKeyValue,
   StoreReader,
@@ -142,8 +143,14 @@ export class RecordingTransaction implements TrialTransaction {
     return this.#try(() => this.#values.keyAt(start, end, rank), undefined);
   }
 
-  rows(start: Uint8Array, end: Uint8Array, limit: number, isReverse: boolean): readonly ValueRow[] {
-    return this.#list(limit, (count) => this.#values.rows(start, end, count, isReverse));
+  rows(
+    start: Uint8Array,
+    end: Uint8Array,
+    limit: number,
+    isReverse: boolean,
+    readAhead?: ReadAhead,
+  ): readonly ValueRow[] {
+    return this.#list(limit, (count) => this.#values.rows(start, end, count, isReverse, readAhead));
   }
 
   keys(
@@ -151,8 +158,9 @@ export class RecordingTransaction implements TrialTransaction {
     end: Uint8Array,
     limit: number,
     isReverse: boolean,
+    bytesMax?: number,
   ): readonly Uint8Array[] {
-    return this.#list(limit, (count) => this.#values.keys(start, end, count, isReverse));
+    return this.#list(limit, (count) => this.#values.keys(start, end, count, isReverse, bytesMax));
   }
 
   visit(
@@ -224,7 +232,7 @@ export class RecordingTransaction implements TrialTransaction {
 }
 
 /** A read that names so many records was of a long range, and finds what it misses by itself. */
-const namedTogetherMin = 256;
+export const namedTogetherMin = 256;
 
 /**
  * Runs `read` on the data store. What it misses, it throws together: reads that look up many keys

@@ -13,8 +13,10 @@ import { evictionLooksMax } from "./pager.ts";
 
 /** What an object of a block costs besides its bytes. */
 const blockOverheadBytes = 400;
-/** Events that a part may have. */
+/** Events that the part of an evicted block may have. */
 const partEventsMax = 4;
+/** A block of which more was found is not condensed: the rest is likely to be needed too. */
+const condensedShareMax = 1 / 8;
 
 /** A double holds a revision below the first together with a place below the second. */
 const namedRevisionsMax = 2 ** 37;
@@ -87,6 +89,7 @@ export class BlockCache {
   /** Takes a whole block in. */
   enter(block: HistoryBlock): void {
     const name = blockName(block.firstRevision, block.firstSub);
+    block.foundBits |= this.#parts.get(name)?.wholeFoundBits ?? 0;
     this.drop(name);
     block.touched = true;
     this.#blocks.add(new Cached(name, block));
@@ -106,6 +109,25 @@ export class BlockCache {
     this.#sweep(this.#blocks, () => this.bytes > goalBytes && !this.#areTooMany(goalBytes));
     this.#sweep(this.#parts, () => this.bytes > goalBytes && this.#areTooMany(goalBytes));
     this.#sweep(this.#blocks, () => this.bytes > goalBytes);
+  }
+
+  /**
+   * Frees memory down to `goalBytes` without losing an event that was found: blocks of which little
+   * was are replaced by parts. If one is loaded again, its next part has more.
+   */
+  condense(goalBytes: number): void {
+    for (let looks = this.#blocks.size; looks > 0 && this.bytes > goalBytes; looks--) {
+      const cached = this.#blocks.oldest as Cached;
+      const { name, block } = cached;
+      const found = foundIndexesOf(block);
+      const foundBytes = found.reduce((sum, index) => sum + block.sizeAt(index), 0);
+      if (found.length > 0 && foundBytes <= block.bytes.length * condensedShareMax) {
+        this.#drop(cached);
+        this.#addPart(name, block.extract(found)).wholeFoundBits = block.foundBits;
+      } else {
+        this.#blocks.makeNewest(cached);
+      }
+    }
   }
 
   /** Whether parts take more than half of the memory. */
@@ -162,12 +184,27 @@ export class BlockCache {
     }
     const part = block.extract(hits.sort((a, b) => a - b));
     if (part.bytes.length * 2 < block.bytes.length) {
-      const costBytes = costOf(part);
-      this.#parts.add(new Cached(name, part));
-      this.bytes += costBytes;
-      this.#partBytes += costBytes;
+      this.#addPart(name, part);
     }
   }
+
+  #addPart(name: BlockName, part: HistoryBlock): Cached {
+    const cached = new Cached(name, part);
+    this.#parts.add(cached);
+    this.bytes += costOf(part);
+    this.#partBytes += costOf(part);
+    return cached;
+  }
+}
+
+function foundIndexesOf({ count, foundBits }: HistoryBlock): number[] {
+  const indexes: number[] = [];
+  for (let index = 0; index < count; index++) {
+    if ((foundBits & (1 << index)) !== 0) {
+      indexes.push(index);
+    }
+  }
+  return indexes;
 }
 
 function costOf(block: HistoryBlock): number {

@@ -8,6 +8,8 @@ import type { HistoryBlock } from "./history-block.ts";
 export type BlockName = number | string;
 
 export class Cached {
+  /** Of a condensed block: the `foundBits` that it had. */
+  wholeFoundBits = 0;
   readonly name: BlockName;
   /** A part of the block, if `partOfBytes` is set. */
   readonly block: HistoryBlock;

@@ -165,6 +165,17 @@ export interface ValueRow {
   keyFrom?(offset: number): Uint8Array;
 }
 
+/**
+ * Bounds the values that are loaded when rows are listed. A row beyond it reads its value when it is
+ * asked for it, which must be in the same transaction, and may throw MissingRecords then.
+ */
+export interface ReadAhead {
+  /** Falls with each row that is listed. */
+  bytesLeft: number;
+  /** Hears what such a row is about to throw. */
+  noteError(error: unknown): void;
+}
+
 /** Is shown a row: where key and value lie. The bytes are good only until it returns. */
 export type RowVisitor = (
   key: Uint8Array,
@@ -203,13 +214,20 @@ export interface ValueReader {
   /** The key that `rank` others of the range stand before, or undefined. */
   keyAt(start: Uint8Array, end: Uint8Array, rank: number): Uint8Array | undefined;
   /** The first rows of the range, or the last ones backwards. */
-  rows(start: Uint8Array, end: Uint8Array, limit: number, isReverse: boolean): readonly ValueRow[];
-  /** The same without reading the values. */
+  rows(
+    start: Uint8Array,
+    end: Uint8Array,
+    limit: number,
+    isReverse: boolean,
+    readAhead?: ReadAhead,
+  ): readonly ValueRow[];
+  /** The same without reading the values. May end once the keys have more than `bytesMax`. */
   keys(
     start: Uint8Array,
     end: Uint8Array,
     limit: number,
     isReverse: boolean,
+    bytesMax?: number,
   ): readonly Uint8Array[];
   /**
    * Shows the rows, and makes nothing of them: the cheapest way through very many. Values are read
@@ -407,6 +425,11 @@ export interface ValueStore extends Store, ValueReader {
    * for what they miss, and go on. That holds inside of transactions too.
    */
   withSource<T>(source: RecordSource, work: () => T): T;
+  /**
+   * Instead of `trim`, for who will read the same again: of blocks beyond half of the budget only
+   * the pairs stay that were read. Each small value would else hold a whole block in memory.
+   */
+  condense(): void;
   pin(): PinnedReader;
   /** As for `beginExport`, the store must not change meanwhile. */
   beginValueExport(): ValueExport;

@@ -17,6 +17,9 @@ interface Span {
   readonly lastSub: number;
 }
 
+/** To insert among more takes longer than a search in the block tree. */
+const spansMax = 4_096;
+
 export class FoundBlocks {
   /** In order. */
   readonly #spans: Span[] = [];
@@ -72,7 +75,9 @@ export class FoundBlocks {
   }
 
   #add(span: Span): void {
-    this.#spans.splice(this.#countUpTo(span.firstRevision, span.firstSub), 0, span);
+    if (this.#spans.length < spansMax) {
+      this.#spans.splice(this.#countUpTo(span.firstRevision, span.firstSub), 0, span);
+    }
     this.#last = span;
   }
 

@@ -76,6 +76,8 @@ export class HistoryBlock {
   end = 1;
   /** Found lately. */
   touched = false;
+  /** A bit for each event that `indexOf` has found, by its index modulo 32. */
+  foundBits = 0;
   /** In the table of known pairs; 0 for none. */
   number = 0;
   /** While it is being filled. */
@@ -276,9 +278,11 @@ export class HistoryBlock {
   indexOf(revision: number, sub: number): number {
     const guess = this.#guess(revision, sub);
     if (this.#isAt(guess, revision, sub)) {
+      this.foundBits |= 1 << guess;
       return guess;
     }
     const index = this.#search(revision, sub);
+    this.foundBits |= 1 << index;
     return this.#isAt(index, revision, sub) ? index : -1;
   }
 

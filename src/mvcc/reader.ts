@@ -14,6 +14,7 @@ import type {
   Presence,
   RangeQuery,
   RangeResult,
+  ReadAhead,
   RowVisitor,
   StoredEvent,
   StoredKeyValue,
@@ -27,6 +28,7 @@ import { countKeys, isUnchangedSince, keyAtRank, readPresence, readValue } from 
 import { visitEntries } from "./page-walk.ts";
 import { range, readAt, readMeta, readPair } from "./range.ts";
 import { rangeSizeBytes } from "./range-size.ts";
+import { latest } from "./row-walk.ts";
 import { readKeys, readRows, visitRows } from "./rows.ts";
 import { attachmentKey } from "./state.ts";
 import type { StoreState } from "./state.ts";
@@ -132,12 +134,24 @@ export class Reader implements StoreReader, ValueReader {
     }
   }
 
-  rows(start: Uint8Array, end: Uint8Array, limit: number, isReverse: boolean): ValueRow[] {
-    return readRows(this.whole, start, end, limit, isReverse);
+  rows(
+    start: Uint8Array,
+    end: Uint8Array,
+    limit: number,
+    isReverse: boolean,
+    readAhead?: ReadAhead,
+  ): ValueRow[] {
+    return readRows(this.whole, start, end, limit, isReverse, latest, readAhead);
   }
 
-  keys(start: Uint8Array, end: Uint8Array, limit: number, isReverse: boolean): Uint8Array[] {
-    return readKeys(this.whole, start, end, limit, isReverse);
+  keys(
+    start: Uint8Array,
+    end: Uint8Array,
+    limit: number,
+    isReverse: boolean,
+    bytesMax?: number,
+  ): Uint8Array[] {
+    return readKeys(this.whole, start, end, limit, isReverse, latest, bytesMax);
   }
 
   visit(

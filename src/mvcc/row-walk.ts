@@ -42,7 +42,7 @@ export function collect(
 export abstract class Collector {
   protected readonly state: StoreState;
   readonly revision: number;
-  readonly #limit: number;
+  #limit: number;
   /** The key in hand was changed since, and history has found what it was. */
   #isChanged = false;
   /** Keys gathered, and those that missing records may hold. */
@@ -82,6 +82,11 @@ export abstract class Collector {
       this.#slot = slot;
       this.take(page, slot);
     }
+  }
+
+  /** Takes no more. */
+  protected end(): void {
+    this.#limit = 0;
   }
 
   #findPast(page: Page, slot: number): boolean {

@@ -1,6 +1,6 @@
 // Reading ranges of values, in either direction. Values are views of their blocks.
 
-import type { RowVisitor, ValueRow } from "./contract.ts";
+import type { ReadAhead, RowVisitor, ValueRow } from "./contract.ts";
 import { FoundBlocks } from "./found-blocks.ts";
 import type { PairReader } from "./key-value-codec.ts";
 import type { Page } from "./page.ts";
@@ -18,9 +18,13 @@ export function readRows(
   limit: number,
   isReverse: boolean,
   revision: number = latest,
+  readAhead?: ReadAhead,
 ): ValueRow[] {
-  const rows = new RowCollector(state, limit, revision);
+  const rows = new RowCollector(state, limit, revision, readAhead);
   collect(state, rows, start, end, isReverse);
+  if (readAhead !== undefined) {
+    readAhead.bytesLeft -= rows.takenBytes;
+  }
   return rows.list;
 }
 
@@ -32,8 +36,9 @@ export function readKeys(
   limit: number,
   isReverse: boolean,
   revision: number = latest,
+  bytesMax: number = Number.POSITIVE_INFINITY,
 ): Uint8Array[] {
-  const keys = new KeyCollector(state, limit, revision);
+  const keys = new KeyCollector(state, limit, revision, bytesMax);
   collect(state, keys, start, end, isReverse);
   return keys.list;
 }
@@ -54,9 +59,20 @@ export function visitRows(
 
 class KeyCollector extends Collector {
   readonly list: Uint8Array[] = [];
+  #bytesLeft: number;
+
+  constructor(state: StoreState, limit: number, revision: number, bytesMax: number) {
+    super(state, limit, revision);
+    this.#bytesLeft = bytesMax;
+  }
 
   protected take(page: Page, slot: number): void {
-    this.list.push(page.keyAt(slot));
+    const key = page.keyAt(slot);
+    this.list.push(key);
+    this.#bytesLeft -= key.length;
+    if (this.#bytesLeft < 0) {
+      this.end();
+    }
   }
 }
 
@@ -89,6 +105,51 @@ class StoredRow implements ValueRow {
   }
 }
 
+/** Beyond a `ReadAhead`. It knows its event, so its value is the same whatever is written since. */
+class UnreadRow implements ValueRow {
+  readonly key: Uint8Array;
+  readonly #state: StoreState;
+  readonly #revision: number;
+  readonly #sub: number;
+  readonly #readAhead: ReadAhead;
+
+  constructor(
+    state: StoreState,
+    key: Uint8Array,
+    revision: number,
+    sub: number,
+    readAhead: ReadAhead,
+  ) {
+    this.key = key;
+    this.#state = state;
+    this.#revision = revision;
+    this.#sub = sub;
+    this.#readAhead = readAhead;
+  }
+
+  get value(): Uint8Array {
+    try {
+      return this.#read();
+    } catch (error) {
+      this.#readAhead.noteError(error);
+      throw error;
+    }
+  }
+
+  #read(): Uint8Array {
+    const { history, pair } = this.#state;
+    for (;;) {
+      try {
+        this.#state.mustFind(this.#revision, this.#sub);
+        pair.read(history.block.bytes, history.block.fieldAt(history.index));
+        return pair.value;
+      } catch (error) {
+        this.#state.loadOrThrow(error);
+      }
+    }
+  }
+}
+
 abstract class PairCollector extends Collector {
   #found = new FoundBlocks(this.state.history);
 
@@ -110,9 +171,43 @@ abstract class PairCollector extends Collector {
 
 class RowCollector extends PairCollector {
   readonly list: ValueRow[] = [];
+  takenBytes = 0;
+  /** With those of rows that are not taken, since a record is missing. */
+  #foundBytes = 0;
+  readonly #readAhead: ReadAhead | undefined;
 
-  protected take(): void {
-    this.list.push(new StoredRow(this.state.pair));
+  constructor(
+    state: StoreState,
+    limit: number,
+    revision: number,
+    readAhead: ReadAhead | undefined,
+  ) {
+    super(state, limit, revision);
+    this.#readAhead = readAhead;
+  }
+
+  override goBack(): Uint8Array | undefined {
+    this.#foundBytes = this.takenBytes;
+    return super.goBack();
+  }
+
+  get #isBeyond(): boolean {
+    return this.#readAhead !== undefined && this.#foundBytes > this.#readAhead.bytesLeft;
+  }
+
+  protected override find(page: Page, slot: number): boolean {
+    this.#foundBytes += this.sizeAt(page, slot);
+    return this.#isBeyond || super.find(page, slot);
+  }
+
+  protected take(page: Page, slot: number): void {
+    this.takenBytes = this.#foundBytes;
+    this.list.push(this.#isBeyond ? this.#unreadRow(page, slot) : new StoredRow(this.state.pair));
+  }
+
+  #unreadRow(page: Page, slot: number): ValueRow {
+    const [revision, sub] = [this.revisionAt(page, slot), this.subAt(page, slot)];
+    return new UnreadRow(this.state, page.keyAt(slot), revision, sub, this.#readAhead as ReadAhead);
   }
 }
 

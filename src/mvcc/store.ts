@@ -198,6 +198,11 @@ export class MvccStore extends Reader implements ValueStore {
     }
   }
 
+  condense(): void {
+    this.#mustBeClosed();
+    this.state.history.cache.condense(this.state.config.memoryBudgetBytes / 2);
+  }
+
   beginHash(revision: Revision): HashWalk {
     return new KvHash(this.state, revision);
   }

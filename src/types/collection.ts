@@ -101,6 +101,10 @@ export class Collection {
     }
   }
 
+  get work(): Work {
+    return this.#store.work;
+  }
+
   /** 0 while it is small. */
   get id(): number {
     return this.#id;
@@ -282,7 +286,9 @@ export class Collection {
     if (this.#packed !== undefined) {
       return packedPart(this.#packed, work, limit, start, end, isReverse, keyAt);
     }
-    const keys = reader.keys(this.#recordOf(start), this.#endOf(end), limit, isReverse);
+    const from = this.#recordOf(start);
+    const keys = reader.keys(from, this.#endOf(end), limit, isReverse, work.readableBytes);
+    // Throws if they were cut short.
     work.read(1 + keys.length, totalLength(keys));
     return keys.map((key) => partOf(key, this.#prefix.length));
   }

@@ -23,6 +23,8 @@ export class TooMuchWork extends Error {
 export class Work {
   /** Of all commands so far. */
   steps = 0;
+  /** False while a member may be of a version that does not count it. */
+  isUnpackingCounted = true;
   #stepsMax = Number.POSITIVE_INFINITY;
   readonly #onWork: (() => void) | undefined;
   #unreportedSteps = 0;
@@ -34,6 +36,11 @@ export class Work {
 
   get isBounded(): boolean {
     return this.#stepsMax < Number.POSITIVE_INFINITY;
+  }
+
+  /** `read` throws for more. */
+  get readableBytes(): number {
+    return (this.#stepsMax - this.steps + 1) * readBytesPerStep;
   }
 
   /** What follows may take so many steps. */
@@ -62,6 +69,15 @@ export class Work {
   /** So many elements are looked at, which have so many bytes together. */
   read(elements: number, bytes: number): void {
     this.spend(elements * stepsPerElement + Math.floor(bytes / readBytesPerStep));
+  }
+
+  /** The same for what is made of far fewer bytes: of a dump, or of an entry of a stream. */
+  unpack(elements: number, bytes: number): void {
+    if (this.isUnpackingCounted) {
+      this.read(elements, bytes);
+    } else {
+      this.report(elements * stepsPerElement);
+    }
   }
 
   /** The same for what is written, or becomes part of a reply. */

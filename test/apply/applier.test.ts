@@ -130,11 +130,11 @@ test("a read-only txn is read as it is applied", () => {
 test("what a command will miss is told ahead, and nothing when all is there", () => {
   const { applier, store } = world();
   applier.applyAtOnce({ index: toLogIndex(1), term: toTerm(1), data: put("k", "v") });
-  expect(applier.missing(put("k", "w"))).toEqual([]);
+  expect(applier.missing(put("k", "w")).keys).toEqual([]);
   store.cool(utf8("k"));
-  expect(applier.missing(put("k", "w"))).toEqual([utf8("k")]);
-  expect(applier.missing(put("other", "w"))).toEqual([]);
-  expect(applier.missing(Uint8Array.of(0xff))).toEqual([]);
+  expect(applier.missing(put("k", "w")).keys).toEqual([utf8("k")]);
+  expect(applier.missing(put("other", "w")).keys).toEqual([]);
+  expect(applier.missing(Uint8Array.of(0xff)).keys).toEqual([]);
 });
 
 describe("alarm records", () => {

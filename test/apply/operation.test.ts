@@ -168,7 +168,7 @@ test("a trial run names all records that it will miss in one go", () => {
     keys.forEach((each) => transaction.put(each, emptyBytes, noLease));
   });
   cold.forEach((each) => world.store.cool(each));
-  expect(world.applier.missing(data)).toEqual(cold);
+  expect(world.applier.missing(data).keys).toEqual(cold);
   let missing: MissingRecords | undefined;
   try {
     world.apply(data);
@@ -194,7 +194,7 @@ test("a trial run ends where an operation waits to see its own writes", () => {
   world.store.transact((transaction) => transaction.put(key, emptyBytes, noLease));
   const body = encodeOperation(untilGone, undefined);
   const data = encodeCommand("operation", body, { origin: 1n, sequence: 1, ...system });
-  expect(world.applier.missing(data)).toEqual([]);
+  expect(world.applier.missing(data).keys).toEqual([]);
   expect(world.apply(data)).toMatchObject({ kind: "operation", revision: 3 });
 });
 

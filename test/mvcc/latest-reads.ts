@@ -38,11 +38,14 @@ export function readLatest(
   const limit = 1 + chance.below(5);
   const isReverse = chance.below(2) === 0;
   const rank = chance.below(pairs.length + 1);
-  const rows = attempt(() => store.rows(start, end, limit, isReverse));
+  const rows = attempt(() => {
+    const readAhead =
+      rank % 2 === 0 ? undefined : { bytesLeft: 20 * rank, noteError: () => undefined };
+    const listed = store.rows(start, end, limit, isReverse, readAhead);
+    return listed.map(({ key, value }) => [hex(key), hex(value)]);
+  });
   const expected = (isReverse ? pairs.toReversed() : pairs).slice(0, limit);
-  expect(rows.map(({ key, value }) => [hex(key), hex(value)])).toEqual(
-    expected.map(({ key, value }) => [hex(key), hex(value)]),
-  );
+  expect(rows).toEqual(expected.map(({ key, value }) => [hex(key), hex(value)]));
   const keys = attempt(() => store.keys(start, end, limit, isReverse));
   expect(keys.map(hex)).toEqual(expected.map(({ key }) => hex(key)));
   const count = attempt(() => store.count(start, end));

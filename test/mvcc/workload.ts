@@ -104,8 +104,10 @@ export class Workload {
       this.#compact();
     } else if (draw < 93) {
       this.#compactSteps(1 + this.#rng.below(20));
-    } else if (draw < 97) {
+    } else if (draw < 96) {
       this.#store.trim();
+    } else if (draw < 97) {
+      this.#store.condense();
     } else if (draw < 98) {
       this.#deliverLate();
     } else if (draw < 99) {

@@ -27,7 +27,7 @@ class Counting {
     };
     const list = (
       name: "rows" | "keys",
-      ...[start, end, limit, isReverse]: Parameters<DataTransaction["keys"]>
+      ...[start, end, limit, isReverse]: Parameters<DataTransaction["keys" | "rows"]>
     ): readonly never[] => {
       if (start === spending) {
         return { length: limit } as never;
@@ -63,7 +63,7 @@ function earlier(guard: GuardedTransaction): DataTransaction {
     meta: (key) => guard.meta(key),
     count: (start, end) => guard.count(start, end),
     keyAt: (start, end, rank) => guard.keyAt(start, end, rank),
-    rows: (...query) => guard.rows(...query),
+    rows: (start, end, limit, isReverse) => guard.rows(start, end, limit, isReverse),
     keys: (...query) => guard.keys(...query),
     put: (key, value, lease) => guard.put(key, value, lease),
     delete: (key, wantPrevious) => guard.delete(key, wantPrevious),

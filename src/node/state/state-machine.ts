@@ -14,21 +14,19 @@ import { CorruptionError, assert } from "../../base/index.ts";
 import type { Clock, Entry, LogIndex, Term } from "../../base/index.ts";
 import type { ApplyOutcome } from "../../apply/index.ts";
 import type { EngineReader } from "../../storage/engine.ts";
-import { MissingRecords, nameOfRecord } from "../../mvcc/index.ts";
+import { MissingRecords } from "../../mvcc/index.ts";
 import { makeLatch } from "../loop/latch.ts";
 import type { Latch } from "../loop/latch.ts";
 import { BacklogAge } from "./backlog-age.ts";
 import { BlockingLoads } from "./blocking-loads.ts";
 import { CompactionWait } from "./compaction-wait.ts";
+import { Prefetcher } from "./prefetcher.ts";
 import { RecordLoader } from "./record-loader.ts";
 import { type ReplicatedState, takeCheckpoint } from "./replicated-state.ts";
 import { isWideLoad, WorkingSet, WorkingSets } from "./working-sets.ts";
 
 /** Applying yields to the event loop after this long, milliseconds. */
 const runBudgetMs = 8;
-/** How many queued entries are looked at when records must be loaded, and for how many records. */
-const prefetchEntries = 512;
-const prefetchRecords = 2_048;
 
 export interface StateMachineHooks {
   /** Called for each command, or part, right after it ran: how long it took and when it ended. */
@@ -62,8 +60,7 @@ export class StateMachine {
   #next = 0;
   readonly #backlog: BacklogAge;
   #loading = false;
-  /** Queued entries that missed nothing when they were looked at. */
-  #settled: ReadonlySet<LogIndex> = new Set();
+  readonly #prefetcher = new Prefetcher();
   #runScheduled = false;
   /** Counts state replacements; a load begun before one is for nothing. */
   #generation = 0;
@@ -357,7 +354,12 @@ export class StateMachine {
         this.#hooks.onFatal(error);
         return;
       }
-      this.#loadThenRun(this.#prefetch(error));
+      if (this.#entrySet?.isLarge === true) {
+        this.#state.data.condense();
+      }
+      this.#loadThenRun(
+        this.#prefetcher.extend(error, this.#state.applier, this.#queue, this.#next),
+      );
     }
     if (ran > 0) {
       this.#hooks.onProgress(this.#applied);
@@ -419,37 +421,6 @@ export class StateMachine {
 
   #applyAgain(entry: Entry, workingSet: WorkingSet): ApplyOutcome | undefined {
     return this.#again(workingSet, () => this.#state.applier.apply(entry), this.#hooks.onWork);
-  }
-
-  /**
-   * Everything that the entries waiting behind the one that stopped will miss too. What is found
-   * may name more: an old value its deadline, that a page. So each entry is looked at until it
-   * misses nothing.
-   */
-  #prefetch(first: MissingRecords): MissingRecords {
-    const stopped = this.#queue[this.#next] as Entry;
-    // If that one was ready, records are evicted before they are used.
-    const known = this.#settled.has(stopped.index) ? new Set() : this.#settled;
-    const settled = new Set<LogIndex>();
-    const keys = new Map<string, Uint8Array>();
-    const add = (missing: readonly Uint8Array[]): void => {
-      for (const key of missing) {
-        keys.set(nameOfRecord(key), key);
-      }
-    };
-    add(first.keys);
-    const end = Math.min(this.#queue.length, this.#next + prefetchEntries);
-    for (let i = this.#next + 1; i < end && keys.size < prefetchRecords; i++) {
-      const { index, kind, data } = this.#queue[i] as Entry;
-      const missing =
-        kind !== "command" || known.has(index) ? [] : this.#state.applier.missing(data, index);
-      add(missing);
-      if (missing.length === 0) {
-        settled.add(index);
-      }
-    }
-    this.#settled = settled;
-    return new MissingRecords([...keys.values()], first.isRepeated);
   }
 
   #loadThenRun(missing: MissingRecords): void {

@@ -13,6 +13,8 @@ const narrowBytesMax = 512 * 1024;
 const wideReadsMax = 4;
 /** Growing by more than was missed saves rounds. */
 const growthFactor = 2;
+/** More than one round of loading ahead brings. */
+const smallBytesMax = 32 * 1024 * 1024;
 
 export function isWideLoad({ keys, sizeBytes }: MissingRecords): boolean {
   return keys.length > narrowRecordsMax || sizeBytes > narrowBytesMax;
@@ -54,15 +56,22 @@ export class WorkingSet {
   /** The names of its records. */
   readonly #loaded = new Set<string>();
   #extraBytes = 0;
+  #loadedBytes = 0;
 
   constructor(all: WorkingSets) {
     this.#all = all;
+  }
+
+  /** Whether it has loaded so much that memory should be freed between its rounds. */
+  get isLarge(): boolean {
+    return this.#loadedBytes > smallBytesMax;
   }
 
   /** Records that were loaded for it, by their names. */
   note(records: ReadonlyMap<string, { readonly value: Uint8Array | undefined }>): void {
     for (const [name, { value }] of records) {
       const sizeBytes = value?.length ?? 0;
+      this.#loadedBytes += sizeBytes;
       if (this.#loaded.has(name)) {
         this.#extraBytes += sizeBytes * growthFactor;
         this.#all.extraBytes += sizeBytes * growthFactor;
