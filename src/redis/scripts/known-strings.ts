@@ -5,7 +5,14 @@
 import { newBytes } from "../../base/index.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { LuaHeap } from "./lua-heap.ts";
-import { hashOffset, lengthOffset, textOffset } from "./lua-layout.ts";
+import {
+  hashOffset,
+  lengthOffset,
+  luaTypes,
+  textOffset,
+  typeOffset,
+  valueBytes,
+} from "./lua-layout.ts";
 
 /** A power of two. */
 const placesCount = 1024;
@@ -13,6 +20,8 @@ const placesCount = 1024;
 const knownBytesMax = 64;
 /** No command has a longer name. */
 const nameBytesMax = 32;
+/** Beyond so many bytes equal arguments share a copy: a call may have one string 8,000 times. */
+const copiedBytesMax = 1024 * 1024;
 
 interface KnownName {
   readonly bytes: Uint8Array;
@@ -20,6 +29,9 @@ interface KnownName {
 }
 
 export class KnownStrings {
+  /** Of the strings that `wordsAt` has read last. */
+  wordBytes = 0;
+
   /** The last one of each place, which follows from the hash that Lua has of it. */
   readonly #places: (Uint8Array | undefined)[] = Array.from({ length: placesCount });
 
@@ -46,6 +58,37 @@ export class KnownStrings {
     }
     this.#places[place] = copy;
     return copy;
+  }
+
+  /** As `LuaState.wordsFrom`, of the values between two addresses. */
+  wordsAt(
+    heap: LuaHeap,
+    from: number,
+    to: number,
+    ofNumber: (value: number) => Uint8Array,
+  ): Uint8Array[] | undefined {
+    const { words, doubles } = heap;
+    const list: Uint8Array[] = [];
+    let copies: Map<number, Uint8Array> | undefined;
+    this.wordBytes = 0;
+    for (let at = from; at < to; at += valueBytes) {
+      const type = words[(at + typeOffset) >> 2];
+      if (type === luaTypes.string) {
+        const address = words[at >> 2] as number;
+        this.wordBytes += words[(address + lengthOffset) >> 2] as number;
+        if (this.wordBytes > copiedBytesMax) {
+          copies ??= new Map();
+        }
+        const word = copies?.get(address) ?? this.at(heap, address);
+        copies?.set(address, word);
+        list.push(word);
+      } else if (type === luaTypes.number) {
+        list.push(ofNumber(doubles[at >> 3] as number));
+      } else {
+        return undefined;
+      }
+    }
+    return list;
   }
 
   /** A character for each byte of the string at an address, in lower case. */

@@ -250,25 +250,9 @@ export class LuaState {
    * neither a string nor a number.
    */
   wordsFrom(index: number, ofNumber: (value: number) => Uint8Array): Uint8Array[] | undefined {
-    const { words, doubles } = this.#heap;
-    const top = words[(this.#thread + layout.topAt) >> 2] as number;
-    const list: Uint8Array[] = [];
-    let length = 0;
-    let at = this.#at(index);
-    for (; at < top; at += layout.valueBytes) {
-      const type = words[(at + layout.typeOffset) >> 2];
-      if (type === luaTypes.string) {
-        const text = words[at >> 2] as number;
-        length += words[(text + layout.lengthOffset) >> 2] as number;
-        list.push(this.#strings.at(this.#heap, text));
-      } else if (type === luaTypes.number) {
-        list.push(ofNumber(doubles[at >> 3] as number));
-      } else {
-        break;
-      }
-    }
-    this.#onWork(length / bytesPerStep);
-    return at < top ? undefined : list;
+    const list = this.#strings.wordsAt(this.#heap, this.#at(index), this.#at(0), ofNumber);
+    this.#onWork(this.#strings.wordBytes / bytesPerStep);
+    return list;
   }
 
   textAt(index: number): string {
