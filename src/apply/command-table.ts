@@ -11,6 +11,7 @@ import { transactInParts, tryOnData } from "./data-operation.ts";
 import type { CommandDefinition } from "./definition.ts";
 import {
   boundedWorkLevel,
+  countedUnpackingLevel,
   checkLevelIsKnown,
   exactRightsLevel,
   exactScriptsLevel,
@@ -95,6 +96,7 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
         isWorkBounded: features.value >= boundedWorkLevel,
         areScriptsExact: features.value >= exactScriptsLevel,
         isUsageMeasured: features.value >= measuredUsageLevel,
+        isUnpackingCounted: features.value >= countedUnpackingLevel,
         rights: features.value >= exactRightsLevel ? rights : undefined,
       };
       const { value, next } = transactInParts(

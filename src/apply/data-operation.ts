@@ -153,6 +153,7 @@ export function tryOnData(
     isWorkBounded: true,
     areScriptsExact: true,
     isUsageMeasured: true,
+    isUnpackingCounted: true,
   };
   operation.execute(guard, request, parts, context);
 }

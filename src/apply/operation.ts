@@ -99,6 +99,8 @@ export interface OperationContext {
   readonly areScriptsExact: boolean;
   /** `measuredUsageLevel` is in force. */
   readonly isUsageMeasured: boolean;
+  /** `countedUnpackingLevel` is in force. */
+  readonly isUnpackingCounted: boolean;
   /**
    * Of the caller, for keys that the request does not name. Undefined while authentication is off,
    * and below `exactRightsLevel`.

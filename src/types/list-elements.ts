@@ -55,7 +55,7 @@ export class ListElements {
   }
 
   /** Adds values one after the other at the left or the right end. */
-  push(values: readonly Uint8Array[], isLeft: boolean): void {
+  push(values: Iterable<Uint8Array>, isLeft: boolean): void {
     let [end] = this.#collection.keys(1, emptyBytes, undefined, !isLeft);
     for (const value of values) {
       end = isLeft ? positionBefore(end) : positionAfter(end);

@@ -156,7 +156,14 @@ export class StreamEntries implements CollectionState {
   /** Undefined when there is none. */
   fieldsOf(id: StreamId): readonly Uint8Array[] | undefined {
     const record = id > this.#state.trimmedId ? this.#collection.get(entryKey(id)) : undefined;
-    return record === undefined ? undefined : decodeFields(record);
+    return record === undefined ? undefined : this.#keptFields(record);
+  }
+
+  /** A field may have one byte in the record, and takes a hundred while it is kept. */
+  #keptFields(record: Uint8Array): Uint8Array[] {
+    const fields = decodeFields(record);
+    this.#collection.work.unpack(fields.length, 0);
+    return fields;
   }
 
   /** The id must be above the last one. */
@@ -205,7 +212,7 @@ export class StreamEntries implements CollectionState {
       ? []
       : this.#collection
           .rows(limit, this.#startKey(first), endKey(last), isReverse)
-          .map(({ key, value }) => ({ id: readStreamId(key, 1), fields: decodeFields(value) }));
+          .map(({ key, value }) => ({ id: readStreamId(key, 1), fields: this.#keptFields(value) }));
   }
 
   /** To show the same entries to `take`. Undefined where they must be listed. */

@@ -3,6 +3,7 @@
 
 import { putBytes, readU32 } from "../base/index.ts";
 
+/** No key for a Map or Set: V8 hashes the lower 64 bits only, which are 0 in most ids. */
 export type StreamId = bigint;
 
 export const streamIdBytes = 16;

@@ -2,41 +2,26 @@
 // more memory than there is, would end the cluster for good.
 
 import { describe, expect, it } from "vitest";
-import { transactInParts } from "../../src/apply/data-operation.ts";
 import { nobody, utf8 } from "../../src/base/index.ts";
 import { Execution } from "../../src/redis/commands/execution.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
-import { postponed, redisTransactionWith } from "../../src/redis/commands/transaction.ts";
-import type { Reply } from "../../src/redis/reply.ts";
+import { postponed } from "../../src/redis/commands/transaction.ts";
 import { LuaEngine, luaEngine } from "../../src/redis/scripts/engine.ts";
 import { KeySpace, Work } from "../../src/types/index.ts";
-import { RedisTransaction } from "../../src/wire/index.ts";
+import { apply } from "./apply-entry.ts";
 import { CommandWorld, plain } from "./command-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
+const level1 = {
+  isWorkBounded: false,
+  areScriptsExact: false,
+  isUsageMeasured: false,
+  isUnpackingCounted: false,
+};
 const stopped = "ERR the script was stopped: it takes too many steps";
 
 function evalOf(script: string, name = "eval") {
   return { databaseIndex: 0, name, args: [utf8(script), utf8("0")] };
-}
-
-/** As apply does it: the first transaction of an entry. */
-function apply(world: CommandWorld, given: Partial<RedisTransaction>, isWorkBounded = true) {
-  const request = RedisTransaction.create(given);
-  const operation = redisTransactionWith(luaEngine);
-  const { value, next } = transactInParts(
-    world.store,
-    (transaction, parts) =>
-      operation.execute(transaction, request, parts, {
-        clockAgeMs: 0,
-        isWorkBounded,
-        areScriptsExact: isWorkBounded,
-        isUsageMeasured: isWorkBounded,
-      }),
-    (failure) => operation.failed(request, failure, 0),
-    { fault: (error) => expect.unreachable(String(error)) },
-  );
-  return { replies: value.replies as readonly Reply[], next };
 }
 
 describe("transactions within a pipeline", () => {
@@ -227,8 +212,8 @@ describe("the work of commands", () => {
     const commands = [evalOf("for i = 1, 500 do redis.call('bitcount', 'b') end"), ...copies];
     const request = { commands: commands.slice(0, 3), isPipeline: true };
     expect(apply(world, request).replies[0]).toBe(tooLarge);
-    expect(apply(world, request, false).replies[0]).toBe(null);
-    expect(apply(world, { ...request, commands: copies.slice(3, 6) }, false).next).toBeUndefined();
+    expect(apply(world, request, level1).replies[0]).toBe(null);
+    expect(apply(world, { ...request, commands: copies.slice(3, 6) }, level1).next).toBeUndefined();
   });
 
   it("is the same for a function on a member that has to load its library", () => {

@@ -22,7 +22,13 @@ function apply(
   ...line: [string, ...string[]]
 ): Plain {
   const request = RedisTransaction.create({ commands: [commandOf(...line)] });
-  const context = { clockAgeMs: 0, isWorkBounded: true, areScriptsExact, isUsageMeasured: false };
+  const context = {
+    clockAgeMs: 0,
+    isWorkBounded: true,
+    areScriptsExact,
+    isUsageMeasured: false,
+    isUnpackingCounted: false,
+  };
   const { value } = transactInParts(
     world.store,
     (transaction, parts) => redisTransaction.execute(transaction, request, parts, context),

@@ -378,6 +378,7 @@ it("runs a script as it is after a trial run that missed its text", () => {
       isWorkBounded: true,
       areScriptsExact: true,
       isUsageMeasured: true,
+      isUnpackingCounted: true,
     }).replies;
   };
   const engine = new LuaEngine();

@@ -7,7 +7,7 @@ import { visible } from "../output/visible.ts";
 import { KeyPrefixes } from "./key-prefixes.ts";
 import { connectToCluster, RedisConnection, timeoutsOf } from "./redis-connection.ts";
 import { RedisRefusal } from "./redis-replies.ts";
-import { writeInParts } from "./redis-large-values.ts";
+import { needsParts, readDump, unreadBytesMax, writeInParts } from "./redis-large-values.ts";
 import {
   keysOfFile,
   parseRedisUrl,
@@ -27,6 +27,11 @@ const batchKeysMax = 1_000;
 const batchBytesMax = 1024 * 1024;
 
 const tooLarge = "ERR request is too large";
+
+/** Whether a command was refused for its size, or for the work that it is. */
+function isTooMuch({ text }: RedisRefusal): boolean {
+  return text.startsWith(tooLarge) || /^ERR too (?:many elements|much work)/.test(text);
+}
 
 export async function importRedis(
   context: Context,
@@ -217,15 +222,30 @@ class RedisImport {
       }
       this.#databaseIndex = first.databaseIndex;
     }
-    const replies = await this.#target.runAll(batch.map((entry) => this.#restore(entry)));
+    const whole: Entry[] = [];
+    for (const entry of batch) {
+      if (entry.dumped.length > unreadBytesMax && (await needsParts(entry.dumped))) {
+        await this.#writeInParts(this.#target, entry);
+      } else {
+        whole.push(entry);
+      }
+    }
+    await this.#writeTogether(this.#target, whole);
+  }
+
+  async #writeTogether(target: RedisConnection, batch: readonly Entry[]): Promise<void> {
+    const replies = await target.runAll(batch.map((entry) => this.#restore(entry)));
     for (const [at, reply] of replies.entries()) {
       const entry = batch[at] as Entry;
       if (!(reply instanceof RedisRefusal)) {
         this.#imported++;
-      } else if (reply.text.startsWith(tooLarge)) {
-        await this.#writeAlone(this.#target, entry);
-      } else {
+      } else if (!isTooMuch(reply)) {
         this.#refused(entry, reply.text);
+      } else if (batch.length > 1) {
+        // A member may refuse small commands that it got together with many others.
+        await this.#writeTogether(target, [entry]);
+      } else {
+        await this.#writeInParts(target, entry);
       }
     }
   }
@@ -233,18 +253,6 @@ class RedisImport {
   #restore({ key, deadlineMs, dumped }: Entry): (string | Uint8Array)[] {
     const replace = this.#skipsExisting ? [] : ["REPLACE"];
     return ["RESTORE", key, String(deadlineMs), dumped, "ABSTTL", ...replace];
-  }
-
-  /** A member may refuse small commands that it got together with many others. */
-  async #writeAlone(target: RedisConnection, entry: Entry): Promise<void> {
-    const reply = await target.run(this.#restore(entry));
-    if (!(reply instanceof RedisRefusal)) {
-      this.#imported++;
-    } else if (reply.text.startsWith(tooLarge)) {
-      await this.#writeInParts(target, entry);
-    } else {
-      this.#refused(entry, reply.text);
-    }
   }
 
   /** A value that is too large for one command. */
@@ -265,6 +273,8 @@ class RedisImport {
       this.#fail(entry, unreadable(entry.dumped));
     } else if (text.startsWith(tooLarge)) {
       this.#fail(entry, "its value is too large: see --max-request-bytes of the members");
+    } else if (text.startsWith("ERR string exceeds")) {
+      this.#fail(entry, "a string may have 64 MiB at most");
     } else {
       throw new CommandError(exitCodes.error, `${nameOf(entry)}: ${text}`);
     }
@@ -272,18 +282,11 @@ class RedisImport {
 
   /** Tells which values cannot be read. */
   async #try(batch: readonly Entry[]): Promise<void> {
-    const { ByteReader, RdbFormatError, readRdbValue } = await import(
-      "../../redis/rdb/saved-file.ts"
-    );
     for (const entry of batch) {
-      try {
-        readRdbValue(new ByteReader(entry.dumped));
-        this.#imported++;
-      } catch (error) {
-        if (!(error instanceof RdbFormatError)) {
-          throw error;
-        }
+      if ((await readDump(entry.dumped)) === undefined) {
         this.#fail(entry, unreadable(entry.dumped));
+      } else {
+        this.#imported++;
       }
     }
   }

@@ -17,7 +17,8 @@ export class RedisReplyError extends Error {
 }
 
 const lineEnd = "\r\n";
-const bulkBytesMax = 512 * 1024 * 1024;
+/** A dump may be longer than any string. */
+const bulkBytesMax = 2_000_000_000;
 const elementsMax = 1_000_000;
 const depthMax = 8;
 

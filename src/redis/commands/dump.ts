@@ -1,6 +1,12 @@
 // DUMP and RESTORE: a value as bytes that other Redis servers understand.
 
-import { type Database, ListElements, ScoredMembers, SetMembers } from "../../types/index.ts";
+import {
+  type Database,
+  ListElements,
+  ScoredMembers,
+  SetMembers,
+  type Work,
+} from "../../types/index.ts";
 import { ByteReader, RdbFormatError } from "../rdb/byte-reader.ts";
 import {
   contentOfDump,
@@ -46,7 +52,7 @@ function versionOf(value: RdbValue): number {
     return versions.withStreamCounters;
   }
   const hasDeadlines =
-    value.type === "hash" && value.fields.some((field) => field.deadlineMs !== 0);
+    value.type === "hash" && [...value.fields].some((field) => field.deadlineMs !== 0);
   return hasDeadlines ? versions.withFieldDeadlines : versions.plain;
 }
 
@@ -73,13 +79,13 @@ function dump(context: CommandContext, args: Args): Reply {
 }
 
 /** The version does not matter: forms that are not known are refused. */
-function parseDump(dumped: Uint8Array): RdbValue {
+function parseDump(dumped: Uint8Array, work: Work): RdbValue {
   const content = contentOfDump(dumped);
   if (content === undefined) {
     throw new ErrorReply("ERR DUMP payload version or checksum are wrong");
   }
   try {
-    const reader = new ByteReader(content);
+    const reader = new ByteReader(content, work);
     const value = readRdbValue(reader);
     if (reader.left === 0) {
       return value;
@@ -102,14 +108,16 @@ function store(database: Database, key: Uint8Array, value: RdbValue): void {
       return;
     case "set": {
       const members = new SetMembers(database.collection(key, "set"));
-      value.elements.forEach((member) => members.add(member));
+      for (const member of value.elements) {
+        members.add(member);
+      }
       return;
     }
     case "hash": {
       const hash = database.hash(key);
-      value.fields.forEach(({ field, value: text, deadlineMs }) =>
-        hash.set(field, text, deadlineMs),
-      );
+      for (const { field, value: text, deadlineMs } of value.fields) {
+        hash.set(field, text, deadlineMs);
+      }
       return;
     }
     case "stream":
@@ -169,7 +177,7 @@ function restore(context: CommandContext, args: Args): Reply {
   if (timeMs < 0) {
     throw new ErrorReply("ERR Invalid TTL value, must be >= 0");
   }
-  const value = parseDump(dumped);
+  const value = parseDump(dumped, context.work);
   const deadlineMs = timeMs === 0 || isAbsolute ? timeMs : timeMs + nowMs;
   const existed = database.delete(key);
   if (deadlineMs !== 0 && deadlineMs <= nowMs) {

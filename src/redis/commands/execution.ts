@@ -53,6 +53,7 @@ interface Limits {
   readonly isWorkBounded: boolean;
   readonly areScriptsExact?: boolean;
   readonly isUsageMeasured?: boolean;
+  readonly isUnpackingCounted?: boolean;
   readonly rights?: KeyRights | undefined;
   /** Given by a read that goes on with what its commands defer. */
   readonly elementsAtOnceMax?: number | undefined;
@@ -106,6 +107,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       isWorkBounded,
       areScriptsExact = true,
       isUsageMeasured = true,
+      isUnpackingCounted = true,
       rights,
       elementsAtOnceMax,
     }: Limits = {
@@ -118,6 +120,7 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.elementsAtOnceMax = elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
     this.#isWorkBounded = isWorkBounded;
     this.keySpace = keySpace;
+    keySpace.work.isUnpackingCounted = isUnpackingCounted;
     this.nowMs = nowMs;
     this.areScriptsExact = areScriptsExact;
     this.isUsageMeasured = isUsageMeasured;

@@ -5,7 +5,7 @@
 
 import { fromUtf8, utf8 } from "../../base/index.ts";
 import { Glob } from "../glob.ts";
-import { RdbFormatError } from "../rdb/byte-reader.ts";
+import { RdbFormatError, type UnpackingMeter } from "../rdb/byte-reader.ts";
 import { libraryBytes, readLibraries } from "../rdb/libraries.ts";
 import { contentOfDump, dumpOf } from "../rdb/value.ts";
 import { ErrorReply, MapReply, type Reply, SetReply } from "../reply.ts";
@@ -155,13 +155,13 @@ function dump({ keySpace }: CommandContext): Reply {
 }
 
 /** The codes of the libraries in it. Throws ErrorReply. */
-function parseDump(dumped: Uint8Array): readonly Uint8Array[] {
+function parseDump(dumped: Uint8Array, meter: UnpackingMeter): readonly Uint8Array[] {
   const content = contentOfDump(dumped);
   if (content === undefined) {
     throw new ErrorReply("ERR DUMP payload version or checksum are wrong");
   }
   try {
-    return readLibraries(content);
+    return readLibraries(content, meter);
   } catch (error) {
     throw error instanceof RdbFormatError ? new ErrorReply(`ERR ${error.message}`) : error;
   }
@@ -185,7 +185,7 @@ function restore(
     throw outOfMemory;
   }
   let steps = 0;
-  const restored = parseDump(dumped as Uint8Array).map((code) => {
+  const restored = parseDump(dumped as Uint8Array, keySpace.work).map((code) => {
     const library = loadLibrary(scripts, code);
     steps += library.steps;
     if (steps > restoreStepsMax) {

@@ -1,8 +1,14 @@
 // Streams from and to the form of DUMP.
 
 import { totalLength } from "../../base/index.ts";
-import { type StreamGroup, type StreamId, streamIdMax } from "../../types/index.ts";
-import { type RdbGroup, RdbGroupWriter, type RdbStream, RdbStreamWriter } from "../rdb/stream.ts";
+import { formatStreamId, type StreamGroup, type StreamId, streamIdMax } from "../../types/index.ts";
+import {
+  type RdbGroup,
+  RdbGroupWriter,
+  type RdbPending,
+  type RdbStream,
+  RdbStreamWriter,
+} from "../rdb/stream.ts";
 import { dumpInSteps, versions } from "../rdb/value.ts";
 import type { Reply } from "../reply.ts";
 import type { CommandContext } from "./command.ts";
@@ -88,7 +94,9 @@ export function dumpLongStream(
 
 /** The stream does not exist. */
 export function storeStream({ entries, groups }: Stream, value: RdbStream): void {
-  value.entries.forEach((entry) => entries.add(entry));
+  for (const entry of value.entries) {
+    entries.add(entry);
+  }
   const { lastId, maxDeletedId, added } = value.state;
   entries.update({ lastId, maxDeletedId, added });
   const counter = new ReadCounter(entries);
@@ -98,12 +106,12 @@ export function storeStream({ entries, groups }: Stream, value: RdbStream): void
       read: value.hasCounters ? read : counter.countUpTo(groupLastId),
     });
     const group = groups.get(name) as StreamGroup;
-    const entryOf = new Map(pending.map((entry) => [entry.id, entry]));
+    const entryOf = new Map(pending.map((entry) => [formatStreamId(entry.id), entry]));
     for (const { name: consumerName, seenMs, activeMs, pending: ids } of consumers) {
       const consumer = group.addConsumer(consumerName, seenMs);
       group.updateConsumer({ ...consumer, activeMs });
       for (const id of ids) {
-        const { deliveredMs, deliveries } = entryOf.get(id) as (typeof pending)[number];
+        const { deliveredMs, deliveries } = entryOf.get(formatStreamId(id)) as RdbPending;
         group.setPending({ id, consumer: consumer.number, deliveredMs, deliveries }, undefined);
       }
     }

@@ -5,18 +5,30 @@ export class RdbFormatError extends Error {
   override name = "RdbFormatError";
 }
 
+/** Hears of what is about to be unpacked, and may throw to end that. */
+export interface UnpackingMeter {
+  unpack(elements: number, bytes: number): void;
+}
+
 export class ByteReader {
+  readonly meter: UnpackingMeter | undefined;
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   #at = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, meter?: UnpackingMeter) {
+    this.meter = meter;
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
   get left(): number {
     return this.#bytes.length - this.#at;
+  }
+
+  /** What is not read yet, as a view. */
+  get rest(): Uint8Array {
+    return this.#bytes.subarray(this.#at);
   }
 
   /** The next bytes, as a view. Throws RdbFormatError when there are fewer. */

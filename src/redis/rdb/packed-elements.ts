@@ -2,7 +2,7 @@
 // and sets of integers.
 
 import { utf8 } from "../../base/index.ts";
-import { ByteReader, RdbFormatError } from "./byte-reader.ts";
+import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 
 const end = 0xff;
@@ -15,13 +15,12 @@ function textOf(value: bigint | number): Uint8Array {
  * The size of the whole (4 bytes) and the number of elements (2), which are not needed; the
  * elements, and an end mark.
  */
-export function readListpack(packed: Uint8Array): Uint8Array[] {
-  const reader = new ByteReader(packed);
+export function* readListpack(reader: ByteReader): Generator<Uint8Array, void> {
   reader.bytes(6);
-  const elements: Uint8Array[] = [];
   for (let code = reader.byte(); code !== end; code = reader.byte()) {
     const before = reader.left + 1;
-    elements.push(readListpackElement(reader, code));
+    reader.meter?.unpack(1, 0);
+    yield readListpackElement(reader, code);
     // Each is followed by its own length, for those who read backwards: 7 bits in a byte.
     const length = before - reader.left;
     reader.bytes(
@@ -36,7 +35,6 @@ export function readListpack(packed: Uint8Array): Uint8Array[] {
               : 5,
     );
   }
-  return elements;
 }
 
 function readListpackElement(reader: ByteReader, code: number): Uint8Array {
@@ -120,18 +118,16 @@ function writeBackwardLength(writer: ByteWriter, length: number): void {
 }
 
 /** The size of the whole, where the last element stands (4 bytes each), and the number of them. */
-export function readZiplist(packed: Uint8Array): Uint8Array[] {
-  const reader = new ByteReader(packed);
+export function* readZiplist(reader: ByteReader): Generator<Uint8Array, void> {
   reader.bytes(10);
-  const elements: Uint8Array[] = [];
   // Each follows the length of the one before it.
   for (let length = reader.byte(); length !== end; length = reader.byte()) {
     if (length === 0xfe) {
       reader.bytes(4);
     }
-    elements.push(readZiplistElement(reader, reader.byte()));
+    reader.meter?.unpack(1, 0);
+    yield readZiplistElement(reader, reader.byte());
   }
-  return elements;
 }
 
 const ziplistIntegerBytes: ReadonlyMap<number, number> = new Map([
@@ -162,12 +158,14 @@ function readZiplistElement(reader: ByteReader, code: number): Uint8Array {
   return textOf(reader.signed(integerBytes));
 }
 
-export function readIntegerSet(packed: Uint8Array): Uint8Array[] {
-  const reader = new ByteReader(packed);
+export function* readIntegerSet(reader: ByteReader): Generator<Uint8Array, void> {
   const width = reader.unsigned(4);
   const length = reader.unsigned(4);
   if (![2, 4, 8].includes(width) || length * width !== reader.left) {
     throw new RdbFormatError("a set of integers has another length than it says");
   }
-  return Array.from({ length }, () => textOf(reader.signed(width)));
+  reader.meter?.unpack(length, 0);
+  while (reader.left > 0) {
+    yield textOf(reader.signed(width));
+  }
 }

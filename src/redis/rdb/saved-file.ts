@@ -5,7 +5,7 @@
 // which is possible for everything that Redis 2.6 to 8.0 save, but for values of modules from
 // before 4.0.
 
-import { equalBytes } from "../../base/index.ts";
+import { emptyBytes, equalBytes } from "../../base/index.ts";
 import { requestBytesMax } from "../protocol/request-parser.ts";
 import { ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { Checksum } from "./checksum.ts";
@@ -27,11 +27,13 @@ export interface SavedKey {
   readonly key: Uint8Array;
   /** Milliseconds since 1970; 0 for none. */
   readonly deadlineMs: number;
-  /** For `dumpOf`; undefined when it is longer than any command may be. */
+  /** For `dumpOf`; undefined beyond `keptBytesMax`. */
   readonly value: Uint8Array | undefined;
 }
 
 const pieceBytes = 256 * 1024;
+/** Of one value as it is saved, which is held in memory. */
+const keptBytesMax = 2_000_000_000;
 const magic = "REDIS";
 /** Before version 5 there was no checksum. */
 const firstVersionWithChecksum = 5;
@@ -104,16 +106,16 @@ class PieceReader {
     }
   }
 
-  /** The bytes that `pass` passes; undefined when they are more than a command may have. */
-  keep(pass: () => void): Uint8Array | undefined {
-    const kept: Uint8Array[] = [];
+  /** The bytes that `pass` passes, behind `head`; undefined when they are too many. */
+  keep(pass: () => void, head: Uint8Array = emptyBytes): Uint8Array | undefined {
+    const kept = [head];
     this.#kept = kept;
     this.#keptBytes = 0;
     this.#keptFrom = this.#at;
     pass();
     this.#copy();
     this.#kept = undefined;
-    return this.#keptBytes > requestBytesMax ? undefined : Buffer.concat(kept);
+    return this.#keptBytes > keptBytesMax ? undefined : Buffer.concat(kept);
   }
 
   /** Of everything up to here. */
@@ -127,7 +129,7 @@ class PieceReader {
       return;
     }
     this.#keptBytes += this.#at - this.#keptFrom;
-    if (this.#keptBytes > requestBytesMax) {
+    if (this.#keptBytes > keptBytesMax) {
       this.#kept.length = 0;
     } else {
       this.#kept.push(this.#piece.slice(this.#keptFrom, this.#at));
@@ -202,12 +204,12 @@ class SavedFile {
       throw new RdbFormatError(`a key has ${length} bytes`);
     }
     const key = readString(new ByteReader(written));
-    const value = this.#reader.keep(() => this.#skipValue(kind, key));
+    const value = this.#reader.keep(() => this.#skipValue(kind, key), Uint8Array.of(kind));
     return {
       databaseIndex: this.#databaseIndex,
       key,
       deadlineMs: this.#deadlineMs,
-      value: value && Buffer.concat([Uint8Array.of(kind), value]),
+      value,
     };
   }
 

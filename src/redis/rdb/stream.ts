@@ -3,6 +3,7 @@
 import { concatBytes, emptyBytes } from "../../base/index.ts";
 import {
   type Consumer,
+  formatStreamId,
   type GroupPosition,
   type StreamEntry,
   type StreamId,
@@ -11,10 +12,20 @@ import {
   timeOfId,
 } from "../../types/index.ts";
 import { ByteWriter } from "../byte-writer.ts";
-import { integerOf } from "../commands/arguments.ts";
+import { integerOf, latin1 } from "../commands/arguments.ts";
 import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
+import { type Elements, readElements } from "./elements.ts";
 import { listpackBytes, readListpack } from "./packed-elements.ts";
-import { lengthBytes, longBytes, readLong, readMany, readString, stringBytes } from "./strings.ts";
+import {
+  lengthBytes,
+  longBytes,
+  readLong,
+  readMany,
+  readNodes,
+  readPacked,
+  readString,
+  stringBytes,
+} from "./strings.ts";
 
 /** The first byte of a value: of Redis 5, 7.0 and 7.2. */
 export const streamKinds = { first: 15, withCounters: 19, withActiveTimes: 21 } as const;
@@ -42,7 +53,7 @@ export interface RdbGroup extends GroupPosition {
 
 export interface RdbStream {
   readonly type: "stream";
-  readonly entries: readonly StreamEntry[];
+  readonly entries: Elements<StreamEntry>;
   readonly state: StreamState;
   readonly groups: readonly RdbGroup[];
   /** Whether it says how many entries the groups have read. */
@@ -54,6 +65,7 @@ const sixtyFourBits = 2n ** 64n - 1n;
 const nodeEntries = 100;
 const deletedFlag = 1n;
 const sameFieldsFlag = 2n;
+const outOfOrder = "the entries of a stream are out of order";
 
 /** Of a number that is kept with 64 bits but counts something, or a time. */
 function safe(value: bigint): number {
@@ -77,13 +89,16 @@ function idOf(bytes: Uint8Array): StreamId {
 }
 
 /** Ids count from that of the node; entries with its fields leave them out. */
-function readNode(first: StreamId, elements: readonly Uint8Array[]): StreamEntry[] {
-  let at = 0;
+function* readNode(reader: ByteReader): Generator<StreamEntry, void> {
+  const first = idOf(readString(reader));
+  const elements = readListpack(readPacked(reader));
+  let next = elements.next();
   const take = () => {
-    const element = elements[at++];
-    if (element === undefined) {
+    if (next.done === true) {
       throw new RdbFormatError("a node of a stream ends too early");
     }
+    const element = next.value;
+    next = elements.next();
     return element;
   };
   const number = () => {
@@ -93,12 +108,18 @@ function readNode(first: StreamId, elements: readonly Uint8Array[]): StreamEntry
     }
     return value;
   };
-  const many = (count: number) => Array.from({ length: Math.min(count, elements.length) }, take);
-  at = 2;
+  const many = (count: number) => {
+    const taken: Uint8Array[] = [];
+    while (taken.length < count) {
+      taken.push(take());
+    }
+    return taken;
+  };
+  // How many entries it has, and how many deleted ones.
+  many(2);
   const shared = many(safe(number()));
   number();
-  const entries: StreamEntry[] = [];
-  while (at < elements.length) {
+  while (next.done !== true) {
     const flags = number();
     const time = (timeOfId(first) + number()) & sixtyFourBits;
     const id = streamId(time, ((first & sixtyFourBits) + number()) & sixtyFourBits);
@@ -108,41 +129,51 @@ function readNode(first: StreamId, elements: readonly Uint8Array[]): StreamEntry
         : shared.flatMap((field) => [field, take()]);
     number();
     if ((flags & deletedFlag) === 0n) {
-      entries.push({ id, fields });
+      yield { id, fields };
     }
   }
-  return entries;
 }
 
 function readConsumer(reader: ByteReader, kind: number): RdbConsumer {
   const name = readString(reader);
   const seenMs = safe(reader.signed(8));
   const active = kind === streamKinds.withActiveTimes ? reader.signed(8) : BigInt(seenMs);
-  const pending = readMany(reader, () => idOf(reader.bytes(idSizeBytes)));
+  const pending = [...readMany(reader, () => idOf(reader.bytes(idSizeBytes)))];
   return { name, seenMs, activeMs: active < 0n ? 0 : safe(active), pending };
+}
+
+function readPending(reader: ByteReader): RdbPending {
+  return {
+    id: idOf(reader.bytes(idSizeBytes)),
+    deliveredMs: safe(reader.signed(8)),
+    deliveries: safe(readLong(reader)),
+  };
 }
 
 function readGroup(reader: ByteReader, kind: number): RdbGroup {
   const name = readString(reader);
   const lastId = readId(reader);
   const read = kind === streamKinds.first ? unknownCount : readLong(reader);
-  const pending = readMany(reader, () => ({
-    id: idOf(reader.bytes(idSizeBytes)),
-    deliveredMs: safe(reader.signed(8)),
-    deliveries: safe(readLong(reader)),
-  }));
-  const consumers = readMany(reader, () => readConsumer(reader, kind));
+  const pending = [...readMany(reader, readPending)];
+  const consumers = [...readMany(reader, () => readConsumer(reader, kind))];
   return { name, lastId, read: read === unknownCount ? undefined : safe(read), pending, consumers };
 }
 
 /** Behind the kind. Throws RdbFormatError. */
 export function readRdbStream(reader: ByteReader, kind: number): RdbStream {
-  const entries = readMany(reader, () => {
-    const first = idOf(readString(reader));
-    return readNode(first, readListpack(readString(reader)));
-  }).flat();
+  let before = 0n;
+  const checkEntry = ({ id, fields }: StreamEntry): void => {
+    if (id <= before || fields.length === 0) {
+      throw new RdbFormatError(outOfOrder);
+    }
+    before = id;
+  };
+  const entries = readElements(reader, (from) => readNodes(from, readNode), checkEntry);
   readLong(reader);
   const lastId = readId(reader);
+  if (before > lastId) {
+    throw new RdbFormatError(outOfOrder);
+  }
   const hasCounters = kind !== streamKinds.first;
   const state = { lastId, maxDeletedId: 0n, added: entries.length };
   if (hasCounters) {
@@ -150,36 +181,25 @@ export function readRdbStream(reader: ByteReader, kind: number): RdbStream {
     state.maxDeletedId = readId(reader);
     state.added = safe(readLong(reader));
   }
-  const groups = readMany(reader, () => readGroup(reader, kind));
-  check(entries, state, groups);
+  const groups = [...readMany(reader, () => readGroup(reader, kind))];
+  checkGroups(groups);
   return { type: "stream", entries, state, groups, hasCounters };
 }
 
 /** What the stream relies on. */
-function check(
-  entries: readonly StreamEntry[],
-  { lastId }: StreamState,
-  groups: readonly RdbGroup[],
-): void {
-  let before = 0n;
-  for (const { id, fields } of entries) {
-    if (id <= before || id > lastId || fields.length === 0 || fields.length % 2 !== 0) {
-      throw new RdbFormatError("the entries of a stream are out of order");
-    }
-    before = id;
-  }
+function checkGroups(groups: readonly RdbGroup[]): void {
   for (const { pending, consumers } of groups) {
-    const owned = new Set(consumers.flatMap((consumer) => consumer.pending));
-    const names = new Set(consumers.map(({ name }) => String(name)));
+    const owned = new Set(consumers.flatMap((consumer) => consumer.pending.map(formatStreamId)));
+    const names = new Set(consumers.map(({ name }) => latin1(name)));
     const isWhole =
       owned.size === pending.length &&
       consumers.reduce((sum, consumer) => sum + consumer.pending.length, 0) === owned.size &&
       names.size === consumers.length;
-    if (!isWhole || pending.some(({ id }) => !owned.has(id))) {
+    if (!isWhole || pending.some(({ id }) => !owned.has(formatStreamId(id)))) {
       throw new RdbFormatError("a pending entry does not have one consumer");
     }
   }
-  if (new Set(groups.map(({ name }) => String(name))).size !== groups.length) {
+  if (new Set(groups.map(({ name }) => latin1(name))).size !== groups.length) {
     throw new RdbFormatError("two groups have the same name");
   }
 }
@@ -313,6 +333,8 @@ export class RdbStreamWriter {
 
 export function rdbStreamBytes({ entries, state, groups }: RdbStream): Uint8Array {
   const writer = new RdbStreamWriter();
-  entries.forEach(writer.add);
+  for (const entry of entries) {
+    writer.add(entry);
+  }
   return concatBytes(writer.end(state, groups.map(groupParts)));
 }

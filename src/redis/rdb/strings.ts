@@ -1,7 +1,7 @@
 // Lengths and strings, which all values in the format of Redis consist of.
 
 import { utf8, writeU32, writeU64 } from "../../base/index.ts";
-import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
+import { ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { decompress } from "./compression.ts";
 
 const longMark = 0x81;
@@ -52,16 +52,39 @@ export function readString(reader: ByteReader): Uint8Array {
   }
   const packedLength = readLength(reader);
   const length = readLength(reader);
-  return decompress(reader.bytes(packedLength), length);
+  const packed = reader.bytes(packedLength);
+  reader.meter?.unpack(0, length);
+  return decompress(packed, length);
+}
+
+/** A string that has elements packed into it. */
+export function readPacked(reader: ByteReader): ByteReader {
+  return new ByteReader(readString(reader), reader.meter);
 }
 
 /** As many as the length before them says; each has a byte at least. */
-export function readMany<T>(reader: ByteReader, read: () => T): T[] {
+export function* readMany<T>(
+  reader: ByteReader,
+  read: (reader: ByteReader) => T,
+): Generator<T, void> {
   const length = readLength(reader);
   if (length > reader.left) {
     throw new RdbFormatError("there are fewer elements than it says");
   }
-  return Array.from({ length }, read);
+  reader.meter?.unpack(length, 0);
+  for (let done = 0; done < length; done++) {
+    yield read(reader);
+  }
+}
+
+/** The same for nodes, each of which has several elements. */
+export function* readNodes<T>(
+  reader: ByteReader,
+  read: (reader: ByteReader) => Iterable<T>,
+): Generator<T, void> {
+  for (const elements of readMany(reader, read)) {
+    yield* elements;
+  }
 }
 
 /** A number of up to 64 bits, written as a length. */

@@ -15,15 +15,24 @@ import type { HashField, ScoredMember } from "../../types/index.ts";
 import { floatOf } from "../commands/arguments.ts";
 import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { Checksum, checksumOf } from "./checksum.ts";
+import { type Elements, readElements } from "./elements.ts";
 import { readIntegerSet, readListpack, readZiplist } from "./packed-elements.ts";
 import { type RdbStream, rdbStreamBytes, readRdbStream, streamKinds } from "./stream.ts";
-import { lengthBytes, readLength, readMany, readString, stringBytes } from "./strings.ts";
+import {
+  lengthBytes,
+  readLength,
+  readMany,
+  readNodes,
+  readPacked,
+  readString,
+  stringBytes,
+} from "./strings.ts";
 
 export type RdbValue =
   | { readonly type: "string"; readonly text: Uint8Array }
-  | { readonly type: "list" | "set"; readonly elements: readonly Uint8Array[] }
-  | { readonly type: "hash"; readonly fields: readonly HashField[] }
-  | { readonly type: "zset"; readonly members: readonly ScoredMember[] }
+  | { readonly type: "list" | "set"; readonly elements: Elements<Uint8Array> }
+  | { readonly type: "hash"; readonly fields: Elements<HashField> }
+  | { readonly type: "zset"; readonly members: Elements<ScoredMember> }
   | RdbStream;
 
 /** The first byte of a value. */
@@ -68,94 +77,124 @@ function scoreOf(text: Uint8Array): number {
 }
 
 /** `elements` in groups of `size`. */
-function grouped(elements: readonly Uint8Array[], size: number): Uint8Array[][] {
-  if (elements.length % size !== 0) {
+function* grouped(elements: Iterable<Uint8Array>, size: number): Generator<Uint8Array[], void> {
+  let group: Uint8Array[] = [];
+  for (const element of elements) {
+    if (group.push(element) === size) {
+      yield group;
+      group = [];
+    }
+  }
+  if (group.length > 0) {
     throw new RdbFormatError("an element lacks its value");
   }
-  return Array.from({ length: elements.length / size }, (_, at) =>
-    elements.slice(at * size, (at + 1) * size),
-  );
 }
 
-function hashOf(elements: readonly Uint8Array[], size: 2 | 3 = 2): RdbValue {
-  const fields = grouped(elements, size).map((group) => {
+function* fieldsOf(elements: Iterable<Uint8Array>, size: 2 | 3 = 2): Generator<HashField, void> {
+  for (const group of grouped(elements, size)) {
     const [field, value, deadline] = group as [Uint8Array, Uint8Array, Uint8Array?];
-    return { field, value, deadlineMs: deadline === undefined ? 0 : scoreOf(deadline) };
+    yield { field, value, deadlineMs: deadline === undefined ? 0 : scoreOf(deadline) };
+  }
+}
+
+function* membersOf(elements: Iterable<Uint8Array>): Generator<ScoredMember, void> {
+  for (const group of grouped(elements, 2)) {
+    const [member, score] = group as [Uint8Array, Uint8Array];
+    yield { member, score: scoreOf(score) };
+  }
+}
+
+function readField(reader: ByteReader, deadlineMs = 0): HashField {
+  return { field: readString(reader), value: readString(reader), deadlineMs };
+}
+
+/** Deadlines count from the first one; 0 is none. */
+function readFieldsWithDeadlines(reader: ByteReader): Iterable<HashField> {
+  const firstMs = Number(reader.signed(8));
+  return readMany(reader, () => {
+    const offset = readLength(reader);
+    return readField(reader, offset === 0 ? 0 : firstMs + offset - 1);
+  });
+}
+
+type Read<T> = (reader: ByteReader) => Iterable<T>;
+
+const strings: Read<Uint8Array> = (reader) => readMany(reader, readString);
+const listpack: Read<Uint8Array> = (reader) => readListpack(readPacked(reader));
+const ziplist: Read<Uint8Array> = (reader) => readZiplist(readPacked(reader));
+
+/** The elements of a node: one alone when it is very large. */
+function readNode(reader: ByteReader): Iterable<Uint8Array> {
+  return readLength(reader) === 1 ? [readString(reader)] : listpack(reader);
+}
+
+function readHash(reader: ByteReader, read: Read<HashField>): RdbValue {
+  const fields = readElements(reader, read, ({ deadlineMs }) => {
+    if (deadlineMs < 0 || !Number.isSafeInteger(deadlineMs)) {
+      throw new RdbFormatError("a deadline is no time");
+    }
   });
   return { type: "hash", fields };
 }
 
-function zsetOf(elements: readonly Uint8Array[]): RdbValue {
-  const members = grouped(elements, 2).map((group) => {
-    const [member, score] = group as [Uint8Array, Uint8Array];
-    return { member, score: scoreOf(score) };
+function readSortedSet(reader: ByteReader, read: Read<ScoredMember>): RdbValue {
+  const members = readElements(reader, read, ({ score }) => {
+    if (Number.isNaN(score)) {
+      throw new RdbFormatError("a score is not a number");
+    }
   });
   return { type: "zset", members };
 }
 
-/** Deadlines count from the first one; 0 is none. */
-function readHashWithDeadlines(reader: ByteReader): RdbValue {
-  const firstMs = Number(reader.signed(8));
-  const fields = readMany(reader, () => {
-    const offset = readLength(reader);
-    const [field, value] = [readString(reader), readString(reader)];
-    return { field, value, deadlineMs: offset === 0 ? 0 : firstMs + offset - 1 };
-  });
-  return { type: "hash", fields };
-}
-
-/** The elements of a node: one alone when it is very large. */
-function readNode(reader: ByteReader): Uint8Array[] {
-  const isPlain = readLength(reader) === 1;
-  const text = readString(reader);
-  return isPlain ? [text] : readListpack(text);
+function scoredBy(readScore: (reader: ByteReader) => number): Read<ScoredMember> {
+  return (reader) =>
+    readMany(reader, () => ({ member: readString(reader), score: readScore(reader) }));
 }
 
 function readAll(reader: ByteReader): RdbValue {
   const kind = reader.byte();
-  const string = () => readString(reader);
   switch (kind) {
     case kinds.string:
-      return { type: "string", text: string() };
+      return { type: "string", text: readString(reader) };
     case kinds.list:
-      return { type: "list", elements: readMany(reader, string) };
+      return { type: "list", elements: readElements(reader, strings) };
     case kinds.listAsZiplist:
-      return { type: "list", elements: readZiplist(string()) };
+      return { type: "list", elements: readElements(reader, ziplist) };
     case kinds.listOfZiplists:
-      return { type: "list", elements: readMany(reader, () => readZiplist(string())).flat() };
+      return { type: "list", elements: readElements(reader, (from) => readNodes(from, ziplist)) };
     case kinds.listOfListpacks:
-      return { type: "list", elements: readMany(reader, () => readNode(reader)).flat() };
+      return { type: "list", elements: readElements(reader, (from) => readNodes(from, readNode)) };
     case kinds.set:
-      return { type: "set", elements: readMany(reader, string) };
+      return { type: "set", elements: readElements(reader, strings) };
     case kinds.setOfIntegers:
-      return { type: "set", elements: readIntegerSet(string()) };
+      return {
+        type: "set",
+        elements: readElements(reader, (from) => readIntegerSet(readPacked(from))),
+      };
     case kinds.setAsListpack:
-      return { type: "set", elements: readListpack(string()) };
+      return { type: "set", elements: readElements(reader, listpack) };
     case kinds.hash:
-      return hashOf(readMany(reader, () => [string(), string()]).flat());
+      return readHash(reader, (from) => readMany(from, readField));
     case kinds.hashAsZiplist:
-      return hashOf(readZiplist(string()));
+      return readHash(reader, (from) => fieldsOf(ziplist(from)));
     case kinds.hashAsListpack:
-      return hashOf(readListpack(string()));
+      return readHash(reader, (from) => fieldsOf(listpack(from)));
     case kinds.hashWithDeadlines:
-      return readHashWithDeadlines(reader);
+      return readHash(reader, readFieldsWithDeadlines);
     case kinds.hashAsListpackWithDeadlines:
       reader.bytes(8);
-      return hashOf(readListpack(string()), 3);
+      return readHash(reader, (from) => fieldsOf(listpack(from), 3));
     case kinds.zset:
-      return {
-        type: "zset",
-        members: readMany(reader, () => ({ member: string(), score: reader.double() })),
-      };
+      return readSortedSet(
+        reader,
+        scoredBy((from) => from.double()),
+      );
     case kinds.zsetWithTexts:
-      return {
-        type: "zset",
-        members: readMany(reader, () => ({ member: string(), score: readTextScore(reader) })),
-      };
+      return readSortedSet(reader, scoredBy(readTextScore));
     case kinds.zsetAsZiplist:
-      return zsetOf(readZiplist(string()));
+      return readSortedSet(reader, (from) => membersOf(ziplist(from)));
     case kinds.zsetAsListpack:
-      return zsetOf(readListpack(string()));
+      return readSortedSet(reader, (from) => membersOf(listpack(from)));
     case streamKinds.first:
     case streamKinds.withCounters:
     case streamKinds.withActiveTimes:
@@ -184,15 +223,6 @@ export function readRdbValue(reader: ByteReader): RdbValue {
   const value = readAll(reader);
   if (sizeOf(value) === 0) {
     throw new RdbFormatError("an empty collection has no key");
-  }
-  if (value.type === "zset" && value.members.some(({ score }) => Number.isNaN(score))) {
-    throw new RdbFormatError("a score is not a number");
-  }
-  if (
-    value.type === "hash" &&
-    value.fields.some(({ deadlineMs }) => deadlineMs < 0 || !Number.isSafeInteger(deadlineMs))
-  ) {
-    throw new RdbFormatError("a deadline is no time");
   }
   return value;
 }
@@ -244,14 +274,14 @@ export function rdbValueBytes(value: RdbValue): Uint8Array {
     case "string":
       return concatBytes([Uint8Array.of(kinds.string), ...stringBytes(value.text)]);
     case "hash":
-      return concatBytes(hashBytes(value.fields));
+      return concatBytes(hashBytes([...value.fields]));
     case "stream":
       return rdbStreamBytes(value);
     case "zset":
       return concatBytes([
         Uint8Array.of(kinds.zset),
         lengthBytes(value.members.length),
-        ...value.members.flatMap(({ member, score }) => [
+        ...[...value.members].flatMap(({ member, score }) => [
           lengthBytes(member.length),
           member,
           doubleBytes(score),
@@ -261,7 +291,7 @@ export function rdbValueBytes(value: RdbValue): Uint8Array {
       return concatBytes([
         Uint8Array.of(kinds[value.type]),
         lengthBytes(value.elements.length),
-        ...value.elements.flatMap(stringBytes),
+        ...[...value.elements].flatMap(stringBytes),
       ]);
   }
 }

@@ -1,0 +1,36 @@
+// The elements of a value, without holding all of them. Compressed, a megabyte may have tens of
+// millions, and each would take a hundred bytes of memory.
+
+import { ByteReader } from "./byte-reader.ts";
+
+/** Can be walked any number of times. */
+export interface Elements<T> extends Iterable<T> {
+  readonly length: number;
+}
+
+/** A value with no more elements and bytes is unpacked once. */
+const keptMax = 4_096;
+const keptBytesMax = 64 * 1024;
+
+/**
+ * Walks through all that `read` gives, so that faults show now and `reader` stands behind them.
+ * Those of a large value are unpacked anew for each later walk.
+ */
+export function readElements<T>(
+  reader: ByteReader,
+  read: (reader: ByteReader) => Iterable<T>,
+  check?: (element: T) => void,
+): Elements<T> {
+  const bytes = reader.rest;
+  const kept: T[] = [];
+  let length = 0;
+  for (const element of read(reader)) {
+    check?.(element);
+    if (++length <= keptMax && bytes.length <= keptBytesMax) {
+      kept.push(element);
+    }
+  }
+  return length === kept.length
+    ? kept
+    : { length, [Symbol.iterator]: () => read(new ByteReader(bytes))[Symbol.iterator]() };
+}

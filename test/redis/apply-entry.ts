@@ -1,0 +1,35 @@
+// Executes the first transaction of an entry of the log, as apply does it.
+
+import { expect } from "vitest";
+import { transactInParts } from "../../src/apply/data-operation.ts";
+import type { OperationContext } from "../../src/apply/operation.ts";
+import type { ValueStore } from "../../src/mvcc/contract.ts";
+import { redisTransactionWith } from "../../src/redis/commands/transaction.ts";
+import type { Reply } from "../../src/redis/reply.ts";
+import { luaEngine } from "../../src/redis/scripts/engine.ts";
+import { RedisTransaction } from "../../src/wire/index.ts";
+
+/** `earlier` is what differs from the newest feature level. */
+export function apply(
+  { store }: { readonly store: ValueStore },
+  given: Partial<RedisTransaction>,
+  earlier: Partial<OperationContext> = {},
+): { replies: readonly Reply[]; next: number | undefined } {
+  const request = RedisTransaction.create(given);
+  const operation = redisTransactionWith(luaEngine);
+  const context = {
+    clockAgeMs: 0,
+    isWorkBounded: true,
+    areScriptsExact: true,
+    isUsageMeasured: true,
+    isUnpackingCounted: true,
+    ...earlier,
+  };
+  const { value, next } = transactInParts(
+    store,
+    (transaction, parts) => operation.execute(transaction, request, parts, context),
+    (failure) => operation.failed(request, failure, 0),
+    { fault: (error) => expect.unreachable(String(error)) },
+  );
+  return { replies: value.replies as readonly Reply[], next };
+}
