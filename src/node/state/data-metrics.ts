@@ -67,7 +67,7 @@ export function registerDataMetrics(registry: MetricsRegistry, source: DataMetri
   };
   registry.onCollect(() => {
     const store = source.store();
-    size.set(store.revision > 1 ? store.sizeInUseBytes : 0);
+    size.set(store.liveBytes);
     quota.set(source.limits.bytesMax);
     evicts.set(source.limits.evictionPolicy === "noeviction" ? 0 : 1);
     revision.set(store.revision);
