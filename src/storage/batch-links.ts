@@ -24,6 +24,10 @@ export class BatchLinks {
     this.#keepBytes = keepBytes;
   }
 
+  get lastNumber(): number {
+    return this.#last?.number ?? 0;
+  }
+
   get lastHash(): number {
     return this.#last?.hash ?? 0;
   }

@@ -9,9 +9,10 @@
 //   link row     := prefix, "L", batch number u64 -> hash u32 | hash of the link before u32
 //                   | oldest link kept u64 | bytes written so far u64
 //   file row     := prefix, "V", file of the value log u64 -> its end u64
+//   journal row  := prefix, "D", number u64 -> see level-deletions.ts
 //
 // A checksum that began at 1 never equals one of the same bytes that began at 0, so the two forms
-// of a value cannot be confused. Link and file rows sort after all keys of callers.
+// of a value cannot be confused. The engine's own rows sort after all keys of callers.
 
 import {
   CorruptionError,
@@ -29,9 +30,10 @@ export const checksumBytes = 4;
 
 /** Keys at or behind this one belong to the engine. */
 export const reservedFrom = new Uint8Array([0xff, 0xff, 0xff, 0xff]);
+const journalTag = 0x44;
 const linkTag = 0x4c;
 const fileTag = 0x56;
-/** Length of both kinds of keys. */
+/** Length of all of these keys. */
 const ownKeyBytes = 13;
 const linkValueBytes = 24;
 const fileValueBytes = 8;
@@ -40,6 +42,7 @@ const placeSeed = 1;
 
 /** Where the engine's own rows of each kind are. */
 export const linkRange = { from: ownKey(linkTag, 0), to: ownKey(linkTag + 1, 0) } as const;
+export const journalRange = { from: ownKey(journalTag, 0), to: ownKey(journalTag + 1, 0) } as const;
 export const fileRange = { from: ownKey(fileTag, 0), to: ownKey(fileTag + 1, 0) } as const;
 
 export interface Link {
@@ -145,6 +148,10 @@ function ownKey(tag: number, number: number): Uint8Array {
 
 export function linkKey(number: number): Uint8Array {
   return ownKey(linkTag, number);
+}
+
+export function journalKey(number: number): Uint8Array {
+  return ownKey(journalTag, number);
 }
 
 export function fileKey(number: number): Uint8Array {

@@ -32,6 +32,7 @@ import {
   fileRange,
   hashBatch,
   hashDeletion,
+  journalRange,
   linkKey,
   linkRange,
   linkValue,
@@ -43,6 +44,7 @@ import {
   sealPlace,
   sealValue,
 } from "./engine-records.ts";
+import { GuardedDeletions } from "./level-deletions.ts";
 import { LevelLogs } from "./level-logs.ts";
 import {
   LevelReader,
@@ -94,7 +96,12 @@ export async function createLevelEngine(
 ): Promise<Engine> {
   const database = await openDatabase(directory, true);
   const values = new ValueLog(directory, options);
-  const engine = new LevelEngine(database, new BatchLinks(linkedBytes), values);
+  const engine = new LevelEngine(
+    database,
+    new BatchLinks(linkedBytes),
+    values,
+    new GuardedDeletions(database),
+  );
   await engine.write([], { sync: true });
   await engine.measure();
   return engine;
@@ -123,15 +130,21 @@ export async function openLevel(directory: string, options: ValueLogOptions): Pr
   const database = await openDatabase(directory, false);
   try {
     const links = new BatchLinks(linkedBytes);
-    for (const [key, stored] of await ownRows(database, linkRange)) {
-      links.verify(readLink(key, openValue(key, stored)));
+    const deletions = new GuardedDeletions(database);
+    const found = (await ownRows(database, linkRange)).map(([key, stored]) =>
+      readLink(key, openValue(key, stored)),
+    );
+    deletions.load(await ownRows(database, journalRange), found.at(-1)?.number);
+    for (const link of found.filter(({ number }) => !deletions.isUnsettled(linkKey(number)))) {
+      links.verify(link);
     }
     links.verified();
+    await deletions.write(database.batch(), links.lastNumber);
     const ends = (await ownRows(database, fileRange)).map(([key, stored]) =>
       readFileEnd(key, openValue(key, stored)),
     );
     const values = await ValueLog.open(directory, new Map(ends), options);
-    const engine = new LevelEngine(database, links, values);
+    const engine = new LevelEngine(database, links, values, deletions);
     await engine.measure();
     return { database, values, engine };
   } catch (error) {
@@ -184,6 +197,7 @@ function isDecay(failure: StorageError): boolean {
 class LevelEngine implements Engine {
   readonly #database: Database;
   readonly #links: BatchLinks;
+  readonly #deletions: GuardedDeletions;
   readonly #logs: LevelLogs;
   readonly #values: ValueLog;
   readonly #reader: LevelReader;
@@ -200,7 +214,13 @@ class LevelEngine implements Engine {
   /** Snapshots of open views. */
   readonly #views = new Set<object>();
 
-  constructor(database: Database, links: BatchLinks, values: ValueLog) {
+  constructor(
+    database: Database,
+    links: BatchLinks,
+    values: ValueLog,
+    deletions: GuardedDeletions,
+  ) {
+    this.#deletions = deletions;
     this.#database = database;
     this.#links = links;
     this.#logs = new LevelLogs(database.location);
@@ -209,6 +229,7 @@ class LevelEngine implements Engine {
     this.#rows = new RowReclaimer({
       database,
       touch: (keys) => this.#alone(() => this.#touch(keys)),
+      merging: (merge) => this.#merging(merge),
       isHeld: () => this.#views.size > 0,
       valueBytes: () => values.sizeBytes,
       isStopped: () => this.#isStopped(),
@@ -216,7 +237,7 @@ class LevelEngine implements Engine {
   }
 
   getMany(keys: readonly Uint8Array[], options?: ReadOptions): Promise<(Uint8Array | undefined)[]> {
-    return this.#reader.getMany(keys, options);
+    return this.#deletions.lookUp(this.#reader.getMany(keys, options));
   }
 
   getManySync(keys: readonly Uint8Array[]): (Uint8Array | undefined)[] | undefined {
@@ -224,7 +245,23 @@ class LevelEngine implements Engine {
   }
 
   scan(range: ScanRange): AsyncIterable<readonly Row[]> {
-    return this.#reader.scan(range);
+    return this.#holding(this.#reader.scan(range));
+  }
+
+  async *#holding<T>(scan: AsyncIterable<T>): AsyncIterable<T> {
+    const release = this.#deletions.hold();
+    try {
+      yield* scan;
+    } finally {
+      release();
+    }
+  }
+
+  async #merging(merge: () => Promise<void>): Promise<void> {
+    const release = this.#deletions.hold();
+    // The batch under way may be about to settle its deletions.
+    await this.#last;
+    await merge().finally(release);
   }
 
   write(batch: readonly BatchOperation[], options: { readonly sync: boolean }): Promise<void> {
@@ -253,6 +290,7 @@ class LevelEngine implements Engine {
   view(): EngineView {
     this.#checkUsable();
     const release = this.#values.hold();
+    const releaseDeletions = this.#deletions.hold();
     const snapshot = this.#database.snapshot();
     this.#views.add(snapshot);
     const reader = new LevelReader(this.#database, this.#values, snapshot, () =>
@@ -264,6 +302,7 @@ class LevelEngine implements Engine {
       close: async () => {
         release();
         await snapshot.close();
+        releaseDeletions();
         this.#views.delete(snapshot);
       },
     };
@@ -304,7 +343,7 @@ class LevelEngine implements Engine {
         files: () => this.#values.files,
         fileBytes: () => this.#values.fileBytes,
         endFile: () => this.#alone(async () => this.#values.endFile()),
-        rows: () => scanStored(this.#database, undefined, allRows, countedBytesMax),
+        rows: () => this.#holding(scanStored(this.#database, undefined, allRows, countedBytesMax)),
         rewrite: (keys, file) => this.#alone(() => this.#rewrite(keys, file)),
         forget: (file) => this.#alone(() => this.#forget(file)),
         heldBytes: () => this.#values.heldBytes,
@@ -353,12 +392,12 @@ class LevelEngine implements Engine {
       sizeBytes += key.length;
       if (operation.kind === "delete") {
         checksums[i] = hashDeletion(key);
-        batch.del(key);
+        this.#deletions.delete(batch, key);
       } else if (place !== undefined && isPlacedApart(operation)) {
         const { value } = operation;
         const sum = checksum(value, checksum(key));
         const stored = sealPlace(key, { file: place.file, offset, length: value.length, sum });
-        batch.put(key, stored);
+        this.#deletions.put(batch, key, stored);
         checksums[i] = sum;
         offset += value.length;
         sizeBytes += stored.length;
@@ -374,9 +413,9 @@ class LevelEngine implements Engine {
     const { link, drop } = this.#links.next(hash, sizeBytes);
     this.#put(batch, linkKey(link.number), linkValue(link));
     for (const number of drop) {
-      batch.del(linkKey(number));
+      this.#deletions.delete(batch, linkKey(number));
     }
-    await this.#commit(batch, sync);
+    await this.#commit(batch, sync, link.number);
     this.#links.written(link, drop.length, sync);
   }
 
@@ -404,9 +443,9 @@ class LevelEngine implements Engine {
     for (const [i, key] of keys.entries()) {
       const stored = found[i];
       if (stored === undefined) {
-        batch.del(key);
+        this.#deletions.delete(batch, key);
       } else {
-        batch.put(key, stored);
+        this.#deletions.put(batch, key, stored);
       }
     }
     await this.#commit(batch, false);
@@ -414,12 +453,14 @@ class LevelEngine implements Engine {
 
   /** Removes a file that no row names any more. */
   async #forget(file: number): Promise<void> {
-    await this.#commit(this.#database.batch().del(fileKey(file)), true);
+    const batch = this.#database.batch();
+    this.#deletions.delete(batch, fileKey(file));
+    await this.#commit(batch, true);
     await this.#values.remove([file]);
   }
 
-  async #commit(batch: Batch, sync: boolean): Promise<void> {
-    await batch.write({ sync: false });
+  async #commit(batch: Batch, sync: boolean, linkNumber = this.#links.lastNumber): Promise<void> {
+    await this.#deletions.write(batch, linkNumber);
     await this.#logs.settle(sync);
   }
 
@@ -430,7 +471,7 @@ class LevelEngine implements Engine {
       this.#scratch = new Uint8Array(2 * sizeBytes);
     }
     const sum = sealValue(key, value, this.#scratch);
-    batch.put(key, this.#scratch.subarray(0, sizeBytes));
+    this.#deletions.put(batch, key, this.#scratch.subarray(0, sizeBytes));
     return sum;
   }
 }

@@ -20,7 +20,7 @@ import { assert } from "../base/index.ts";
 import { reservedFrom } from "./engine-records.ts";
 
 /** What of classic-level's API the `level` package does not declare. */
-interface Compactable {
+export interface Compactable {
   compactRange(start: Uint8Array, end: Uint8Array): Promise<void>;
   approximateSize(start: Uint8Array, end: Uint8Array): Promise<number>;
 }
@@ -39,6 +39,8 @@ export interface ReclaimedRows {
   readonly database: object;
   /** Writes keys anew without changing what is stored under them. */
   touch(keys: readonly Uint8Array[]): Promise<void>;
+  /** Runs a merge. */
+  merging(merge: () => Promise<void>): Promise<void>;
   /** Whether a view holds rows that were replaced. */
   isHeld(): boolean;
   isStopped(): boolean;
@@ -86,18 +88,18 @@ function tableBytes(database: Compactable): Promise<number> {
 /** Merges everything, slice by slice; ends early once the store is stopped. */
 async function mergeAll(
   database: Compactable,
-  { touch, isStopped, valueBytes }: ReclaimedRows,
+  { touch, merging, isStopped, valueBytes }: ReclaimedRows,
   valueBytesMax: number,
 ): Promise<void> {
   // What is still in the write buffer has no size: this writes it to tables, and merges nothing.
-  await database.compactRange(keyAt(0n), keyAt(0n));
+  await merging(() => database.compactRange(keyAt(0n), keyAt(0n)));
   for await (const { from, to } of slices(database, 0n, 256n ** BigInt(prefixBytes))) {
     if (isStopped() || valueBytes() > valueBytesMax) {
       return;
     }
     const startedMs = performance.now();
     await touch([from, to]);
-    await database.compactRange(from, to);
+    await merging(() => database.compactRange(from, to));
     await restSince(startedMs);
   }
 }

@@ -13,7 +13,9 @@ it("tells the size that counts for the quota, without what was overwritten or de
     read: (read) => read(world.store),
   });
   const kilobytes = (): number =>
-    Math.floor(Number(/^quorate_data_size_in_use_bytes (\d+)/m.exec(registry.render())?.[1]) / 1_000);
+    Math.floor(
+      Number(/^quorate_data_size_in_use_bytes (\d+)/m.exec(registry.render())?.[1]) / 1_000,
+    );
   for (let round = 0; round < 20; round++) {
     world.run("SET", "key", new Uint8Array(100_000));
   }

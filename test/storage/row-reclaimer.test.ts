@@ -20,6 +20,7 @@ async function slicesMerged(
       compactRange: async () => undefined,
     },
     touch: async () => void slices++,
+    merging: (merge) => merge(),
     isHeld: () => false,
     isStopped: () => false,
     valueBytes: () => slices * growthBytes,
