@@ -1,7 +1,7 @@
 // Evaluates the comparisons of a transaction.
 
 import { compareBytes, compareIds, emptyBytes } from "../base/index.ts";
-import type { KeyMeta, RangeQuery, StoreReader } from "../mvcc/contract.ts";
+import type { KeyMeta, StoreReader } from "../mvcc/contract.ts";
 import { CompareResult, CompareTarget, KeyValue } from "../wire/index.ts";
 import type { Compare } from "../wire/index.ts";
 
@@ -31,34 +31,10 @@ export function holds(reader: StoreReader, compare: Compare): boolean {
 
 function holdsInRange(reader: StoreReader, compare: Compare): boolean {
   const byValue = compare.target === CompareTarget.VALUE;
-  const { kvs } = reader.range(wholeRange(compare, !byValue));
-  if (kvs.length === 0) {
-    return !byValue && metaHolds(compare, missing);
-  }
-  for (const stored of kvs) {
-    const pair = KeyValue.decode(stored.message);
-    if (byValue ? !valueHolds(compare, pair.value) : !metaHolds(compare, pair)) {
-      return false;
-    }
-  }
-  return true;
-}
-
-function wholeRange(compare: Compare, keysOnly: boolean): RangeQuery {
-  return {
-    key: compare.key,
-    rangeEnd: compare.rangeEnd,
-    revision: 0,
-    limit: 0,
-    keysOnly,
-    countOnly: false,
-    sortTarget: "key",
-    sortOrder: "none",
-    minModRevision: 0,
-    maxModRevision: 0,
-    minCreateRevision: 0,
-    maxCreateRevision: 0,
-  };
+  const all = reader.everyPair(compare, byValue, (meta, value) =>
+    byValue ? valueHolds(compare, value) : metaHolds(compare, meta),
+  );
+  return all ?? (!byValue && metaHolds(compare, missing));
 }
 
 function valueHolds(compare: Compare, value: Uint8Array): boolean {

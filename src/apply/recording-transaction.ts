@@ -8,6 +8,7 @@ import type {
   Deletion,
   KeyMeta,
   KeyRange,
+  PairTest,
   Presence,
   RangeQuery,
   RangeResult,
@@ -97,6 +98,10 @@ export class RecordingTransaction implements TrialTransaction {
 
   rangeSizeBytes(range: KeyRange, keysMax: number, bytesMax: number): number {
     return this.#try(() => this.#store.rangeSizeBytes(range, keysMax, bytesMax), 0);
+  }
+
+  everyPair(keys: KeyRange, wantsValues: boolean, test: PairTest): boolean | undefined {
+    return this.#try(() => this.#store.everyPair(keys, wantsValues, test), undefined);
   }
 
   meta(key: Uint8Array): KeyMeta | undefined {

@@ -4,8 +4,9 @@
 
 import { toLeaseId } from "../base/index.ts";
 import type { StoreReader } from "../mvcc/contract.ts";
-import { CompareTarget, RangeRequest, toRangeQuery } from "../wire/index.ts";
+import { RangeRequest, toRangeQuery } from "../wire/index.ts";
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../wire/index.ts";
+import { holds } from "./compare.ts";
 
 /** Looked at for a deletion, which may be of a million keys: it names the rest itself, in steps. */
 const deletedKeysMax = 1_000;
@@ -31,19 +32,14 @@ export function touchDeleteRange(
 
 /** The keys that will be deleted with the lease. */
 export function touchLease(reader: StoreReader, id: bigint): void {
-  for (const key of reader.leaseKeys(toLeaseId(id))) {
+  for (const key of reader.leaseKeys(toLeaseId(id)).slice(0, deletedKeysMax)) {
     reader.meta(key);
   }
 }
 
 export function touchTxn(reader: StoreReader, { compare, success, failure }: TxnRequest): void {
-  for (const { key, rangeEnd, target } of compare) {
-    const byValue = target === CompareTarget.VALUE;
-    if (rangeEnd.length === 0) {
-      touchKey(reader, key, byValue);
-    } else {
-      touchRange(reader, RangeRequest.create({ key, rangeEnd, keysOnly: !byValue }));
-    }
+  for (const comparison of compare) {
+    holds(reader, comparison);
   }
   // Which branch will run is not known before the comparisons can be read; the usual txn touches
   // the same few keys in both.

@@ -128,6 +128,8 @@ export interface RangeResult {
   readonly countedTo?: Uint8Array | undefined;
 }
 
+export type PairTest = (meta: KeyMeta, value: Uint8Array) => boolean;
+
 export interface StoreReader {
   /** Current revision; 1 when empty. */
   readonly revision: Revision;
@@ -139,6 +141,8 @@ export interface StoreReader {
    * without reading them. Stops counting beyond `bytesMax`.
    */
   rangeSizeBytes(range: KeyRange, keysMax: number, bytesMax: number): number;
+  /** Whether all latest pairs of a range of several keys pass; undefined where there is none. */
+  everyPair(range: KeyRange, wantsValues: boolean, test: PairTest): boolean | undefined;
   /** The latest pair's metadata, or undefined. */
   meta(key: Uint8Array): KeyMeta | undefined;
   /** The latest pair, or undefined. */
@@ -166,7 +170,7 @@ export interface ValueRow {
 }
 
 /**
- * Bounds the values that are loaded when rows are listed. A row beyond it reads its value when it is
+ * Bounds the values that are loaded for listed rows. A row beyond it reads its value when it is
  * asked for it, which must be in the same transaction, and may throw MissingRecords then.
  */
 export interface ReadAhead {

@@ -10,9 +10,10 @@
 // The directory counts the keys between the two pages at the borders. Keys are read up to the
 // limit, and values only for the returned pairs.
 
-import { CorruptionError, compareBytes, noLease } from "../base/index.ts";
+import { CorruptionError, compareBytes, noLease, successor } from "../base/index.ts";
 import type { LeaseId } from "../base/index.ts";
 import type { KeyMeta, RangeQuery, RangeResult, StoredKeyValue } from "./contract.ts";
+import type { Group, PageRef } from "./directory.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import { existenceAt, isDeletedAt, modRevisionAt, modSubAt } from "./key-entry.ts";
 import type { KeyEntry } from "./key-entry.ts";
@@ -21,6 +22,7 @@ import { encodeKeyOnly, PairView } from "./key-value-codec.ts";
 import { countVisible, visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
 import { plainRange } from "./plain-range.ts";
+import { readKeys } from "./rows.ts";
 import type { StoreState } from "./state.ts";
 import { metaOf } from "./transaction.ts";
 import { existedAt, isNewestAt, seekVersion } from "./versions.ts";
@@ -64,9 +66,28 @@ export function range(state: StoreState, query: RangeQuery): RangeResult {
     return { kvs: [], more: false, count, countedTo: state.countBounds.countedTo };
   }
   const rows = new Collector(state, query, revision);
-  rows.collect(start, end);
+  const takesLast = query.sortTarget === "key" && query.limit > 0 && !hasFilter(query);
+  rows.collect(takesLast ? startOfLast(state, start, end, query.limit + 1, revision) : start, end);
   state.pager.throwIfMissing();
   return finish(state, query, rows.rows, count);
+}
+
+/** Where the last `count` keys of a range begin. */
+function startOfLast(
+  state: StoreState,
+  start: Uint8Array,
+  end: Uint8Array | undefined,
+  count: number,
+  revision: number,
+): Uint8Array {
+  return readKeys(state, start, end ?? endOfIndex(state), count, true, revision).at(-1) ?? start;
+}
+
+/** Behind all keys. */
+function endOfIndex({ keys }: StoreState): Uint8Array {
+  const ref = keys.refsOf(keys.groups.at(-1) as Group).at(-1) as PageRef;
+  const page = keys.pageOf(ref);
+  return successor(page.count === 0 ? ref.firstKey : page.keyAt(page.count - 1));
 }
 
 /** The latest pair's metadata. */
@@ -232,6 +253,7 @@ class Collector {
             return false;
           }
         }
+        this.#prune();
         return this.found < this.#max;
       },
       (visible) => {
@@ -241,6 +263,21 @@ class Collector {
       },
       this.#revision,
     );
+  }
+
+  /** Drops rows that the limit will cut off. One more stays, to tell that there are more. */
+  #prune(): void {
+    const { rows } = this;
+    const { limit, sortTarget, sortOrder } = this.#query;
+    if (limit <= 0 || sortTarget === "value" || rows.length <= 2 * (limit + 1)) {
+      return;
+    }
+    if (sortTarget === "key" && sortOrder === "descend") {
+      rows.splice(0, rows.length - limit - 1);
+    } else {
+      sort(this.#state, rows, sortTarget, sortOrder === "none" ? "ascend" : sortOrder);
+      rows.length = limit + 1;
+    }
   }
 
   add(page: Page, slot: number): void {

@@ -11,6 +11,7 @@ import type {
   Deletion,
   KeyMeta,
   KeyRange,
+  PairTest,
   Presence,
   RangeQuery,
   RangeResult,
@@ -24,6 +25,7 @@ import type {
   ValueTransaction,
 } from "./contract.ts";
 import { readEvent, toCommits } from "./event.ts";
+import { everyPair } from "./every-pair.ts";
 import { countKeys, isUnchangedSince, keyAtRank, readPresence, readValue } from "./latest.ts";
 import { visitEntries } from "./page-walk.ts";
 import { range, readAt, readMeta, readPair } from "./range.ts";
@@ -64,6 +66,10 @@ export class Reader implements StoreReader, ValueReader {
 
   rangeSizeBytes(keys: KeyRange, keysMax: number, bytesMax: number): number {
     return rangeSizeBytes(this.whole, keys, keysMax, bytesMax);
+  }
+
+  everyPair(keys: KeyRange, wantsValues: boolean, test: PairTest): boolean | undefined {
+    return everyPair(this.whole, keys, wantsValues, test);
   }
 
   meta(key: Uint8Array): KeyMeta | undefined {

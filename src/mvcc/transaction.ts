@@ -174,6 +174,16 @@ export class Writer {
   }
 
   *deleteKeys(keys: readonly Uint8Array[]): Steps<void> {
+    const { keys: index, pager } = this.#state;
+    // What is missing is named together, before anything must be taken back.
+    for (let at = 0; at < keys.length && !pager.wantsEnough; at++) {
+      index.isLoaded(keys[at] as Uint8Array);
+      this.#sincePause++;
+      if (!pager.wantsAny && this.#mayPause()) {
+        yield;
+      }
+    }
+    pager.throwIfMissing();
     for (const key of keys) {
       this.delete(key, false);
       this.#sincePause++;

@@ -22,6 +22,7 @@ import type {
 import { Event, KeyValue, lengthPrefix } from "../../src/wire/index.ts";
 import { concatBytes } from "../../src/base/index.ts";
 import { toCommits } from "../../src/mvcc/event.ts";
+import { everyListed } from "../mvcc/every-listed.ts";
 
 interface Version {
   readonly revision: number;
@@ -104,6 +105,8 @@ export class FakeStore implements StoreReader {
       ? { kvs: [], more: false, count: all.length }
       : { kvs: shown.map(stored), more, isCut, count: query.uncounted === true ? 0 : all.length };
   }
+
+  readonly everyPair: StoreReader["everyPair"] = everyListed(this);
 
   rangeSizeBytes(range: KeyRange, keysMax: number): number {
     const pairs = this.pairs(range, 0).slice(0, keysMax);

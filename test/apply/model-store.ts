@@ -30,6 +30,7 @@ import type {
   WriteTransaction,
 } from "../../src/mvcc/contract.ts";
 import { Event, EventType, KeyValue, lengthPrefix } from "../../src/wire/index.ts";
+import { everyListed } from "../mvcc/every-listed.ts";
 
 interface Version {
   readonly revision: number;
@@ -87,6 +88,8 @@ export class ModelStore implements Store {
   get compactedRevision(): Revision {
     return this.#compacted as Revision;
   }
+
+  readonly everyPair: Store["everyPair"] = everyListed(this);
 
   rangeSizeBytes(): number {
     throw new Error("not part of this model");
@@ -304,6 +307,7 @@ export class ModelStore implements Store {
       compactedRevision: this.compactedRevision,
       range: (query) => this.range(query),
       rangeSizeBytes: () => this.rangeSizeBytes(),
+      everyPair: this.everyPair,
       meta: (key) => this.meta(key),
       get: (key) => this.get(key),
       at: (revision, sub) => this.at(revision, sub),

@@ -121,6 +121,10 @@ export class FakeStore implements StoreReader {
     return this.#pairs.get(`${revision}/${sub}`);
   }
 
+  everyPair(): never {
+    throw new Error("not for the hub");
+  }
+
   rangeSizeBytes(): number {
     throw new Error("not for the hub");
   }

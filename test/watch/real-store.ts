@@ -95,6 +95,10 @@ export class RealStore implements StoreUnderTest {
     return this.#store.at(revision, sub);
   }
 
+  everyPair(): never {
+    throw new Error("not for the hub");
+  }
+
   rangeSizeBytes(...args: Parameters<Store["rangeSizeBytes"]>): number {
     return this.#store.rangeSizeBytes(...args);
   }

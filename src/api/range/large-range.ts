@@ -11,7 +11,7 @@ import type { UnfinishedAnswer } from "./answer-budget.ts";
 import type { ApiContext } from "../call/context.ts";
 import { countPairs, keyOf, messageOfPair } from "./pair-keys.ts";
 import { pieceBytesOf } from "../kv/range-query.ts";
-import { RangeSelection } from "./range-selection.ts";
+import { RangeSelection, takesLastKeys } from "./range-selection.ts";
 import { rangeReply } from "../kv/replies.ts";
 
 /** An answer that grows larger is refused: it would have to be in memory as a whole. */
@@ -123,7 +123,7 @@ async function select(range: LargeRange, pieces: Pieces): Promise<RangeSelection
   const keysOnly = query.sortTarget !== "value";
   const sizeBytesMax = pieceBytesOf(keysOnly);
   const everything: RangeQuery = { ...query, ...inKeyOrder, limit: 0, keysOnly, sizeBytesMax };
-  let { key } = query;
+  let key = takesLastKeys(query) ? await startOfLast(range) : query.key;
   let more = true;
   while (more && !selection.isFull) {
     await pieces.turn(range);
@@ -138,6 +138,14 @@ async function select(range: LargeRange, pieces: Pieces): Promise<RangeSelection
     key = last === undefined ? key : keyBehind(last);
   }
   return selection;
+}
+
+/** Of the keys that it wants, and one before them that tells whether there are more. */
+async function startOfLast(range: LargeRange): Promise<Uint8Array> {
+  const { query } = range;
+  const { kvs } = await readPiece(range, { ...query, keysOnly: true, limit: query.limit + 1 });
+  const lowest = kvs.at(-1);
+  return lowest === undefined ? query.key : keyOf(lowest.message);
 }
 
 /** The fields of the pairs whose keys are those of `fields`, as the range wants them. */

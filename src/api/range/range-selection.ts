@@ -16,6 +16,7 @@ const slackBytes = 4 * 1024 * 1024;
 /** Keys looked at in one go, and what their pairs take, bytes. */
 const keysAtOnceMax = 2_000;
 const bytesAtOnceMax = 4 * 1024 * 1024;
+const lastKeysMax = 10_000;
 
 interface Row {
   /** Of the pair. */
@@ -37,6 +38,13 @@ export function isLargeSelection(store: KeyReader, query: RangeQuery): boolean {
     count > keysAtOnceMax ||
     store.rangeSizeBytes(query, keysAtOnceMax, bytesAtOnceMax) > bytesAtOnceMax
   );
+}
+
+/** Whether a range wants its last keys, and so few that the store finds them in one go. */
+export function takesLastKeys(query: RangeQuery): boolean {
+  const { sortTarget, sortOrder, limit } = query;
+  const isBackwards = sortTarget === "key" && sortOrder === "descend" && !isFiltered(query);
+  return isBackwards && limit > 0 && limit <= lastKeysMax;
 }
 
 export class RangeSelection {
