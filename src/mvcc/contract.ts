@@ -399,6 +399,8 @@ export interface Store extends StoreReader {
    * store must not change meanwhile: open one on a pinned view of the engine.
    */
   beginExport(): HistoryExport;
+  /** Whether a record is a page or block of this store that nothing refers to. */
+  isOrphan(key: Uint8Array): boolean;
   /** Keys that exist now. */
   readonly keyCount: number;
   /** Bytes of keys and values put, and versions freed by compaction, since the store was opened. */

@@ -23,6 +23,7 @@ import type {
 import { Exporter } from "./export.ts";
 import { KvHash } from "./hash.ts";
 import { NewestPositions } from "./newest-positions.ts";
+import { isOrphan } from "./orphans.ts";
 import { PinnedRevision } from "./pinned-revision.ts";
 import { OpenTransaction, Reader } from "./reader.ts";
 import type { StoreState } from "./state.ts";
@@ -221,6 +222,10 @@ export class MvccStore extends Reader implements ValueStore {
 
   beginValueExport(): ValueExport {
     return new ValueExporter(this.state);
+  }
+
+  isOrphan(key: Uint8Array): boolean {
+    return isOrphan(this.whole, key);
   }
 
   get keyCount(): number {

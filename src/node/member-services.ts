@@ -276,7 +276,9 @@ function makeQuotaCompaction(parts: ServiceParts): QuotaCompaction | undefined {
 
 export function makeScrubber({ devices, core, onFatal }: ServiceParts): Scrubber {
   const engine = () => (core.checkpointer.suspended ? undefined : core.engine);
-  return new Scrubber(engine, devices.clock, onFatal);
+  return new Scrubber(engine, devices.clock, onFatal, (key) =>
+    core.machine.read(({ store, data }) => store.isOrphan(key) || data.isOrphan(key)),
+  );
 }
 
 /** See duties/initial-check.ts. */

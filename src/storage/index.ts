@@ -58,6 +58,7 @@ export type {
 export { describeIdentity, inspectDirectory, problemOf } from "./inspect-directory.ts";
 export type { Finding, InspectedDirectory, Report } from "./inspect-directory.ts";
 export { createLevelEngine, engineMemoryBytes, openLevelEngine } from "./level-engine.ts";
+export { DanglingRowError } from "./level-reader.ts";
 export { LogImage } from "./log-image.ts";
 export { MemoryDisk } from "./memory-disk.ts";
 export { createMemoryEngine } from "./memory-engine.ts";

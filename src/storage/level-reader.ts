@@ -29,6 +29,18 @@ export type Snapshot = ReturnType<Database["snapshot"]>;
 export type StoredRow = readonly [key: Uint8Array, stored: Uint8Array];
 type Found = Uint8Array | PlacedValue;
 
+/** A row names a file that the value log does not have: damage, unless nothing needs the row. */
+export class DanglingRowError extends CorruptionError {
+  readonly key: Uint8Array;
+
+  constructor(key: Uint8Array, file: number) {
+    super(
+      `the value of key ${bytesToHex(key)} is in value file ${file}, which the store does not have`,
+    );
+    this.key = key;
+  }
+}
+
 export class LevelReader implements EngineReader {
   readonly #database: Database;
   readonly #values: ValueLog;
@@ -246,6 +258,10 @@ export async function loadValues<None extends undefined>(
   found: readonly (Found | None)[],
 ): Promise<(Uint8Array | None)[]> {
   const places = found.filter(isPlaced);
+  const dangling = places.find(({ file }) => !log.has(file));
+  if (dangling !== undefined) {
+    throw new DanglingRowError(keys[found.indexOf(dangling)] as Uint8Array, dangling.file);
+  }
   return withValues(keys, found, places.length === 0 ? [] : await log.read(places));
 }
 

@@ -91,6 +91,10 @@ export class ModelStore implements Store {
 
   readonly everyPair: Store["everyPair"] = everyListed(this);
 
+  isOrphan(): boolean {
+    throw new Error("not part of this model");
+  }
+
   rangeSizeBytes(): number {
     throw new Error("not part of this model");
   }

@@ -1,11 +1,14 @@
 // The scrubber comes round to every row, and stops the node at the first that is wrong.
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { bytesToHex, CorruptionError, utf8 } from "../../src/base/index.ts";
 import type { Clock } from "../../src/base/index.ts";
 import { Scrubber } from "../../src/node/duties/scrubber.ts";
-import { createMemoryEngine } from "../../src/storage/index.ts";
+import { createLevelEngine, createMemoryEngine } from "../../src/storage/index.ts";
 import type { Engine, Row, ScanRange } from "../../src/storage/index.ts";
+import { sealPlace } from "../../src/storage/engine-records.ts";
+import { openLevel } from "../../src/storage/level-engine.ts";
+import { temporaryDirectory } from "../storage/wal-fixtures.ts";
 
 /** Steps by hand: what is due runs when it is told to. */
 class HandClock implements Clock {
@@ -74,6 +77,7 @@ test("reads every row, then begins again", async () => {
     (error) => {
       throw error;
     },
+    () => true,
   );
   scrubber.start();
   for (let step = 0; step < 6; step++) {
@@ -96,6 +100,7 @@ test("reads large values no faster than small ones, and all of them", async () =
     () => engine,
     clock,
     (error) => expect.unreachable(String(error)),
+    () => true,
   );
   scrubber.start();
   for (let step = 0; step < 30; step++) {
@@ -115,6 +120,7 @@ test("tells of a damaged row and stops", async () => {
     () => engine,
     clock,
     (error) => failures.push(error),
+    () => true,
   ).start();
   for (let step = 0; step < 5; step++) {
     await clock.step();
@@ -135,6 +141,7 @@ test("waits while the engine is put aside, and begins again with the next", asyn
     () => inUse,
     clock,
     (error) => failures.push(error),
+    () => true,
   );
   scrubber.start();
   await clock.step();
@@ -149,4 +156,26 @@ test("waits while the engine is put aside, and begins again with the next", asyn
   expect(failures).toEqual([]);
   expect(seen).toHaveLength(8);
   scrubber.stop();
+});
+
+test("removes a row whose value is gone only if nothing refers to it", async () => {
+  const directory = await temporaryDirectory();
+  await (await createLevelEngine(directory)).close();
+  const { database, engine } = await openLevel(directory, {});
+  onTestFinished(() => engine.close());
+  const keys = [Uint8Array.of(1), Uint8Array.of(2)];
+  for (const key of keys) {
+    await database.put(key, sealPlace(key, { file: 9, offset: 0, length: 300, sum: 0 }));
+  }
+  const clock = new HandClock();
+  const failures: unknown[] = [];
+  new Scrubber(
+    () => engine,
+    clock,
+    (error) => failures.push(error),
+    ([first]) => first === 1,
+  ).start();
+  await vi.waitUntil(() => clock.step().then(() => failures.length > 0), 20_000);
+  expect(String(failures)).toMatch(/^CorruptionError: the value of key 02 is in value file 9/);
+  expect(await database.hasMany(keys)).toEqual([false, true]);
 });
