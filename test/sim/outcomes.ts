@@ -97,6 +97,10 @@ function hashOfPairs(pairs: readonly StoredKeyValue[]): number {
 }
 
 function printable(_name: string, value: unknown): unknown {
+  // JSON would make a property of each byte.
+  if (value instanceof Uint8Array) {
+    return { length: value.length, crc32: crc32(value) };
+  }
   return typeof value === "bigint" ? `${value}n` : value;
 }
 
