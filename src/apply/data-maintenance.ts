@@ -1,7 +1,15 @@
 // Executes the maintenance of the data store that the leader proposes.
 
 import type { Revision } from "../base/index.ts";
-import { evict, KeySpace, moveClock, removeExpired, sweep } from "../types/index.ts";
+import {
+  evict,
+  isRemovalDue,
+  KeySpace,
+  moveClock,
+  removeExpired,
+  sweep,
+  sweepFirst,
+} from "../types/index.ts";
 import type { DataMaintenance } from "../wire/index.ts";
 import type {
   CommandResult,
@@ -11,6 +19,7 @@ import type {
 } from "./command.ts";
 import { transactInParts } from "./data-operation.ts";
 import type { Position, ReplicatedParts, TrialTransaction } from "./definition.ts";
+import { fullSweepsLevel } from "./feature-level.ts";
 import { tryOut } from "./recording-transaction.ts";
 
 export function isOfDataStore(result: CommandResult): result is DataStoreResult {
@@ -23,14 +32,21 @@ export function isOfDataStore(result: CommandResult): result is DataStoreResult 
  * every member would meet with it.
  */
 export function maintainData(
-  { data }: ReplicatedParts,
+  { data, features }: ReplicatedParts,
   request: DataMaintenance,
   sink: CommitSink,
   position: Position,
 ): DataMaintenanceResult {
   const { term, clockMs, expiredMax, sweptMax, compact } = request;
   const chosen = request.evicted.length;
-  const nothing = { clockMs: 0, expired: [], evicted: [], swept: 0, isComplete: true };
+  const nothing = {
+    clockMs: 0,
+    expired: [],
+    evicted: [],
+    swept: 0,
+    isRemovalDue: false,
+    isComplete: true,
+  };
   if (term !== position.term) {
     return { kind: "dataMaintenance", revision: data.revision, chosen, ...nothing };
   }
@@ -53,9 +69,17 @@ export function maintainData(
         () => evict(transaction, transaction, keySpace, request.evicted, chosenAt),
         [],
       );
-      const swept = part(() => sweep(transaction, transaction, sweptMax), 0);
+      const sweepStep = features.value >= fullSweepsLevel ? sweep : sweepFirst;
+      const swept = part(() => sweepStep(transaction, transaction, sweptMax), 0);
       parts.end();
-      return { clockMs: keySpace.clockMs, expired, evicted, swept, isComplete };
+      return {
+        clockMs: keySpace.clockMs,
+        expired,
+        evicted,
+        swept,
+        isRemovalDue: isComplete && isRemovalDue(transaction, keySpace),
+        isComplete,
+      };
     },
     () => ({ ...nothing, isComplete: false }),
     sink,

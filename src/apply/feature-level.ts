@@ -17,6 +17,7 @@
 //   6  PUBLISH in a script tells how many have heard it (redis/pubsub/script-receivers.ts)
 //   7  MEMORY USAGE in a script looks at the elements (redis/commands/memory-usage.ts)
 //   8  what a command unpacks from a dump or from entries of a stream is work (types/work.ts)
+//   9  a step of the sweep goes on to further collections (types/maintenance.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -36,8 +37,9 @@ export const frequencyEvictionLevel = 5;
 export const scriptReceiversLevel = 6;
 export const measuredUsageLevel = 7;
 export const countedUnpackingLevel = 8;
+export const fullSweepsLevel = 9;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 8;
+export const newestFeatureLevel = 9;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

@@ -213,11 +213,11 @@ export interface DataHandle {
   readonly revision: Revision;
   /** Whether that much more stays within the limits of this data. */
   hasRoomFor(sizeBytes: number): boolean;
-  /** There will be room again soon, since keys are evicted. */
+  /** There may be room again soon, since keys are evicted or removed. */
   readonly isMakingRoom: boolean;
   /**
    * For a write of that size which finds no room: resolves when it should look again, since keys
-   * are evicted. Undefined where that would not help.
+   * are evicted or removed. Undefined where that would not help.
    */
   roomFor(sizeBytes: number): Promise<void> | undefined;
   /** Of what exists now. */

@@ -7,7 +7,8 @@ import type { DataClock } from "./duties/data-clock.ts";
 import { DataUpkeep, type DataUpkeepNode } from "./duties/data-upkeep.ts";
 import { Eviction } from "./duties/eviction.ts";
 import { DataLimits } from "./state/data-limits.ts";
-import { EvictedRoom } from "./state/evicted-room.ts";
+import { RemovalDebt } from "./state/removal-debt.ts";
+import { RoomQueue } from "./state/room-queue.ts";
 import { DataService, type DataServiceParts } from "./state/data-service.ts";
 import { KeyReads } from "./state/key-reads.ts";
 import { DoorExchange } from "./peers/door-exchange.ts";
@@ -183,9 +184,16 @@ export function makeDataService(
     read: (read) => core.machine.read(({ data }) => read(data)),
   });
   const reads = new KeyReads(() => core.machine.state.data.revision);
-  const room = new EvictedRoom(devices.clock);
-  const eviction = new Eviction(limits, reads, devices, () => room.giveUp());
-  const upkeep = new DataUpkeep(node, eviction, devices.clock);
+  const evictedRoom = new RoomQueue(devices.clock);
+  const eviction = new Eviction(limits, reads, devices, () => evictedRoom.giveUp());
+  const debt = new RemovalDebt(
+    {
+      pauseWrites: (until) => core.proposer.pauseOperations(until),
+      onPaused: (elapsedMs) => metrics.work.removalWaitSeconds.inc(elapsedMs / 1_000),
+    },
+    devices.clock,
+  );
+  const upkeep = new DataUpkeep(node, eviction, debt, devices.clock);
   const { clock, network, rng } = devices;
   const peers = new DoorExchange(
     config.memberId,
@@ -197,7 +205,8 @@ export function makeDataService(
     upkeep,
     limits,
     reads,
-    room,
+    evictedRoom,
+    debt,
     metrics,
     clock,
     rng,

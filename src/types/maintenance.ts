@@ -23,6 +23,10 @@ import {
 } from "./records.ts";
 import { Work } from "./work.ts";
 
+type Range = readonly [start: Uint8Array, end: Uint8Array];
+
+const leftoverRanges: readonly Range[] = [droppedRange, abandonedRange, emptiedRange];
+
 export interface ExpiredKey {
   readonly databaseIndex: number;
   readonly key: Uint8Array;
@@ -51,9 +55,18 @@ export function nextExpiryMs(reader: DataReader): number | undefined {
 
 /** Whether deleted keys have left something behind. */
 export function hasLeftovers(reader: DataReader): boolean {
-  return [droppedRange, abandonedRange, emptiedRange].some(
-    (range) => reader.keyAt(...range, 0) !== undefined,
-  );
+  return leftoverRanges.some((range) => reader.keyAt(...range, 0) !== undefined);
+}
+
+/** The same, or whether keys or fields are hidden that are not removed yet. */
+export function isRemovalDue(reader: DataReader, { clockMs }: KeySpace): boolean {
+  const isFound = (range: Range): boolean => reader.keyAt(...range, 0) !== undefined;
+  return hasLeftovers(reader) || expiredRanges(clockMs).some(isFound);
+}
+
+function expiredRanges(clockMs: number): Range[] {
+  const endMs = Math.max(0, clockMs - roundingMs + 1);
+  return [deadlineRange(endMs), fieldDeadlineRange(endMs)];
 }
 
 export interface RemovalBacklog {
@@ -65,12 +78,11 @@ export interface RemovalBacklog {
 
 /** What is there to remove, at a cost that does not depend on how much it is. */
 export function backlogOf(reader: DataReader, { clockMs }: KeySpace): RemovalBacklog {
-  const endMs = Math.max(0, clockMs - roundingMs + 1);
-  const sum = (ranges: readonly (readonly [Uint8Array, Uint8Array])[]): number =>
+  const sum = (ranges: readonly Range[]): number =>
     ranges.reduce((total, range) => total + reader.count(...range), 0);
   return {
-    expired: sum([deadlineRange(endMs), fieldDeadlineRange(endMs)]),
-    leftovers: sum([droppedRange, abandonedRange, emptiedRange]),
+    expired: sum(expiredRanges(clockMs)),
+    leftovers: sum(leftoverRanges),
   };
 }
 
@@ -141,6 +153,15 @@ function removeExpiredFields(
 
 /** Removes about `recordsMax` records that nothing refers to any more; returns how many. */
 export function sweep(reader: DataReader, writer: DataWriter, recordsMax: number): number {
+  let swept = 0;
+  for (let count = 1; count > 0 && swept < recordsMax; swept += count) {
+    count = sweepFirst(reader, writer, recordsMax - swept);
+  }
+  return swept;
+}
+
+/** The same for one collection or database. */
+export function sweepFirst(reader: DataReader, writer: DataWriter, recordsMax: number): number {
   if (recordsMax === 0) {
     return 0;
   }

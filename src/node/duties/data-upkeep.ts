@@ -27,8 +27,10 @@ import {
 import { DataMaintenance } from "../../wire/index.ts";
 import type { ReplicatedState } from "../state/replicated-state.ts";
 import { removedAtOnce } from "../state/piece-size.ts";
+import type { RemovalDebt } from "../state/removal-debt.ts";
 import { DataClock } from "./data-clock.ts";
 import type { Eviction } from "./eviction.ts";
+import { RemovalSteps } from "./removal-steps.ts";
 
 /**
  * Before a command the time is put into the log again after this, milliseconds; at most
@@ -86,6 +88,8 @@ export class DataUpkeep {
   readonly #node: DataUpkeepNode;
   readonly #clock: Clock;
   readonly #eviction: Eviction;
+  readonly #debt: RemovalDebt;
+  #steps = new RemovalSteps();
   readonly time: DataClock;
   /** The time in an entry is that of its arrival, not of an entry that this member had missed. */
   #isInTouch = false;
@@ -112,7 +116,8 @@ export class DataUpkeep {
   #putBytesThen = 0;
   #heldUntilMs = 0;
 
-  constructor(node: DataUpkeepNode, eviction: Eviction, clock: Clock) {
+  constructor(node: DataUpkeepNode, eviction: Eviction, debt: RemovalDebt, clock: Clock) {
+    this.#debt = debt;
     this.#node = node;
     this.#eviction = eviction;
     this.#clock = clock;
@@ -159,6 +164,7 @@ export class DataUpkeep {
     const { clockMs, expired, chosen, swept, isComplete } = result;
     if (clockMs > 0) {
       this.#appliedMs = clockMs;
+      this.#steps.applied(clockMs);
       this.#followTime(clockMs);
     }
     if (chosen > 0) {
@@ -201,6 +207,7 @@ export class DataUpkeep {
   /** This member follows another leader, or none, or has become the leader. */
   followRole(): void {
     this.#roleChanges++;
+    this.#steps = new RemovalSteps();
     this.#isInTouch = false;
     this.#evictsUntilMs = 0;
     this.#lookAfter(lookAfterMs);
@@ -213,6 +220,7 @@ export class DataUpkeep {
 
   stop(): void {
     this.#isStopped = true;
+    this.#debt.clear();
     this.#timer?.cancel();
   }
 
@@ -263,14 +271,7 @@ export class DataUpkeep {
     const compact = this.#isCompactionDue();
     const isEvictionDue = evicted !== undefined && evicted.length > 0;
     if (expiryMs <= nowMs || isSweepDue || compact || isEvictionDue) {
-      const { data } = this.#node.state();
-      const isAppended = this.#tell(term, {
-        expiredMax: removedAtOnce(data, expiredMax),
-        sweptMax: removedAtOnce(data, sweptMax),
-        compact,
-        evicted: evicted ?? [],
-        evictedRevision,
-      });
+      const isAppended = this.#remove(term, { compact, evicted: evicted ?? [], evictedRevision });
       if (isAppended && isEvictionDue) {
         this.#evictsUntilMs = this.#clock.monotonicMs() + againMs;
       }
@@ -284,6 +285,25 @@ export class DataUpkeep {
     if (expiryMs < Number.POSITIVE_INFINITY || !isAllCompacted) {
       this.#lookAfter(Math.min(waitMs, Math.max(1, Math.ceil(expiryMs - this.time.nowMs))));
     }
+  }
+
+  /** Appends `work` and the time in any case, and the steps of removal that are missing. */
+  #remove(term: Term, work: Partial<DataMaintenance>): boolean {
+    const count = this.#steps.countFor(this.#debt.records);
+    if (count === 0) {
+      return this.#tell(term, work);
+    }
+    const { data } = this.#node.state();
+    const step = {
+      expiredMax: removedAtOnce(data, expiredMax),
+      sweptMax: removedAtOnce(data, sweptMax),
+    };
+    let appended = 0;
+    while (appended < count && this.#tell(term, appended === 0 ? { ...work, ...step } : step)) {
+      this.#steps.appended(this.#toldMs);
+      appended++;
+    }
+    return appended > 0;
   }
 
   #tell(term: Term, work: Partial<DataMaintenance>): boolean {

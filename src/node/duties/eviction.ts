@@ -1,7 +1,7 @@
 // Evicts keys of the data store before it is full, if it is to be a cache: then the leader chooses
 // keys that all members remove (types/eviction.ts).
 //
-// It begins while there is room left, so that few writes must wait for it (state/evicted-room.ts).
+// It begins while there is room left, so that few writes must wait for it (state/room-queue.ts).
 // It stops where nothing may be evicted, and writes fail at the limit.
 
 import type { Clock, Logger, Rng } from "../../base/index.ts";

@@ -20,6 +20,7 @@ export class WorkMetrics {
   readonly hashRevisionSeconds: Histogram;
   readonly backupSeconds: Histogram;
   readonly compactionWaitSeconds: Counter;
+  readonly removalWaitSeconds: Counter;
   readonly #reclaimSeconds: Histogram;
   readonly #reclaiming: Gauge;
   readonly #compactionPauseMs: Histogram;
@@ -72,6 +73,10 @@ export class WorkMetrics {
     this.compactionWaitSeconds = registry.counter(
       "quorate_compaction_wait_seconds_total",
       "Time for which writes have waited because they came faster than compaction freed space.",
+    );
+    this.removalWaitSeconds = registry.counter(
+      "quorate_data_removal_wait_seconds_total",
+      "Time for which Redis and Memcached writes were paused to remove expired and deleted data.",
     );
     this.#compactedKeys = registry.counter(
       "etcd_debugging_mvcc_db_compaction_keys_total",

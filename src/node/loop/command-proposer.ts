@@ -90,6 +90,11 @@ export class CommandProposer {
       : this.#submit(kind, encoded, caller, deadlineMs, onPart);
   }
 
+  /** Other commands pass them meanwhile. */
+  pauseOperations(until: Promise<void>): void {
+    this.#window.pause(until);
+  }
+
   /** Gives up on all commands that are overdue. Returns how many. */
   expire(nowMs: number, code: ErrorCode): number {
     return this.#window.expire(nowMs, code) + this.#proposals.expire(nowMs, code);

@@ -30,6 +30,7 @@ export class OperationWindow {
   readonly #waiting = new Fifo<Waiting>();
   #windowBytes = windowBytesMin;
   #usedBytes = 0;
+  #pauses = 0;
 
   /** `backlogMs`: for how long the oldest committed entry has waited to be applied. */
   constructor(backlogMs: () => number) {
@@ -42,7 +43,7 @@ export class OperationWindow {
 
   /** Calls `propose` when there is room, in the order of these calls. */
   run<T>(bytes: number, deadlineMs: number, propose: () => Promise<T>): Promise<T> {
-    if (this.#waiting.length === 0 && this.#usedBytes < this.#windowBytes) {
+    if (this.#waiting.length === 0 && this.#isOpen) {
       return this.#begin(bytes, propose);
     }
     if (this.#waiting.length >= waitingMax) {
@@ -51,6 +52,15 @@ export class OperationWindow {
     return new Promise((resolve, reject) => {
       const begin = (): void => resolve(this.#begin(bytes, propose));
       this.#waiting.push({ deadlineMs, begin, reject });
+    });
+  }
+
+  /** Nothing is proposed until then. */
+  pause(until: Promise<void>): void {
+    this.#pauses++;
+    void until.then(() => {
+      this.#pauses--;
+      this.#beginWaiting();
     });
   }
 
@@ -77,7 +87,15 @@ export class OperationWindow {
     const windowBytes = this.#windowBytes + (grows ? bytes : -bytes) * stepShare;
     this.#windowBytes = Math.min(windowBytesMax, Math.max(windowBytesMin, windowBytes));
     this.#usedBytes -= bytes;
-    while (this.#waiting.length > 0 && this.#usedBytes < this.#windowBytes) {
+    this.#beginWaiting();
+  }
+
+  get #isOpen(): boolean {
+    return this.#pauses === 0 && this.#usedBytes < this.#windowBytes;
+  }
+
+  #beginWaiting(): void {
+    while (this.#waiting.length > 0 && this.#isOpen) {
       this.#waiting.shift()?.begin();
     }
   }

@@ -25,7 +25,13 @@ import {
   type Rng,
 } from "../../base/index.ts";
 import type { KeyRange, PinnedReader, ReadSteps } from "../../mvcc/contract.ts";
-import { commonDatabase, type DataReader, evictsByFrequency } from "../../types/index.ts";
+import { MissingRecords } from "../../mvcc/index.ts";
+import {
+  commonDatabase,
+  type DataReader,
+  evictsByFrequency,
+  hasLeftovers,
+} from "../../types/index.ts";
 import { reserveBytesOf } from "../duties/eviction.ts";
 import { FallingLimit } from "./falling-limit.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
@@ -36,11 +42,12 @@ import type { CommandKind, CommandResult, DataHandle, DataResult } from "../hand
 import type { MemberCore } from "../loop/member-core.ts";
 import type { NodeMetrics } from "../node-metrics.ts";
 import type { DataLimits } from "./data-limits.ts";
-import type { EvictedRoom } from "./evicted-room.ts";
 import { IdleTimes } from "./idle-times.ts";
 import { KeyFrequencies } from "./key-frequencies.ts";
 import type { KeyReads } from "./key-reads.ts";
+import type { RemovalDebt } from "./removal-debt.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
+import { RoomQueue } from "./room-queue.ts";
 import { type PinnedRead, SteppedReads } from "./stepped-reads.ts";
 
 const newsTimeoutMs = 1_000;
@@ -63,9 +70,11 @@ export interface DataServiceParts {
   readonly upkeep: DataUpkeep;
   readonly limits: DataLimits;
   readonly reads: KeyReads;
-  readonly room: EvictedRoom;
+  /** Writes that wait for keys to be evicted. */
+  readonly evictedRoom: RoomQueue;
+  readonly debt: RemovalDebt;
   readonly metrics: Pick<NodeMetrics, "fault" | "evictedKeys">;
-  readonly clock: Pick<Clock, "monotonicMs" | "soon">;
+  readonly clock: Pick<Clock, "monotonicMs" | "soon" | "after">;
   readonly rng: Rng;
   readonly network: Pick<PeerNetwork, "links" | "request">;
   readonly proposer: {
@@ -81,6 +90,8 @@ export interface DataServiceParts {
 export class DataService implements DataHandle {
   readonly #parts: DataServiceParts;
   readonly #fallingLimit = new FallingLimit();
+  /** Writes that wait for what has expired or was deleted to be removed. */
+  readonly #removedRoom: RoomQueue;
   readonly #core: MemberCore;
   readonly upkeep: DataUpkeep;
   readonly limits: DataLimits;
@@ -98,6 +109,7 @@ export class DataService implements DataHandle {
   constructor(parts: DataServiceParts) {
     this.#parts = parts;
     this.#core = parts.core;
+    this.#removedRoom = new RoomQueue(parts.clock);
     this.upkeep = parts.upkeep;
     this.limits = parts.limits;
     this.peers = parts.peers;
@@ -223,21 +235,43 @@ export class DataService implements DataHandle {
     return (
       bytesMax === 0 ||
       afterBytes < bytesMax ||
-      (afterBytes < this.#fallingLimit.bytesMax && this.isMakingRoom)
+      (afterBytes < this.#fallingLimit.bytesMax && this.#isEvicting)
     );
   }
 
   get isMakingRoom(): boolean {
+    return this.#isEvicting || this.#isRemoving;
+  }
+
+  get #isRemoving(): boolean {
+    if (this.#removedRoom.isInVain) {
+      return false;
+    }
+    try {
+      return this.#parts.debt.isRemovalDue || hasLeftovers(this.#core.machine.state.data);
+    } catch (error) {
+      // What was deleted since the last maintenance would be in memory.
+      if (error instanceof MissingRecords) {
+        return false;
+      }
+      throw error;
+    }
+  }
+
+  get #isEvicting(): boolean {
     const { bytesMax, evictionPolicy } = this.limits;
     // Some limits have room for nothing, whatever is evicted.
     const canHaveRoom = reserveBytesOf(bytesMax) >= 1;
-    return canHaveRoom && evictionPolicy !== "noeviction" && !this.#parts.room.isInVain;
+    return canHaveRoom && evictionPolicy !== "noeviction" && !this.#parts.evictedRoom.isInVain;
   }
 
   roomFor(sizeBytes: number): Promise<void> | undefined {
+    const { bytesMax } = this.limits;
     // So much is free as soon as nobody writes.
-    const mayFit = sizeBytes < reserveBytesOf(this.limits.bytesMax);
-    return mayFit && this.isMakingRoom ? this.#parts.room.wait(sizeBytes) : undefined;
+    if (sizeBytes < reserveBytesOf(bytesMax) && this.#isEvicting) {
+      return this.#parts.evictedRoom.wait(sizeBytes);
+    }
+    return sizeBytes < bytesMax && this.#isRemoving ? this.#removedRoom.wait(sizeBytes) : undefined;
   }
 
   get sizeInUseBytes(): number {
@@ -300,7 +334,9 @@ export class DataService implements DataHandle {
   applied(result: DataResult): void {
     if (result.kind === "dataReplaced") {
       this.#readSettings();
+      this.#parts.debt.clear();
     } else {
+      this.#parts.debt.applied(result, this.#core.machine.state.data);
       this.upkeep.applied(result);
     }
     if (result.kind === "dataSettings") {
@@ -312,7 +348,12 @@ export class DataService implements DataHandle {
     const hasEvicted =
       result.kind === "dataMaintenance" && result.evicted.length + result.swept > 0;
     this.#fallingLimit.follow(this.sizeInUseBytes, this.limits.bytesMax, hasEvicted);
-    this.#parts.room.changed(hasEvicted, this.#hasRoomFor);
+    this.#parts.evictedRoom.changed(hasEvicted, this.#hasRoomFor);
+    // Nobody knows how much removal will free, so that alone is no reason to wait longer.
+    this.#removedRoom.changed(false, this.#hasRoomFor);
+    if (result.kind === "dataMaintenance" && !result.isRemovalDue) {
+      this.#removedRoom.releaseAll();
+    }
     for (const listener of this.#listeners) {
       try {
         listener(result);

@@ -1,11 +1,11 @@
 // Writes that wait for keys to be evicted, by a clock that the test moves.
 
 import { beforeEach, expect, it } from "vitest";
-import { EvictedRoom } from "../../src/node/state/evicted-room.ts";
+import { RoomQueue } from "../../src/node/state/room-queue.ts";
 
 let nowMs: number;
 let timers: { readonly atMs: number; readonly callback: () => void }[];
-let room: EvictedRoom;
+let room: RoomQueue;
 /** In the order in which they went on. */
 let wentOn: string[];
 
@@ -13,7 +13,7 @@ beforeEach(() => {
   nowMs = 1_000;
   timers = [];
   wentOn = [];
-  room = new EvictedRoom({
+  room = new RoomQueue({
     monotonicMs: () => nowMs,
     after: (delayMs, callback) => {
       const timer = { atMs: nowMs + delayMs, callback };
@@ -63,4 +63,13 @@ it("waits as long as keys go, and then refuses for a while", async () => {
   expect(room.isInVain).toBe(true);
   await pass(10_000);
   expect(room.isInVain).toBe(false);
+});
+
+it("waits as long as the queue moves", async () => {
+  wait("a", 10);
+  wait("b", 10);
+  await pass(1_500);
+  room.changed(false, (sizeBytes) => sizeBytes <= 15);
+  await pass(1_500);
+  expect(wentOn).toEqual(["a"]);
 });

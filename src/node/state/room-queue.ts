@@ -1,4 +1,4 @@
-// Where writes wait for the room that evicted keys leave.
+// Where writes wait for the room that evicted, expired or deleted keys leave.
 //
 // The leader evicts before the limit is reached (../duties/eviction.ts), but many clients together
 // write faster than that. Their writes wait here instead of failing, in the order of their arrival,
@@ -17,7 +17,7 @@ interface WaitingWrite {
   readonly goOn: () => void;
 }
 
-export class EvictedRoom {
+export class RoomQueue {
   readonly #clock: Pick<Clock, "monotonicMs" | "after">;
   #waiting: WaitingWrite[] = [];
   #timer: Timer | undefined;
@@ -50,7 +50,7 @@ export class EvictedRoom {
     let bytes = 0;
     const tooMany = this.#waiting.findIndex(({ sizeBytes }) => !hasRoomFor((bytes += sizeBytes)));
     this.#release(tooMany < 0 ? this.#waiting.length : tooMany);
-    if (hasEvicted && this.#waiting.length > 0) {
+    if ((hasEvicted || tooMany > 0) && this.#waiting.length > 0) {
       this.#lookForward();
     }
   }
@@ -58,6 +58,10 @@ export class EvictedRoom {
   /** No key may be evicted. */
   giveUp(): void {
     this.#vainUntilMs = this.#clock.monotonicMs() + vainMs;
+    this.releaseAll();
+  }
+
+  releaseAll(): void {
     this.#release(this.#waiting.length);
   }
 
