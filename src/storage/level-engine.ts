@@ -345,7 +345,7 @@ class LevelEngine implements Engine {
         endFile: () => this.#alone(async () => this.#values.endFile()),
         rows: () => this.#holding(scanStored(this.#database, undefined, allRows, countedBytesMax)),
         rewrite: (keys, file) => this.#alone(() => this.#rewrite(keys, file)),
-        forget: (file) => this.#alone(() => this.#forget(file)),
+        forget: (files) => this.#forget(files),
         heldBytes: () => this.#values.heldBytes,
         isStopped: () => this.#isStopped(),
         isPressing,
@@ -451,12 +451,14 @@ class LevelEngine implements Engine {
     await this.#commit(batch, false);
   }
 
-  /** Removes a file that no row names any more. */
-  async #forget(file: number): Promise<void> {
-    const batch = this.#database.batch();
-    this.#deletions.delete(batch, fileKey(file));
-    await this.#commit(batch, true);
-    await this.#values.remove([file]);
+  /** Removes files that no row names any more. */
+  async #forget(files: readonly number[]): Promise<void> {
+    await this.#alone(() => {
+      const batch = this.#database.batch();
+      files.forEach((file) => this.#deletions.delete(batch, fileKey(file)));
+      return this.#commit(batch, true);
+    });
+    await this.#values.remove(files);
   }
 
   async #commit(batch: Batch, sync: boolean, linkNumber = this.#links.lastNumber): Promise<void> {

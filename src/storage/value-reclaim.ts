@@ -7,6 +7,9 @@
 // dead bytes: to free the last of them it would have to write nearly everything again, and files
 // that are left alone for a while die by themselves.
 //
+// Files with nothing alive go first, and together. Each step takes turns with checkpoints, and one
+// of those may write more than a file has.
+//
 // New values go to new files, so the files examined here only become emptier. Values that have been
 // replaced in the meantime are skipped. A file is deleted only after every row that referred to it
 // is durable in its new form.
@@ -37,8 +40,8 @@ export interface ReclaimedStore {
   rows(): AsyncIterable<readonly StoredRow[]>;
   /** Writes anew the values that these keys still have in a file. */
   rewrite(keys: readonly Uint8Array[], file: number): Promise<void>;
-  /** Removes a file that no row names any more, after all that was written is durable. */
-  forget(file: number): Promise<void>;
+  /** Removes files that no row names any more, after all that was written is durable. */
+  forget(files: readonly number[]): Promise<void>;
   /** Bytes of files that were removed and stay until their readers have finished. */
   heldBytes(): number;
   isStopped(): boolean;
@@ -144,29 +147,48 @@ function firstOf(files: readonly CountedFile[]): readonly CountedFile[] {
 
 /** Resolves with what it has won, bytes. */
 async function clearFiles(store: ReclaimedStore, files: readonly CountedFile[]): Promise<number> {
-  let wonBytes = 0;
   const keys = await listKeys(store, files);
-  for (const file of files) {
-    const fileKeys = keys.get(file.number) ?? [];
+  // The list may be incomplete then.
+  if (store.isStopped()) {
+    return 0;
+  }
+  const isDead = ({ number }: CountedFile): boolean => keys.get(number)?.length === 0;
+  let wonBytes = await forget(store, files.filter(isDead));
+  for (const file of files.filter((each) => !isDead(each))) {
+    await copyValues(store, file, keys.get(file.number) ?? []);
     keys.delete(file.number);
-    const valueBytes = Math.max(1, file.aliveBytes / Math.max(1, file.aliveValues));
-    const step = Math.ceil(stepBytes / valueBytes);
-    for (let from = 0; from < fileKeys.length && !store.isStopped(); from += step) {
-      const startedMs = performance.now();
-      const some = fileKeys.slice(from, from + step).map((key) => Buffer.from(key, "latin1"));
-      await store.rewrite(some, file.number);
-      if (!store.isPressing()) {
-        await restSince(startedMs);
-      }
-    }
     if (store.isStopped()) {
       break;
     }
-    await store.forget(file.number);
-    wonBytes += deadBytesOf(file);
-    await waitForReaders(store);
+    wonBytes += await forget(store, [file]);
   }
   return wonBytes;
+}
+
+async function copyValues(
+  store: ReclaimedStore,
+  file: CountedFile,
+  keys: readonly string[],
+): Promise<void> {
+  const valueBytes = Math.max(1, file.aliveBytes / Math.max(1, file.aliveValues));
+  const step = Math.ceil(stepBytes / valueBytes);
+  for (let from = 0; from < keys.length && !store.isStopped(); from += step) {
+    const startedMs = performance.now();
+    const some = keys.slice(from, from + step).map((key) => Buffer.from(key, "latin1"));
+    await store.rewrite(some, file.number);
+    if (!store.isPressing()) {
+      await restSince(startedMs);
+    }
+  }
+}
+
+/** Resolves with what it has won, bytes. */
+async function forget(store: ReclaimedStore, files: readonly CountedFile[]): Promise<number> {
+  if (files.length > 0) {
+    await store.forget(files.map(({ number }) => number));
+    await waitForReaders(store);
+  }
+  return files.reduce((sum, file) => sum + deadBytesOf(file), 0);
 }
 
 /**

@@ -92,7 +92,12 @@ class ModelStore implements ReclaimedStore {
     this.step();
   }
 
-  async forget(file: number): Promise<void> {
+  async forget(files: readonly number[]): Promise<void> {
+    files.forEach((file) => this.#remove(file));
+    this.step();
+  }
+
+  #remove(file: number): void {
     // Whatever comes next, a crash included, each row must find its value.
     const lost = [...this.places].filter(([, place]) => place.file === file);
     expect(lost, `rows in file ${file}`).toEqual([]);
@@ -101,7 +106,6 @@ class ModelStore implements ReclaimedStore {
     if (this.isHeld) {
       this.heldFiles.push(sizeBytes);
     }
-    this.step();
   }
 
   heldBytes(): number {
@@ -147,6 +151,28 @@ test("a pass takes the space of one file, and removes none that somebody has wri
   expect(store.sizeBytes, `seed ${seed}`).toBeLessThan(1.25 * needed + written);
   // The dead half was in some files more than in others.
   expect(store.copies, `seed ${seed}`).toBeLessThan(0.7 * keyCount);
+});
+
+test("a pass gains on writes that fill more than a file between two of its steps", async () => {
+  const store = new ModelStore(new SeededRng(1));
+  store.isPressed = true;
+  store.step = () => Array.from({ length: 100 }, (_, n) => store.put(`key ${n % 10}`));
+  const sizes: number[] = [];
+  for (let pass = 0; pass < 4; pass++) {
+    store.step();
+    await reclaimValues(store);
+    sizes.push(store.sizeBytes);
+  }
+  expect(Math.max(...sizes)).toBeLessThan(20 * fullBytes);
+});
+
+test("a pass that is stopped while it lists the keys takes no file for dead", async () => {
+  const store = makeStore(1);
+  const endFile = vi.spyOn(store, "endFile");
+  const forget = vi.spyOn(store, "forget");
+  store.isStopped = () => endFile.mock.calls.length > 0;
+  await reclaimValues(store);
+  expect(forget).not.toHaveBeenCalled();
 });
 
 test("a pass waits while what it has removed is held", async () => {
