@@ -25,7 +25,7 @@ import type { LeaseMetrics } from "./lease-metrics.ts";
 import type { ReplicatedState } from "../state/replicated-state.ts";
 import { permitKeys } from "../state/state-reader.ts";
 
-/** Leases named in one expiry command, and passes under way at once. */
+/** Leases named in one command, as a rule. */
 const expiriesPerCommand = 500;
 const checkpointsPerCommand = 1_000;
 /** Leases whose time left is told to a successor, and how long that may take, milliseconds. */
@@ -234,22 +234,35 @@ export class LeaseService {
     });
   }
 
-  #expire(term: Term): void {
+  /**
+   * A full command is followed by the next at once, which is larger by what was granted meanwhile.
+   * Otherwise a lock would end behind ever more leases of others.
+   */
+  #expire(term: Term, max = expiriesPerCommand): void {
     if (this.#expiring) {
       return;
     }
-    const ids = this.#node.state().lessor.expired(this.#clock.monotonicMs(), expiriesPerCommand);
+    const { lessor } = this.#node.state();
+    const ids = lessor.expired(this.#clock.monotonicMs(), max);
     if (ids.length === 0) {
       return;
     }
     this.#expiring = true;
+    const others = lessor.size - ids.length;
     const ended = (): void => {
       this.#expiring = false;
+    };
+    const goOn = (): void => {
+      ended();
+      const isDone = !lessor.has(ids[0] as LeaseId);
+      if (ids.length === max && isDone && term === this.#leadingTerm && !this.#node.isOver()) {
+        this.#expire(term, expiriesPerCommand + Math.max(0, lessor.size - others));
+      }
     };
     this.#metrics.expired.inc(ids.length);
     // A revoke that is lost is tried again by a later pass, here or on the next leader. The term
     // lets members skip one that a deposed leader sent.
-    this.#node.propose("leaseExpiry", LeaseExpiry.encode({ term, ids })).then(ended, ended);
+    this.#node.propose("leaseExpiry", LeaseExpiry.encode({ term, ids })).then(goOn, ended);
   }
 
   #checkpoint(term: Term): void {
