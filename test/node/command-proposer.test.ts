@@ -15,6 +15,7 @@ let outcome: ProposeOutcome;
 let status: Pick<RaftStatus, "term" | "role">;
 let memberCount: number;
 let level: number;
+let isBehind: boolean;
 let repeated: number;
 /** Sequence number and last term of each command that the core was given. */
 let given: (readonly [number, number | undefined])[];
@@ -26,6 +27,7 @@ beforeEach(() => {
   status = { term: toTerm(3), role: "follower" };
   memberCount = 3;
   level = 1;
+  isBehind = false;
   repeated = 0;
   given = [];
   proposals = new Proposals(9n);
@@ -36,7 +38,7 @@ beforeEach(() => {
       return outcome;
     },
     status: () => ({ ...status, conf: confOf(memberCount) }),
-    isBehind: () => false,
+    isBehind: () => isBehind,
     backlogMs: () => 0,
     features: () => ({ value: level }),
     onRepeated: (count: number) => {
@@ -88,6 +90,13 @@ test("what went down with a leader is proposed for the term of the next one, in 
     [3, 5],
   ]);
   expect(repeated).toBe(2);
+});
+
+test("leases end while clients are refused for overload", () => {
+  isBehind = true;
+  expect(propose).toThrow("too many requests");
+  void proposer.propose("leaseExpiry", new Uint8Array(0), system, 7_000);
+  expect(take()).toEqual([[1, 3]]);
 });
 
 test("what has no answer is sent to the same leader again, unchanged and ever more seldom", () => {

@@ -109,7 +109,9 @@ export class CommandProposer {
     onPart: OnPart | undefined,
   ): Promise<CommandResult> {
     const isPatient = kind === "operation" || kind === "dataSettings" || kind === "featureLevel";
-    if (!isPatient && this.#core.isBehind()) {
+    // One is under way at a time. Refused, it would keep locks held until the overload ends.
+    const isExempt = kind === "leaseExpiry";
+    if (!isPatient && !isExempt && this.#core.isBehind()) {
       throw new QuorateError("tooManyRequests");
     }
     const { origin } = this.#proposals;
