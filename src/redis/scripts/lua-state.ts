@@ -137,13 +137,17 @@ export class LuaState {
   }
 
   copy(): StateCopy {
-    const { bytes } = this.#heap;
+    const { bytes, words } = this.#heap;
     // Behind what is in use stands how much is free, which is never 0.
-    const otherHeap = bytes.subarray(this.#stackStart, this.#stackStart + otherHeapBytes);
+    const firstWord = this.#stackStart >> 2;
+    let endWord = firstWord + (otherHeapBytes >> 2);
+    while (endWord > firstWord && words[endWord - 1] === 0) {
+      endWord--;
+    }
     return {
       heap: this.#heap.copy(),
       data: bytes.slice(dataStart, this.#dataEnd),
-      otherHeap: otherHeap.slice(0, otherHeap.findLastIndex((byte) => byte !== 0) + 1),
+      otherHeap: bytes.slice(this.#stackStart, endWord << 2),
     };
   }
 
