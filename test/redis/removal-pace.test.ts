@@ -4,6 +4,8 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { must, nobody, utf8 } from "../../src/base/index.ts";
 import { OperationWindow } from "../../src/node/loop/operation-window.ts";
 import type { DataCommand } from "../../src/redis/index.ts";
+import { TooMuchWork } from "../../src/types/index.ts";
+import { KeyEntry } from "../../src/types/key-entry.ts";
 import type { SimMember } from "../sim/member.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
@@ -105,4 +107,14 @@ test("a write is refused as soon as all is removed, if that was too little", asy
   await redis.run(leader, "DEL small");
   expect(JSON.stringify(await redis.run(leader, "SET k v"))).toContain("OOM");
   expect(scheduler.nowMs - sinceMs).toBeLessThan(500);
+});
+
+test("a write does not wait for a sweep that fails", async () => {
+  const { redis, leader } = await startFull("noeviction");
+  const remove = vi.spyOn(KeyEntry.prototype, "remove").mockImplementation(() => {
+    throw new TooMuchWork("planted");
+  });
+  onTestFinished(() => remove.mockRestore());
+  await redis.run(leader, "FLUSHALL");
+  expect(JSON.stringify(await redis.run(leader, "SET k v"))).toContain("OOM");
 });

@@ -344,16 +344,7 @@ export class DataService implements DataHandle {
     } else if (result.kind === "dataMaintenance") {
       this.#count(result);
     }
-    // The elements of an evicted collection are swept.
-    const hasEvicted =
-      result.kind === "dataMaintenance" && result.evicted.length + result.swept > 0;
-    this.#fallingLimit.follow(this.sizeInUseBytes, this.limits.bytesMax, hasEvicted);
-    this.#parts.evictedRoom.changed(hasEvicted, this.#hasRoomFor);
-    // Nobody knows how much removal will free, so that alone is no reason to wait longer.
-    this.#removedRoom.changed(false, this.#hasRoomFor);
-    if (result.kind === "dataMaintenance" && !result.isRemovalDue) {
-      this.#removedRoom.releaseAll();
-    }
+    this.#releaseWrites(result);
     for (const listener of this.#listeners) {
       try {
         listener(result);
@@ -362,6 +353,22 @@ export class DataService implements DataHandle {
         this.noteFault("follow", error);
         listener({ kind: "dataReplaced" });
       }
+    }
+  }
+
+  /** Those that wait for room. */
+  #releaseWrites(result: DataResult): void {
+    const isMaintenance = result.kind === "dataMaintenance";
+    // The elements of an evicted collection are swept.
+    const hasEvicted = isMaintenance && result.evicted.length + result.swept > 0;
+    this.#fallingLimit.follow(this.sizeInUseBytes, this.limits.bytesMax, hasEvicted);
+    this.#parts.evictedRoom.changed(hasEvicted, this.#hasRoomFor);
+    // Nobody knows how much removal will free, so that alone is no reason to wait longer.
+    this.#removedRoom.changed(false, this.#hasRoomFor);
+    if (isMaintenance && !result.isComplete) {
+      this.#removedRoom.giveUp();
+    } else if (isMaintenance && !result.isRemovalDue) {
+      this.#removedRoom.releaseAll();
     }
   }
 

@@ -55,7 +55,7 @@ export class RoomQueue {
     }
   }
 
-  /** No key may be evicted. */
+  /** No room will come. */
   giveUp(): void {
     this.#vainUntilMs = this.#clock.monotonicMs() + vainMs;
     this.releaseAll();
