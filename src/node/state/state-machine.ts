@@ -60,7 +60,7 @@ export class StateMachine {
   #next = 0;
   readonly #backlog: BacklogAge;
   #loading = false;
-  readonly #prefetcher = new Prefetcher();
+  readonly #prefetcher: Prefetcher;
   #runScheduled = false;
   /** Counts state replacements; a load begun before one is for nothing. */
   #generation = 0;
@@ -85,6 +85,7 @@ export class StateMachine {
     this.#applied = at.index;
     this.#appliedTerm = at.term;
     this.#clock = clock;
+    this.#prefetcher = new Prefetcher(clock);
     this.#hooks = hooks;
     this.#backlog = new BacklogAge(clock);
     this.#blocking = this.#makeBlockingLoads(reader);
