@@ -132,7 +132,12 @@ export class CorruptionCheck {
     );
     if (suspects.length === 0) {
       const fields = { store: title, revision, members: comparable.length };
-      this.#logger.info(fields, "compared the members' stores: they agree");
+      this.#logger.info(
+        fields,
+        comparable.length < 2
+          ? "too few members had a hash of that revision: no stores were compared"
+          : "compared the members' stores: they agree",
+      );
       return;
     }
     const byMember = comparable.map(({ id, hash }) => `${idToHex(id)}: ${hash}`);
