@@ -19,7 +19,7 @@ import type {
 } from "./command.ts";
 import { transactInParts } from "./data-operation.ts";
 import type { Position, ReplicatedParts, TrialTransaction } from "./definition.ts";
-import { fullSweepsLevel } from "./feature-level.ts";
+import { pacedRemovalLevel } from "./feature-level.ts";
 import { tryOut } from "./recording-transaction.ts";
 
 export function isOfDataStore(result: CommandResult): result is DataStoreResult {
@@ -69,7 +69,7 @@ export function maintainData(
         () => evict(transaction, transaction, keySpace, request.evicted, chosenAt),
         [],
       );
-      const sweepStep = features.value >= fullSweepsLevel ? sweep : sweepFirst;
+      const sweepStep = features.value >= pacedRemovalLevel ? sweep : sweepFirst;
       const swept = part(() => sweepStep(transaction, transaction, sweptMax), 0);
       parts.end();
       return {

@@ -17,7 +17,8 @@
 //   6  PUBLISH in a script tells how many have heard it (redis/pubsub/script-receivers.ts)
 //   7  MEMORY USAGE in a script looks at the elements (redis/commands/memory-usage.ts)
 //   8  what a command unpacks from a dump or from entries of a stream is work (types/work.ts)
-//   9  a step of the sweep goes on to further collections (types/maintenance.ts)
+//   9  a step of the sweep goes on to further collections (types/maintenance.ts), and writes may
+//      wait for it (node/state/removal-debt.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -37,7 +38,7 @@ export const frequencyEvictionLevel = 5;
 export const scriptReceiversLevel = 6;
 export const measuredUsageLevel = 7;
 export const countedUnpackingLevel = 8;
-export const fullSweepsLevel = 9;
+export const pacedRemovalLevel = 9;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 9;
 

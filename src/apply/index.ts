@@ -48,6 +48,7 @@ export {
   scriptReceiversLevel,
   newestFeatureLevel,
   operationsLevel,
+  pacedRemovalLevel,
   repeatedCommandsLevel,
 } from "./feature-level.ts";
 export { readTogether, readTogetherFrom } from "./recording-transaction.ts";

@@ -57,6 +57,15 @@ test("keys that expire do not pile up, and a moderate stream of them never waits
   expect(pause).not.toHaveBeenCalled();
 });
 
+test("no write pauses while the leader may be of a version that removes slowly", async () => {
+  const redis = await RedisCluster.start(2, { ...sizes, olderMembers: 1, olderLevel: 8 });
+  const pause = vi.spyOn(OperationWindow.prototype, "pause");
+  onTestFinished(() => pause.mockRestore());
+  await run(redis, redis.cluster.leader, times(7_000, "'sadd', 'source', i"));
+  await peakBytes(redis, 5, () => commandOf("COPY source target REPLACE"));
+  expect(pause).not.toHaveBeenCalled();
+});
+
 test.each([
   { featureLevel: 8, stepCount: 40 },
   { featureLevel: 9, stepCount: 1 },

@@ -11,6 +11,7 @@ import {
   mixedPipelinesLevel,
   scriptReceiversLevel,
   operationsLevel,
+  pacedRemovalLevel,
   readSettings,
   readTogether,
 } from "../../apply/index.ts";
@@ -336,7 +337,11 @@ export class DataService implements DataHandle {
       this.#readSettings();
       this.#parts.debt.clear();
     } else {
-      this.#parts.debt.applied(result, this.#core.machine.state.data);
+      const { data, features } = this.#core.machine.state;
+      // Under an earlier leader, clients of this member would wait for what all others add.
+      if (features.value >= pacedRemovalLevel) {
+        this.#parts.debt.applied(result, data);
+      }
       this.upkeep.applied(result);
     }
     if (result.kind === "dataSettings") {
