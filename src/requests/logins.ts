@@ -8,7 +8,8 @@
 // after five failures in ten seconds an address must wait. A correct password is remembered for
 // some minutes, as a keyed digest that is valid only for the same hash. So frequent logins do not
 // compute bcrypt each time, and clients with the right password need not wait for others at their
-// address.
+// address. Logins with the same name and password share a comparison: after a failover thousands
+// come at once.
 
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { type Clock, fromUtf8, type Logger, nobody, QuorateError, utf8 } from "../base/index.ts";
@@ -32,6 +33,12 @@ interface Remembered {
   readonly hash: string;
   readonly digest: Buffer;
   readonly untilMs: number;
+}
+
+interface Comparison {
+  /** For each login, whether it still needs the result. */
+  readonly waiters: (() => boolean)[];
+  readonly isRight: Promise<boolean>;
 }
 
 interface Seen {
@@ -67,6 +74,7 @@ export class Logins {
   readonly #strangersHash: string;
   readonly #key = randomBytes(32);
   readonly #remembered = new Map<string, Remembered>();
+  readonly #comparisons = new Map<string, Comparison>();
   /** By host, the times of its last failures. */
   readonly #failures = new Map<string, number[]>();
 
@@ -121,6 +129,7 @@ export class Logins {
     const host = hostOf(attempt.address);
     const isRight = await this.#compare(attempt, hash ?? this.#strangersHash, host);
     if (!isRight || hash === undefined) {
+      this.#checkFailures(host);
       this.#fail(host);
       this.#parts.logger.warn({ user: name, address: host }, "a login failed");
       throw new QuorateError("authFailed");
@@ -131,7 +140,7 @@ export class Logins {
 
   /** Rejects with tooManyRequests for a host that must wait, if only since it stood in line. */
   async #compare(
-    { password, isWanted }: LoginAttempt,
+    { name, password, isWanted }: LoginAttempt,
     hash: string,
     host: string,
   ): Promise<boolean> {
@@ -143,11 +152,31 @@ export class Logins {
     };
     const isPossible = password !== "" && utf8(password).length <= passwordBytesMax;
     try {
-      const { passwords } = this.#parts;
-      return (await passwords.compare(password, hash, isStillWanted)) && isPossible;
+      return (await this.#compareShared(name, password, hash, isStillWanted)) && isPossible;
     } catch (error) {
       throw mustWait ? new QuorateError("tooManyRequests") : error;
     }
+  }
+
+  #compareShared(
+    name: string,
+    password: string,
+    hash: string,
+    isWanted: () => boolean,
+  ): Promise<boolean> {
+    // With the name, or all strangers would share one, and the time would tell who is one.
+    const key = this.#digest(JSON.stringify([name, password, hash])).toString("base64");
+    const shared = this.#comparisons.get(key);
+    if (shared !== undefined) {
+      shared.waiters.push(isWanted);
+      return shared.isRight;
+    }
+    const waiters = [isWanted];
+    const isRight = this.#parts.passwords
+      .compare(password, hash, () => waiters.some((waits) => waits()))
+      .finally(() => this.#comparisons.delete(key));
+    this.#comparisons.set(key, { waiters, isRight });
+    return isRight;
   }
 
   #checkFailures(host: string): void {
@@ -185,6 +214,7 @@ export class Logins {
   }
 
   #remember(name: string, password: string, hash: string): void {
+    this.#remembered.delete(name);
     dropOldest(this.#remembered, rememberedMax);
     const untilMs = this.#parts.clock.monotonicMs() + rememberedMs;
     this.#remembered.set(name, { hash, digest: this.#digest(password), untilMs });

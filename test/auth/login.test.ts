@@ -1,6 +1,7 @@
 // From a password to a token on a node that is not there: what is compared, how often, and what
 // happens when users change meanwhile.
 
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { beforeEach, describe, expect, it } from "vitest";
 import { emptyBytes, utf8 } from "../../src/base/index.ts";
 import type { CommandResult } from "../../src/node/handle.ts";
@@ -148,6 +149,58 @@ describe("a login", () => {
     await logIn("root", "r");
     world.clock.advance(6_000);
     await logIn("user", "right");
+  });
+});
+
+describe("many logins at once", () => {
+  async function outcomes(logins: readonly (readonly [string, string])[]): Promise<unknown[]> {
+    const settled = await Promise.allSettled(logins.map((login) => logIn(...login)));
+    return settled.map((each) => (each.status === "fulfilled" ? "ok" : each.reason.code));
+  }
+
+  it("share one comparison for each name and password", async () => {
+    const right = Array.from({ length: 200 }, () => ["user", "right"] as const);
+    const others = [
+      ["user", "wrong"],
+      ["root", "right"],
+      ["root", "r"],
+    ] as const;
+    expect(await outcomes([...right, ...others])).toEqual([
+      ...right.map(() => "ok"),
+      "authFailed",
+      "authFailed",
+      "ok",
+    ]);
+    expect(hasher.compared).toEqual(["right", "right", "r", "r"]);
+  });
+
+  it("do not tell by sharing which users exist", async () => {
+    await outcomes([
+      ["stranger", "guess"],
+      ["another", "guess"],
+    ]);
+    expect(hasher.compared).toHaveLength(2);
+  });
+
+  it("count each for the failures of their address", async () => {
+    expect(await outcomes(Array.from({ length: 7 }, () => ["user", "wrong"] as const))).toEqual([
+      ...Array(5).fill("authFailed"),
+      ...Array(2).fill("tooManyRequests"),
+    ]);
+  });
+
+  it("go on when the first client leaves while the comparison waits", async () => {
+    const compare = hasher.compare.bind(hasher);
+    hasher.compare = (...given) => nextTurn().then(() => compare(...given));
+    const logins = [false, true].map((isWanted) =>
+      world.requests.logins.logIn({
+        name: "user",
+        password: "right",
+        address: "a:1",
+        isWanted: () => isWanted,
+      }),
+    );
+    expect((await Promise.allSettled(logins))[1]?.status).toBe("fulfilled");
   });
 });
 
