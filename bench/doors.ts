@@ -12,6 +12,7 @@ import { promisify } from "node:util";
 import { isMemcachedInstalled, MemcachedServer } from "../test/memcached/compare/peers.ts";
 import { isRedisInstalled, RedisServer } from "../test/redis/compare/redis-server.ts";
 import { ClusterProcesses } from "../test/support/processes.ts";
+import { measureConnecting, reconnectingClients } from "./connecting.ts";
 import { type JobStep, jobSteps, measureJobs } from "./job-queues.ts";
 import { median } from "./measure.ts";
 import { measureMemcached, type MemcachedLoad } from "./memcached-clients.ts";
@@ -126,6 +127,11 @@ async function compareRedis(compare: Compare, seconds: number): Promise<void> {
     const row = redisRow(command, queueClients.clients, queueClients.pipeline);
     await compare(row, peer, measureRate);
   }
+  await compare(
+    `Redis, ${reconnectingClients} clients connect under load`,
+    peer,
+    measureConnecting,
+  );
 }
 
 /** Measures rows one by one, and hands each on when it is there. */

@@ -1,8 +1,8 @@
 // base: ids, bytes, errors, limits and interfaces that every other folder may use.
 //
 // Rules: it imports nothing from outside this folder, no `node:` module, and uses neither a clock
-// nor random numbers except through `Rng`. Read next: ids.ts (which numbers are counters and which
-// are identities) and errors.ts (every error that a client can see).
+// nor random numbers except through `Clock` and `Rng`. Read next: ids.ts (which numbers are
+// counters and which are identities) and errors.ts (every error that a client can see).
 
 export * from "./assert.ts";
 export * from "./bits.ts";
@@ -28,4 +28,5 @@ export * from "./steps.ts";
 export * from "./suggest.ts";
 export * from "./text-diff.ts";
 export * from "./text-file.ts";
+export * from "./time-slices.ts";
 export * from "./token-bucket.ts";

@@ -9,7 +9,7 @@ import {
   type BufferedShare,
   BufferedTotal,
   type Holder,
-  onChunk,
+  InputQueue,
   type PeerInfo,
   peerOf,
   ReadingPace,
@@ -61,7 +61,7 @@ class SocketConnection implements ConnectionHost, Holder {
     this.stall = new StallWatch(this.connection, this.#frames, nowMs);
     this.#pace = new ReadingPace(nowMs);
     socket.setNoDelay(true);
-    onChunk(socket, (chunk) => this.#receive(chunk));
+    server.input.onChunk(socket, (chunk) => this.#receive(chunk));
     socket.on("end", () => this.#ended());
     socket.on("error", () => socket.destroy());
     socket.on("close", () => this.#gone());
@@ -222,6 +222,7 @@ export class DirectServer implements GrpcServer {
   readonly speaks = speaksHttp2;
   readonly options: GrpcServerOptions;
   readonly deadlines = new DeadlineWheel();
+  readonly input = new InputQueue();
   readonly #shared: ConnectionShared;
   readonly #connections = new Set<SocketConnection>();
   readonly #timer: ReturnType<typeof setInterval>;

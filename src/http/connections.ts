@@ -9,6 +9,7 @@ import type { Socket } from "node:net";
 import { Readable } from "node:stream";
 import {
   type BufferedTotal,
+  InputQueue,
   type UnreadLimits,
   UnreadWatch,
   type WatchedSocket,
@@ -83,6 +84,7 @@ class HttpConnection {
 }
 
 export class HttpConnections {
+  readonly input = new InputQueue();
   readonly #total: BufferedTotal;
   readonly #connections = new Map<Socket, HttpConnection>();
 

@@ -128,6 +128,11 @@ async function serve(
     send(connections, response, errorReply(413, "Request Entity Too Large"), false);
     return;
   }
+  await connections.input.turn();
+  if (request.socket.destroyed) {
+    // A stream would never hear that its client is gone.
+    return;
+  }
   const reply = await handler(doorRequest(request, body, response));
   if ("stream" in reply) {
     reply.stream(new ResponseSink(connections, response));

@@ -11,7 +11,6 @@ import {
   BufferedShare,
   countedBytesMin,
   type Holder,
-  onChunk,
   Output,
   peerOf,
   PipelinedSocket,
@@ -78,7 +77,7 @@ export class Connection implements Holder, Sender {
     member.sessions.add(this.#session);
     member.statistics.counts.total_connections++;
     this.share.total.join(this);
-    onChunk(socket, (chunk) => this.#read(chunk));
+    member.input.onChunk(socket, (chunk) => this.#read(chunk));
     // What came before the end is still executed and answered.
     socket.allowHalfOpen = true;
     socket.once("end", () => {
@@ -132,7 +131,8 @@ export class Connection implements Holder, Sender {
         break;
       }
       if (!this.#isWaiting && this.#nowMs > untilMs) {
-        this.#settle(setImmediate(), () => undefined);
+        this.#isWaiting = true;
+        this.#member.input.giveWay(this.#goOn);
       }
       if (this.#output.sizeBytes > writtenBytesMax) {
         this.flush();
@@ -270,20 +270,19 @@ export class Connection implements Holder, Sender {
       return;
     }
     this.#isWaiting = true;
-    value.then(onValue).then(
-      () => {
-        this.#isWaiting = false;
-        this.#nowMs = performance.now();
-        this.#work();
-      },
-      (error: unknown) => {
-        this.#socket.destroy();
-        queueMicrotask(() => {
-          throw error;
-        });
-      },
-    );
+    value.then(onValue).then(this.#goOn, (error: unknown) => {
+      this.#socket.destroy();
+      queueMicrotask(() => {
+        throw error;
+      });
+    });
   }
+
+  readonly #goOn = (): void => {
+    this.#isWaiting = false;
+    this.#nowMs = performance.now();
+    this.#work();
+  };
 
   flush(): void {
     this.#isLeaving = false;

@@ -287,7 +287,7 @@ export class QuorateNode implements NodeHandle {
   read<T>(caller: Caller, linearizable: boolean, read: (state: StateReader) => T): T | Promise<T> {
     this.#checkRunning();
     const readHere = (): T | Promise<T> => this.#core.read(caller, read);
-    return linearizable ? this.#core.currentReads.read(readHere) : readHere();
+    return linearizable ? this.#core.currentReads.read("keys", readHere) : readHere();
   }
 
   openWatchStream(sink: CallerWatchSink): CallerWatchStream {

@@ -3,6 +3,7 @@
 
 import type { AddressInfo, Server, Socket } from "node:net";
 import { type Logger, silentLogger } from "../base/index.ts";
+import { acceptQueue } from "./accept-queue.ts";
 import { BufferedTotal } from "./buffered-total.ts";
 import type { ProtocolDoor } from "./door.ts";
 import { readFirstBytes } from "./first-bytes.ts";
@@ -107,6 +108,7 @@ export class ClientPort {
         : undefined;
     const { server, bound } = await listen(address, (socket) => {
       if (this.#admits(socket)) {
+        acceptQueue.accepted();
         this.#begin(socket, address, handshakes);
       }
     });

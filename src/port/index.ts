@@ -7,12 +7,14 @@
 // connections that begin so. A ClientPort (client-port.ts) accepts connections for its doors:
 //
 //   listen.ts           a listening socket, with errors in words for the operator
+//   accept-queue.ts     lets requests wait while many connections wait to be accepted
 //   open-files.ts       whether the process has file descriptors to spare
 //   refusals.ts         counts and logs refused connections
 //   first-bytes.ts      finds the door for the first bytes of a connection
 //   tls-handshakes.ts   TLS, inside of which the first bytes are examined again
 //   peer.ts             the client's address and certificate
 //   chunks.ts           hands on what a connection sends
+//   input-queue.ts      gives the clients of one protocol a time slice in each turn
 //   write-at-once.ts    writes what the system takes at once, without the socket's stream
 //   unread-watch.ts     closes clients that do not read their answers
 //   pipelined-socket.ts reads ahead of clients that write a whole pipeline before they read
@@ -39,6 +41,7 @@ export * from "./client-port.ts";
 export { closeSocket } from "./close-socket.ts";
 export { Departures, type Sender } from "./departures.ts";
 export type { ProtocolDoor } from "./door.ts";
+export { InputQueue } from "./input-queue.ts";
 export { LargeReplies, noRoomForReply } from "./large-replies.ts";
 export { type Admission, largeRequestBytesMin, LargeRequests } from "./large-requests.ts";
 export { ListenError } from "./listen.ts";

@@ -5,12 +5,10 @@
 // becomes one entry of the log. While the answer to one is awaited, nothing further is executed.
 
 import type { Socket } from "node:net";
-import { setImmediate } from "node:timers/promises";
 import {
   BufferedShare,
   countedBytesMin,
   type Holder,
-  onChunk,
   peerOf,
   PipelinedSocket,
   type WatchedSocket,
@@ -90,7 +88,7 @@ export class Connection implements Link, Holder {
     member.sessions.set(this.#session.id, this.#session);
     member.statistics.connections++;
     this.share.total.join(this);
-    onChunk(socket, (chunk) => this.#read(chunk));
+    member.input.onChunk(socket, (chunk) => this.#read(chunk));
     // What came before the end is still executed and answered.
     socket.allowHalfOpen = true;
     socket.once("end", () => this.#left());
@@ -207,10 +205,12 @@ export class Connection implements Link, Holder {
   }
 
   #giveWay(): void {
-    const resume = (): void => {
+    this.#isWaiting = true;
+    this.#member.input.giveWay(() => {
+      this.#isWaiting = false;
       this.#resumedMs = performance.now();
-    };
-    this.#settle(() => setImmediate(), resume, ignore);
+      this.#work(this.#resumedMs);
+    });
   }
 
   /** Closes the connection when it shall end and nothing is under way. */

@@ -1,10 +1,12 @@
 // When a member answers linearizable reads without asking anybody.
 
+import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { type FeatureLevel, leaseReadsLevel, newestFeatureLevel } from "../../src/apply/index.ts";
 import { type LogIndex, system } from "../../src/base/index.ts";
 import { CurrentReads, type CurrentReadsNode } from "../../src/node/loop/current-reads.ts";
 import { doNothing, type SimMember } from "../sim/member.ts";
+import { ManualLoop } from "../support/manual-loop.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 /** Whether `member` answers a linearizable read in the turn in which it is asked. */
@@ -47,19 +49,54 @@ it("does so once the last member was upgraded to a version that knows of leases"
   expect(answersAtOnce(cluster.leader)).toBe(true);
 });
 
-it("waits for the state if that lags behind what is committed, and once it has stopped", () => {
-  let applied = 4;
+/** Of a leader with a lease that has committed entry 5. Rounds are confirmed at once. */
+function readsOf(applied: () => number, loop = new ManualLoop()): CurrentReads {
   const node: CurrentReadsNode = {
     raft: { readAtOnce: () => 5 as LogIndex },
     features: () => ({ value: leaseReadsLevel }) as FeatureLevel,
-    applied: () => applied as LogIndex,
+    applied: () => applied() as LogIndex,
     linearize: () => Promise.resolve(),
     onRoundSaved: () => {},
   };
-  const reads = new CurrentReads(node, { monotonicMs: () => 0, wallMs: () => 0 }, true);
-  expect(reads.read(() => "read")).toBeInstanceOf(Promise);
+  return new CurrentReads(node, loop, true);
+}
+
+it("waits for the state if that lags behind what is committed, and once it has stopped", () => {
+  let applied = 4;
+  const reads = readsOf(() => applied);
+  expect(reads.read("keys", () => "read")).toBeInstanceOf(Promise);
   applied = 5;
-  expect(reads.read(() => "read")).toBe("read");
+  expect(reads.read("keys", () => "read")).toBe("read");
   reads.stop();
-  expect(reads.read(() => "read")).toBeInstanceOf(Promise);
+  expect(reads.read("keys", () => "read")).toBeInstanceOf(Promise);
+});
+
+it("spreads the reads of a round over turns, for each store apart, until it stops", async () => {
+  const loop = new ManualLoop();
+  const reads = readsOf(() => 4, loop);
+  const done: string[] = [];
+  const read = (store: "keys" | "data", name: string) =>
+    reads.read(store, () => {
+      loop.nowMs += 6;
+      done.push(name);
+      if (name === "c") {
+        throw new Error("failed");
+      }
+      return name;
+    });
+  const all = Promise.allSettled([
+    ...["a", "b", "c", "d", "e"].map((name) => read("data", name)),
+    read("keys", "k"),
+  ]);
+  await setImmediate();
+  expect(done.splice(0)).toEqual(["a", "b", "k"]);
+  loop.endTurn();
+  reads.stop();
+  loop.endTurn();
+  expect(done).toEqual(["c", "d"]);
+  expect((await all).slice(2, 5)).toMatchObject([
+    { reason: { message: "failed" } },
+    { value: "d" },
+    { reason: { code: "stopped" } },
+  ]);
 });

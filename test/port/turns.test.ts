@@ -1,4 +1,4 @@
-// One connection of a door leaves turns to others, whatever it asks for.
+// Clients leave turns to others, whatever they ask for and however many they are.
 
 import { once } from "node:events";
 import { ServerResponse } from "node:http";
@@ -62,6 +62,67 @@ it.each([
   const requests = `${`${line}\r\n`.repeat(count)}mn\r\n`;
   expect(await longestTurnMs(() => peer.ask(requests, "MN\r\n"))).toBeLessThan(100);
   peer.close();
+});
+
+it.each([
+  ["Redis", requestOf("PING"), "+PONG\r\n"],
+  ["Redis, with pipelines", requestOf("CLIENT ID").repeat(30) + requestOf("PING"), "+PONG\r\n"],
+  ["Memcached", "get a\r\n", "END\r\n"],
+  ["Memcached, with pipelines", `${"get a\r\nversion\r\n".repeat(30)}mn\r\n`, "MN\r\n"],
+])("among many clients of %s", async (_, request, end) => {
+  await using node = await startNode({ memory: true });
+  const port = Number(new URL(node.clientUrl).port);
+  const peers = await Promise.all(Array.from({ length: 150 }, () => Peer.connect(port)));
+  const askAll = () => Promise.all(peers.map((peer) => peer.ask(request, end)));
+  await askAll();
+  expect(await longestTurnMs(askAll)).toBeLessThan(100);
+  peers.forEach((peer) => peer.close());
+});
+
+it("among many clients of HTTP/1.1", async () => {
+  await using node = await startNode({ memory: true });
+  const { host, port } = new URL(node.clientUrl);
+  const peers = await Promise.all(Array.from({ length: 150 }, () => Peer.connect(Number(port))));
+  const request = `POST /v3/kv/range HTTP/1.1\r\nHost: ${host}\r\nContent-Length: 14\r\n\r\n{"key":"YQ=="}`;
+  const askAll = () => Promise.all(peers.map((peer) => peer.ask(request, "}}")));
+  await askAll();
+  expect(await longestTurnMs(askAll)).toBeLessThan(100);
+  peers.forEach((peer) => peer.close());
+});
+
+it("among many clients of HTTP/2", async () => {
+  await using node = await startNode({ memory: true });
+  const sessions = Array.from({ length: 150 }, () => connect(node.clientUrl));
+  const askAll = () =>
+    Promise.all(
+      sessions.map((each) => once(each.request({ ":path": "/version" }).resume(), "end")),
+    );
+  await askAll();
+  expect(await longestTurnMs(askAll)).toBeLessThan(100);
+  sessions.forEach((each) => each.close());
+});
+
+it("for connections that wait to be accepted", async () => {
+  await using node = await startNode({ memory: true });
+  const port = Number(new URL(node.clientUrl).port);
+  const ping = (peer: Peer) => peer.ask(requestOf("PING"), "+PONG\r\n");
+  const busy = await Peer.connect(port);
+  await ping(busy);
+  // Each request of the busy client takes 10 ms, and nothing else takes time.
+  const state = { requests: 0, isOver: false };
+  const sinceMs = performance.now();
+  vi.spyOn(performance, "now").mockImplementation(() => sinceMs + state.requests * 10);
+  const load = (async () => {
+    for (; !state.isOver; state.requests++) {
+      await ping(busy);
+    }
+  })();
+  const peers = await Promise.all(Array.from({ length: 120 }, () => Peer.connect(port)));
+  await Promise.all(peers.map(ping));
+  state.isOver = true;
+  await load;
+  expect(state.requests).toBeLessThan(20);
+  [busy, ...peers].forEach((peer) => peer.close());
 });
 
 it("in a long line of keys to get", async () => {

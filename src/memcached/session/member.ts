@@ -1,7 +1,12 @@
 // What all Memcached connections of a member share.
 
 import type { Clock, MetricsRegistry } from "../../base/index.ts";
-import { type BufferedTotal, type ConnectionBound, Departures } from "../../port/index.ts";
+import {
+  type BufferedTotal,
+  type ConnectionBound,
+  Departures,
+  InputQueue,
+} from "../../port/index.ts";
 import type { Requests } from "../../requests/index.ts";
 import type { DataAccess } from "../data-access.ts";
 import { AccessTimes } from "./access-times.ts";
@@ -30,6 +35,7 @@ export class MemcachedMember {
   readonly statistics = new Statistics();
   readonly accessTimes = new AccessTimes();
   readonly departures = new Departures();
+  readonly input = new InputQueue();
   readonly metrics: CommandMetrics;
 
   constructor(parts: MemcachedMemberParts) {

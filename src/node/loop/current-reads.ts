@@ -7,7 +7,7 @@
 // after it: the state may be newer by then, but not older.
 
 import { leaseReadsLevel, type FeatureLevel } from "../../apply/index.ts";
-import type { Clock, LogIndex } from "../../base/index.ts";
+import { type Clock, type LogIndex, QuorateError, TimeSlices } from "../../base/index.ts";
 import type { ClockReading, RaftCore } from "../../raft/index.ts";
 
 export interface CurrentReadsNode {
@@ -19,20 +19,25 @@ export interface CurrentReadsNode {
   onRoundSaved(): void;
 }
 
+type StoreName = "keys" | "data";
+
 export class CurrentReads {
   readonly #node: CurrentReadsNode;
   readonly #clock: Pick<Clock, "monotonicMs" | "wallMs">;
   readonly #usesLeases: boolean;
+  /** A round may confirm seconds of reads at once. Neither store waits for the other's. */
+  readonly #slices: Readonly<Record<StoreName, TimeSlices>>;
   #isStopped = false;
 
   constructor(
     node: CurrentReadsNode,
-    clock: Pick<Clock, "monotonicMs" | "wallMs">,
+    clock: Pick<Clock, "monotonicMs" | "wallMs" | "soon">,
     usesLeases: boolean,
   ) {
     this.#node = node;
     this.#clock = clock;
     this.#usesLeases = usesLeases;
+    this.#slices = { keys: new TimeSlices(clock), data: new TimeSlices(clock) };
   }
 
   /** The time for leases; none while some member may run a version that does not know of them. */
@@ -48,8 +53,24 @@ export class CurrentReads {
   }
 
   /** Runs `read` on a state that includes everything acknowledged before this call. */
-  read<T>(read: () => T | Promise<T>): T | Promise<T> {
-    return this.begin() ? read() : this.#node.linearize().then(read);
+  read<T>(store: StoreName, read: () => T | Promise<T>): T | Promise<T> {
+    return this.begin() ? read() : this.#afterRound(this.#slices[store], read);
+  }
+
+  #afterRound<T>(slices: TimeSlices, read: () => T | Promise<T>): Promise<T> {
+    return this.#node
+      .linearize()
+      .then(() => (slices.admits() ? read() : this.#later(slices, read)));
+  }
+
+  #later<T>(slices: TimeSlices, read: () => T | Promise<T>): Promise<T> {
+    const readUnlessStopped = async (): Promise<T> => {
+      if (this.#isStopped) {
+        throw new QuorateError("stopped");
+      }
+      return read();
+    };
+    return new Promise((resolve) => slices.enqueue(() => resolve(readUnlessStopped())));
   }
 
   /** Whether a read that is made now, in this turn, includes everything acknowledged before. */

@@ -161,7 +161,7 @@ export class DataService implements DataHandle {
     };
     const { machine } = this.#core;
     const readHere = (): T | Promise<T> => machine.read(permitted);
-    return linearizable ? this.#core.currentReads.read(readHere) : readHere();
+    return linearizable ? this.#core.currentReads.read("data", readHere) : readHere();
   }
 
   noteFault(operation: string, error: unknown): void {
@@ -191,7 +191,9 @@ export class DataService implements DataHandle {
       return { store: data, pinned, steps: stepsOf(pinned) };
     };
     const { currentReads, machine } = this.#core;
-    return this.#steppedReads.run(elementCount, () => currentReads.read(() => machine.read(pin)));
+    return this.#steppedReads.run(elementCount, () =>
+      currentReads.read("data", () => machine.read(pin)),
+    );
   }
 
   readonly #guard = <T>(work: () => T): T => {

@@ -2,7 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import type { Clock, MetricsRegistry } from "../../base/index.ts";
-import { type ConnectionBound, Departures, LargeRequests } from "../../port/index.ts";
+import { type ConnectionBound, Departures, InputQueue, LargeRequests } from "../../port/index.ts";
 import type { Requests } from "../../requests/index.ts";
 import { databasesMax } from "../../types/index.ts";
 import { BlockedClients } from "../blocking/blocked-clients.ts";
@@ -87,6 +87,7 @@ export class RedisMember {
   readonly monitors = new Monitors();
   readonly pause = new Pause();
   readonly departures = new Departures();
+  readonly input = new InputQueue();
   readonly largeRequests: LargeRequests;
   readonly blocked: BlockedClients;
   readonly tracking: Tracking;

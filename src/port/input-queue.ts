@@ -1,0 +1,102 @@
+// Gives the clients of one protocol a time slice in each turn of the event loop
+// (docs/decisions/many-clients.md).
+//
+// Node.js reads all connections that have something before it runs a timer. With thousands of busy
+// clients that takes a second, for which heartbeats and each step of a write would wait. So what is
+// read after the slice waits here for later turns, in the order in which it came.
+
+import type { Socket } from "node:net";
+import { TimeSlices } from "../base/index.ts";
+import { type AcceptQueue, acceptQueue, loopClock } from "./accept-queue.ts";
+import { onChunk } from "./chunks.ts";
+
+/** Beyond these a door gets the bytes at once. Only it can tell whether to read more. */
+const connectionBytesMax = 256 * 1024;
+const totalBytesMax = 32 * 1024 * 1024;
+/** About what the object of a chunk takes. */
+const chunkOverheadBytes = 128;
+/** About what an HTTP request takes. It runs behind a promise, where it cannot be timed. */
+const awaitedRequestMs = 0.25;
+
+interface Input {
+  readonly socket: Socket;
+  readonly listener: (chunk: Buffer) => void;
+  chunks: Buffer[];
+  sizeBytes: number;
+  isQueued: boolean;
+}
+
+export class InputQueue {
+  readonly #slices: TimeSlices;
+  #sizeBytes = 0;
+
+  constructor(clock = loopClock, accepts: Pick<AcceptQueue, "holdsRequests"> = acceptQueue) {
+    this.#slices = new TimeSlices(clock, () => accepts.holdsRequests);
+  }
+
+  /** As `onChunk`. Chunks that have waited come during a pause, too. */
+  onChunk(socket: Socket, listener: (chunk: Buffer) => void): void {
+    const input: Input = { socket, listener, chunks: [], sizeBytes: 0, isQueued: false };
+    const deliver = (): void => this.#deliver(input);
+    // The door hears of the end after all that came before it.
+    socket.prependListener("end", deliver).prependListener("error", deliver);
+    onChunk(socket, (chunk) => {
+      if (this.#slices.admits()) {
+        listener(chunk);
+      } else {
+        this.#add(input, chunk);
+      }
+    });
+  }
+
+  /** For a connection that has used up its time: `goOn` is called behind those that wait. */
+  giveWay(goOn: () => void): void {
+    this.#slices.enqueue(goOn);
+  }
+
+  /** For a door that reads its sockets by itself: what a request must wait for, if anything. */
+  turn(): Promise<void> | undefined {
+    if (this.#slices.admits()) {
+      return undefined;
+    }
+    return new Promise((resolve) => {
+      this.#slices.enqueue(() => {
+        this.#slices.charge(awaitedRequestMs);
+        resolve();
+      });
+    });
+  }
+
+  #add(input: Input, chunk: Buffer): void {
+    const sizeBytes = chunk.length + chunkOverheadBytes;
+    input.chunks.push(chunk);
+    input.sizeBytes += sizeBytes;
+    this.#sizeBytes += sizeBytes;
+    if (!input.isQueued) {
+      input.isQueued = true;
+      this.#slices.enqueue(() => {
+        input.isQueued = false;
+        this.#deliver(input);
+      });
+    }
+    if (input.sizeBytes > connectionBytesMax) {
+      this.#deliver(input);
+    }
+    while (this.#sizeBytes > totalBytesMax) {
+      this.#slices.runFirst();
+    }
+  }
+
+  #deliver(input: Input): void {
+    const { socket, listener, chunks } = input;
+    this.#sizeBytes -= input.sizeBytes;
+    input.sizeBytes = 0;
+    input.chunks = [];
+    for (const chunk of chunks) {
+      // Unless the member itself has closed the connection.
+      if (!socket.destroyed || socket.errored !== null) {
+        listener(chunk);
+      }
+    }
+  }
+}
