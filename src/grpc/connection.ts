@@ -44,6 +44,8 @@ export interface ConnectionShared {
 /** Ids of streams that this side reset, remembered so that frames under way are not an error. */
 const rememberedResets = 1_024;
 const rememberedGaps = 32;
+/** Not refused for what waits for others: it takes no more than its call, often a write. */
+const smallReplyBytesMax = 1_024;
 const drainPing = Uint8Array.of(0x64, 0x72, 0x61, 0x69, 0x6e, 0, 0, 0);
 
 export class Connection implements CallOwner {
@@ -157,7 +159,8 @@ export class Connection implements CallOwner {
       return true;
     }
     // What has begun goes on: its handler waits for the client when there is much.
-    return share.total.isFull && !call.headersSent && !sender.takes(call, replyLength(reply));
+    const length = share.total.isFull && !call.headersSent ? replyLength(reply) : 0;
+    return length > smallReplyBytesMax && !sender.takes(call, length);
   }
 
   hold(call: HeldCall): boolean {

@@ -173,7 +173,7 @@ export class Sender {
       }
     }
     this.#wake();
-    stream.drainDue ||= stream.partsBytes > streamQueueBytesMax;
+    stream.drainDue ||= stream.partsBytes > this.#queueBytesMax;
     return !stream.drainDue;
   }
 
@@ -236,7 +236,7 @@ export class Sender {
       this.#wake();
       this.#closed(stream);
     }
-    stream.drainDue ||= stream.partsBytes > streamQueueBytesMax;
+    stream.drainDue ||= stream.partsBytes > this.#queueBytesMax;
     return !stream.drainDue;
   }
 
@@ -312,6 +312,10 @@ export class Sender {
     this.#frameBytesMax = Math.min(bytes, frameBytesUseful);
   }
 
+  get #queueBytesMax(): number {
+    return this.#share.total.isAmple ? streamQueueBytesMax : 0;
+  }
+
   #fits(stream: OutgoingStream, framed: number): boolean {
     return (
       stream.partsBytes === 0 &&
@@ -377,7 +381,7 @@ export class Sender {
       this.#writeEnd(stream);
       return false;
     }
-    if (stream.drainDue && stream.partsBytes <= streamQueueBytesMax / 2) {
+    if (stream.drainDue && stream.partsBytes <= this.#queueBytesMax / 2) {
       stream.drainDue = false;
       stream.onQueueDrained();
     }

@@ -43,6 +43,11 @@ export class BufferedTotal {
     return this.#bytes < this.#bytesMax * 0.75;
   }
 
+  /** Streams may queue ahead of their clients. They could wait instead, so they stop first. */
+  get isAmple(): boolean {
+    return this.#bytes < this.#bytesMax * 0.25;
+  }
+
   add(bytes: number): void {
     this.#bytes += bytes;
   }

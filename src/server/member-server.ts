@@ -214,8 +214,8 @@ export class MemberServer {
     this.#network = this.#makeNetwork(member, rng, registry, security);
     this.#node = this.#makeNode(member, rng, registry, fail);
     this.#requests = this.#makeRequests(security);
-    this.#api = this.#makeApi(rng, registry);
     const buffered = new BufferedTotal();
+    this.#api = this.#makeApi(rng, registry, buffered);
     this.#http = createHttpDoor({
       buffered,
       handle: this.#node,
@@ -366,7 +366,7 @@ export class MemberServer {
     });
   }
 
-  #makeApi(rng: Rng, registry: MetricsRegistry): Api {
+  #makeApi(rng: Rng, registry: MetricsRegistry, buffered: BufferedTotal): Api {
     const config = this.#config;
     return createApi({
       requests: this.#requests,
@@ -376,6 +376,7 @@ export class MemberServer {
       metrics: registry,
       etcdVersion: config.emulatedVersion,
       storageVersion: this.#versions.storage,
+      buffered,
       txnOpsMax: config.txnOpsMax,
       electionTimeoutMs: config.electionTimeoutMs,
     });

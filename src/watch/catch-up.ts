@@ -10,6 +10,9 @@ import { EventViews } from "./events.ts";
 import { RangeIndex } from "./range-index.ts";
 import type { Watcher } from "./watcher.ts";
 
+/** What one read sends to all its watchers together, unless a single revision has more. */
+const sentBytesMax = 8 * 1024 * 1024;
+
 export interface CatchUpRead {
   /** The last revision read. */
   readonly covered: Revision;
@@ -24,6 +27,8 @@ export interface CatchUpRead {
 
 interface ReadGroup {
   readonly watchers: Watcher[];
+  /** Their next revisions, in ascending order. */
+  readonly starts: Revision[];
   /** Positions of the events in the range. */
   readonly matched: number[];
   /** Batches made so far; watchers that want the same from the same revision share one. */
@@ -64,12 +69,15 @@ export class CatchUpReading {
   ) {
     this.compactedRevision = store.compactedRevision;
     const from = watchers[0].next;
-    const commits = store.events(from, to, eventsMax);
-    checkCommits(commits, from, to, store.compactedRevision);
-    const covered = commits[commits.length - 1]?.revision ?? to;
-    this.#covered = covered;
+    const read = store.events(from, to, eventsMax);
+    checkCommits(read, from, to, store.compactedRevision);
     this.#store = store;
-    this.#groups = groupByRange(watchers, covered, rng);
+    this.#groups = groupByRange(watchers, read.at(-1)?.revision ?? to, rng);
+    const commits = read.slice(0, sendableCount(read, this.#groups));
+    this.#covered = commits.at(-1)?.revision ?? to;
+    for (const event of read.slice(commits.length).flatMap(({ events }) => events)) {
+      this.#eventBytes += event.message.length;
+    }
     this.#views = new EventViews(this.#events, store);
     this.#add(commits, eventsMax);
   }
@@ -121,7 +129,7 @@ export class CatchUpReading {
   finish(): CatchUpRead {
     const deliveries: { watcher: Watcher; events: readonly WatchEvent[] }[] = [];
     for (const group of this.#groups.all) {
-      for (const watcher of group.watchers) {
+      for (const watcher of group.watchers.filter(({ next }) => next <= this.#covered)) {
         deliveries.push({ watcher, events: batchFor(group, watcher, this.#events, this.#views) });
       }
     }
@@ -158,19 +166,40 @@ interface Groups {
 function groupByRange(watchers: readonly Watcher[], covered: Revision, rng: Rng): Groups {
   const index = new RangeIndex<ReadGroup>(rng);
   const all: ReadGroup[] = [];
-  for (const watcher of watchers) {
+  // So the watchers that share a batch follow each other, and it is encoded once.
+  for (const watcher of watchers.toSorted((a, b) => a.next - b.next || a.variant - b.variant)) {
     if (watcher.next > covered) {
       continue;
     }
     let group = index.get(watcher.range);
     if (group === undefined) {
-      group = { watchers: [], matched: [], batches: [] };
+      group = { watchers: [], starts: [], matched: [], batches: [] };
       index.add(watcher.range, group);
       all.push(group);
     }
     group.watchers.push(watcher);
+    group.starts.push(watcher.next);
   }
   return { index, all };
+}
+
+/** How many of `commits` are sent, if each event counts once for each watcher that hears it. */
+function sendableCount(commits: readonly Commit[], { index }: Groups): number {
+  const hits: ReadGroup[] = [];
+  let sentBytes = 0;
+  for (const [at, { revision, events }] of commits.entries()) {
+    for (const { key, message } of events) {
+      hits.length = 0;
+      index.collect(key, hits);
+      for (const { starts } of hits) {
+        sentBytes += message.length * lowerBound(starts, revision + 1);
+      }
+    }
+    if (sentBytes > sentBytesMax) {
+      return Math.max(1, at);
+    }
+  }
+  return commits.length;
 }
 
 function batchFor(

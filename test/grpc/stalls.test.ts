@@ -188,6 +188,31 @@ describe("readers that stall and writers that dribble", () => {
     await until(() => headersOf(other.frames, 5).length === 2);
   });
 
+  test("a small answer waits although all is full: its write has been done", async () => {
+    await start({ serverBufferedBytesMax: 500_000 });
+    const client = await open([settingId.initialWindowSize, 0]);
+    client.send(unaryRequest(1, "Unary", new Uint8Array(600_000)));
+    client.send(unaryRequest(3, "Unary", new Uint8Array(100)));
+    await until(() => server.seen.ended.length === 2);
+    expect(server.seen.ended.map(({ status }) => status)).toEqual([0, 0]);
+  });
+
+  test("while much waits for all clients, a stream is asked to queue nothing", async () => {
+    await start({ serverBufferedBytesMax: 500_000 });
+    const client = await open([settingId.initialWindowSize, 0]);
+    client.send(headers(1, "/test.Echo/Control"), headers(3, "/test.Echo/Control"));
+    await until(() => server.seen.streams.length === 2);
+    const [first, second] = server.seen.streams;
+    const queuedAtDrain: number[] = [];
+    first?.onDrain(() => queuedAtDrain.push(first.queuedBytes));
+    expect(first?.write(new Uint8Array(20_000))).toBe(true);
+    second?.write(new Uint8Array(200_000));
+    expect(first?.write(new Uint8Array(20_000))).toBe(false);
+    client.send(windowUpdate(1, 50_000));
+    await until(() => queuedAtDrain.length > 0);
+    expect(queuedAtDrain).toEqual([0]);
+  });
+
   test("requests that are whole and never half closed count as all that waits does", async () => {
     await start({ serverBufferedBytesMax: 600_000, shedStalledMs: 1_000 });
     const client = await open();

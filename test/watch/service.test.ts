@@ -91,7 +91,7 @@ class FakeCall implements StreamCall {
   }
 }
 
-function setUp() {
+function setUp(buffered = { isAmple: true }) {
   const store = new FakeStore();
   const hub = new WatchHub(store, { rng: new SeededRng(1), progressIntervalMs: 1000 });
   const standing = { term: 7 as Term };
@@ -117,6 +117,7 @@ function setUp() {
     etcdVersion: "3.6.0",
     storageVersion: "3.6.0",
     txnOpsMax: 128,
+    buffered,
     electionTimeoutMs: 1000,
   });
   const service = watchService(api);
@@ -320,6 +321,20 @@ describe("watch service", () => {
     put("k", "1");
     put("k", "2");
     expect(call.sent.length).toBe(1);
+  });
+
+  it("holds back at once when much waits for all clients together", () => {
+    const { open, put, hub } = setUp({ isAmple: false });
+    const call = open();
+    call.create({ key: utf8("k") });
+    call.taken();
+    put("k", "1");
+    call.congested = true;
+    ["2", "3", "4"].forEach((value) => put("k", value));
+    expect(keysOf(call.taken())).toEqual([["k"], ["k"]]);
+    call.drain();
+    hub.catchUp();
+    expect(keysOf(call.taken())).toEqual([["k", "k"]]);
   });
 
   it("ends with INTERNAL on bytes that do not parse, and hears no more", () => {

@@ -25,6 +25,8 @@ export interface ApiOptions {
   readonly txnOpsMax: number;
   /** Streams that require a leader end when there was none for three of these. */
   readonly electionTimeoutMs: number;
+  /** Whether little waits for all clients together (port/buffered-total.ts). */
+  readonly buffered?: { readonly isAmple: boolean } | undefined;
   /** Other bounds than the defaults. */
   readonly watchLimits?: WatchLimits | undefined;
   readonly leasesMax?: number | undefined;

@@ -4,10 +4,10 @@
 // Events are sent as they were stored. What several watches receive alike is encoded once: a
 // response consists of a shared header, the watch id and a shared body.
 //
-// Back-pressure: when the connection asks to wait, a bounded number of responses is still queued.
-// Then the node holds events back, which costs it one revision per watcher, and requests of the
-// client stay unread, which bounds control responses too. After a client has half-closed the call,
-// its watches continue until it cancels.
+// Back-pressure: when the connection asks to wait, a bounded number of responses is still queued,
+// unless much waits for all clients together. Then the node holds events back, which costs it one
+// revision per watcher, and requests of the client stay unread, which bounds control responses too.
+// After a client has half-closed the call, its watches continue until it cancels.
 
 import {
   copyBytes,
@@ -294,10 +294,11 @@ class WatchCall implements CallerWatchSink {
       return;
     }
     this.#waiting = (this.#waiting ?? 0) + 1;
-    if (
-      !this.#isFull &&
-      (this.#waiting >= queuedResponsesMax || this.#call.queuedBytes >= queuedBytesMax)
-    ) {
+    const isEnough =
+      this.#waiting >= queuedResponsesMax ||
+      this.#call.queuedBytes >= queuedBytesMax ||
+      this.#api.options.buffered?.isAmple === false;
+    if (!this.#isFull && isEnough) {
       this.#isFull = true;
       this.#call.pause();
     }
