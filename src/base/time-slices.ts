@@ -69,13 +69,16 @@ export class TimeSlices {
     this.#sliceEndMs = this.#clock.monotonicMs() + sliceMs;
     // What is enqueued meanwhile has had its turn.
     let left = this.#isHeld() ? 0 : this.#waiting.length;
-    for (; left > 0 && this.#clock.monotonicMs() < this.#sliceEndMs; left--) {
-      this.runFirst();
-    }
-    this.#isWatching = false;
-    this.#sinceMs = this.#clock.monotonicMs();
-    if (this.#waiting.length > 0) {
-      this.#watch();
+    try {
+      for (; left > 0 && this.#clock.monotonicMs() < this.#sliceEndMs; left--) {
+        this.runFirst();
+      }
+    } finally {
+      this.#isWatching = false;
+      this.#sinceMs = this.#clock.monotonicMs();
+      if (this.#waiting.length > 0) {
+        this.#watch();
+      }
     }
   };
 }

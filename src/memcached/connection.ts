@@ -66,7 +66,7 @@ export class Connection implements Holder, Sender {
     const { address, certificateCommonName: certificateName } = peerOf(socket);
     this.#socket = socket;
     this.#watched = watched;
-    this.#pipeline = new PipelinedSocket(socket, watched, () => {
+    this.#pipeline = new PipelinedSocket(socket, watched, member.input, () => {
       this.#nowMs = performance.now();
       this.paceMs = this.#nowMs;
       this.#work();

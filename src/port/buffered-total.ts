@@ -15,6 +15,8 @@ export interface Holder {
 }
 
 export class BufferedTotal {
+  /** Shares of more than `countedBytesMin`; they count themselves. */
+  largeShareCount = 0;
   readonly #bytesMax: number;
   readonly #holders = new Set<Holder>();
   #bytes = 0;
@@ -100,7 +102,9 @@ export class BufferedShare {
 
   /** Adds `bytes`, which may be negative. */
   add(bytes: number): void {
+    const wasLarge = this.#bytes > countedBytesMin;
     this.#bytes += bytes;
+    this.total.largeShareCount += Number(this.#bytes > countedBytesMin) - Number(wasLarge);
     this.total.add(bytes);
   }
 

@@ -49,6 +49,15 @@ export class InputQueue {
     });
   }
 
+  /** Does other work for a client, now or when it is its turn. */
+  run(work: () => void): void {
+    if (this.#slices.admits()) {
+      work();
+    } else {
+      this.#slices.enqueue(work);
+    }
+  }
+
   /** For a connection that has used up its time: `goOn` is called behind those that wait. */
   giveWay(goOn: () => void): void {
     this.#slices.enqueue(goOn);

@@ -5,11 +5,12 @@
 // again after an error, so it is refused only if its turn does not come.
 
 import type { Clock, Timer } from "../base/index.ts";
-import type { BufferedTotal } from "./buffered-total.ts";
+import { type BufferedTotal, countedBytesMin } from "./buffered-total.ts";
 import { unreadLimits } from "./unread-limits.ts";
 
-/** Smaller replies never wait. */
+/** Smaller replies do not wait, unless so many clients hold some that they fill the memory. */
 const largeBytesMin = 1024 * 1024;
+const manyClients = 128;
 /** By then clients that do not read have been closed. */
 const waitMsMax = unreadLimits.shedStalledMs * 1.5;
 const lookMs = 10;
@@ -39,7 +40,8 @@ export class LargeReplies {
 
   /** Whether a reply may be kept that has just been made. */
   admits(sizeBytes: number): boolean {
-    if (sizeBytes < largeBytesMin) {
+    const areMany = this.#total.largeShareCount > manyClients;
+    if (sizeBytes < (areMany ? countedBytesMin : largeBytesMin)) {
       return true;
     }
     if (!this.#hasRoom || this.#waiting.size > 0) {

@@ -11,6 +11,7 @@
 import type { Socket } from "node:net";
 import { Fifo } from "../base/index.ts";
 import { closeSocket } from "./close-socket.ts";
+import type { InputQueue } from "./input-queue.ts";
 import type { Output } from "./output.ts";
 import type { WatchedSocket } from "./unread-watch.ts";
 
@@ -32,14 +33,15 @@ export class PipelinedSocket {
   #retry: ReturnType<typeof setTimeout> | undefined;
 
   /** `onRoom` is called when requests that had to wait may be executed. */
-  constructor(socket: Socket, watched: WatchedSocket, onRoom: () => void) {
+  constructor(socket: Socket, watched: WatchedSocket, input: InputQueue, onRoom: () => void) {
     this.#socket = socket;
     this.#watched = watched;
     this.#onRoom = onRoom;
-    socket.on("drain", () => {
+    const goOn = (): void => {
       this.#pump();
       onRoom();
-    });
+    };
+    socket.on("drain", () => input.run(goOn));
     socket.once("close", () => {
       this.#queue = new Fifo();
       this.#queuedBytes = 0;
@@ -58,7 +60,7 @@ export class PipelinedSocket {
   /** Whether the next request may be executed; `waitingBytes` are those of all that wait. */
   mayExecute(waitingBytes: number): boolean {
     return (
-      !this.#socket.writableNeedDrain ||
+      !this.isBackedUp ||
       (waitingBytes > Math.max(readAheadBytes, this.unsentBytes) && this.#hasMemory)
     );
   }
@@ -94,10 +96,22 @@ export class PipelinedSocket {
     const { sizeBytes } = output;
     if (this.#isClosing || !this.#socket.writable) {
       output.takeChunks();
-    } else if (sizeBytes <= pieceBytes && !this.#socket.writableNeedDrain) {
+    } else if (sizeBytes <= pieceBytes && !this.isBackedUp) {
       output.flush(this.#socket);
     } else {
       this.#enqueue(sizeBytes <= copiedBytesMax ? [output.take()] : output.takeChunks());
+    }
+  }
+
+  /** Whether what is sent now must wait for the client. */
+  get isBackedUp(): boolean {
+    return this.#queuedBytes > 0 || this.#socket.writableNeedDrain;
+  }
+
+  /** As `flush`, for bytes that other connections send too: they wait without a copy. */
+  sendShared(chunks: readonly Uint8Array[]): void {
+    if (!this.#isClosing && this.#socket.writable) {
+      this.#enqueue(chunks);
     }
   }
 

@@ -77,7 +77,7 @@ export class Connection implements Link, Holder {
       this.paceMs = performance.now();
       this.#work();
     };
-    this.#pipeline = new PipelinedSocket(socket, watched, goOn);
+    this.#pipeline = new PipelinedSocket(socket, watched, member.input, goOn);
     this.#outgoing = new OutgoingReplies(this.#pipeline, member);
     this.#member = member;
     this.#session = new Session(member.nextId(), member, this);

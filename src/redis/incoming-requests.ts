@@ -19,6 +19,7 @@ export class IncomingRequests {
   #admission: Admission | undefined;
   /** Decided before. */
   #early: DataCommand | Turn | undefined;
+  #hasDropped = false;
 
   /**
    * `endConnection` is called where the bytes are no requests, `onAdmitted` when a large request
@@ -68,6 +69,7 @@ export class IncomingRequests {
   /** Forgets the bytes of a request that is not whole; it is refused when it is. */
   dropRequest(): void {
     this.#parser.dropRequest();
+    this.#hasDropped = true;
   }
 
   /** What is to be done next; undefined when more bytes must come first. */
@@ -85,7 +87,11 @@ export class IncomingRequests {
         return undefined;
       }
       const { metrics, statistics } = session.member;
-      const decided = dispatch(session, request);
+      const decided = dispatch(
+        session,
+        this.#hasDropped ? { ...request, lackedMemory: true } : request,
+      );
+      this.#hasDropped = false;
       statistics.commands++;
       if (decided.name !== undefined && !(decided instanceof Queuing)) {
         metrics.started(decided.name);

@@ -93,21 +93,30 @@ export class OutgoingReplies implements Sender {
 
   flush(): void {
     this.#isLeaving = false;
-    this.#writeMessages();
-    const { sizeBytes } = this.#writer;
-    if (sizeBytes > 0) {
-      this.#member.statistics.outputBytes += sizeBytes;
+    this.#member.statistics.outputBytes += this.#writer.sizeBytes + this.#messagesBytes;
+    if (this.#messagesBytes > 0 && !this.#pipeline.isBackedUp) {
+      this.#writeMessages();
+    }
+    if (this.#writer.sizeBytes > 0) {
       this.#pipeline.flush(this.#writer);
     }
+    if (this.#messagesBytes > 0) {
+      this.#pipeline.sendShared(this.#takeMessages());
+    }
+  }
+
+  #takeMessages(): readonly Uint8Array[] {
+    const messages = this.#messages;
+    this.#messages = [];
+    this.#messagesBytes = 0;
+    return messages;
   }
 
   #writeMessages(): void {
     if (this.#messagesBytes > 0) {
-      for (const encoded of this.#messages) {
+      for (const encoded of this.#takeMessages()) {
         this.#writer.bytes(encoded);
       }
-      this.#messages = [];
-      this.#messagesBytes = 0;
     }
   }
 }

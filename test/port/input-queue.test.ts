@@ -5,7 +5,8 @@ import type { Socket } from "node:net";
 import { PassThrough } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { beforeEach, expect, it } from "vitest";
-import { InputQueue } from "../../src/port/index.ts";
+import { BufferedTotal, InputQueue, Output, PipelinedSocket } from "../../src/port/index.ts";
+import { WatchedSocket } from "../../src/port/unread-watch.ts";
 import { ManualLoop } from "../support/manual-loop.ts";
 
 let loop: ManualLoop;
@@ -78,6 +79,26 @@ it("keeps no more than 256 KiB of a connection, and 32 MiB of all", () => {
     send(large(`b${count}`));
   }
   expect(heard).toEqual(["b0", "b1"]);
+});
+
+it("lets no answer overtake those that wait for their turn after a drain", async () => {
+  const socket = new PassThrough() as unknown as Socket;
+  const watched = new WatchedSocket(socket, new BufferedTotal(), 0);
+  const pipeline = new PipelinedSocket(socket, watched, queue, () => heard.push("room"));
+  const received: Buffer[] = [];
+  pipeline.sendShared([Buffer.alloc(1_000_000, "a")]);
+  accepts.holdsRequests = true;
+  await once(
+    socket.on("data", (chunk: Buffer) => received.push(chunk)),
+    "drain",
+  );
+  expect([heard, pipeline.mayExecute(0)]).toEqual([[], false]);
+  const output = new Output();
+  output.ascii("b");
+  pipeline.flush(output);
+  accepts.holdsRequests = false;
+  expect(endTurn()).toContain("room");
+  await expect.poll(() => Buffer.concat(received).indexOf("b")).toBe(1_000_000);
 });
 
 it("lets a limited number of asynchronous requests go on in a turn", async () => {

@@ -2,7 +2,7 @@
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { realClock } from "../../src/node/index.ts";
-import { BufferedTotal, LargeReplies } from "../../src/port/index.ts";
+import { BufferedShare, BufferedTotal, LargeReplies } from "../../src/port/index.ts";
 
 const mebibyte = 1024 * 1024;
 let total: BufferedTotal;
@@ -36,6 +36,17 @@ test("replies of one turn count before their connections have them", async () =>
   expect(total.isFull).toBe(false);
   await vi.runAllTimersAsync();
   expect(large.admits(6 * mebibyte)).toBe(true);
+});
+
+test("smaller replies wait only while very many clients hold some", () => {
+  total.add(11 * mebibyte);
+  const shares = Array.from({ length: 200 }, () => new BufferedShare(total));
+  const admitted = (heldBytes: number): boolean[] => {
+    shares.forEach((share) => share.set(heldBytes));
+    return [500_000, 50_000].map((sizeBytes) => large.admits(sizeBytes));
+  };
+  expect(admitted(500_000)).toEqual([false, true]);
+  expect(admitted(1_000)).toEqual([true, true]);
 });
 
 test("reads have their turn as memory comes back, and are refused if none does", async () => {

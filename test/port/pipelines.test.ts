@@ -1,7 +1,7 @@
 // Clients that write a whole pipeline before they read, that read slowly, or that never read.
 
 import { once } from "node:events";
-import { connect, type Socket } from "node:net";
+import { connect, Socket } from "node:net";
 import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { BufferedTotal, unreadLimits } from "../../src/port/index.ts";
@@ -137,6 +137,31 @@ describe.each(Object.entries(protocols))("%s on a member", (_, { set, get, getMa
   });
 });
 
+it("holds messages once for all subscribers that do not read, in order with replies", async () => {
+  await using node = await startNode({ memory: true });
+  const port = Number(new URL(node.clientUrl).port);
+  const subscribers = Array.from({ length: 4 }, () => open(port));
+  const subscribed = `*3\r\n${bulk("subscribe")}${bulk("c")}:1\r\n`;
+  await Promise.all(
+    subscribers.map((each) => exchange(each, [command("SUBSCRIBE", "c"), subscribed])),
+  );
+  // Far more than the system buffers.
+  const texts = Array.from({ length: 10_000 }, (_, at) => String(at).padEnd(2_500));
+  const requests = texts.map((text) => command("PUBLISH", "c", text)).join("");
+  await exchange(open(port), [requests, ":4\r\n".repeat(texts.length)]);
+  await Promise.all(subscribers.map((each) => send(each, command("PING"))));
+
+  const write = vi.spyOn(Socket.prototype, "write");
+  onTestFinished(() => write.mockRestore());
+  const expected =
+    texts.map((text) => command("message", "c", text)).join("") + command("pong", "");
+  await Promise.all(subscribers.map((each) => expectAnswer(each, expected)));
+  const held = new Set(write.mock.calls.map(([chunk]) => (chunk as Uint8Array).buffer));
+  const heldBytes = [...held].reduce((sum, { byteLength }) => sum + byteLength, 0);
+  expect(heldBytes).toBeGreaterThan(0);
+  expect(heldBytes).toBeLessThan(expected.length * 1.5);
+});
+
 describe("with short limits", () => {
   const limits = { stalledTimeoutMs: 1_500, stalledAnyTimeoutMs: 1_500 };
   const text = "x".repeat(20_000);
@@ -181,6 +206,18 @@ describe("with short limits", () => {
     expect(buffered.isFull).toBe(false);
     await closed;
     await expect.poll(() => buffered.freeBytes).toBe(16 * mebibyte);
+  });
+
+  it("says so when a request is refused for lack of memory", async () => {
+    const buffered = new BufferedTotal(mebibyte);
+    await using world = await DoorWorld.open(buffered);
+    buffered.add(2 * mebibyte);
+    const socket = open(world.port);
+    await exchange(socket, [
+      command("ECHO", text.repeat(20)),
+      "-ERR no memory for a large request now\r\n",
+    ]);
+    await exchange(socket, echo);
   });
 
   it("goes on with a pipeline when others give memory back", async () => {

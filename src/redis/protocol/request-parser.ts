@@ -18,6 +18,8 @@ export interface Request {
   readonly args: readonly Uint8Array[];
   /** There was more than is taken at a time, and the arguments are gone. */
   readonly isTooLarge: boolean;
+  /** It is too large only for the memory that was free when it came. */
+  readonly lackedMemory?: boolean;
 }
 
 export const limits = {

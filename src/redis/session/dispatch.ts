@@ -171,7 +171,11 @@ function refusalOf(
     return wrongArity(name);
   }
   if (request.isTooLarge) {
-    return new ErrorReply("ERR request is too large");
+    return new ErrorReply(
+      request.lackedMemory === true
+        ? "ERR no memory for a large request now"
+        : "ERR request is too large",
+    );
   }
   // Outside of a transaction the command itself finds it.
   if (session.transaction !== undefined && subcommands !== undefined && request.args.length > 0) {
