@@ -148,10 +148,10 @@ export const stateMutants: readonly Mutant[] = [
     name: "events-doubled",
     bug: "the events of one txn come again when a watcher has fallen behind",
     file: "src/watch/catch-up.ts",
-    find: "const covered = commits[commits.length - 1]?.revision ?? to;",
+    find: "this.#covered = commits.at(-1)?.revision ?? to;",
     replace:
       "const last = commits[commits.length - 1]?.revision ?? to;\n" +
-      "  const covered = ((commits.at(-1)?.events.length ?? 0) > 1 ? last - 1 : last) as Revision;",
+      "  this.#covered = ((commits.at(-1)?.events.length ?? 0) > 1 ? last - 1 : last) as Revision;",
   },
   {
     name: "events-split",
