@@ -92,7 +92,7 @@ for (const path of ["${data}/durable", process.execPath]) {
 test("the wall clock is wrong by what was said, and time goes on evenly", async (context) => {
   context.skip(library === undefined, "no compiler");
   const { shim } = await shimOf("clock");
-  const script = "console.log(Date.now() - performance.timeOrigin - performance.now())";
+  const monotonic = "console.log(process.hrtime()[0])";
   const wall = "console.log(Date.now())";
   for (const errorMs of [7_200_000, -7_200_000]) {
     await shim.setClockError(errorMs);
@@ -100,7 +100,8 @@ test("the wall clock is wrong by what was said, and time goes on evenly", async 
     const shown = Number(await inNode(shim, wall)) - errorMs;
     expect(shown).toBeGreaterThanOrEqual(before - 1);
     expect(shown).toBeLessThanOrEqual(Date.now() + 1);
-    expect(Math.abs(Number(await inNode(shim, script)))).toBeLessThan(60_000);
+    const seconds = Number(await inNode(shim, monotonic));
+    expect(Math.abs(seconds - process.hrtime()[0])).toBeLessThan(60);
   }
 });
 

@@ -48,12 +48,15 @@ test(`calls of every kind, seed ${seed}`, async () => {
         stream.write(new Uint8Array(size % 3_000));
       }
       stream.end();
-      expect((await done).messages.map(fromUtf8)).toEqual([`${count}:${count * (size % 3_000)}`]);
+      const { messages, ...end } = await done;
+      expect(messages.map(fromUtf8), JSON.stringify(end)).toEqual([`${count}:${count * (size % 3_000)}`]);
     },
     async (client, size) => {
       const stream = client.stream("Download");
       const done = collect(stream);
-      stream.write(utf8(`100:${size}`));
+      // Twice the smallest window, in few frames: a client with nghttp2 1.68 ends its connection
+      // when too many arrive for streams that it has cancelled.
+      stream.write(utf8(`8:${16_000 - (size % 1_000)}`));
       setTimeout(() => stream.cancel(), size % 20);
       expect([status.CANCELLED, status.OK]).toContain((await done).code);
     },
