@@ -170,7 +170,11 @@ async function rate(options: readonly string[]): Promise<number> {
 async function ceiling(directory: string): Promise<number> {
   await writeFile(join(directory, "small"), "x".repeat(64));
   const port = await freePort();
-  const server = spawn("nghttpd", ["--no-tls", "-d", directory, String(port)], { stdio: "ignore" });
+  const server = spawn(
+    "nghttpd",
+    ["--no-tls", "--address=127.0.0.1", "-d", directory, String(port)],
+    { stdio: "ignore" },
+  );
   try {
     await new Promise((resolve) => setTimeout(resolve, 500));
     return await rate([`http://127.0.0.1:${port}/small`]);
