@@ -49,7 +49,9 @@ test(`calls of every kind, seed ${seed}`, async () => {
       }
       stream.end();
       const { messages, ...end } = await done;
-      expect(messages.map(fromUtf8), JSON.stringify(end)).toEqual([`${count}:${count * (size % 3_000)}`]);
+      expect(messages.map(fromUtf8), JSON.stringify(end)).toEqual([
+        `${count}:${count * (size % 3_000)}`,
+      ]);
     },
     async (client, size) => {
       const stream = client.stream("Download");
