@@ -83,7 +83,7 @@ export class FileWal implements Wal {
   #closed = false;
 
   #writtenBytes = 0;
-  /** Of the write under way or the last one. */
+  /** Of the write under way or the last one. Infinity hurries a segment that a write waits for. */
   #batchBytes = 0;
 
   constructor(state: FileWalState) {
@@ -214,11 +214,12 @@ export class FileWal implements Wal {
     sizeBytes: number,
     encode: (encoder: BatchEncoder) => void,
   ): Promise<WritePosition> {
-    this.#batchBytes = sizeBytes;
     const { offset } = this.#position;
     if (offset > segmentHeaderBytes && offset + sizeBytes > this.#segmentInUse.sizeBytes) {
+      this.#batchBytes = Number.POSITIVE_INFINITY;
       await this.#rollOver();
     }
+    this.#batchBytes = sizeBytes;
     const encoder = this.#encoder;
     encoder.begin(this.#position, this.#carriedBytes() + sizeBytes);
     if (this.#position.offset === 0) {

@@ -3,7 +3,8 @@
 // A segment is created under a temporary name, filled with zeros, synced and then renamed. All its
 // blocks are then allocated, so a later write changes only data and needs no file-system journal.
 // It is synced after each mebibyte. That keeps the log's own writes at 0.7 ms (99th percentile);
-// one large fsync would delay them by 16 ms.
+// one large fsync would delay them by 16 ms. Beside large batches, which a slow disk brings about,
+// it is synced less often. Otherwise the log would outrun it, and stand still for all its syncs.
 //
 // Linux may cache a file in folios as large as the writes that made it, and a later write of a few
 // bytes then looks at every block of its folio. So a log of small batches gets its zeros in small
@@ -26,7 +27,6 @@ import type { ArchiveFiles } from "./wal-archive.ts";
 
 const openFile = promisify(open);
 const closeFile = promisify(close);
-const syncFile = promisify(fdatasync);
 const statFile = promisify(fstat);
 
 /**
@@ -161,6 +161,7 @@ export async function prepareSegment(
   const file = await openFile(temporary, flags, fileMode);
   try {
     const zeros = new Uint8Array(Math.min(syncedBytes, sizeBytes));
+    let syncedTo = 0;
     for (let offset = 0; offset < sizeBytes; offset += zeros.length) {
       const end = Math.min(offset + zeros.length, sizeBytes);
       for (let at = offset; at < end; ) {
@@ -169,7 +170,10 @@ export async function prepareSegment(
         await writeFully(file, zeros.subarray(0, Math.min(pieceBytes, end - at)), at);
         at += pieceBytes;
       }
-      await syncFile(file);
+      if (end === sizeBytes || end - syncedTo >= batchesPerPiece * batchBytes()) {
+        await promisify(fdatasync)(file);
+        syncedTo = end;
+      }
     }
   } finally {
     await closeFile(file);

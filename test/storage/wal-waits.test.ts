@@ -138,3 +138,18 @@ test.for([
   expect(lengths.reduce((sum, length) => sum + length)).toBe(sizeBytes);
   expect(fs.statSync(segmentPath(directory, 1)).size).toBe(sizeBytes);
 });
+
+test.for([
+  [300, 8],
+  [mebibyte / 2, 2],
+  [Number.POSITIVE_INFINITY, 1],
+] as const)("beside batches of %d bytes, 8 MiB of zeros take %i syncs", async ([batch, count]) => {
+  const directory = await temporaryDirectory();
+  const [write, sync] = [vi.spyOn(fs, "write"), vi.spyOn(fs, "fdatasync")];
+  syncBuiltinESMExports();
+  await prepareSegment(directory, 1, 8 * mebibyte, () => batch);
+  expect(sync).toHaveBeenCalledTimes(count);
+  expect(sync.mock.invocationCallOrder.at(-1)).toBeGreaterThan(
+    Math.max(...write.mock.invocationCallOrder),
+  );
+});
