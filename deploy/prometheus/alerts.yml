@@ -64,10 +64,10 @@ groups:
           summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for its disk at the 99th percentile"
 
       - alert: QuorateDiskHangs
-        expr: quorate_disk_wal_write_pending_seconds > 10
+        expr: quorate_disk_wal_write_pending_seconds > 10 or quorate_disk_state_pending_seconds > 10
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has waited {{ $value | humanizeDuration }} for one write to its disk"
+          summary: "{{ $labels.instance }} has waited {{ $value | humanizeDuration }} for one read or write of its disk"
 
       - alert: QuorateQuotaNear
         expr: >-

@@ -375,7 +375,7 @@ export interface Store extends StoreReader {
    * `isFullOfChanges`.
    */
   readonly pendingBytes: number;
-  /** Whether changed pages take so much memory that nothing may be added before a checkpoint. */
+  /** Whether changed pages or new history take so much memory that a checkpoint must come first. */
   readonly isFullOfChanges: boolean;
   /** From now on every checkpoint takes a share of the dirty pages along, whatever the policy. */
   writeBack(): void;

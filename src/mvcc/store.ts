@@ -171,9 +171,9 @@ export class MvccStore extends Reader implements ValueStore {
   }
 
   get isFullOfChanges(): boolean {
-    const { pager, config } = this.state;
+    const { pager, history, config } = this.state;
     const excessBytesMax = Math.max(checkpointBytesMin, config.memoryBudgetBytes / 8);
-    return pager.heldBytes > pager.heldBytesMax + excessBytesMax;
+    return Math.max(pager.heldBytes - pager.heldBytesMax, history.appendedBytes) > excessBytesMax;
   }
 
   writeBack(): void {

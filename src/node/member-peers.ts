@@ -5,7 +5,7 @@ import type { LeaseService } from "./duties/lease-service.ts";
 import type { Leadership } from "./loop/leadership.ts";
 import { makeIntroductions, type ServiceParts } from "./member-services.ts";
 import type { MembershipService } from "./members/membership-service.ts";
-import { forwardedCall } from "./peers/forwarding.ts";
+import { encodeIndex, forwardedCall } from "./peers/forwarding.ts";
 import { PeerExchange } from "./peers/peer-exchange.ts";
 import type { SnapshotExchange } from "./peers/snapshot-exchange.ts";
 import type { DataService } from "./state/data-service.ts";
@@ -34,7 +34,7 @@ export function makePeerExchange(parts: ServiceParts, services: PeerServices): P
       faultOf: (proposal) => core.machine.state.applier.faultOf(proposal),
       proposalsRefused: (count) => metrics.proposalsFailed.inc(count),
       isRemoved: (id) => core.isRemovedForGood(id),
-      answer: (kind, body) => answer(services, kind, body),
+      answer: (kind, body) => answer(parts, services, kind, body),
       refused: onFatal,
     },
     devices.network,
@@ -46,6 +46,7 @@ export function makePeerExchange(parts: ServiceParts, services: PeerServices): P
 }
 
 async function answer(
+  { core }: ServiceParts,
   { membership, data, compared, leases }: PeerServices,
   kind: number,
   body: Uint8Array,
@@ -58,6 +59,8 @@ async function answer(
     case forwardedCall.doorNews:
     case forwardedCall.doorQuestion:
       return data.peers.answer(kind, body);
+    case forwardedCall.appliedIndex:
+      return encodeIndex(core.machine.applied);
     default:
       return (
         compared.find(({ call }) => call === kind)?.hashes.answer(body) ?? leases.answer(kind, body)

@@ -37,6 +37,7 @@ import type {
   Standing,
   StateReader,
 } from "./handle.ts";
+import { DiskWatch } from "./disk/disk-watch.ts";
 import { Hasher } from "./state/hasher.ts";
 import { makeLatch } from "./loop/latch.ts";
 import type { Leadership } from "./loop/leadership.ts";
@@ -100,6 +101,7 @@ export class QuorateNode implements NodeHandle {
   readonly #initialCheck: () => Promise<void>;
   readonly #corruption: readonly CorruptionCheck[];
   readonly #scrubber: Scrubber;
+  readonly #diskWatch: DiskWatch;
   readonly #ticker: Ticker;
   #published: Promise<void> = Promise.resolve();
   #stopping: Promise<void> | undefined;
@@ -167,6 +169,7 @@ export class QuorateNode implements NodeHandle {
     this.#initialCheck = () => checkAgainstOthers(parts, this.#compared);
     this.#corruption = this.#compared.map((store) => makeCorruptionCheck(parts, store));
     this.#scrubber = makeScrubber(parts);
+    this.#diskWatch = new DiskWatch(parts, this.#leadership, registry);
     this.#peers = makePeerExchange(parts, {
       leadership: this.#leadership,
       snapshots: this.#snapshots,
@@ -405,7 +408,10 @@ export class QuorateNode implements NodeHandle {
     };
     return new Ticker(
       {
-        tick: () => this.#core.driver.tick(),
+        tick: () => {
+          this.#core.driver.tick();
+          this.#diskWatch.tick();
+        },
         onLate,
         housekeeping: (nowMs) => this.#housekeeping(nowMs),
       },
@@ -427,7 +433,6 @@ export class QuorateNode implements NodeHandle {
     this.#peers.tick(nowMs);
     this.#snapshots.tick();
     this.#core.machine.state.hub.progress(nowMs);
-    this.#leadership.watchDisk(this.#core.driver.writeTicks * this.#config.heartbeatIntervalMs);
   }
 
   #onRaftChange(before: RaftStatus, now: RaftStatus): void {

@@ -49,7 +49,10 @@ export interface RaftConfig {
   readonly uncommittedBytesMax?: number | undefined;
   /** Entry bytes in one `Ready.committed`; a single larger entry goes alone. */
   readonly committedBytesMax?: number | undefined;
-  /** Bytes of entries that wait to be applied, beyond which a follower acknowledges no more. */
+  /**
+   * Bytes of entries that wait to be applied, beyond which a follower acknowledges no more. At
+   * twice as many, committed, a leader refuses proposals.
+   */
   readonly unappliedBytesMax?: number | undefined;
 }
 

@@ -4,6 +4,7 @@
 import { assert, emptyBytes, noMember } from "../base/index.ts";
 import type { Entry, LogIndex, LogSlice, MemberId } from "../base/index.ts";
 import { changeConf, isVoter } from "./confchange.ts";
+import { entryOverheadBytes } from "./config.ts";
 import type { CoreState, Transitions } from "./core-state.ts";
 import type { AppendResponse, HeartbeatResponse, Message, ReadIndexRequest } from "./message.ts";
 import type { Progress } from "./progress.ts";
@@ -120,10 +121,13 @@ export class LeaderRole {
     }
   }
 
-  /** Whether proposals of so many bytes are taken. One always is, or it could never be. */
+  /** Whether proposals of so many bytes are taken. None is too large for an idle leader. */
   hasRoomFor(bytes: number): boolean {
+    const { log, limits } = this.#core;
     const held = this.#uncommittedBytes;
-    return held === 0 || held + bytes <= this.#core.limits.uncommittedBytesMax;
+    const backlog = log.unappliedBytes - held - (log.lastIndex - log.commit) * entryOverheadBytes;
+    const fits = held === 0 || held + bytes <= limits.uncommittedBytesMax;
+    return fits && backlog <= 2 * limits.unappliedBytesMax;
   }
 
   propose(data: Uint8Array): ProposeOutcome {

@@ -65,6 +65,8 @@ export interface RaftStatus {
   readonly leader: MemberId;
   readonly commit: LogIndex;
   readonly applied: LogIndex;
+  /** The last entry on this member's disk. */
+  readonly durable: LogIndex;
   /** The log in memory, and what its entries weigh. */
   readonly firstIndex: LogIndex;
   readonly lastIndex: LogIndex;

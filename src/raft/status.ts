@@ -18,6 +18,7 @@ class StatusView implements RaftStatus {
   readonly leader: RaftStatus["leader"];
   readonly commit: RaftStatus["commit"];
   readonly applied: RaftStatus["applied"];
+  readonly durable: RaftStatus["durable"];
   readonly firstIndex: RaftStatus["firstIndex"];
   readonly lastIndex: RaftStatus["lastIndex"];
   readonly logSizeBytes: number;
@@ -35,6 +36,7 @@ class StatusView implements RaftStatus {
     this.leader = core.leader;
     this.commit = log.commit;
     this.applied = log.applied;
+    this.durable = log.durable;
     this.firstIndex = log.firstIndex;
     this.lastIndex = log.lastIndex;
     this.logSizeBytes = log.sizeBytes;

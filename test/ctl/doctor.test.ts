@@ -143,6 +143,12 @@ const cases: [string, Draft[], Partial<ClusterFacts>, RegExp][] = [
     /^problem: the disk of m2 hangs: .* 12 s\nwarning: no further member may fail/,
   ],
   [
+    "a checkpoint that hangs",
+    [{}, { metrics: "quorate_disk_state_pending_seconds 9" }, {}],
+    {},
+    /^problem: the disk of m2 hangs: a read or write of its state has lasted 9 s\n/,
+  ],
+  [
     "what could not be asked",
     [{ metricsFailure: "answered 404" }, {}, {}],
     { unanswered: [{ what: "alarms", failure: "timed out" }] },

@@ -8,6 +8,8 @@ import {
   decodeLeaseCall,
   decodeTimeToLive,
   decodeTtl,
+  decodeIndex,
+  encodeIndex,
   encodeLeaseCall,
   encodeTimeToLive,
   encodeTtl,
@@ -68,6 +70,7 @@ const leaseCalls: Target = {
     (call, renewal, answer) => {
       readsAsWritten(call, decodeLeaseCall, ({ id, wantKeys }) => encodeLeaseCall(id, wantKeys));
       readsAsWritten(renewal, decodeTtl, encodeTtl);
+      readsAsWritten(renewal, decodeIndex, encodeIndex);
       const told = readsAsWritten(answer, decodeTimeToLive, encodeTimeToLive);
       if (told !== undefined) {
         // As the client is told it.

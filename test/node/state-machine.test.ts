@@ -250,7 +250,7 @@ test("damage that shows only in use stops the node too", async () => {
 });
 
 test("background work that reads much keeps to the budget while nothing is applied", async () => {
-  const { machine, before, fatal } = await makeWorld();
+  const { machine, before, turn, fatal } = await makeWorld();
   before.letGo();
   const { store, stores } = machine.state;
   const value = new Uint8Array(20_000);
@@ -262,11 +262,13 @@ test("background work that reads much keeps to the budget while nothing is appli
       return { index: toLogIndex(machine.applied + 1 + i), term, kind: "command", data } as const;
     }),
   );
-  while (machine.applied < last) {
+  while (machine.applied < last || stores.pendingBytes > 0) {
     await rest();
+    turn();
+    await before.write(machine.takeCheckpoint().operations);
+    stores.checkpointDone();
   }
-  await before.write(machine.takeCheckpoint().operations);
-  stores.checkpointDone();
+  stores.trim();
   let revision = keys + 2;
   while (revision <= store.revision) {
     try {

@@ -129,11 +129,13 @@ function checkEndpoints({ silentEndpoints }: ClusterFacts): Finding[] {
 /** Why a member that answers serves no writes, though others may. */
 function troubleOf({ before, after }: ClusterFacts, at: number): Finding | undefined {
   const { member, status, metrics } = after[at] as MemberReading;
-  const pendingSeconds = metrics?.sum("quorate_disk_wal_write_pending_seconds") ?? 0;
-  if (pendingSeconds >= hungSeconds) {
+  const logSeconds = metrics?.sum("quorate_disk_wal_write_pending_seconds") ?? 0;
+  const seconds = Math.max(logSeconds, metrics?.sum("quorate_disk_state_pending_seconds") ?? 0);
+  if (seconds >= hungSeconds) {
+    const what = seconds === logSeconds ? "a write to its log" : "a read or write of its state";
     return problem(
-      `the disk of ${titleOf(member)} hangs: a write to its log has lasted ${Math.floor(pendingSeconds)} s`,
-      "the device or its file system does not answer; writes through this member time out",
+      `the disk of ${titleOf(member)} hangs: ${what} has lasted ${Math.floor(seconds)} s`,
+      "the device or its file system does not answer; writes through this member may time out",
       "dmesg; iostat -x 1   (on that machine)",
     );
   }

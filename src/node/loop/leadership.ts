@@ -62,25 +62,17 @@ export class Leadership {
     }
   }
 
-  /** The log is being written for `elapsedMs`: who takes too long cannot lead. */
-  watchDisk(elapsedMs: number): void {
-    if (elapsedMs > this.#node.electionTimeoutMs && this.#node.status().role === "leader") {
-      this.#logger.warn({}, "the log cannot be written in time: handing leadership over");
-      void this.handOver();
-    }
-  }
-
   /**
-   * The follower that is furthest takes over, if there is one; the next, when its link breaks, as
-   * it may be stopping too. Never rejects.
+   * `first` takes over, or else the follower that is furthest, if there is one; the next, when its
+   * link breaks, as it may be stopping too. Never rejects.
    */
-  async handOver(): Promise<void> {
+  async handOver(first: MemberId = noMember): Promise<void> {
     const endMs = this.#clock.monotonicMs() + this.#node.electionTimeoutMs;
     const gone = new Set<MemberId>();
     for (;;) {
       const status = this.#node.status();
-      const to = status.role === "leader" ? this.#bestFollower(status, gone) : noMember;
-      if (to === noMember) {
+      const to = first === noMember || gone.has(first) ? this.#bestFollower(status, gone) : first;
+      if (status.role !== "leader" || to === noMember) {
         return;
       }
       this.#logger.info({ to: idToHex(to) }, "handing leadership over");

@@ -367,7 +367,7 @@ export class MemberCore {
       done: () => this.machine.state.stores.checkpointDone(),
       guard: () => this.#guardData(this.machine.state.features.value),
       paused: () => this.machine.paused,
-      pendingBytes: () => this.machine.state.stores.pendingBytes,
+      pendingBytes: () => this.machine.pendingBytes,
       applied: () => this.machine.applied,
       logBytes: () => this.driver.raft.logSizeBytes,
       keepFrom: (index: LogIndex) => keepFrom(this.driver.raft, index, this.#config.catchUpEntries),

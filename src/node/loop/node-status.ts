@@ -2,6 +2,7 @@
 
 import type { MetricsRegistry } from "../../base/index.ts";
 import type { NodeConfig, NodeDevices } from "../devices.ts";
+import { stalledTimeouts } from "../disk/pending-operation.ts";
 import type { NodeStatus } from "../handle.ts";
 import { NodeMetrics } from "../node-metrics.ts";
 import type { NodeMetricsSource } from "../node-metrics.ts";
@@ -10,8 +11,6 @@ import type { MemberCore } from "./member-core.ts";
 
 /** Members, settings and the applied index, roughly, bytes: a store without keys is not empty. */
 const ownRecordsBytes = 1024;
-/** A write to the log that lasts so many election timeouts is more than slow. */
-const stalledTimeouts = 5;
 
 export function statusOf(config: NodeConfig, core: MemberCore): NodeStatus {
   const { store } = core.machine.state;

@@ -93,7 +93,11 @@ export class RaftDriver {
    * snapshot does not count: it takes as long as the store is large.
    */
   get writeTicks(): number {
-    return this.#isWriting && !this.#isInstalling ? this.#writeTicks : 0;
+    return this.pendingWrite === undefined ? 0 : this.#writeTicks;
+  }
+
+  get pendingWrite(): Promise<void> | undefined {
+    return this.#isWriting && !this.#isInstalling ? this.#writing : undefined;
   }
 
   tick(): void {

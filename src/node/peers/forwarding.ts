@@ -1,9 +1,9 @@
-// The format of small calls that only the leader can answer. A request is a lease id (8 bytes, big
+// The format of small calls between members. A request about a lease is its id (8 bytes, big
 // endian) and a flag. An answer is fixed numbers and, for time-to-live, keys. Malformed bytes
 // throw DecodeError.
 
 import { DecodeError, toLeaseId } from "../../base/index.ts";
-import type { LeaseId } from "../../base/index.ts";
+import type { LeaseId, LogIndex } from "../../base/index.ts";
 import type { LeaseTimeToLive } from "../handle.ts";
 
 export const forwardedCall = {
@@ -15,7 +15,22 @@ export const forwardedCall = {
   hashData: 6,
   doorNews: 7,
   doorQuestion: 8,
+  appliedIndex: 9,
 } as const;
+
+export function encodeIndex(index: LogIndex): Uint8Array {
+  const bytes = new Uint8Array(8);
+  new DataView(bytes.buffer).setBigUint64(0, BigInt(index));
+  return bytes;
+}
+
+export function decodeIndex(bytes: Uint8Array): LogIndex {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  if (bytes.length !== 8 || view.getBigUint64(0) > Number.MAX_SAFE_INTEGER) {
+    throw new DecodeError("an index has 8 bytes and is below 2^53");
+  }
+  return Number(view.getBigUint64(0)) as LogIndex;
+}
 
 export function encodeLeaseCall(id: LeaseId, wantKeys: boolean): Uint8Array {
   const bytes = new Uint8Array(9);

@@ -55,6 +55,7 @@ export class Checkpointer {
   readonly #hooks: CheckpointerHooks;
   #engine: Engine;
   #running: Promise<void> | undefined;
+  #pendingWrite: Promise<void> | undefined;
   #timer: Timer | undefined;
   #written: LogIndex;
   #synced: LogIndex;
@@ -87,6 +88,11 @@ export class Checkpointer {
   /** Whether another state is being put in place. */
   get suspended(): boolean {
     return this.#suspension !== undefined;
+  }
+
+  /** The batch that the engine is writing. */
+  get pendingWrite(): Promise<void> | undefined {
+    return this.#pendingWrite;
   }
 
   /** Something was applied or compacted: decides whether a checkpoint is due now or soon. */
@@ -228,7 +234,9 @@ export class Checkpointer {
     const startedMs = this.#clock.monotonicMs();
     const { operations, meta } = this.#source.take();
     await this.#source.guard();
-    await this.#engine.write(operations, { sync });
+    this.#pendingWrite = this.#engine.write(operations, { sync });
+    await this.#pendingWrite;
+    this.#pendingWrite = undefined;
     while (this.#source.paused() !== undefined) {
       await this.#source.paused();
     }

@@ -67,6 +67,11 @@ export class RecordLoader {
     this.#hooks = hooks;
   }
 
+  /** The oldest read that the engine has not answered. */
+  get pendingRead(): Promise<unknown> | undefined {
+    return this.#reads.values().next().value;
+  }
+
   /** To be called in the turn in which the records were missed. */
   async load(missing: MissingRecords, mayShare: boolean, workingSet?: WorkingSet): Promise<void> {
     const isShared = mayShare && !missing.isRepeated;

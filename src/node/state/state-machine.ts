@@ -27,6 +27,8 @@ import { isWideLoad, WorkingSet, WorkingSets } from "./working-sets.ts";
 
 /** Applying yields to the event loop after this long, milliseconds. */
 const runBudgetMs = 8;
+/** Entries between two checkpoints. They stay in memory until then, even if they change nothing. */
+const entryBytesMax = 32 * 1024 * 1024;
 
 export interface StateMachineHooks {
   /** Called for each command, or part, right after it ran: how long it took and when it ended. */
@@ -58,6 +60,8 @@ export class StateMachine {
   #appliedTerm: Term;
   #queue: Entry[] = [];
   #next = 0;
+  /** Applied since the last checkpoint was taken. */
+  #entryBytes = 0;
   readonly #backlog: BacklogAge;
   #loading = false;
   readonly #prefetcher: Prefetcher;
@@ -117,6 +121,24 @@ export class StateMachine {
     return this.#backlog.ageMs(this.#applied);
   }
 
+  /** What the next checkpoint would write; Infinity if nothing is applied before it. */
+  get pendingBytes(): number {
+    return this.#isFull ? Number.POSITIVE_INFINITY : this.#state.stores.pendingBytes;
+  }
+
+  get #isFull(): boolean {
+    return this.#entryBytes > entryBytesMax || this.#state.stores.isFullOfChanges;
+  }
+
+  /** Whether the next entry must wait for records or for a checkpoint. */
+  get waitsForDisk(): boolean {
+    return this.#loading || this.#isFull;
+  }
+
+  get pendingRead(): Promise<unknown> | undefined {
+    return this.#loader.pendingRead;
+  }
+
   /** Resolves when the command that has paused is applied; undefined when none has. */
   get paused(): Promise<void> | undefined {
     return this.#paused?.over.opened;
@@ -138,6 +160,7 @@ export class StateMachine {
   /** What changed since the last call, to be written. */
   takeCheckpoint(): ReturnType<typeof takeCheckpoint> {
     const taken = takeCheckpoint(this.#state, this.#applied, this.#appliedTerm);
+    this.#entryBytes = 0;
     if (this.#next < this.#queue.length) {
       // It may have waited for this.
       this.#runLater();
@@ -315,7 +338,7 @@ export class StateMachine {
     if (this.#loading || this.#stopped || this.#next === this.#queue.length) {
       return;
     }
-    if (this.#paused === undefined && this.#state.stores.isFullOfChanges) {
+    if (this.#paused === undefined && this.#isFull) {
       // `takeCheckpoint` goes on. Reads may have filled the store when no checkpoint was due.
       this.#hooks.onFull();
       return;
@@ -344,7 +367,7 @@ export class StateMachine {
         this.#next++;
         ran++;
         // Who waited for a long command has its turn before the next one.
-        if (hadPaused || nowMs > untilMs || this.#state.stores.isFullOfChanges) {
+        if (hadPaused || nowMs > untilMs || this.#isFull) {
           this.#runLater();
           break;
         }
@@ -405,6 +428,7 @@ export class StateMachine {
       }
       const endedMs = this.#clock.monotonicMs();
       if (!outcome.isPart) {
+        this.#entryBytes += entry.data.length;
         this.#applied = entry.index;
         this.#appliedTerm = entry.term;
       }

@@ -182,11 +182,13 @@ function problemsOf(
 }
 
 function diskProblems(metrics: MetricsText): Problem[] {
-  const seconds = metrics.sum("quorate_disk_wal_write_pending_seconds") ?? 0;
+  const logSeconds = metrics.sum("quorate_disk_wal_write_pending_seconds") ?? 0;
+  const seconds = Math.max(logSeconds, metrics.sum("quorate_disk_state_pending_seconds") ?? 0);
+  const what = seconds === logSeconds ? "a write to its log" : "a read or write of its state";
   const problem: Problem = {
     severity: "critical",
-    title: `The disk of this member hangs: a write to its log has lasted ${durationText(seconds)}`,
-    remedy: "Writes through this member time out. Look at the device and its file system.",
+    title: `The disk of this member hangs: ${what} has lasted ${durationText(seconds)}`,
+    remedy: "Writes through this member may time out. Look at the device and its file system.",
   };
   return seconds < hungSeconds ? [] : [problem];
 }

@@ -1,0 +1,54 @@
+// Looks at each tick for a disk that is slow or hangs. One that fails stops the member instead.
+
+import { emptyBytes, type MetricsRegistry } from "../../base/index.ts";
+import { electionTicksOf } from "../loop/election-promise.ts";
+import type { Leadership } from "../loop/leadership.ts";
+import type { MemberCore } from "../loop/member-core.ts";
+import type { ServiceParts } from "../member-services.ts";
+import { decodeIndex, forwardedCall } from "../peers/forwarding.ts";
+import { PendingOperation } from "./pending-operation.ts";
+import { SlowLeader, type SlowLeaderNode } from "./slow-leader.ts";
+
+export class DiskWatch {
+  readonly #core: MemberCore;
+  readonly #slowLeader: SlowLeader;
+  readonly #logWrite: PendingOperation;
+  readonly #checkpoint: PendingOperation;
+  readonly #read: PendingOperation;
+
+  constructor(parts: ServiceParts, leadership: Leadership, registry: MetricsRegistry) {
+    const { config, core } = parts;
+    const { logger, network } = parts.devices;
+    const node: SlowLeaderNode = {
+      electionTicks: electionTicksOf(config),
+      status: () => core.driver.raft.status(),
+      isApplyHeld: () =>
+        core.machine.waitsForDisk && core.machine.backlogMs > config.heartbeatIntervalMs,
+      askApplied: (id) =>
+        network
+          .request(id, forwardedCall.appliedIndex, emptyBytes, config.electionTimeoutMs)
+          .then(decodeIndex),
+      handOver: (to) => void leadership.handOver(to),
+    };
+    this.#core = core;
+    this.#slowLeader = new SlowLeader(node, logger);
+    this.#logWrite = new PendingOperation("log write", config, logger);
+    this.#checkpoint = new PendingOperation("checkpoint", config, logger);
+    this.#read = new PendingOperation("read", config, logger);
+    const pending = registry.gauge(
+      "quorate_disk_state_pending_seconds",
+      "For how long the oldest checkpoint or read of the state that is under way has lasted.",
+    );
+    registry.onCollect(() =>
+      pending.set(Math.max(this.#checkpoint.elapsedMs, this.#read.elapsedMs) / 1_000),
+    );
+  }
+
+  tick(): void {
+    const { driver, checkpointer, machine } = this.#core;
+    this.#logWrite.tick(driver.pendingWrite);
+    this.#checkpoint.tick(checkpointer.pendingWrite);
+    this.#read.tick(machine.pendingRead);
+    this.#slowLeader.tick();
+  }
+}

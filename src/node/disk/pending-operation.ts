@@ -1,0 +1,41 @@
+// Times one kind of operation on the disk while it is under way, and logs one that hangs. It counts
+// ticks, so the disk is not blamed for the time in which the process stood still.
+
+import type { Logger } from "../../base/index.ts";
+import type { NodeConfig } from "../devices.ts";
+
+/** An operation that lasts so many election timeouts is more than slow. */
+export const stalledTimeouts = 5;
+
+export class PendingOperation {
+  readonly #name: string;
+  readonly #tickMs: number;
+  readonly #stalledMs: number;
+  readonly #logger: Logger;
+  #operation: object | undefined;
+  #elapsedMs = 0;
+
+  constructor(name: string, config: NodeConfig, logger: Logger) {
+    this.#name = name;
+    this.#tickMs = config.heartbeatIntervalMs;
+    this.#stalledMs = stalledTimeouts * config.electionTimeoutMs;
+    this.#logger = logger;
+  }
+
+  get elapsedMs(): number {
+    return this.#elapsedMs;
+  }
+
+  /** `operation` is the oldest one under way; only its identity counts. */
+  tick(operation: object | undefined): void {
+    const beforeMs = this.#elapsedMs;
+    const goesOn = operation !== undefined && operation === this.#operation;
+    this.#operation = operation;
+    this.#elapsedMs = goesOn ? beforeMs + this.#tickMs : 0;
+    if (beforeMs < this.#stalledMs && this.#elapsedMs >= this.#stalledMs) {
+      this.#logger.warn({ operation: this.#name, elapsedMs: this.#elapsedMs }, "the disk hangs");
+    } else if (beforeMs >= this.#stalledMs && !goesOn) {
+      this.#logger.info({ operation: this.#name, elapsedMs: beforeMs }, "the disk answers again");
+    }
+  }
+}
