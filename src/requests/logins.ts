@@ -8,8 +8,9 @@
 // after five failures in ten seconds an address must wait. A correct password is remembered for
 // some minutes, as a keyed digest that is valid only for the same hash. So frequent logins do not
 // compute bcrypt each time, and clients with the right password need not wait for others at their
-// address. Logins with the same name and password share a comparison: after a failover thousands
-// come at once.
+// address. That ends for an address that tries five different passwords for the user, or it could
+// go on guessing against the digest. Logins with the same name and password share a comparison:
+// after a failover thousands come at once.
 
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { type Clock, fromUtf8, type Logger, nobody, QuorateError, utf8 } from "../base/index.ts";
@@ -31,6 +32,11 @@ const triesMax = 8;
 
 interface Remembered {
   readonly hash: string;
+  readonly digest: Buffer;
+  readonly untilMs: number;
+}
+
+interface Guess {
   readonly digest: Buffer;
   readonly untilMs: number;
 }
@@ -77,6 +83,8 @@ export class Logins {
   readonly #comparisons = new Map<string, Comparison>();
   /** By host, the times of its last failures. */
   readonly #failures = new Map<string, number[]>();
+  /** By host and user, the different passwords that were not the remembered one. */
+  readonly #guesses = new Map<string, readonly Guess[]>();
 
   constructor(parts: LoginParts) {
     this.#parts = parts;
@@ -123,10 +131,10 @@ export class Logins {
   async #verified(attempt: LoginAttempt): Promise<Seen & { readonly hash: string }> {
     const { name, password } = attempt;
     const { revision, hash } = await this.#look(name);
-    if (hash !== undefined && this.#isRemembered(name, password, hash)) {
+    const host = hostOf(attempt.address);
+    if (hash !== undefined && this.#isRemembered(attempt, hash, host)) {
       return { revision, hash };
     }
-    const host = hostOf(attempt.address);
     const isRight = await this.#compare(attempt, hash ?? this.#strangersHash, host);
     if (!isRight || hash === undefined) {
       this.#checkFailures(host);
@@ -204,13 +212,26 @@ export class Logins {
     return createHmac("sha256", this.#key).update(password).digest();
   }
 
-  #isRemembered(name: string, password: string, hash: string): boolean {
+  #isRemembered({ name, password }: LoginAttempt, hash: string, host: string): boolean {
+    const nowMs = this.#parts.clock.monotonicMs();
     const known = this.#remembered.get(name);
-    if (known === undefined || known.untilMs <= this.#parts.clock.monotonicMs()) {
+    if (known === undefined || known.untilMs <= nowMs || known.hash !== hash) {
       this.#remembered.delete(name);
       return false;
     }
-    return known.hash === hash && timingSafeEqual(known.digest, this.#digest(password));
+    const key = `${host} ${name}`;
+    const guesses = (this.#guesses.get(key) ?? []).filter(({ untilMs }) => untilMs > nowMs);
+    if (guesses.length >= failuresMax) {
+      return false;
+    }
+    const digest = this.#digest(password);
+    const isRight = timingSafeEqual(known.digest, digest);
+    if (!isRight && !guesses.some((guess) => guess.digest.equals(digest))) {
+      this.#guesses.delete(key);
+      dropOldest(this.#guesses, hostsMax);
+      this.#guesses.set(key, [...guesses, { digest, untilMs: nowMs + failuresWindowMs }]);
+    }
+    return isRight;
   }
 
   #remember(name: string, password: string, hash: string): void {

@@ -152,6 +152,48 @@ describe("a login", () => {
   });
 });
 
+describe("a remembered password", () => {
+  const outcome = (name: string, password: string, address = "a:1"): Promise<string> =>
+    world.requests.logins.logIn({ name, password, address, isWanted: () => true }).then(
+      () => "ok",
+      ({ code }: { readonly code: string }) => code,
+    );
+
+  beforeEach(async () => {
+    await outcome("user", "right");
+    await outcome("root", "r");
+  });
+
+  it("does not tell an address that must wait which of its guesses is right", async () => {
+    for (let i = 0; i < 20; i++) {
+      await outcome("user", `guess ${i}`, `a:${i}`);
+    }
+    expect(await outcome("user", "right")).toBe("tooManyRequests");
+    expect([await outcome("root", "r"), await outcome("user", "right", "b:1")]).toEqual([
+      "ok",
+      "ok",
+    ]);
+    world.clock.advance(10_000);
+    const compared = hasher.compared.length;
+    expect(await outcome("user", "right")).toBe("ok");
+    expect(hasher.compared).toHaveLength(compared);
+  });
+
+  it("is not used behind guesses that still wait for their comparison", async () => {
+    const guesses = Array.from({ length: 20 }, (_, i) => `guess ${i}`);
+    hasher.compared = [];
+    await Promise.all([...guesses, "right"].map((guess) => outcome("user", guess)));
+    expect(hasher.compared).toHaveLength(21);
+  });
+
+  it("lets clients in whose neighbours keep trying an outdated one", async () => {
+    for (let i = 0; i < 100; i++) {
+      await outcome("user", `outdated ${i % 2}`);
+      expect(await outcome("user", "right")).toBe("ok");
+    }
+  });
+});
+
 describe("many logins at once", () => {
   async function outcomes(logins: readonly (readonly [string, string])[]): Promise<unknown[]> {
     const settled = await Promise.allSettled(logins.map((login) => logIn(...login)));
