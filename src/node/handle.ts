@@ -203,6 +203,8 @@ export interface DataHandle {
    * the log. Returns what ends it.
    */
   follow(listener: (result: DataResult) => void): () => void;
+  /** To be called often while many clients are told of a command: sends overdue heartbeats. */
+  keepAlive(): void;
   /** Whether members check each key that a command uses, named or not (apply/feature-level.ts). */
   readonly areRightsExact: boolean;
   /** Whether members know transactions and messages within a pipeline. */

@@ -129,6 +129,7 @@ export class Connection implements Link, Holder {
       return;
     }
     this.#outgoing.message(encoded);
+    this.#member.requests.handle.data.keepAlive();
     if (this.unsentBytes > unsentMessagesBytesMax) {
       this.drop();
     }

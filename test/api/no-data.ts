@@ -14,6 +14,7 @@ export function noDataOf(memberId: MemberId): DataHandle {
     },
     current: () => undefined,
     follow: () => () => undefined,
+    keepAlive: () => undefined,
     revision: toRevision(1),
     hasRoomFor: () => true,
     isMakingRoom: false,

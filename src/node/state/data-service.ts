@@ -214,6 +214,10 @@ export class DataService implements DataHandle {
     return () => this.#listeners.delete(listener);
   }
 
+  keepAlive(): void {
+    this.#core.driver.keepAlive.onWork();
+  }
+
   get areRightsExact(): boolean {
     return this.#core.machine.state.features.value >= exactRightsLevel;
   }

@@ -8,9 +8,8 @@ import type { NodeHandle } from "../../node/handle.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { DataAccess, Happened, Message } from "../data-access.ts";
 import { Glob } from "../glob.ts";
-import { encodePush, type ProtocolVersion } from "../protocol/reply-writer.ts";
-import type { Reply } from "../reply.ts";
 import type { Session } from "../session/session.ts";
+import { FanOut } from "./fan-out.ts";
 import { isKeyspaceChannel, type KeyspaceEvents, keyspaceMessages } from "./keyspace-events.ts";
 import { RemoteSubscribers } from "./remote-subscribers.ts";
 import { SubscriberNews } from "./subscriber-news.ts";
@@ -38,6 +37,7 @@ export class Subscriptions {
   } as const satisfies Record<SubscriptionKind, unknown>;
   /** Channels and patterns for changes of keys. Others cost a write nothing, however many. */
   readonly #askers = new Set<Audience>();
+  readonly #fanOut = new FanOut();
   #stopFollowing: (() => void) | undefined;
   /** Of users and roles, when subscribers were last checked; 0 while there are none. */
   #checkedRevision = 0;
@@ -185,6 +185,7 @@ export class Subscriptions {
       this.#publish(message, false);
     }
     this.#notify(events, told, events.length);
+    this.#fanOut.flush();
   }
 
   #notify(events: Happened["events"], from: number, to: number): void {
@@ -200,30 +201,22 @@ export class Subscriptions {
 
   /** `isForAskers`: not to patterns that fit its channel by chance. */
   #publish({ channel, text, isSharded }: Message, isForAskers: boolean): void {
+    this.#handle.data.keepAlive();
     const kind = isSharded ? "shardChannels" : "channels";
     const audience = this.#audiences[kind].get(latin1(channel));
     if (audience !== undefined) {
-      send(audience, [utf8(isSharded ? "smessage" : "message"), channel, text]);
+      this.#fanOut.add(audience.sessions, [
+        utf8(isSharded ? "smessage" : "message"),
+        channel,
+        text,
+      ]);
     }
     if (!isSharded) {
       for (const pattern of isForAskers ? this.#askers : this.#audiences.patterns.values()) {
         if (pattern.glob?.matches(channel) === true) {
-          send(pattern, [utf8("pmessage"), pattern.name, channel, text]);
+          this.#fanOut.add(pattern.sessions, [utf8("pmessage"), pattern.name, channel, text]);
         }
       }
     }
-  }
-}
-
-/** Encodes a message once for all who speak the same version. */
-function send({ sessions }: Audience, items: readonly Reply[]): void {
-  const encoded = new Map<ProtocolVersion, Uint8Array>();
-  for (const { link } of sessions) {
-    let bytes = encoded.get(link.protocolVersion);
-    if (bytes === undefined) {
-      bytes = encodePush(link.protocolVersion, items);
-      encoded.set(link.protocolVersion, bytes);
-    }
-    link.send(bytes);
   }
 }

@@ -1,0 +1,55 @@
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { encodePush, type ProtocolVersion } from "../../src/redis/protocol/reply-writer.ts";
+import { FanOut } from "../../src/redis/pubsub/fan-out.ts";
+
+function subscriber(protocolVersion: ProtocolVersion) {
+  const got: Uint8Array[] = [];
+  return { got, link: { protocolVersion, send: (bytes: Uint8Array) => void got.push(bytes) } };
+}
+
+it("gives each subscriber its messages in order, however audiences overlap", () => {
+  const channel = fc.nat(3);
+  const kind = fc.record({
+    version: fc.constantFrom<ProtocolVersion>(2, 3),
+    channels: fc.uniqueArray(channel),
+    count: fc.constantFrom(1, 8, 20),
+  });
+  const message = fc.tuple(channel, fc.constantFrom(1, 1, 1, 50, 50, 9_000, 70_000));
+  const messages = fc.array(message, { maxLength: 50, size: "max" });
+  fc.assert(
+    fc.property(fc.array(kind, { maxLength: 5 }), messages, (kinds, sent) => {
+      const all = kinds.flatMap(({ version, channels, count }) =>
+        Array.from({ length: count }, () => ({ ...subscriber(version), channels })),
+      );
+      const audiences = [0, 1, 2, 3].map(
+        (name) => new Set(all.filter(({ channels }) => channels.includes(name))),
+      );
+      const texts = sent.map(([name, length], at) => ({ name, items: [Buffer.alloc(length, at)] }));
+      const fanOut = new FanOut();
+      texts.forEach(({ name, items }) => fanOut.add(audiences[name] ?? new Set(), items));
+      fanOut.flush();
+      for (const { got, link, channels } of all) {
+        const due = texts
+          .filter(({ name }) => channels.includes(name))
+          .map(({ items }) => encodePush(link.protocolVersion, items));
+        expect(Buffer.concat(got).equals(Buffer.concat(due))).toBe(true);
+      }
+    }),
+  );
+});
+
+it("joins thousands of messages once for all who hear the same", () => {
+  const [first, last, onlooker] = [subscriber(2), subscriber(2), subscriber(2)];
+  const crowd = [first, ...Array.from({ length: 50 }, () => subscriber(2)), last];
+  const audiences = [new Set(crowd), new Set([...crowd, onlooker])] as const;
+  const fanOut = new FanOut();
+  const due = Array.from({ length: 3_000 }, (_, at) => {
+    fanOut.add(audiences[at % 2 === 0 ? 0 : 1], [at]);
+    return `*1\r\n:${at}\r\n`;
+  });
+  fanOut.flush();
+  expect(Buffer.concat(first.got).toString()).toBe(due.join(""));
+  expect(new Set([...first.got, ...last.got]).size).toBe(3);
+  expect(onlooker.got).toHaveLength(1_500);
+});
