@@ -295,3 +295,21 @@ test("roles say which keys and channels a user has, and root alone sees other cl
   await once(user.socket, "close");
   expect(await user.reads("<closed>")).toBe("<closed>");
 });
+
+test("a broadcast of changes names to each user the keys that it may read", async () => {
+  const heard: string[] = [];
+  const clients: Resp3Client[] = [];
+  for (const name of ["root", "app", "default"]) {
+    const port = Number(new URL(node.clientUrl).port);
+    const client = await Resp3Client.connect(port, (push) =>
+      heard.push(`${name} ${String(push[1])}`),
+    );
+    onTestFinished(() => client.close());
+    await client.send(`HELLO 3 AUTH ${name} ${name}pass`);
+    expect(await client.send("CLIENT TRACKING ON BCAST")).toBe("OK");
+    clients.push(client);
+  }
+  await (await loggedIn("root")).send("MSET app:told 1 secret 1");
+  await Promise.all(clients.map((client) => client.send("GET app:told")));
+  expect(heard.toSorted()).toEqual(["app app:told", "root app:told,secret"]);
+});

@@ -12,11 +12,12 @@ import { loggedCommands as known } from "../commands/index.ts";
 import { keysOf } from "../commands/rights.ts";
 import type { DataCommand, Happened, OnExecuted } from "../data-access.ts";
 import { encodePush } from "../protocol/reply-writer.ts";
-import type { Reply } from "../reply.ts";
 import type { Session } from "../session/session.ts";
+import { Broadcast } from "./broadcast.ts";
+import { Invalidation } from "./invalidation.ts";
 import type { Tracking } from "./tracking.ts";
 
-const invalidationChannel = utf8("__redis__:invalidate");
+const ofAllKeys = new Invalidation(null);
 /** Changes that wait for a command. If there are more, the client is told that all has changed. */
 const waitingMax = 10_000;
 
@@ -25,8 +26,7 @@ export interface Change {
   /** Its place among the events told at that time. */
   readonly at: number;
   /** Undefined when any key may have changed. */
-  readonly key: Uint8Array | undefined;
-  readonly databaseIndex: number;
+  readonly name: string | undefined;
 }
 
 export interface TrackingOptions {
@@ -61,9 +61,14 @@ export class TrackedClient {
   #next = 0;
   #isUnderWay = false;
   #isClosed = false;
-  #waiting: (readonly [change: Change, name: string])[] = [];
+  #waiting: Change[] = [];
+  #waitingBroadcasts: Broadcast[] = [];
+  /** Keys of broadcasts that have come since the commands began. */
+  #broadcastKeyCount = 0;
+  /** When changes came that were too many to wait. Any reply of that time may be outdated. */
+  #dropped: { readonly fromTime: number; readonly toTime: number } | undefined;
   /** Of the broadcasting way, by prefix: gathered until the next reply or turn. */
-  readonly #gathered = new Map<string, Map<string, Uint8Array>>();
+  readonly #gathered = new Map<string, Broadcast[]>();
 
   constructor(session: Session, tracking: Tracking, options: TrackingOptions) {
     this.#session = session;
@@ -91,6 +96,7 @@ export class TrackedClient {
   begin(commands: readonly DataCommand[], isTransaction = false): OnExecuted {
     this.#isUnderWay = true;
     this.#next = 0;
+    this.#broadcastKeyCount = 0;
     this.#steps = commands.map((command, at) => {
       const keys = this.#isCached(isTransaction || at === 0) ? cacheableKeys(command) : [];
       for (const key of keys) {
@@ -147,22 +153,37 @@ export class TrackedClient {
     this.#tellGathered();
   }
 
-  /** Of a key that the client has read or is reading, or with one of its prefixes. */
-  changed(change: Change, name: string): void {
+  /** Of all keys, or of one that the client has read or is reading. */
+  changed(change: Change): void {
     if (!this.#isUnderWay) {
-      this.#tell(change, name, false);
+      this.#tell(change, false);
     } else if (this.#waiting.length < waitingMax) {
-      this.#waiting.push([change, name]);
+      this.#waiting.push(change);
     } else {
-      const [first = [change, name]] = this.#waiting;
-      this.#waiting = [first[0], change].map((each) => [{ ...each, key: undefined }, ""] as const);
+      this.#drop(change.time);
     }
+  }
+
+  /** Of keys with one of its prefixes. */
+  hear(broadcast: Broadcast): void {
+    if (!this.#isUnderWay) {
+      this.#gather(broadcast);
+    } else if (this.#broadcastKeyCount < waitingMax) {
+      this.#broadcastKeyCount += broadcast.keys.length;
+      this.#waitingBroadcasts.push(broadcast);
+    } else {
+      this.#drop(broadcast.time);
+    }
+  }
+
+  #drop(time: number): void {
+    this.#dropped = { fromTime: this.#dropped?.fromTime ?? time, toTime: time };
   }
 
   /** Tells the client that a key which it has read may have changed. */
   invalidate(name: string): void {
     if (this.#tracking.forget(name, this)) {
-      this.#send([Buffer.from(name, "latin1")]);
+      this.#send(new Invalidation([Buffer.from(name, "latin1")]));
     }
   }
 
@@ -186,55 +207,69 @@ export class TrackedClient {
   /** Tells what has waited and came before that place. */
   #tellUntil(time: number, at: number, isOwn: boolean): void {
     let told = 0;
-    for (const [change, name] of this.#waiting) {
+    for (const change of this.#waiting) {
       if (change.time > time || (change.time === time && change.at >= at)) {
         break;
       }
-      this.#tell(change, name, isOwn);
+      this.#tell(change, isOwn);
       told++;
     }
     if (told > 0) {
       this.#waiting.splice(0, told);
     }
+    if (this.#waitingBroadcasts.length > 0) {
+      this.#gatherUntil(time, at, isOwn);
+    }
+    if (this.#dropped !== undefined && time >= this.#dropped.fromTime) {
+      this.#dropped = time > this.#dropped.toTime ? undefined : this.#dropped;
+      this.#tell({ time, at, name: undefined }, false);
+    }
   }
 
-  #tell({ key, databaseIndex }: Change, name: string, isOwn: boolean): void {
-    if (key === undefined) {
+  #gatherUntil(time: number, at: number, isOwn: boolean): void {
+    const waiting = this.#waitingBroadcasts;
+    const later = waiting.findIndex((each) => each.time > time);
+    const rests = waiting.splice(0, later < 0 ? waiting.length : later).flatMap((broadcast) => {
+      const [before, rest] = broadcast.split(time, at);
+      if (before !== undefined && !(isOwn && this.options.isNoLoop)) {
+        this.#gather(before);
+      }
+      return rest ?? [];
+    });
+    if (rests.length > 0) {
+      this.#waitingBroadcasts = [...rests, ...waiting];
+    }
+  }
+
+  #tell({ name }: Change, isOwn: boolean): void {
+    if (name === undefined) {
       this.#gathered.clear();
-      this.#send(null);
-    } else if (isOwn && this.options.isNoLoop) {
-      // It knows, and goes on to hear of the changes of others.
-    } else if (this.options.isBroadcast) {
-      this.#tracking.forget(name, this);
-      this.#gather(key, databaseIndex, name);
-    } else {
+      this.#send(ofAllKeys);
+    } else if (!(isOwn && this.options.isNoLoop)) {
       this.invalidate(name);
     }
   }
 
-  #gather(key: Uint8Array, databaseIndex: number, name: string): void {
-    if (!this.#session.mayRead(databaseIndex, key)) {
-      return;
-    }
+  #gather(broadcast: Broadcast): void {
     if (this.#gathered.size === 0 && !this.#isUnderWay) {
       this.#session.member.clock.soon(() => this.#tellGathered());
     }
-    for (const prefix of this.#tracking.prefixesOf(name)) {
-      if (this.prefixes.has(prefix)) {
-        const keys = this.#gathered.get(prefix) ?? new Map<string, Uint8Array>();
-        this.#gathered.set(prefix, keys.set(name, key));
-      }
-    }
+    const run = this.#gathered.get(broadcast.prefix) ?? [];
+    run.push(broadcast);
+    this.#gathered.set(broadcast.prefix, run);
   }
 
   #tellGathered(): void {
-    for (const keys of this.#gathered.values()) {
-      this.#send([...keys.values()]);
+    for (const run of this.#gathered.values()) {
+      const message = Broadcast.messageOf(run, this.#session);
+      if (message !== undefined) {
+        this.#send(message);
+      }
     }
     this.#gathered.clear();
   }
 
-  #send(keys: readonly Uint8Array[] | null): void {
+  #send(message: Invalidation): void {
     if (this.#isClosed) {
       return;
     }
@@ -249,14 +284,8 @@ export class TrackedClient {
       return;
     }
     const version = target.link.protocolVersion;
-    let message: readonly Reply[] | undefined;
-    if (version === 3) {
-      message = [utf8("invalidate"), keys];
-    } else if (redirect !== 0 && target.isSubscriber) {
-      message = [utf8("message"), invalidationChannel, keys];
-    }
-    if (message !== undefined) {
-      target.link.send(encodePush(version, message));
+    if (version === 3 || (redirect !== 0 && target.isSubscriber)) {
+      target.link.send(message.encode(version));
     }
   }
 }

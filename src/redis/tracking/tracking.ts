@@ -11,6 +11,7 @@ import type { Clock } from "../../base/index.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { DataAccess, Happened } from "../data-access.ts";
 import type { Settings } from "../session/settings.ts";
+import { Broadcast, type ChangedKey } from "./broadcast.ts";
 import { KeyHolders } from "./key-holders.ts";
 import type { Change, TrackedClient } from "./tracked-client.ts";
 
@@ -95,7 +96,7 @@ export class Tracking {
   }
 
   /** The beginnings of `name` that some client has as a prefix. */
-  prefixesOf(name: string): readonly string[] {
+  #prefixesOf(name: string): readonly string[] {
     return this.#prefixLengths
       .filter((length) => length <= name.length)
       .map((length) => name.slice(0, length))
@@ -145,30 +146,44 @@ export class Tracking {
 
   #onHappened(happened: Happened): void {
     this.#times.set(happened, ++this.#time);
+    const time = this.#time;
+    const byPrefix = new Map<string, ChangedKey[]>();
     happened.events.forEach(({ eventClass, key, databaseIndex }, at) => {
-      const change: Change = { time: this.#time, at, key, databaseIndex };
       if (eventClass === "-") {
+        this.#broadcast(byPrefix);
         this.#remembered.clear();
         for (const client of this.#clients) {
-          client.changed({ ...change, key: undefined }, "");
+          client.changed({ time, at, name: undefined });
         }
         return;
       }
       const name = latin1(key);
+      const change: Change = { time, at, name };
       const holders = this.#remembered.of(name);
       for (const client of holders) {
-        client.changed(change, name);
+        client.changed(change);
       }
       for (const client of this.#beingRead.of(name)) {
         if (!holders.includes(client)) {
-          client.changed(change, name);
+          client.changed(change);
         }
       }
-      for (const prefix of this.prefixesOf(name)) {
-        for (const client of this.#prefixes.get(prefix) ?? []) {
-          client.changed(change, name);
-        }
+      for (const prefix of this.#prefixesOf(name)) {
+        const keys = byPrefix.get(prefix) ?? [];
+        keys.push({ at, key, name, databaseIndex });
+        byPrefix.set(prefix, keys);
       }
     });
+    this.#broadcast(byPrefix);
+  }
+
+  #broadcast(byPrefix: Map<string, ChangedKey[]>): void {
+    for (const [prefix, keys] of byPrefix) {
+      const broadcast = new Broadcast(this.#time, prefix, keys);
+      for (const client of this.#prefixes.get(prefix) ?? []) {
+        client.hear(broadcast);
+      }
+    }
+    byPrefix.clear();
   }
 }
