@@ -139,6 +139,12 @@ export class LeaseClock {
     }
   }
 
+  hold(row: number, nowMs: number): void {
+    if (this.remainingMs(row, nowMs) > 0 && !this.#is(row, isExpired)) {
+      this.#postpone(row, nowMs + this.#ttlMs(row));
+    }
+  }
+
   renew(row: number, nowMs: number): RenewOutcome {
     this.#date(nowMs);
     this.#start(row);

@@ -177,6 +177,14 @@ export class Lessor {
     this.#clock = undefined;
   }
 
+  /** A renewal has come: the lease does not run out while it is confirmed. Nothing is promised. */
+  hold(id: LeaseId, nowMs: number): void {
+    const row = this.#leases.find(id);
+    if (row !== -1) {
+      this.#clock?.hold(row, nowMs);
+    }
+  }
+
   /** The caller has made sure, after the request came in, that this member still leads. */
   renew(id: LeaseId, nowMs: number): RenewOutcome {
     if (this.#clock === undefined) {

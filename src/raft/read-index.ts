@@ -109,6 +109,8 @@ interface SentReads {
 
 /** Requests sent by one start of a member before its numbers could meet those of another. */
 const requestsPerStart = 2 ** 21;
+/** An answer may queue behind seconds of entries. Its caller is free to ask again sooner. */
+const answerPatienceFactor = 8;
 
 export class ReadForwarder {
   #waiting: number[] = [];
@@ -163,11 +165,11 @@ export class ReadForwarder {
     return waiting;
   }
 
-  /** Gives up requests that got no answer, and reads that found no leader, for `patienceTicks`. */
+  /** Gives up reads that found no leader for `patienceTicks`, and requests that got no answer. */
   tick(patienceTicks: number, into: number[]): void {
     for (const [request, sent] of this.#sent) {
       sent.ageTicks++;
-      if (sent.ageTicks >= patienceTicks) {
+      if (sent.ageTicks >= answerPatienceFactor * patienceTicks) {
         pushAll(into, sent.contexts);
         this.#sent.delete(request);
       }

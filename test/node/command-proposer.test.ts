@@ -45,7 +45,7 @@ beforeEach(() => {
       repeated += count;
     },
   };
-  proposer = new CommandProposer(core, proposals);
+  proposer = new CommandProposer(core, proposals, { monotonicMs: () => 0 });
 });
 
 function confOf(count: number): RaftStatus["conf"] {

@@ -4,7 +4,9 @@ import { expect, test } from "vitest";
 import { toLogIndex } from "../../src/base/index.ts";
 import {
   backlogMsMax,
+  latencyMsMax,
   OperationWindow,
+  slowWindowBytes,
   windowBytesMax,
   windowBytesMin,
 } from "../../src/node/loop/operation-window.ts";
@@ -14,7 +16,9 @@ const operationBytes = 16 * 1024;
 
 class Clients {
   backlogMs = 0;
-  readonly window = new OperationWindow(() => this.backlogMs);
+  latencyMs = 0;
+  #nowMs = 0;
+  readonly window = new OperationWindow(() => this.backlogMs, { monotonicMs: () => this.#nowMs });
   /** The numbers of the operations, as they were proposed. */
   readonly proposed: number[] = [];
   readonly failures: string[] = [];
@@ -42,6 +46,7 @@ class Clients {
   /** Ends all that is in the log, so many times. */
   async answer(rounds: number, end = ({ resolve }: PromiseWithEnd) => resolve()): Promise<void> {
     for (let round = 0; round < rounds; round++) {
+      this.#nowMs += this.latencyMs;
       this.#inLog.splice(0).forEach(end);
       await new Promise(setImmediate);
     }
@@ -67,6 +72,17 @@ test("it grows while entries are applied at once, and shrinks while they wait", 
   expect(clients.proposed).toEqual(clients.proposed.map((_, at) => at));
 });
 
+test("it is large for distant members, but not when commits take very long", async () => {
+  const clients = new Clients();
+  clients.send(9_000);
+  clients.latencyMs = latencyMsMax;
+  await clients.answer(12);
+  expect(clients.bytesInLog).toBe(windowBytesMax);
+  clients.latencyMs++;
+  await clients.answer(10);
+  expect(Math.abs(clients.bytesInLog - slowWindowBytes)).toBeLessThanOrEqual(operationBytes);
+});
+
 test("what is not used is not kept for a later flood", async () => {
   const clients = new Clients();
   clients.send(2_000);
@@ -80,7 +96,7 @@ test("what is not used is not kept for a later flood", async () => {
 });
 
 test("an operation larger than the window is proposed", async () => {
-  const window = new OperationWindow(() => 0);
+  const window = new OperationWindow(() => 0, { monotonicMs: () => 0 });
   const run = (answer: number) => window.run(2 * windowBytesMax, 7_000, async () => answer);
   expect(await Promise.all([run(1), run(2)])).toEqual([1, 2]);
 });

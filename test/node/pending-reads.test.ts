@@ -29,10 +29,24 @@ test("a round is asked again when its answer does not come", async () => {
   const rounds = new PendingReads(1);
   const readers = waiting(rounds, 1_000);
   rounds.ask(0);
-  expect([rounds.retryStale(0), rounds.hasGathering]).toEqual([0, false]);
-  expect([rounds.retryStale(1), rounds.hasGathering]).toEqual([1, true]);
+  expect([rounds.retryStale(5, 5), rounds.hasGathering]).toEqual([0, false]);
+  expect([rounds.retryStale(6, 5), rounds.hasGathering]).toEqual([1, true]);
   rounds.confirmed(rounds.ask(2), index, index);
   await Promise.all(readers);
+});
+
+test("an answer serves those who came before its question, and no others", async () => {
+  const rounds = new PendingReads(100);
+  const served: number[] = [];
+  for (const reader of [100, 101, 102]) {
+    void rounds.wait(1_000).then(() => served.push(reader));
+    expect(rounds.ask(0)).toBe(reader);
+  }
+  for (const context of [99, 103, 101]) {
+    rounds.confirmed(context, index, index);
+  }
+  await Promise.resolve();
+  expect(served).toEqual([100, 101]);
 });
 
 test("of a round that was asked, those whose time is over fail and the others go on", async () => {

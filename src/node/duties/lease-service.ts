@@ -182,6 +182,7 @@ export class LeaseService {
   }
 
   async #renew(id: LeaseId): Promise<number> {
+    this.#node.state().lessor.hold(id, this.#clock.monotonicMs());
     await this.#node.linearize();
     if (!this.#node.isLeader()) {
       throw new QuorateError("leaderChanged");

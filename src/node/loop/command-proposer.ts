@@ -20,7 +20,7 @@
 import { encodeCommand, repeatedCommandsLevel } from "../../apply/index.ts";
 import type { FeatureLevel } from "../../apply/index.ts";
 import { must, QuorateError } from "../../base/index.ts";
-import type { Caller, ErrorCode, Term } from "../../base/index.ts";
+import type { Caller, Clock, ErrorCode, Term } from "../../base/index.ts";
 import type { RaftStatus } from "../../raft/index.ts";
 import { withLastTerm } from "../../wire/index.ts";
 import type { CommandKind, CommandResult } from "../handle.ts";
@@ -56,10 +56,10 @@ export class CommandProposer {
   #parked: Waiter[] = [];
   #appliedTerm = 0;
 
-  constructor(core: ProposerCore, proposals: Proposals) {
+  constructor(core: ProposerCore, proposals: Proposals, clock: Pick<Clock, "monotonicMs">) {
     this.#core = core;
     this.#proposals = proposals;
-    this.#window = new OperationWindow(() => core.backlogMs());
+    this.#window = new OperationWindow(() => core.backlogMs(), clock);
   }
 
   /** Commands that have no answer yet. */

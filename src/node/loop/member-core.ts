@@ -119,7 +119,7 @@ export class MemberCore {
       features: () => this.machine.state.features,
       onRepeated: (count: number) => hooks.metrics.agreements.proposalsRepeated.inc(count),
     };
-    this.proposer = new CommandProposer(proposing, this.proposals);
+    this.proposer = new CommandProposer(proposing, this.proposals, clock);
     this.#former = new FormerLeadership(raft.status().term, config.electionTimeoutMs);
     this.machine = new StateMachine(opened.state, disk.engine, opened.applied, clock, {
       onApplied: (outcome, elapsedMs, nowMs) => this.#onApplied(outcome, elapsedMs, nowMs),
@@ -238,7 +238,7 @@ export class MemberCore {
   expireWaiters(nowMs: number): void {
     const { metrics } = this.#hooks;
     this.proposer.tick(nowMs);
-    metrics.slowReadIndexes.inc(this.reads.retryStale(nowMs - readRetryMs));
+    metrics.slowReadIndexes.inc(this.reads.retryStale(nowMs, readRetryMs));
     if (this.#standstills.isRecent(nowMs)) {
       return;
     }

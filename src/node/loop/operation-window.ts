@@ -4,10 +4,11 @@
 // committed before them. Operations therefore wait here instead, where others can pass them.
 //
 // The bound adapts as TCP's congestion window does. It grows while it is used and entries are
-// applied soon after their commit, and shrinks otherwise. The time up to the commit does not count:
-// slow disks and links need a large window, and delay nobody more for it.
+// applied soon after their commit, and shrinks otherwise. The time up to the commit counts only
+// when it is long: distant members need a large window, but on a saturated link everything else
+// queues behind it.
 
-import { type ErrorCode, Fifo, QuorateError } from "../../base/index.ts";
+import { type Clock, type ErrorCode, Fifo, QuorateError } from "../../base/index.ts";
 
 /** Enough that the records of many commands are loaded together. */
 export const windowBytesMin: number = 128 * 1024;
@@ -15,6 +16,9 @@ export const windowBytesMin: number = 128 * 1024;
 export const windowBytesMax: number = 8 * 1024 * 1024;
 /** What a committed entry should wait at most. */
 export const backlogMsMax = 50;
+/** Operations that take longer in all shrink the window, though not far: it may be the disk. */
+export const latencyMsMax = 500;
+export const slowWindowBytes: number = 1024 * 1024;
 /** Each answer grows or shrinks the window by this share of its operation's size. */
 const stepShare = 1 / 2;
 const waitingMax = 10_000;
@@ -27,13 +31,15 @@ interface Waiting {
 
 export class OperationWindow {
   readonly #backlogMs: () => number;
+  readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #waiting = new Fifo<Waiting>();
   #windowBytes = windowBytesMin;
   #usedBytes = 0;
   #pauses = 0;
 
   /** `backlogMs`: for how long the oldest committed entry has waited to be applied. */
-  constructor(backlogMs: () => number) {
+  constructor(backlogMs: () => number, clock: Pick<Clock, "monotonicMs">) {
+    this.#clock = clock;
     this.#backlogMs = backlogMs;
   }
 
@@ -75,15 +81,18 @@ export class OperationWindow {
 
   #begin<T>(bytes: number, propose: () => Promise<T>): Promise<T> {
     const answer = propose();
-    const end = (): void => this.#end(bytes);
+    const sinceMs = this.#clock.monotonicMs();
+    const end = (): void => this.#end(bytes, sinceMs);
     this.#usedBytes += bytes;
     answer.then(end, end);
     return answer;
   }
 
-  #end(bytes: number): void {
+  #end(bytes: number, sinceMs: number): void {
     const isUsed = this.#waiting.length > 0 || this.#usedBytes > this.#windowBytes / 2;
-    const grows = isUsed && this.#backlogMs() <= backlogMsMax;
+    const isSlow =
+      this.#windowBytes > slowWindowBytes && this.#clock.monotonicMs() - sinceMs > latencyMsMax;
+    const grows = isUsed && !isSlow && this.#backlogMs() <= backlogMsMax;
     const windowBytes = this.#windowBytes + (grows ? bytes : -bytes) * stepShare;
     this.#windowBytes = Math.min(windowBytesMax, Math.max(windowBytesMin, windowBytes));
     this.#usedBytes -= bytes;

@@ -1,7 +1,8 @@
 // Linearizable reads (Raft dissertation 6.4). All reads that arrive in one turn of the event
 // loop share one context; the core folds contexts that wait into one ReadIndex round. A read is
 // released once its index is applied here. Rounds lost to a leader change are asked again until
-// their readers' deadline.
+// their readers' deadline. A round that is only slow stays valid while it is asked again: an answer
+// serves all who came before its question.
 
 import { QuorateError } from "../../base/index.ts";
 import type { ErrorCode, LogIndex } from "../../base/index.ts";
@@ -14,7 +15,7 @@ interface Reader {
 
 interface Round {
   readers: readonly Reader[];
-  readonly askedAtMs: number;
+  askedAtMs: number;
 }
 
 interface Confirmed {
@@ -25,6 +26,9 @@ interface Confirmed {
 export class PendingReads {
   #nextContext: number;
   #gathering: Reader[] = [];
+  /** Some of those who were asked for need a new question. */
+  #isRetryDue = false;
+  /** By context, ascending. */
   readonly #asked = new Map<number, Round>();
   #confirmed: Confirmed[] = [];
 
@@ -33,9 +37,9 @@ export class PendingReads {
     this.#nextContext = firstContext;
   }
 
-  /** True when `wait` has made company that has not been asked for yet. */
+  /** True when there are readers to ask for. */
   get hasGathering(): boolean {
-    return this.#gathering.length > 0;
+    return this.#gathering.length > 0 || this.#isRetryDue;
   }
 
   /** Resolves when the state applied here includes everything acknowledged before this call. */
@@ -50,30 +54,32 @@ export class PendingReads {
     const context = this.#nextContext++;
     this.#asked.set(context, { readers: this.#gathering, askedAtMs: nowMs });
     this.#gathering = [];
+    this.#isRetryDue = false;
     return context;
   }
 
   /** The core's answer for `context`. */
   confirmed(context: number, index: LogIndex, applied: LogIndex): void {
-    const round = this.#asked.get(context);
-    if (round === undefined) {
+    if (context >= this.#nextContext) {
       return;
     }
-    this.#asked.delete(context);
-    if (index <= applied) {
-      releaseAll(round.readers);
-    } else {
-      this.#confirmed.push({ index, readers: round.readers });
+    for (const [asked, { readers }] of this.#asked) {
+      if (asked > context) {
+        break;
+      }
+      this.#asked.delete(asked);
+      if (index <= applied) {
+        releaseAll(readers);
+      } else {
+        this.#confirmed.push({ index, readers });
+      }
     }
   }
 
-  /** The core will not answer `context`: its readers join the next group. */
+  /** The core will not answer `context`. */
   dropped(context: number): void {
-    const round = this.#asked.get(context);
-    if (round !== undefined) {
-      this.#asked.delete(context);
-      this.#gathering = round.readers.concat(this.#gathering);
-    }
+    const [oldest = Number.POSITIVE_INFINITY] = this.#asked.keys();
+    this.#isRetryDue ||= oldest <= context;
   }
 
   applied(index: LogIndex): void {
@@ -91,15 +97,16 @@ export class PendingReads {
     this.#confirmed = late;
   }
 
-  /** Gathers again the rounds asked before `beforeMs` and unanswered; returns how many. */
-  retryStale(beforeMs: number): number {
+  /** Has rounds asked again that have no answer after `patienceMs`; returns how many. */
+  retryStale(nowMs: number, patienceMs: number): number {
     let stale = 0;
-    for (const [context, round] of this.#asked) {
-      if (round.askedAtMs < beforeMs) {
-        this.dropped(context);
+    for (const round of this.#asked.values()) {
+      if (round.readers.length > 0 && nowMs - round.askedAtMs > patienceMs) {
+        round.askedAtMs = nowMs;
         stale++;
       }
     }
+    this.#isRetryDue ||= stale > 0;
     return stale;
   }
 
