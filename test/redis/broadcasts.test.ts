@@ -61,10 +61,12 @@ test("with NOLOOP a client hears of others that write at the same time", async (
   expect(all.map((text) => text.match(/<.*?>/g))).toEqual([["<k1>"], ["<k0>"]]);
 });
 
-test("beyond the changes that may wait, none is overtaken by a later reply", async () => {
+test("beyond the changes that may wait, all keys are invalid before each reply", async () => {
   const send = await connect(`${tracking} PREFIX k PREFIX x`);
-  const got = await send(`${mset(10_000)};SET x 1;GET x;SET x 2;GET x;${mset(10_000)}`);
-  expect(got.replaceAll(/<k.*?>/g, "")).toMatch(/ 1 .*OK .*<(null|x)>.* 2 /);
+  const script = "EVAL for\ti=1,10000\tdo\tredis.call('SET','k'..i,1)end 0";
+  const got = await send(`${script};SET x 1;GET x;SET x 2;GET x`);
+  expect(got.replaceAll(/<k.*?>/g, "")).toMatch(/<null> 1 .*OK .*<null> 2 /);
+  expect(await send("SET x 3")).toBe("OK <x>");
 });
 
 test("many clients share the work for each key, and heartbeats may leave between them", async () => {
