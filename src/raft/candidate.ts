@@ -50,9 +50,7 @@ export class CandidateRole {
   }
 
   tick(): void {
-    const core = this.#core;
-    core.electionElapsed++;
-    if (core.electionElapsed >= core.electionTimeout) {
+    if (this.#core.tickElectionTimer()) {
       this.#transitions.campaign(false);
     } else if (this.kind === "preCandidate") {
       // Who still heard the leader did not answer. A tick later that may be over, and to wait a

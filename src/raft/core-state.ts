@@ -14,6 +14,10 @@ import { Persistence } from "./persistence.ts";
 import type { RaftCounters, ReadReady } from "./ready.ts";
 import { VotePromise } from "./vote-promise.ts";
 
+/** Elections in a row that may fail by chance. Each further one gets an election timeout more. */
+const promptElections = 2;
+const graceTimeoutsMax = 4;
+
 /** Changes of role; each replaces the role object, so a caller must return right after. */
 export interface Transitions {
   becomeFollower(term: Term, leader: MemberId): void;
@@ -61,6 +65,10 @@ export class CoreState {
   confIndex = 0 as LogIndex;
   /** A received snapshot that waits until everything handed out is applied. */
   heldSnapshot: SnapshotRequest | undefined;
+  /** Terms entered since a leader was known. */
+  #leaderlessTerms = 0;
+  /** Before the election timer runs. On slow disks votes take longer to write than it allows. */
+  #graceTicks = 0;
 
   constructor(config: RaftConfig) {
     this.self = config.self;
@@ -85,15 +93,30 @@ export class CoreState {
     this.electionTimeout = this.limits.electionTicks + this.rng.below(this.limits.electionTicks);
   }
 
+  /** Returns whether the time has run out. */
+  tickElectionTimer(): boolean {
+    if (this.#graceTicks > 0) {
+      this.#graceTicks--;
+      return false;
+    }
+    return ++this.electionElapsed >= this.electionTimeout;
+  }
+
   /** Moves to a later term: no vote yet, and what was promised to the old one is pointless. */
   enterTerm(term: Term): void {
     this.term = term;
     this.vote = noMember;
     this.persistence.forgetWaiting();
+    const timeouts = Math.min(graceTimeoutsMax, ++this.#leaderlessTerms - promptElections);
+    this.#graceTicks = Math.max(0, timeouts) * this.limits.electionTicks;
   }
 
   /** Notes who leads. Reads sent to somebody else will not be answered. */
   setLeader(leader: MemberId): void {
+    if (leader !== noMember) {
+      this.#leaderlessTerms = 0;
+      this.#graceTicks = 0;
+    }
     if (leader === this.leader) {
       return;
     }

@@ -25,8 +25,7 @@ export class FollowerRole {
 
   tick(): void {
     const core = this.#core;
-    core.electionElapsed++;
-    if (core.electionElapsed < core.electionTimeout) {
+    if (!core.tickElectionTimer()) {
       return;
     }
     if (core.isPromotable) {

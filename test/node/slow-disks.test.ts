@@ -172,3 +172,18 @@ describe("a leader stays", () => {
     expect(said(cluster, "cannot be applied in time")).toBeLessThanOrEqual(3);
   });
 });
+
+test.for([
+  [1_200, 1_200],
+  [1, 2_500],
+])("members whose votes take %i and %i ms to write elect a leader", async (writeMs) => {
+  const cluster = await VirtualCluster.start(3);
+  const { leader, world } = cluster;
+  const others = world.members.filter((each) => each !== leader);
+  others.forEach((member, at) => slowDown(member, must(writeMs[at])));
+  world.kill(leader, false);
+  await cluster.run(30_000);
+  const outcomes = await put(cluster, cluster.leader, 1);
+  await cluster.run(7_000);
+  expect(outcomes).toEqual(["put"]);
+});
