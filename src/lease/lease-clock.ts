@@ -73,6 +73,8 @@ export class LeaseClock {
   #undated: LeaseId[] = [];
   /** Ran out and not revoked yet, in the order they ran out. */
   readonly #expired = new Set<LeaseId>();
+  /** By renewals that are not confirmed. Not told as time left: a successor would not count it. */
+  readonly #heldUntilMs = new Map<LeaseId, number>();
 
   /**
    * Takes up the leases of `table` a piece at a time: so many that one walk would hold up
@@ -114,6 +116,7 @@ export class LeaseClock {
   /** The lease `id` was removed from the row; the last one took its place. */
   revoked(id: LeaseId, row: number): void {
     this.#expired.delete(id);
+    this.#heldUntilMs.delete(id);
     this.#deadlines.removeRow(row);
     this.#checkpoints.removeRow(row);
     this.#flags.remove(row);
@@ -140,9 +143,14 @@ export class LeaseClock {
   }
 
   hold(row: number, nowMs: number): void {
-    if (this.remainingMs(row, nowMs) > 0 && !this.#is(row, isExpired)) {
-      this.#postpone(row, nowMs + this.#ttlMs(row));
+    const isAlive = this.remainingMs(row, nowMs) > 0 || this.#isHeld(row, nowMs);
+    if (isAlive && !this.#is(row, isExpired)) {
+      this.#heldUntilMs.set(this.#table.idAt(row), nowMs + this.#ttlMs(row));
     }
+  }
+
+  #isHeld(row: number, nowMs: number): boolean {
+    return (this.#heldUntilMs.get(this.#table.idAt(row)) ?? 0) > nowMs;
   }
 
   renew(row: number, nowMs: number): RenewOutcome {
@@ -150,7 +158,7 @@ export class LeaseClock {
     this.#start(row);
     // A reset that was asked for in time may still be applied; then the lease is not gone.
     const isLate = this.#deadlines.dueMs(row) <= nowMs && this.#resets.get(row) === 0;
-    if (isLate || this.#is(row, isExpired)) {
+    if ((isLate && !this.#isHeld(row, nowMs)) || this.#is(row, isExpired)) {
       return { kind: "notFound" };
     }
     this.#touch(row, nowMs);
@@ -159,6 +167,7 @@ export class LeaseClock {
       return { kind: "needsCheckpoint" };
     }
     this.#postpone(row, nowMs + this.#ttlMs(row));
+    this.#heldUntilMs.delete(this.#table.idAt(row));
     return { kind: "renewed", ttlSeconds: this.#table.grantedTtlSeconds(row) };
   }
 
@@ -184,6 +193,11 @@ export class LeaseClock {
       const row = this.#deadlines.due(nowMs);
       if (row === -1) {
         break;
+      }
+      if (this.#isHeld(row, nowMs)) {
+        // The next call looks again.
+        this.#postpone(row, nowMs + 1);
+        continue;
       }
       this.#deadlines.leave(row);
       this.#mark(row, isExpired);
