@@ -6,7 +6,7 @@
 // synchronous run.
 //
 // A command that deletes many keys yields and continues in the next turn of the event loop, so
-// heartbeats and lease renewals are not delayed. Reads, loading and checkpoints wait until it has
+// heartbeats are not delayed. Reads, lease renewals, loading and checkpoints wait until it has
 // ended. Those of a pipeline that take long are applied in parts, each with a transaction of its
 // own, so nobody need wait between them.
 
