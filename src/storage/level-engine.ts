@@ -55,7 +55,7 @@ import {
   readNewest,
   scanStored,
 } from "./level-reader.ts";
-import type { Database, StoredRow } from "./level-reader.ts";
+import type { Database, StoredRow, ViewPoint } from "./level-reader.ts";
 import { RowReclaimer } from "./level-reclaim.ts";
 import { ValueLog } from "./value-log.ts";
 import type { ValueLogOptions } from "./value-log.ts";
@@ -211,8 +211,7 @@ class LevelEngine implements Engine {
   #measuring: Promise<void> | undefined;
   #reclaiming: Promise<number> | undefined;
   readonly #rows: RowReclaimer;
-  /** Snapshots of open views. */
-  readonly #views = new Set<object>();
+  readonly #views = new Set<ViewPoint>();
 
   constructor(
     database: Database,
@@ -289,21 +288,19 @@ class LevelEngine implements Engine {
 
   view(): EngineView {
     this.#checkUsable();
-    const release = this.#values.hold();
+    const point = { snapshot: this.#database.snapshot(), lastFile: this.#values.lastFile };
+    const release = this.#values.hold(point.lastFile);
     const releaseDeletions = this.#deletions.hold();
-    const snapshot = this.#database.snapshot();
-    this.#views.add(snapshot);
-    const reader = new LevelReader(this.#database, this.#values, snapshot, () =>
-      this.#checkUsable(),
-    );
+    this.#views.add(point);
+    const reader = new LevelReader(this.#database, this.#values, point, () => this.#checkUsable());
     return {
       getMany: (keys, options) => reader.getMany(keys, options),
       scan: (range) => reader.scan(range),
       close: async () => {
         release();
-        await snapshot.close();
+        await point.snapshot.close();
         releaseDeletions();
-        this.#views.delete(snapshot);
+        this.#views.delete(point);
       },
     };
   }
@@ -346,7 +343,7 @@ class LevelEngine implements Engine {
         rows: () => this.#holding(scanStored(this.#database, undefined, allRows, countedBytesMax)),
         rewrite: (keys, file) => this.#alone(() => this.#rewrite(keys, file)),
         forget: (files) => this.#forget(files),
-        heldBytes: () => this.#values.heldBytes,
+        isHeld: (file) => [...this.#views].some(({ lastFile }) => file <= lastFile),
         isStopped: () => this.#isStopped(),
         isPressing,
       });

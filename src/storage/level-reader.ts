@@ -29,6 +29,13 @@ export type Snapshot = ReturnType<Database["snapshot"]>;
 export type StoredRow = readonly [key: Uint8Array, stored: Uint8Array];
 type Found = Uint8Array | PlacedValue;
 
+/** What a view reads. */
+export interface ViewPoint {
+  readonly snapshot: Snapshot;
+  /** Of the value log, when the snapshot was taken. */
+  readonly lastFile: number;
+}
+
 /** A row names a file that the value log does not have: damage, unless nothing needs the row. */
 export class DanglingRowError extends CorruptionError {
   readonly key: Uint8Array;
@@ -45,18 +52,20 @@ export class LevelReader implements EngineReader {
   readonly #database: Database;
   readonly #values: ValueLog;
   readonly #snapshot: Snapshot | undefined;
+  readonly #lastFile: number | undefined;
   readonly #check: () => void;
 
   /** `check` throws when the store must not be used. */
   constructor(
     database: Database,
     values: ValueLog,
-    snapshot: Snapshot | undefined,
+    point: ViewPoint | undefined,
     check: () => void,
   ) {
     this.#database = database;
     this.#values = values;
-    this.#snapshot = snapshot;
+    this.#snapshot = point?.snapshot;
+    this.#lastFile = point?.lastFile;
     this.#check = check;
   }
 
@@ -65,7 +74,7 @@ export class LevelReader implements EngineReader {
     { isExact = false }: ReadOptions = {},
   ): Promise<(Uint8Array | undefined)[]> {
     this.#check();
-    const release = this.#values.hold();
+    const release = this.#values.hold(this.#lastFile);
     try {
       const stored = isExact
         ? await readNewest(this.#database, keys, this.#snapshot)
@@ -117,7 +126,7 @@ export class LevelReader implements EngineReader {
   async *scan(range: ScanRange): AsyncIterable<readonly Row[]> {
     this.#check();
     const end = range.to ?? reservedFrom;
-    const release = this.#values.hold();
+    const release = this.#values.hold(this.#lastFile);
     try {
       for await (const stored of scanStored(this.#database, this.#snapshot, {
         ...range,

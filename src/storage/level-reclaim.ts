@@ -52,6 +52,8 @@ export class RowReclaimer {
   readonly #rows: ReclaimedRows;
   /** What tables take for each byte of rows without garbage; undefined until it is known. */
   #tableShare: number | undefined;
+  /** When the last merge began. */
+  #wasHeld = false;
 
   constructor(rows: ReclaimedRows) {
     this.#rows = rows;
@@ -68,13 +70,15 @@ export class RowReclaimer {
     const beforeBytes = await tableBytes(database);
     const garbageBytes = beforeBytes - neededBytes;
     const isLittle = garbageBytes < neededBytes * garbageShareMin + garbageBytesMin;
-    if (this.#tableShare !== undefined && isLittle) {
+    // LevelDB drops no row that was replaced after a view was opened.
+    const isVain = this.#wasHeld && isHeld();
+    if (isVain || (this.#tableShare !== undefined && isLittle)) {
       return 0;
     }
-    const wasHeld = isHeld();
+    this.#wasHeld = isHeld();
     const valueBytesMax = this.#rows.valueBytes() + beforeBytes / 2;
     await mergeAll(database, this.#rows, valueBytesMax);
-    const isClean = !wasHeld && !isHeld() && rowBytes > 0;
+    const isClean = !this.#wasHeld && !isHeld() && rowBytes > 0;
     const afterBytes = await tableBytes(database);
     this.#tableShare = isClean ? Math.min(tableShareMax, afterBytes / rowBytes) : undefined;
     return beforeBytes - afterBytes;

@@ -45,10 +45,15 @@ interface ValueFile {
   uses: number;
 }
 
+interface Holder {
+  /** It knows no place in a later file. */
+  readonly lastFile: number;
+}
+
 interface Leaving {
   readonly file: ValueFile;
   /** Readers that may know places in it. */
-  readonly holders: Set<object>;
+  readonly holders: Set<Holder>;
 }
 
 export interface ValueLogOptions {
@@ -67,7 +72,7 @@ export class ValueLog {
   #lastNumber = 0;
   /** The file that is appended to. */
   #current: ValueFile | undefined;
-  readonly #holders = new Set<object>();
+  readonly #holders = new Set<Holder>();
   #leaving: Leaving[] = [];
   #isClosed = false;
 
@@ -122,9 +127,9 @@ export class ValueLog {
     return Math.max(this.#fileBytesMin, this.sizeBytes * fileShare);
   }
 
-  /** What removed files take that somebody may still read, bytes. */
-  get heldBytes(): number {
-    return this.#leaving.reduce((sum, { file }) => sum + file.sizeBytes, 0);
+  /** No place that was given out is in a later one. */
+  get lastFile(): number {
+    return this.#lastNumber;
   }
 
   /**
@@ -190,9 +195,9 @@ export class ValueLog {
     });
   }
 
-  /** Until the returned function is called, no file that is there now goes. */
-  hold(): () => void {
-    const holder = {};
+  /** Until the returned function is called, no file up to `lastFile` goes. */
+  hold(lastFile: number = Number.POSITIVE_INFINITY): () => void {
+    const holder = { lastFile };
     this.#holders.add(holder);
     return () => {
       this.#holders.delete(holder);
@@ -210,7 +215,8 @@ export class ValueLog {
       const file = this.#files.get(number);
       if (file !== undefined) {
         this.#files.delete(number);
-        this.#leaving.push({ file, holders: new Set(this.#holders) });
+        const holders = [...this.#holders].filter(({ lastFile }) => number <= lastFile);
+        this.#leaving.push({ file, holders: new Set(holders) });
       }
     }
     await this.#removeFree();

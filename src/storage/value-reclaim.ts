@@ -2,8 +2,8 @@
 // files. So the remaining values of a mostly dead file are written again, sorted by key, in small
 // portions with pauses that leave the disk to others.
 //
-// One file after the other is cleared and deleted, the deadest first. So a pass never needs more
-// space than one file has, and writes as little as possible for what it frees. It leaves a share of
+// One file after the other is cleared and deleted, the deadest first. So without views a pass needs
+// the space of one file, and writes as little as possible for what it frees. It leaves a share of
 // dead bytes: to free the last of them it would have to write nearly everything again, and files
 // that are left alone for a while die by themselves.
 //
@@ -28,7 +28,11 @@ const smallFilesMax = 16;
 const stepBytes = 4 * 1024 * 1024;
 /** Keys that are remembered at a time: some ten MiB. What is behind them is counted again. */
 const listedKeysMax = 250_000;
-const heldPollMs = 100;
+/**
+ * Copying from a file that a view holds only takes space until the view ends. But views may follow
+ * each other without a gap, so it is done if no more than this share is alive.
+ */
+const heldAliveShareMax = 1 / 4;
 
 export interface ReclaimedStore {
   /** The files of the value log, and what a full one has. */
@@ -42,8 +46,8 @@ export interface ReclaimedStore {
   rewrite(keys: readonly Uint8Array[], file: number): Promise<void>;
   /** Removes files that no row names any more, after all that was written is durable. */
   forget(files: readonly number[]): Promise<void>;
-  /** Bytes of files that were removed and stay until their readers have finished. */
-  heldBytes(): number;
+  /** Whether a view may read the file, which then stays on the disk when it is removed. */
+  isHeld(file: number): boolean;
   isStopped(): boolean;
   /** Whether more is dead than should be: then the pass does not rest. */
   isPressing(): boolean;
@@ -67,7 +71,8 @@ export async function reclaimValues(store: ReclaimedStore): Promise<Reclaimed> {
   let wonBytes = 0;
   for (;;) {
     const { files, rowBytes } = await countFiles(store);
-    const wasteful = wastefulFiles(files, store.fileBytes());
+    const clearable = files.filter((file) => mayClear(store, file));
+    const wasteful = wastefulFiles(clearable, store.fileBytes());
     const listed = firstOf(wasteful);
     if (listed.length > 0 && !store.isStopped()) {
       await store.endFile();
@@ -81,11 +86,8 @@ export async function reclaimValues(store: ReclaimedStore): Promise<Reclaimed> {
   }
 }
 
-/** While readers hold what was removed, more copies would only take more space. */
-async function waitForReaders(store: ReclaimedStore): Promise<void> {
-  while (!store.isStopped() && store.heldBytes() >= store.fileBytes()) {
-    await new Promise((resolve) => setTimeout(resolve, heldPollMs));
-  }
+function mayClear(store: ReclaimedStore, { number, sizeBytes, aliveBytes }: CountedFile): boolean {
+  return aliveBytes <= sizeBytes * heldAliveShareMax || !store.isHeld(number);
 }
 
 async function countFiles(
@@ -155,6 +157,10 @@ async function clearFiles(store: ReclaimedStore, files: readonly CountedFile[]):
   const isDead = ({ number }: CountedFile): boolean => keys.get(number)?.length === 0;
   let wonBytes = await forget(store, files.filter(isDead));
   for (const file of files.filter((each) => !isDead(each))) {
+    // A view may have been opened since the files were chosen.
+    if (!mayClear(store, file)) {
+      continue;
+    }
     await copyValues(store, file, keys.get(file.number) ?? []);
     keys.delete(file.number);
     if (store.isStopped()) {
@@ -186,7 +192,6 @@ async function copyValues(
 async function forget(store: ReclaimedStore, files: readonly CountedFile[]): Promise<number> {
   if (files.length > 0) {
     await store.forget(files.map(({ number }) => number));
-    await waitForReaders(store);
   }
   return files.reduce((sum, file) => sum + deadBytesOf(file), 0);
 }

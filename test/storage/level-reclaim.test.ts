@@ -40,8 +40,7 @@ test("what a view held back is freed by the first pass after it is closed", asyn
     engine,
     deletions.map((i) => ({ kind: "delete", key: keyOf(i) })),
   );
-  // Twice: the first pass brings the rows and their deletions to the deepest level.
-  await sizeAfterReclaim(engine);
+  // This pass brings the rows and their deletions to the deepest level.
   expect(await sizeAfterReclaim(engine)).toBeGreaterThan(0.9 * rowsInAll * rowBytes);
   const [old] = await view.getMany([keyOf(1)]);
   expect(old).toHaveLength(rowBytes);

@@ -10,8 +10,10 @@ const tablesBytes = 256 * mebibyte;
 async function slicesMerged(
   growthBytes: number,
   rowBytes = tablesBytes / 2,
+  heldPasses = 0,
 ): Promise<readonly number[]> {
   let slices = 0;
+  let pass = 1;
   const shareOf = (key: Uint8Array): number => (key.length === 7 ? (key[0] as number) / 256 : 1);
   const reclaimer = new RowReclaimer({
     database: {
@@ -21,12 +23,13 @@ async function slicesMerged(
     },
     touch: async () => void slices++,
     merging: (merge) => merge(),
-    isHeld: () => false,
+    isHeld: () => pass <= heldPasses,
     isStopped: () => false,
     valueBytes: () => slices * growthBytes,
   });
   await reclaimer.reclaim(rowBytes);
   const first = slices;
+  pass++;
   await reclaimer.reclaim(rowBytes);
   return [first, slices - first];
 }
@@ -37,6 +40,11 @@ it("goes through all of them while few come", async () => {
 
 it("is given up where it would keep more from being freed than it wins", async () => {
   expect(await slicesMerged(100 * mebibyte)).toEqual([2, 0]);
+});
+
+it("is not repeated before a view ends", async () => {
+  expect(await slicesMerged(mebibyte, mebibyte, 2)).toEqual([8, 0]);
+  expect(await slicesMerged(mebibyte, mebibyte, 1)).toEqual([8, 8]);
 });
 
 it("is tried again if the tables are mostly garbage", async () => {

@@ -207,10 +207,12 @@ describe("space of the value log", () => {
     const view = engine.view();
     const old = await valueFiles(path);
     const replaced = Array.from({ length: 50 }, (_, n) => n);
-    await engine.write(
-      replaced.map((n) => lastingRow(keyOf(n), 77)),
-      unsynced,
-    );
+    for (let round = 0; round < 20; round++) {
+      await engine.write(
+        replaced.map((n) => lastingRow(keyOf(n), 77)),
+        unsynced,
+      );
+    }
     await engine.reclaim?.();
     expect(await valueFiles(path)).toEqual(expect.arrayContaining(old));
     const model = new Map(Array.from({ length: 100 }, (_, n) => [fromUtf8(keyOf(n)), n]));
@@ -219,6 +221,27 @@ describe("space of the value log", () => {
     await expect.poll(() => valueFiles(path)).not.toContain(old[0]);
     replaced.forEach((n) => model.set(fromUtf8(keyOf(n)), 77));
     await expectRows(engine, model);
+  });
+
+  test("is given back while an older view is in the middle of a scan", async () => {
+    const { path, engine } = await filled(200, { fileBytesMin: 64 * 1024 });
+    onTestFinished(() => engine.close());
+    const numbers = Array.from({ length: 200 }, (_, n) => n);
+    const before = await bytesOf(path);
+    const view = engine.view();
+    const scan = view.scan({ from: utf8(""), to: undefined })[Symbol.asyncIterator]();
+    await scan.next();
+    for (let round = 1; round <= 10; round++) {
+      await engine.write(
+        numbers.map((n) => lastingRow(keyOf(n), n + round)),
+        unsynced,
+      );
+      await engine.reclaim?.();
+      expect(await bytesOf(path)).toBeLessThan(2.5 * before);
+    }
+    await expectRows(view, new Map(numbers.map((n) => [fromUtf8(keyOf(n)), n])));
+    await scan.return?.();
+    await view.close();
   });
 
   test("random writes, with space given back and kills between, lose and mix up nothing", async () => {

@@ -20,12 +20,8 @@ class ModelStore implements ReclaimedStore {
   #last = 0;
   #isEnded = true;
   places = new Map<string, PlacedValue>();
-  readonly heldFiles: number[] = [];
-  /** Whether somebody reads what is removed, until the pass has looked twice. */
-  isHeld = false;
+  lastHeldFile = 0;
   isPressed = false;
-  looks = 0;
-  heldBytesMax = 0;
   writes = 0;
   copies = 0;
   peakBytes = 0;
@@ -35,8 +31,7 @@ class ModelStore implements ReclaimedStore {
   }
 
   get sizeBytes(): number {
-    const files = [...this.#sizes.values(), ...this.heldFiles];
-    return files.reduce((sum, size) => sum + size, 0);
+    return [...this.#sizes.values()].reduce((sum, size) => sum + size, 0);
   }
 
   put(key: string): void {
@@ -101,21 +96,11 @@ class ModelStore implements ReclaimedStore {
     // Whatever comes next, a crash included, each row must find its value.
     const lost = [...this.places].filter(([, place]) => place.file === file);
     expect(lost, `rows in file ${file}`).toEqual([]);
-    const sizeBytes = this.#sizes.get(file) ?? 0;
     this.#sizes.delete(file);
-    if (this.isHeld) {
-      this.heldFiles.push(sizeBytes);
-    }
   }
 
-  heldBytes(): number {
-    const held = this.heldFiles.reduce((sum, size) => sum + size, 0);
-    this.heldBytesMax = Math.max(this.heldBytesMax, held);
-    if (held >= fullBytes && ++this.looks === 2) {
-      this.looks = 0;
-      this.heldFiles.length = 0;
-    }
-    return held;
+  isHeld(file: number): boolean {
+    return file <= this.lastHeldFile;
   }
 
   isStopped(): boolean {
@@ -175,16 +160,24 @@ test("a pass that is stopped while it lists the keys takes no file for dead", as
   expect(forget).not.toHaveBeenCalled();
 });
 
-test("a pass waits while what it has removed is held", async () => {
-  const seed = chosenSeed();
-  const store = makeStore(seed);
-  store.isHeld = true;
-  await reclaimValues(store);
-  expect(store.heldBytesMax, `seed ${seed}`).toBeGreaterThanOrEqual(fullBytes);
-  expect(store.heldBytesMax, `seed ${seed}`).toBeLessThan(2 * fullBytes);
-  const written = store.writes * valueBytes;
-  expect(store.sizeBytes, `seed ${seed}`).toBeLessThan(1.3 * keyCount * valueBytes + written);
-});
+test.each(["before", "during"])(
+  "of files held from %s a pass, it clears the nearly dead",
+  async (when) => {
+    const store = new ModelStore(new SeededRng(1));
+    store.step = () => undefined;
+    for (const [file, aliveValues] of [25, 5, 20].entries()) {
+      for (let n = 0; n < fullBytes / valueBytes; n++) {
+        store.put(`key ${file} ${n % aliveValues}`);
+      }
+    }
+    store.lastHeldFile = when === "before" ? 2 : 0;
+    store.endFile = async () => {
+      store.lastHeldFile = 2;
+    };
+    await reclaimValues(store);
+    expect(store.files().map(({ number }) => number)).toEqual([1, 4]);
+  },
+);
 
 test("a pass rests between its steps, unless garbage comes too fast for that", async () => {
   const seed = chosenSeed();
