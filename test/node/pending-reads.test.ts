@@ -22,17 +22,26 @@ test("a round that is lost is asked again, before what came later", async () => 
   rounds.confirmed(rounds.ask(10), index, index);
   await Promise.all([...first, later, noted]);
   expect(order).toEqual(["first", "later"]);
-  expect(rounds.hasGathering).toBe(false);
+  expect(rounds.isQuestionDue).toBe(false);
 });
 
 test("a round is asked again when its answer does not come", async () => {
   const rounds = new PendingReads(1);
   const readers = waiting(rounds, 1_000);
   rounds.ask(0);
-  expect([rounds.retryStale(5, 5), rounds.hasGathering]).toEqual([0, false]);
-  expect([rounds.retryStale(6, 5), rounds.hasGathering]).toEqual([1, true]);
+  expect([rounds.retryStale(5, 5), rounds.isQuestionDue]).toEqual([false, false]);
+  expect([rounds.retryStale(6, 5), rounds.isQuestionDue]).toEqual([true, true]);
   rounds.confirmed(rounds.ask(2), index, index);
   await Promise.all(readers);
+});
+
+test("one question stands for all rounds that wait", () => {
+  const rounds = new PendingReads(1);
+  for (const nowMs of [0, 2, 4]) {
+    void rounds.wait(1_000);
+    rounds.ask(nowMs);
+  }
+  expect([6, 8, 10, 12].filter((nowMs) => rounds.retryStale(nowMs, 5))).toEqual([6, 12]);
 });
 
 test("an answer serves those who came before its question, and no others", async () => {

@@ -238,7 +238,7 @@ export class MemberCore {
   expireWaiters(nowMs: number): void {
     const { metrics } = this.#hooks;
     this.proposer.tick(nowMs);
-    metrics.slowReadIndexes.inc(this.reads.retryStale(nowMs, readRetryMs));
+    metrics.slowReadIndexes.inc(this.reads.retryStale(nowMs, readRetryMs) ? 1 : 0);
     if (this.#standstills.isRecent(nowMs)) {
       return;
     }
@@ -398,7 +398,7 @@ export class MemberCore {
       return;
     }
     this.proposer.retry();
-    if (this.reads.hasGathering) {
+    if (this.reads.isQuestionDue) {
       this.driver.readIndex(this.reads.ask(this.#devices.clock.monotonicMs()));
     }
   }

@@ -37,8 +37,8 @@ export class PendingReads {
     this.#nextContext = firstContext;
   }
 
-  /** True when there are readers to ask for. */
-  get hasGathering(): boolean {
+  /** Whether new readers have come, or a round must be asked again. */
+  get isQuestionDue(): boolean {
     return this.#gathering.length > 0 || this.#isRetryDue;
   }
 
@@ -97,17 +97,19 @@ export class PendingReads {
     this.#confirmed = late;
   }
 
-  /** Has rounds asked again that have no answer after `patienceMs`; returns how many. */
-  retryStale(nowMs: number, patienceMs: number): number {
-    let stale = 0;
-    for (const round of this.#asked.values()) {
-      if (round.readers.length > 0 && nowMs - round.askedAtMs > patienceMs) {
+  /** Has all rounds asked again if one has no answer after `patienceMs`; returns whether so. */
+  retryStale(nowMs: number, patienceMs: number): boolean {
+    const rounds = [...this.#asked.values()];
+    const isStale = rounds.some(
+      ({ readers, askedAtMs }) => readers.length > 0 && nowMs - askedAtMs > patienceMs,
+    );
+    if (isStale) {
+      this.#isRetryDue = true;
+      for (const round of rounds) {
         round.askedAtMs = nowMs;
-        stale++;
       }
     }
-    this.#isRetryDue ||= stale > 0;
-    return stale;
+    return isStale;
   }
 
   /**
