@@ -47,6 +47,7 @@ export class ClientError extends Error {
     this.endpoint = options.endpoint;
     this.uncertain =
       options.unsent !== true &&
+      code !== "diskStalled" &&
       uncertainStatuses.has(status) &&
       (code === undefined || status === grpcStatus.unavailable || status === grpcStatus.cancelled);
   }

@@ -75,7 +75,7 @@ function isServiceError(error: unknown): error is ServiceError {
   return error instanceof Error && "code" in error && "details" in error;
 }
 
-/** Whether a call failed before anything of it was sent. */
+/** Whether a call failed before any member began it. */
 export function neverSent(error: ClientError): boolean {
   return error.status === grpcStatus.unavailable && !error.uncertain;
 }

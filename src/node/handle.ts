@@ -282,6 +282,8 @@ export interface NodeHandle {
   status(): NodeStatus;
   /** As after this member's last turn; costs nothing. */
   readonly standing: Standing;
+  /** The others commit entries that this member cannot apply, because its disk hangs. */
+  readonly isStalled: boolean;
   /** Whether that much more stays within the space quota, if there is one. */
   hasRoomFor(sizeBytes: number): boolean;
   /**

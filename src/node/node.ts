@@ -126,7 +126,7 @@ export class QuorateNode implements NodeHandle {
     this.#tokenTtlMs = config.authTokenTtlMs ?? authTokenTtlMsDefault;
     this.#onStopped = onStopped;
     this.#ticker = this.#makeTicker();
-    this.#metrics = makeMetrics(config, devices, registry, () => this.#core);
+    this.#metrics = makeMetrics(config, devices, registry, () => this.#core, this);
     this.#core = new MemberCore(config, devices, opened, {
       metrics: this.#metrics,
       peers: () => this.#peers,
@@ -227,6 +227,10 @@ export class QuorateNode implements NodeHandle {
     return this.#core.status;
   }
 
+  get isStalled(): boolean {
+    return this.#diskWatch.isStalled;
+  }
+
   hasRoomFor(sizeBytes: number): boolean {
     const { quotaBytes } = this.#config;
     return (
@@ -235,7 +239,7 @@ export class QuorateNode implements NodeHandle {
   }
 
   status(): NodeStatus {
-    return statusOf(this.#config, this.#core);
+    return statusOf(this.#config, this.#core, this.#diskWatch.logWrite);
   }
 
   get auth(): AuthReader {

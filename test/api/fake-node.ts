@@ -120,6 +120,8 @@ export class FakeNode implements NodeHandle {
     };
   }
 
+  isStalled = false;
+
   get standing(): NodeStatus {
     return this.status();
   }

@@ -107,6 +107,35 @@ describe("a member without a leader", () => {
   });
 });
 
+describe("a member whose disk hangs", () => {
+  it("refuses at once what would wait for it, and serves the rest", async () => {
+    const world = makeWorld();
+    world.node.isStalled = true;
+    for (const path of [range, "/etcdserverpb.KV/Put", "/etcdserverpb.Auth/Authenticate"]) {
+      await expect(world.call(path, request)).rejects.toMatchObject({ code: "diskStalled" });
+    }
+    await world.call(range, local);
+    await world.call("/etcdserverpb.Maintenance/Status", new Uint8Array(0));
+  });
+
+  it("ends and refuses watches that require a leader, and goes on renewing leases", () => {
+    const world = makeWorld();
+    const watch = "/etcdserverpb.Watch/Watch";
+    const open = () => [
+      world.stream(watch, { hasleader: "true" }),
+      world.stream(watch),
+      world.stream(keepAlive, { hasleader: "true" }),
+    ];
+    const before = open();
+    world.node.isStalled = true;
+    world.clock.advance(1000);
+    for (const streams of [before, open()]) {
+      const ends = streams.map(({ ended }) => ended?.message);
+      expect(ends).toEqual(["etcdserver: no leader", undefined, undefined]);
+    }
+  });
+});
+
 describe("a learner", () => {
   it("serves its status and reads of its own state, nothing else", async () => {
     const world = makeWorld();

@@ -130,6 +130,12 @@ describe("a write", () => {
     expect([first.puts.length, second.puts.length]).toEqual([1, 0]);
   });
 
+  it("moves on from a member that refuses it because its disk hangs", async () => {
+    first.onPut = () => ({ ...unavailable, details: "etcdserver: the disk of this member hangs" });
+    await client.put({ key: keyBytes("a") });
+    expect([first.puts.length, second.puts.length]).toEqual([1, 1]);
+  });
+
   it("is repeated as part of a transaction only if that changes nothing", async () => {
     first.onTxn = () => unavailable;
     const read = RequestOp.create({

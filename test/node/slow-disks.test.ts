@@ -187,3 +187,42 @@ test.for([
   await cluster.run(7_000);
   expect(outcomes).toEqual(["put"]);
 });
+
+describe("a member is stalled", () => {
+  const stalledOf = ({ world }: VirtualCluster): SimMember[] =>
+    world.members.filter(({ node }) => node?.isStalled);
+
+  test.each(["leader", "follower"] as const)(
+    "if its log hangs as %s, on a single write",
+    async (role) => {
+      const cluster = await VirtualCluster.start(3);
+      const member = cluster[role];
+      slowDown(member, 1e9);
+      await put(cluster, cluster.leader, 1);
+      await cluster.run(4_000);
+      expect(stalledOf(cluster).length).toBe(0);
+      await cluster.run(2_000);
+      expect(stalledOf(cluster).map(({ id }) => id)).toEqual([member.id]);
+    },
+  );
+
+  test("only while a hanging checkpoint keeps it from applying", async () => {
+    const cluster = await VirtualCluster.start(3);
+    const { leader, follower } = cluster;
+    const release = hangCheckpoints(follower);
+    await put(cluster, leader, 80);
+    expect([said(cluster, "the disk hangs"), follower.node?.isStalled]).toEqual([1, false]);
+    await put(cluster, leader, 30, large);
+    expect(follower.node?.isStalled).toBe(true);
+    release();
+    await cluster.run(200);
+    expect(follower.node?.isStalled).toBe(false);
+  });
+
+  test("not if all logs hang", async () => {
+    const cluster = await VirtualCluster.start(3);
+    cluster.world.members.forEach((member) => slowDown(member, 1e9));
+    await put(cluster, cluster.leader, 80);
+    expect([said(cluster, "the disk hangs"), stalledOf(cluster).length]).toEqual([3, 0]);
+  });
+});

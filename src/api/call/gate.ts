@@ -17,7 +17,7 @@ import { toRpcError } from "./errors.ts";
 import { GatedStream } from "./gated-stream.ts";
 import type { LeaderMonitor } from "./leader-monitor.ts";
 import type { RpcMetrics } from "./rpc-metrics.ts";
-import type { Rpc } from "./rpc-table.ts";
+import { followsApply, type Rpc, waitsForApply } from "./rpc-table.ts";
 
 const replacementCharacter = "\ufffd";
 
@@ -95,7 +95,7 @@ export class Gate {
           return undefined;
         }
         if (requiresLeader(call)) {
-          this.#leader.watch(stream);
+          this.#leader.watch(stream, followsApply(rpc));
         }
         return handle(stream);
       };
@@ -130,6 +130,19 @@ export class Gate {
     if (leader === noMember && requiresLeader(call)) {
       throw new QuorateError("noLeader");
     }
+    if (this.#api.handle.isStalled) {
+      checkWhileStalled(rpc, call, request);
+    }
+  }
+}
+
+/** Refuses what would wait in vain, so that its client turns to another member. */
+function checkWhileStalled(rpc: Rpc, call: CallContext, request: Uint8Array | undefined): void {
+  const isRefused = waitsForApply(rpc)
+    ? !servedByLearner(rpc, request)
+    : followsApply(rpc) && requiresLeader(call);
+  if (isRefused) {
+    throw new QuorateError(rpc.kind === "unary" ? "diskStalled" : "noLeader");
   }
 }
 

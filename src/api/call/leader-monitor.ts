@@ -2,7 +2,8 @@
 //
 // While there is no leader, new calls are refused at once. Open streams are closed only after
 // three election timeouts without a leader, so that a normal election does not interrupt them.
-// Both rules are etcd's.
+// Both rules are etcd's. Watches also end when this member's disk hangs: they would fall just as
+// silent.
 
 import { noMember, QuorateError, type Timer } from "../../base/index.ts";
 import { RpcError } from "../../grpc/index.ts";
@@ -13,7 +14,8 @@ const roundsWithoutLeaderMax = 3;
 
 export class LeaderMonitor {
   readonly #api: ApiContext;
-  readonly #streams = new Set<GatedStream>();
+  /** With whether each needs the disk. */
+  readonly #streams = new Map<GatedStream, boolean>();
   #roundsWithoutLeader = 0;
   #timer: Timer | undefined;
 
@@ -26,12 +28,12 @@ export class LeaderMonitor {
   }
 
   /** Ends the stream when the leader is gone for long. */
-  watch(stream: GatedStream): void {
+  watch(stream: GatedStream, needsDisk: boolean): void {
     stream.onOver(() => {
       this.#streams.delete(stream);
       this.#stopWhenIdle();
     });
-    this.#streams.add(stream);
+    this.#streams.set(stream, needsDisk);
     this.#timer ??= this.#nextRound();
   }
 
@@ -46,10 +48,13 @@ export class LeaderMonitor {
 
   #round(): void {
     this.#roundsWithoutLeader = this.hasLeader ? 0 : this.#roundsWithoutLeader + 1;
-    if (this.#roundsWithoutLeader >= roundsWithoutLeaderMax) {
+    const isLeaderLost = this.#roundsWithoutLeader >= roundsWithoutLeaderMax;
+    if (isLeaderLost || this.#api.handle.isStalled) {
       const error = new QuorateError("noLeader");
-      for (const stream of [...this.#streams]) {
-        stream.abort(new RpcError(error.status, error.message));
+      for (const [stream, needsDisk] of [...this.#streams]) {
+        if (isLeaderLost || needsDisk) {
+          stream.abort(new RpcError(error.status, error.message));
+        }
       }
     }
     this.#timer = this.#streams.size > 0 ? this.#nextRound() : undefined;

@@ -102,6 +102,18 @@ export const rpcTable: readonly Rpc[] = [
   rpc(reflectionAlpha, "ServerReflectionInfo", "open", { kind: "bidiStream", learner: "yes" }),
 ];
 
+/** Whether it is a call of applications that gets its answer only once entries are applied. */
+export function waitsForApply({ service, method, kind }: Rpc): boolean {
+  return (
+    method === "Authenticate" || (kind === "unary" && [kv, lease, election, lock].includes(service))
+  );
+}
+
+/** Whether it is a stream of what is applied. Renewals of leases are passed on without a disk. */
+export function followsApply({ service, access }: Rpc): boolean {
+  return access === "watch" || service === election;
+}
+
 export function rpcPath({ service, method }: Rpc): string {
   return `/${service}/${method}`;
 }

@@ -553,6 +553,16 @@ export class ClusterUpgradingError extends ClientError {
   }
 }
 
+/** `etcdserver: the disk of this member hangs` */
+export class DiskStalledError extends ClientError {
+  override name = "DiskStalledError";
+  declare readonly code: "diskStalled";
+
+  constructor(options: ClientErrorOptions = {}) {
+    super(errorTable.diskStalled.status, errorTable.diskStalled.text, options, "diskStalled");
+  }
+}
+
 /** `etcdserver: corrupt cluster` */
 export class CorruptError extends ClientError {
   override name = "CorruptError";
@@ -720,6 +730,7 @@ export const errorClasses = {
   timeoutAppliedIndex: TimeoutAppliedIndexError,
   unhealthy: UnhealthyError,
   clusterUpgrading: ClusterUpgradingError,
+  diskStalled: DiskStalledError,
   corrupt: CorruptError,
   learnerRpcNotSupported: LearnerRpcNotSupportedError,
   badLeaderTransferee: BadLeaderTransfereeError,

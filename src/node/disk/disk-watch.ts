@@ -10,9 +10,9 @@ import { PendingOperation } from "./pending-operation.ts";
 import { SlowLeader, type SlowLeaderNode } from "./slow-leader.ts";
 
 export class DiskWatch {
+  readonly logWrite: PendingOperation;
   readonly #core: MemberCore;
   readonly #slowLeader: SlowLeader;
-  readonly #logWrite: PendingOperation;
   readonly #checkpoint: PendingOperation;
   readonly #read: PendingOperation;
 
@@ -32,7 +32,7 @@ export class DiskWatch {
     };
     this.#core = core;
     this.#slowLeader = new SlowLeader(node, logger);
-    this.#logWrite = new PendingOperation("log write", config, logger);
+    this.logWrite = new PendingOperation("log write", config, logger);
     this.#checkpoint = new PendingOperation("checkpoint", config, logger);
     this.#read = new PendingOperation("read", config, logger);
     const pending = registry.gauge(
@@ -44,9 +44,20 @@ export class DiskWatch {
     );
   }
 
+  /** As `NodeHandle.isStalled`. Where all disks hang, clients would find no better member. */
+  get isStalled(): boolean {
+    const { machine, status } = this.#core;
+    const isStateHeld = (this.#checkpoint.hangs || this.#read.hangs) && machine.waitsForDisk;
+    return (
+      (this.logWrite.hangs || isStateHeld) &&
+      status.role !== "leader" &&
+      status.commit > machine.applied
+    );
+  }
+
   tick(): void {
     const { driver, checkpointer, machine } = this.#core;
-    this.#logWrite.tick(driver.pendingWrite);
+    this.logWrite.tick(driver.pendingWrite);
     this.#checkpoint.tick(checkpointer.pendingWrite);
     this.#read.tick(machine.pendingRead);
     this.#slowLeader.tick();

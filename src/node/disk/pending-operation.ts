@@ -5,7 +5,7 @@ import type { Logger } from "../../base/index.ts";
 import type { NodeConfig } from "../devices.ts";
 
 /** An operation that lasts so many election timeouts is more than slow. */
-export const stalledTimeouts = 5;
+const stalledTimeouts = 5;
 
 export class PendingOperation {
   readonly #name: string;
@@ -26,13 +26,17 @@ export class PendingOperation {
     return this.#elapsedMs;
   }
 
+  get hangs(): boolean {
+    return this.#elapsedMs >= this.#stalledMs;
+  }
+
   /** `operation` is the oldest one under way; only its identity counts. */
   tick(operation: object | undefined): void {
     const beforeMs = this.#elapsedMs;
     const goesOn = operation !== undefined && operation === this.#operation;
     this.#operation = operation;
     this.#elapsedMs = goesOn ? beforeMs + this.#tickMs : 0;
-    if (beforeMs < this.#stalledMs && this.#elapsedMs >= this.#stalledMs) {
+    if (beforeMs < this.#stalledMs && this.hangs) {
       this.#logger.warn({ operation: this.#name, elapsedMs: this.#elapsedMs }, "the disk hangs");
     } else if (beforeMs >= this.#stalledMs && !goesOn) {
       this.#logger.info({ operation: this.#name, elapsedMs: beforeMs }, "the disk answers again");

@@ -2,7 +2,7 @@
 
 import type { MetricsRegistry } from "../../base/index.ts";
 import type { NodeConfig, NodeDevices } from "../devices.ts";
-import { stalledTimeouts } from "../disk/pending-operation.ts";
+import type { PendingOperation } from "../disk/pending-operation.ts";
 import type { NodeStatus } from "../handle.ts";
 import { NodeMetrics } from "../node-metrics.ts";
 import type { NodeMetricsSource } from "../node-metrics.ts";
@@ -12,11 +12,14 @@ import type { MemberCore } from "./member-core.ts";
 /** Members, settings and the applied index, roughly, bytes: a store without keys is not empty. */
 const ownRecordsBytes = 1024;
 
-export function statusOf(config: NodeConfig, core: MemberCore): NodeStatus {
+export function statusOf(
+  config: NodeConfig,
+  core: MemberCore,
+  logWrite: PendingOperation,
+): NodeStatus {
   const { store } = core.machine.state;
   const raft = core.status;
   const sizeInUseBytes = store.sizeInUseBytes + ownRecordsBytes;
-  const logWriteMs = core.driver.writeTicks * config.heartbeatIntervalMs;
   return {
     clusterId: config.clusterId,
     memberId: config.memberId,
@@ -37,8 +40,8 @@ export function statusOf(config: NodeConfig, core: MemberCore): NodeStatus {
     safeFollowerCount: Math.floor(raft.conf.voters.length / 2),
     otherMemberCount: Math.max(0, raft.conf.voters.length + raft.conf.learners.length - 1),
     pendingProposals: core.proposer.pending,
-    logWriteMs,
-    isLogStalled: logWriteMs >= stalledTimeouts * config.electionTimeoutMs,
+    logWriteMs: logWrite.elapsedMs,
+    isLogStalled: logWrite.hangs,
   };
 }
 
@@ -48,10 +51,11 @@ export function makeMetrics(
   { disk, logger }: NodeDevices,
   registry: MetricsRegistry,
   core: () => MemberCore,
+  node: { status(): NodeStatus },
 ): NodeMetrics {
   const state = (): MemberCore["machine"]["state"] => core().machine.state;
   const source: NodeMetricsSource = {
-    status: () => statusOf(config, core()),
+    status: () => node.status(),
     pendingProposals: () => core().proposer.pending,
     store: () => state().store,
     watch: () => state().hub.stats(),

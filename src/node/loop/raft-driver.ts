@@ -61,7 +61,6 @@ export class RaftDriver {
   #commitHeld = false;
   #isWriting = false;
   #isInstalling = false;
-  #writeTicks = 0;
   #writing: Promise<void> = Promise.resolve();
   #stopped = false;
 
@@ -87,15 +86,7 @@ export class RaftDriver {
     return this.#raft;
   }
 
-  /**
-   * For how many ticks the write under way has lasted; 0 when none is. While the loop stands still
-   * nobody hears of its end, so a clock would blame the disk for a long command. Installing a
-   * snapshot does not count: it takes as long as the store is large.
-   */
-  get writeTicks(): number {
-    return this.pendingWrite === undefined ? 0 : this.#writeTicks;
-  }
-
+  /** Installing a snapshot does not count: it takes as long as the store is large. */
   get pendingWrite(): Promise<void> | undefined {
     return this.#isWriting && !this.#isInstalling ? this.#writing : undefined;
   }
@@ -103,7 +94,6 @@ export class RaftDriver {
   tick(): void {
     this.#raft.tick();
     this.keepAlive.tick();
-    this.#writeTicks++;
     this.schedule();
   }
 
@@ -262,7 +252,6 @@ export class RaftDriver {
   #startWrite(persist: Persist): void {
     const startedMs = this.#clock.monotonicMs();
     this.#isWriting = true;
-    this.#writeTicks = 0;
     this.#writing = this.#write(persist).then(
       () => {
         this.#isWriting = false;
@@ -284,7 +273,6 @@ export class RaftDriver {
       this.#isInstalling = true;
       await this.#hooks.installSnapshot(persist.snapshot);
       this.#isInstalling = false;
-      this.#writeTicks = 0;
     }
     if (
       persist.hardState !== undefined ||
