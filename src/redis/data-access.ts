@@ -67,6 +67,8 @@ export interface Happened {
   readonly called?: CalledCommands | undefined;
   /** What has changed for clients that wait. */
   readonly lines?: LineNews | undefined;
+  /** It stands for commands that this member cannot tell of. */
+  readonly isGap?: boolean;
 }
 
 /**

@@ -27,11 +27,16 @@ function eventsOfEvicted(evicted: readonly EvictedKey[]): KeyEvent[] {
     .map((key) => ({ eventClass: "e", event: "evicted", ...key }));
 }
 
+/** Any key may have changed, and messages may have been published. */
+export function unknownChanges(): Happened {
+  const event = { eventClass: "-", event: "restore", key: emptyBytes, databaseIndex: 0 } as const;
+  return { events: [event], messages: [], isGap: true };
+}
+
 /** Nothing that anybody could follow is undefined. */
 export function happenedIn(result: DataResult): Happened | undefined {
   if (result.kind === "dataReplaced") {
-    const event = { eventClass: "-", event: "restore", key: emptyBytes, databaseIndex: 0 } as const;
-    return { events: [event], messages: [] };
+    return unknownChanges();
   }
   if (result.kind === "dataMaintenance") {
     const events = [...result.expired.flatMap(eventsOfExpired), ...eventsOfEvicted(result.evicted)];

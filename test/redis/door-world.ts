@@ -21,6 +21,7 @@ import { MemoryData } from "./memory-data.ts";
 const member = {
   auth: { enabled: false },
   data: noDataOf(memberId),
+  standing: { leader: 1n },
   status: () => ({ memberId: 1n, leader: 1n, term: 3, applied: 9, safeFollowerCount: 1 }),
   read: (_caller: Caller, _linearizable: boolean, read: (state: unknown) => unknown) =>
     read({ members: () => members }),

@@ -9,6 +9,7 @@ import { latin1 } from "../commands/arguments.ts";
 import type { DataAccess, Happened, Message } from "../data-access.ts";
 import { Glob } from "../glob.ts";
 import type { Session } from "../session/session.ts";
+import { invalidationChannel } from "../tracking/invalidation.ts";
 import { FanOut } from "./fan-out.ts";
 import { isKeyspaceChannel, type KeyspaceEvents, keyspaceMessages } from "./keyspace-events.ts";
 import { RemoteSubscribers } from "./remote-subscribers.ts";
@@ -175,7 +176,23 @@ export class Subscriptions {
     }
   }
 
-  #deliver({ events, messages }: Happened): void {
+  /** Subscribers rely on getting every message for as long as they stay connected. */
+  #disconnectAll(): void {
+    for (const kind of subscriptionKinds) {
+      for (const [text, { sessions }] of this.#audiences[kind]) {
+        // These are told that any key may have changed.
+        if (text !== invalidationChannel) {
+          sessions.forEach(({ link }) => link.end());
+        }
+      }
+    }
+  }
+
+  #deliver({ events, messages, isGap }: Happened): void {
+    if (isGap === true) {
+      this.#disconnectAll();
+      return;
+    }
     this.#checkRights();
     let told = 0;
     for (const message of messages) {

@@ -121,7 +121,7 @@ export class RedisMember {
     this.sinceMs = clock.monotonicMs();
     this.largeRequests = new LargeRequests(clock);
     this.blocked = new BlockedClients(data, clock, () => this.pause.forWrites());
-    this.tracking = new Tracking(data, this.settings, clock);
+    this.tracking = new Tracking(data, requests.handle, this.settings, clock);
     this.missingKeys = new MissingKeys(data);
     this.subscriptions = new Subscriptions(data, requests.handle, this.settings, clock);
     data.receiversOf = (sent) => scriptReceivers(this.subscriptions, sent);

@@ -3,7 +3,9 @@
 import { utf8 } from "../../base/index.ts";
 import { encodePush, type ProtocolVersion } from "../protocol/reply-writer.ts";
 
-const heads = { 2: ["message", "__redis__:invalidate"].map(utf8), 3: [utf8("invalidate")] };
+export const invalidationChannel = "__redis__:invalidate";
+
+const heads = { 2: ["message", invalidationChannel].map(utf8), 3: [utf8("invalidate")] };
 
 export class Invalidation {
   readonly #keys: readonly Uint8Array[] | null;

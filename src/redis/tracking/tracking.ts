@@ -10,8 +10,10 @@
 import type { Clock } from "../../base/index.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { DataAccess, Happened } from "../data-access.ts";
+import { unknownChanges } from "../happened.ts";
 import type { Settings } from "../session/settings.ts";
 import { Broadcast, type ChangedKey } from "./broadcast.ts";
+import { IsolationWatch, type WatchedMember } from "./isolation-watch.ts";
 import { KeyHolders } from "./key-holders.ts";
 import type { Change, TrackedClient } from "./tracked-client.ts";
 
@@ -25,7 +27,8 @@ const releasedKeysMax = 5_000;
 export class Tracking {
   readonly #data: DataAccess;
   readonly #settings: Pick<Settings, "get">;
-  readonly #clock: Pick<Clock, "soon">;
+  readonly #clock: Pick<Clock, "soon" | "after">;
+  readonly #member: WatchedMember;
   readonly #clients = new Set<TrackedClient>();
   /** What clients have read before. */
   readonly #remembered = new KeyHolders<TrackedClient>();
@@ -39,8 +42,15 @@ export class Tracking {
   #time = 0;
   #times = new WeakMap<Happened, number>();
   #stopFollowing: (() => void) | undefined;
+  #isolation: IsolationWatch | undefined;
 
-  constructor(data: DataAccess, settings: Pick<Settings, "get">, clock: Pick<Clock, "soon">) {
+  constructor(
+    data: DataAccess,
+    member: WatchedMember,
+    settings: Pick<Settings, "get">,
+    clock: Pick<Clock, "soon" | "after">,
+  ) {
+    this.#member = member;
     this.#data = data;
     this.#settings = settings;
     this.#clock = clock;
@@ -68,6 +78,9 @@ export class Tracking {
   join(client: TrackedClient): void {
     this.#clients.add(client);
     this.#stopFollowing ??= this.#data.follow((happened) => this.#onHappened(happened));
+    this.#isolation ??= new IsolationWatch(this.#member, this.#clock, () =>
+      this.#onHappened(unknownChanges()),
+    );
   }
 
   leave(client: TrackedClient): void {
@@ -75,6 +88,8 @@ export class Tracking {
     if (this.#clients.size === 0) {
       this.#stopFollowing?.();
       this.#stopFollowing = undefined;
+      this.#isolation?.stop();
+      this.#isolation = undefined;
       this.#remembered.clear();
     }
     this.#release(client);
