@@ -22,6 +22,7 @@ import { hardStateBodyBytes } from "./wal-records.ts";
 import {
   archiveFilesIn,
   asidePath,
+  checkSegmentsInPlace,
   closeSegment,
   nextSegmentSizeBytes,
   openSegment,
@@ -56,6 +57,7 @@ export interface FileWalState {
 
 /** The next segment is made when the one in use is this full: early, yet idle logs stay small. */
 const prepareAtFraction = 0.25;
+const checkEveryMs = 1_000;
 const hardStateRecordBytes = recordSizeBytes(hardStateBodyBytes);
 const closedRecordBytes = recordSizeBytes(0);
 
@@ -81,6 +83,7 @@ export class FileWal implements Wal {
   #removing: Promise<void> = Promise.resolve();
   #failure: StorageError | undefined;
   #closed = false;
+  #checkedAtMs = performance.now();
 
   #writtenBytes = 0;
   /** Of the write under way or the last one. Infinity hurries a segment that a write waits for. */
@@ -109,7 +112,16 @@ export class FileWal implements Wal {
         this.#remember(batch);
         this.archive.wrote(batch, this.#segmentInUse.sequence, start, this.#position.offset);
       }
+      if (performance.now() - this.#checkedAtMs >= checkEveryMs) {
+        await this.#checkInPlace();
+      }
     });
+  }
+
+  #checkInPlace(): Promise<void> {
+    this.#checkedAtMs = performance.now();
+    const paths = this.#segments.map(({ sequence }) => segmentPath(this.#directory, sequence));
+    return checkSegmentsInPlace(paths, this.#file);
   }
 
   markSnapshot(meta: SnapshotMeta, keepFrom: LogIndex): Promise<void> {

@@ -222,7 +222,7 @@ class LevelEngine implements Engine {
     this.#deletions = deletions;
     this.#database = database;
     this.#links = links;
-    this.#logs = new LevelLogs(database.location);
+    this.#logs = new LevelLogs(database);
     this.#values = values;
     this.#reader = new LevelReader(database, values, undefined, () => this.#checkUsable());
     this.#rows = new RowReclaimer({

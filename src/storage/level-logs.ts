@@ -4,25 +4,30 @@
 // page cache until the buffer has become a table. A synced write makes only the new log durable.
 // After a power failure it could exist while earlier batches are gone. Therefore older logs are
 // synced first, then the current one.
+//
+// These files are named *.log, so a clean-up of logs may remove them. LevelDB does not notice.
 
 import { join } from "node:path";
 import { listDirectory, syncDirectory, syncUnlessGone } from "./durable-files.ts";
+import type { Database } from "./level-reader.ts";
+import { flushWriteBuffer } from "./level-reclaim.ts";
 
 export class LevelLogs {
+  readonly #database: Database;
   readonly #directory: string;
   /** Logs up to this one are written no more, and durable. */
   #settled = 0;
   /** The newest log whose name is durable. */
   #named = 0;
 
-  constructor(directory: string) {
-    this.#directory = directory;
+  constructor(database: Database) {
+    this.#database = database;
+    this.#directory = database.location;
   }
 
   /** Makes durable what is behind the newest log, and with `isSynced` that one too. */
   async settle(isSynced: boolean): Promise<void> {
-    const names = (await listDirectory(this.#directory)) ?? [];
-    const numbers = names.map(({ name }) => logNumber(name)).filter((number) => number > 0);
+    const numbers = await this.#list();
     const newest = Math.max(0, ...numbers);
     for (const number of numbers.sort((a, b) => a - b)) {
       if (number < newest && number > this.#settled) {
@@ -37,6 +42,20 @@ export class LevelLogs {
         this.#named = newest;
       }
     }
+  }
+
+  async #list(): Promise<number[]> {
+    // A listing may miss both logs while LevelDB replaces one by another.
+    for (let attempt = 0; attempt < 2; attempt++) {
+      const names = (await listDirectory(this.#directory)) ?? [];
+      const numbers = names.map(({ name }) => logNumber(name)).filter((number) => number > 0);
+      if (numbers.length > 0) {
+        return numbers;
+      }
+    }
+    // The write buffer is the only copy now, so the next start needs it as a table.
+    await flushWriteBuffer(this.#database);
+    throw new Error("its *.log file, which holds data, was removed while in use");
   }
 
   async #sync(number: number): Promise<void> {

@@ -95,8 +95,8 @@ async function mergeAll(
   { touch, merging, isStopped, valueBytes }: ReclaimedRows,
   valueBytesMax: number,
 ): Promise<void> {
-  // What is still in the write buffer has no size: this writes it to tables, and merges nothing.
-  await merging(() => database.compactRange(keyAt(0n), keyAt(0n)));
+  // What is still in the write buffer has no size.
+  await merging(() => flushWriteBuffer(database));
   for await (const { from, to } of slices(database, 0n, 256n ** BigInt(prefixBytes))) {
     if (isStopped() || valueBytes() > valueBytesMax) {
       return;
@@ -106,6 +106,12 @@ async function mergeAll(
     await merging(() => database.compactRange(from, to));
     await restSince(startedMs);
   }
+}
+
+/** Writes it to tables, and merges nothing. */
+export function flushWriteBuffer(database: object): Promise<void> {
+  assert(isCompactable(database), "LevelDB can be told to merge a range");
+  return database.compactRange(keyAt(0n), keyAt(0n));
 }
 
 /** Rests as long as the work took that began at `startedMs`. */

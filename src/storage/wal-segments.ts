@@ -10,8 +10,8 @@
 // bytes then looks at every block of its folio. So a log of small batches gets its zeros in small
 // pieces. Each takes a turn of the event loop, as a batch does, so they grow with the batches.
 
-import { constants, close, fdatasync, fstat, open } from "node:fs";
-import { open as openHandle, rm, statfs } from "node:fs/promises";
+import { constants, close, fdatasync, fstat, open, type Stats } from "node:fs";
+import { open as openHandle, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import {
@@ -189,6 +189,22 @@ export function openSegment(path: string): Promise<number> {
 /** Of the file as it is: an older release may have made it ahead, in another size. */
 export async function segmentSizeBytes(file: number): Promise<number> {
   return (await statFile(file)).size;
+}
+
+/** Throws unless all are there and the last is `file`: writes to a removed file still succeed. */
+export async function checkSegmentsInPlace(paths: readonly string[], file: number): Promise<void> {
+  const find = (path: string): Promise<Stats | undefined> =>
+    stat(path).catch((error: unknown) => {
+      if (errorCode(error) !== "ENOENT") {
+        throw error;
+      }
+      return undefined;
+    });
+  const [written, ...found] = await Promise.all([statFile(file), ...paths.map(find)]);
+  const gone = found.at(-1)?.ino === written.ino ? paths[found.indexOf(undefined)] : paths.at(-1);
+  if (gone !== undefined) {
+    throw new Error(`${gone} was removed or replaced while in use`);
+  }
 }
 
 export function closeSegment(file: number): Promise<void> {
