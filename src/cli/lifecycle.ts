@@ -5,6 +5,7 @@
 
 import type { Logger } from "../base/index.ts";
 import type { ServerConfig } from "./config.ts";
+import { onStopSignals } from "./signals.ts";
 import { causesOf, describeStartFailure } from "./start-failure.ts";
 
 /** A server that accepts clients. */
@@ -84,8 +85,7 @@ export function runServer(serve: Serve, config: ServerConfig, logger: Logger): v
       exit(1);
     }
   };
-  process.on("SIGINT", onSignal);
-  process.on("SIGTERM", onSignal);
+  onStopSignals(onSignal, logger);
 
   void started
     .then((server) => server?.failed)

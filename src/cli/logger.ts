@@ -1,11 +1,13 @@
 // The log, written by pino with the keys of etcd's logs (level, ts, caller, msg): JSON, or text on
-// a terminal. Lines are written synchronously, so that the last one before an exit is not lost.
+// a terminal. Lines are written at once if possible, so that a crash loses none.
 
+import { openSync } from "node:fs";
 import { styleText } from "node:util";
 import pino from "pino";
 import type { Logger } from "../base/index.ts";
 import { callerOf } from "./caller.ts";
 import type { LogConfig } from "./config.ts";
+import { LogOutput } from "./log-output.ts";
 import { type LogRotation, RotatingFile } from "./rotating-file.ts";
 import { ConfigError } from "./config-error.ts";
 
@@ -15,7 +17,11 @@ interface LineSink {
 
 /** Opens the outputs. Throws ConfigError when a file cannot be opened. */
 export function createLogger(config: LogConfig, colours: boolean): Logger {
-  const sinks = config.outputs.map((output) => openSink(output, config.rotation));
+  const sinks = config.outputs.map((output) =>
+    openSink(output, config.rotation, (count) =>
+      logger.error({ output, count }, "log lines were lost: the output did not take them"),
+    ),
+  );
   const format =
     config.format === "console"
       ? (line: string): string => consoleLine(line, colours)
@@ -31,7 +37,7 @@ export function createLogger(config: LogConfig, colours: boolean): Logger {
             }
           },
         };
-  return pino(
+  const logger: Logger = pino(
     {
       level: config.level,
       base: null,
@@ -40,23 +46,29 @@ export function createLogger(config: LogConfig, colours: boolean): Logger {
       formatters: { level: (label) => ({ level: label }) },
       // pino calls this only for lines that it writes.
       ...(config.format === "json" && {
-        mixin: (_fields, level, logger) => ({
-          caller: callerOf(logger[pino.levels.labels[level] as pino.Level]),
+        mixin: (_fields, level, self) => ({
+          caller: callerOf(self[pino.levels.labels[level] as pino.Level]),
         }),
       }),
     },
     sink,
   );
+  return logger;
 }
 
-function openSink(output: string, rotation: LogRotation | undefined): LineSink {
-  const isFile = output !== "stderr" && output !== "stdout";
-  const dest = output === "stderr" ? 2 : output === "stdout" ? 1 : output;
+function openSink(
+  output: string,
+  rotation: LogRotation | undefined,
+  onDropped: (count: number) => void,
+): LineSink {
+  if (output === "stderr" || output === "stdout") {
+    // Node.js makes a pipe non-blocking when its stream is first asked for.
+    return new LogOutput(process[output].fd, onDropped);
+  }
   try {
-    if (isFile && rotation !== undefined) {
-      return new RotatingFile(output, rotation);
-    }
-    return pino.destination({ dest, sync: true });
+    return rotation === undefined
+      ? new LogOutput(openSync(output, "a"), onDropped)
+      : new RotatingFile(output, rotation);
   } catch (error) {
     throw new ConfigError(`cannot open the log: ${(error as Error).message}`);
   }

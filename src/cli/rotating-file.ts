@@ -112,6 +112,8 @@ export class RotatingFile {
     } catch (error) {
       if (!this.#hasFailed) {
         this.#hasFailed = true;
+        // It may be on the same full disk.
+        process.stderr.once("error", () => undefined);
         process.stderr.write(`quorate: cannot write ${this.#path}: ${(error as Error).message}\n`);
       }
     }

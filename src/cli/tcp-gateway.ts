@@ -8,6 +8,7 @@ import { parseArgs } from "node:util";
 import type { Logger } from "../base/index.ts";
 import { ConfigError, quoted } from "./config-error.ts";
 import { createLogger } from "./logger.ts";
+import { onStopSignals } from "./signals.ts";
 import { type SrvResolver, systemSrvResolver } from "./srv-discovery.ts";
 import { parseDurationMs, parseList, withOrigin } from "./values.ts";
 
@@ -299,10 +300,7 @@ export async function runGateway(args: readonly string[]): Promise<number> {
   } catch (error) {
     throw new ConfigError((error as Error).message);
   }
-  const ended = new Promise<void>((resolve) => {
-    process.once("SIGINT", resolve);
-    process.once("SIGTERM", resolve);
-  });
+  const ended = new Promise((resolve) => onStopSignals(resolve, logger));
   const endpoints = config.endpoints.map(addressOf);
   logger.info({ listen: addressOf(config.listen), endpoints }, "ready to proxy client requests");
   await ended;

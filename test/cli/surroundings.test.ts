@@ -1,0 +1,111 @@
+// What a host does to a server: stray signals, and a log that nobody takes.
+
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, constants, openSync, readSync, writeSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { must } from "../../src/base/index.ts";
+import { LogOutput } from "../../src/cli/log-output.ts";
+import { connect, keyBytes } from "../../src/client/index.ts";
+import { temporaryDirectory } from "../storage/wal-fixtures.ts";
+import { freePorts } from "../support/ports.ts";
+import { ClusterProcesses, serverCommand } from "../support/processes.ts";
+
+const patience = { timeout: 20_000 };
+
+function open(path: string, flags: number): number {
+  const file = openSync(path, flags);
+  onTestFinished(() => closeSync(file));
+  return file;
+}
+
+function untilBlocked(step: () => unknown): void {
+  expect(() => {
+    for (;;) {
+      step();
+    }
+  }).toThrow("EAGAIN");
+}
+
+/** It is full of empty lines; `read` returns all others so far. */
+async function fullPipe(): Promise<{ path: string; file: number; read: () => string }> {
+  const path = join(await temporaryDirectory(), "pipe");
+  execFileSync("mkfifo", [path]);
+  const file = open(path, constants.O_RDWR | constants.O_NONBLOCK);
+  untilBlocked(() => writeSync(file, "\n"));
+  const chunks: Buffer[] = [];
+  const read = (): string => {
+    untilBlocked(() => {
+      const chunk = Buffer.alloc(65_536);
+      chunks.push(chunk.subarray(0, readSync(file, chunk)));
+    });
+    return Buffer.concat(chunks).toString().trimStart();
+  };
+  return { path, file, read };
+}
+
+async function put(endpoint: string): Promise<void> {
+  const { timeout } = patience;
+  await using client = connect({
+    endpoints: [endpoint],
+    dialTimeoutMs: timeout,
+    callTimeoutMs: timeout,
+  });
+  await client.put({ key: keyBytes("a") });
+}
+
+/** Resolves once a write is acknowledged, with what stops the server and gives its exit code. */
+async function serveLoggingTo(file: number, output: string): Promise<() => Promise<unknown>> {
+  const [clientPort, peerPort] = await freePorts(2);
+  const flags = [
+    `--data-dir=${await temporaryDirectory()}`,
+    `--listen-client-urls=http://127.0.0.1:${clientPort}`,
+    `--advertise-client-urls=http://127.0.0.1:${clientPort}`,
+    `--listen-peer-urls=http://127.0.0.1:${peerPort}`,
+    `--log-outputs=${output}`,
+  ];
+  const child = spawn(serverCommand, flags, {
+    stdio: ["ignore", output === "stdout" ? file : "ignore", output === "stderr" ? file : "ignore"],
+  });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  await put(`127.0.0.1:${clientPort}`);
+  return async () => {
+    child.kill();
+    return (await once(child, "exit"))[0];
+  };
+}
+
+it.each(["stderr", "stdout"])(
+  "serves while nobody reads its %s, and logs later",
+  async (output) => {
+    const pipe = await fullPipe();
+    const stop = await serveLoggingTo(open(pipe.path, constants.O_WRONLY), output);
+    await expect.poll(pipe.read, patience).toContain("ready to serve");
+    untilBlocked(() => writeSync(pipe.file, "\n"));
+    expect(await stop()).toBe(0);
+  },
+);
+
+it("serves while writes to its log fail", async () => {
+  const stop = await serveLoggingTo(open("/dev/null", constants.O_RDONLY), "stderr");
+  expect(await stop()).toBe(0);
+});
+
+it("keeps a mebibyte of lines whole and in order, and counts the others", async () => {
+  const pipe = await fullPipe();
+  const output = new LogOutput(pipe.file, (count) => output.write(`lost ${count}\n`));
+  const lines = Array.from({ length: 150 }, (_, at) => `${100 + at}${"é".repeat(4_998)}\n`);
+  lines.forEach((line) => output.write(line));
+  await expect.poll(pipe.read, patience).toContain("lost");
+  expect(pipe.read()).toBe(`${lines.slice(0, 105).join("")}lost 45\n`);
+});
+
+it.each(["SIGHUP", "SIGUSR1", "SIGUSR2"] as const)("ignores %s", async (signal) => {
+  await using cluster = await ClusterProcesses.start(1);
+  const member = must(cluster.members[0]);
+  member.signal(signal);
+  await expect.poll(() => member.log, patience).toContain("ignored a signal");
+  await put(member.endpoint);
+  expect(member.log).not.toContain("Debugger");
+});
