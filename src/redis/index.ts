@@ -30,3 +30,4 @@ export { RedisDoor } from "./door.ts";
 export { Inspection } from "./inspection.ts";
 export { MemberData } from "./member-data.ts";
 export { redisTransaction } from "./operation.ts";
+export { readLuaFile } from "./scripts/lua-code.ts";

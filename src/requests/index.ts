@@ -31,7 +31,7 @@ export {
 } from "./gathered-writes.ts";
 export { type JwtOptions, JwtTokens } from "./jwt.ts";
 export type { LoginAttempt } from "./logins.ts";
-export { passwordBytesMax } from "./password-hasher.ts";
+export { passwordBytesMax, readBcryptFile } from "./password-hasher.ts";
 export type { PasswordLogin } from "./password-login.ts";
 export { leaseCostBytes, pairOverheadBytes, type QuotaGate } from "./quota.ts";
 export { type RequestKind, type RequestMetricNames, RequestMetrics } from "./request-metrics.ts";

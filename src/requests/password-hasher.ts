@@ -3,6 +3,7 @@
 // disk. The thread computes one hash at a time and its queue is limited, so a flood of logins takes
 // at most one core.
 
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { Worker } from "node:worker_threads";
 import { QuorateError } from "../base/index.ts";
@@ -43,7 +44,10 @@ interface Job {
 /** The worker's program. It is text because a module of its own would have to be found by path. */
 const program = `
 const { parentPort, workerData } = require("node:worker_threads");
-const bcrypt = require(workerData);
+const bcryptModule = { exports: {} };
+const load = require("node:vm").compileFunction(workerData.text, ["module", "exports", "require"]);
+load(bcryptModule, bcryptModule.exports, require("node:module").createRequire(workerData.path));
+const bcrypt = bcryptModule.exports;
 parentPort.on("message", ({ kind, password, hash, cost }) => {
   try {
     const value =
@@ -54,6 +58,22 @@ parentPort.on("message", ({ kind, password, hash, cost }) => {
   }
 });
 `;
+
+interface LibraryFile {
+  readonly path: string;
+  readonly text: string;
+}
+
+let bcryptFile: LibraryFile | undefined;
+
+/** Reads it once. */
+export function readBcryptFile(): LibraryFile {
+  if (bcryptFile === undefined) {
+    const path = createRequire(import.meta.url).resolve("bcryptjs");
+    bcryptFile = { path, text: readFileSync(path, "utf8") };
+  }
+  return bcryptFile;
+}
 
 export class BcryptHasher implements PasswordHasher {
   readonly #cost: number;
@@ -119,8 +139,7 @@ export class BcryptHasher implements PasswordHasher {
   }
 
   #start(): Worker {
-    const bcrypt = createRequire(import.meta.url).resolve("bcryptjs");
-    const worker = new Worker(program, { eval: true, workerData: bcrypt });
+    const worker = new Worker(program, { eval: true, workerData: readBcryptFile() });
     // It holds no process: whoever waits for a hash has a connection open.
     worker.unref();
     worker.on("message", (value: unknown) => {

@@ -26,6 +26,7 @@ import { diskAt, type MemberDisk, MemoryDisk } from "../storage/index.ts";
 import { type HeldPeerPort, holdPeerPort, withBoundPorts } from "./bound-urls.ts";
 import { ClientPorts, isSplit } from "./client-ports.ts";
 import { makeDataDoors } from "./data-doors.ts";
+import { readLateFiles } from "./late-files.ts";
 import type { InitialMember, ServerConfig } from "./config.ts";
 import { dashboardOptions } from "./dashboard.ts";
 import { warnOfExposure } from "./exposure.ts";
@@ -60,6 +61,7 @@ export async function startServer(
   parts: ServerParts = {},
 ): Promise<MemberServer> {
   await checkPorts(given);
+  readLateFiles();
   const own = given.dataDir === "" ? new MemoryDisk() : diskAt(given.dataDir, given.walDir);
   const disk = parts.disk ?? own;
   const security = await openSecurity(given, disk, logger);

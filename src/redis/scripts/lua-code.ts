@@ -39,21 +39,22 @@ export interface LuaCode extends LuaFunctions {
   readonly __indirect_function_table: WasmTable;
 }
 
+let fileBytes: Uint8Array | undefined;
 let compiled: object | undefined;
 
-/** Throws StorageError: other members may well have the file. */
-function read(): Uint8Array {
+/** Reads it once. Throws StorageError: other members may well have the file. */
+export function readLuaFile(): Uint8Array {
   try {
-    return readFileSync(createRequire(import.meta.url).resolve(file));
+    return (fileBytes ??= readFileSync(createRequire(import.meta.url).resolve(file)));
   } catch (error) {
     throw new StorageError(`${file} cannot be read`, { cause: error });
   }
 }
 
-/** Reads and compiles it when it is first needed: tens of milliseconds. */
+/** Compiles it when it is first needed: tens of milliseconds. */
 function compile(): object {
   if (compiled === undefined) {
-    const bytes = read();
+    const bytes = readLuaFile();
     const sha256 = createHash("sha256").update(bytes).digest("hex");
     if (sha256 !== fileSha256) {
       throw new StorageError(`${file} is not the file that all members use`);

@@ -1,0 +1,15 @@
+// Files of other packages that a member needs only for its first script or password. By then an
+// upgrade may have removed or replaced them.
+
+import { readLuaFile } from "../redis/index.ts";
+import { readBcryptFile } from "../requests/index.ts";
+
+export function readLateFiles(): void {
+  for (const read of [readLuaFile, readBcryptFile]) {
+    try {
+      read();
+    } catch {
+      // A program that was bundled without one runs for as long as it does not need it.
+    }
+  }
+}
