@@ -38,9 +38,10 @@ import {
 import { CrashCheck, uncheckedName } from "./crash-check.ts";
 import { holderName } from "./directory-lock.ts";
 import type { Engine } from "./engine.ts";
-import { beginIncarnation, incarnationsName } from "./incarnations.ts";
+import { beginIncarnation, incarnationsName, logStartName } from "./incarnations.ts";
 import type { Incarnations } from "./incarnations.ts";
 import { StoreLockedError, createLevelEngine, openLevelEngine } from "./level-engine.ts";
+import { checkNeededFiles } from "./needed-files.ts";
 import { createWal, openWal } from "./open-wal.ts";
 import type { WalOptions } from "./open-wal.ts";
 import { createSeparateLog, holdSeparateLog } from "./separate-log.ts";
@@ -97,6 +98,8 @@ export interface DataDirectory {
    * looked for in the background.
    */
   readonly crashChecked?: Promise<void>;
+  /** Rejects with CorruptionError when a file is gone that the next start needs. */
+  checkFiles?(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -451,6 +454,12 @@ class OpenDataDirectory implements DataDirectory {
 
   createScratchFile(): Promise<ScratchFile> {
     return createScratchFile(this.#path);
+  }
+
+  checkFiles(): Promise<void> {
+    const names = [pointerName, incarnationsName, join(walName, logStartName)];
+    const own = names.map((name) => join(this.#path, name));
+    return checkNeededFiles(async () => [...own, ...((await this.#engine.neededFiles?.()) ?? [])]);
   }
 
   async raiseFormat(): Promise<void> {

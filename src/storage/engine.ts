@@ -71,5 +71,7 @@ export interface Engine extends EngineReader {
    * once.
    */
   reclaim?(isPressing?: () => boolean): Promise<number>;
+  /** The paths without which it could not be opened again; none once it is closed. */
+  neededFiles?(): Promise<readonly string[]>;
   close(): Promise<void>;
 }

@@ -21,7 +21,7 @@ import { readCheckedJson, writeCheckedJson } from "./checked-json.ts";
 
 export const incarnationsName = "incarnations";
 /** In the directory of the log. */
-const logStartName = "start";
+export const logStartName = "start";
 /** Starts whose nonces are kept: whoever was away for longer cannot tell copies apart. */
 const earlierStartsMax = 1_000;
 

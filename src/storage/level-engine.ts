@@ -57,6 +57,7 @@ import {
 } from "./level-reader.ts";
 import type { Database, StoredRow, ViewPoint } from "./level-reader.ts";
 import { RowReclaimer } from "./level-reclaim.ts";
+import { levelFiles } from "./needed-files.ts";
 import { ValueLog } from "./value-log.ts";
 import type { ValueLogOptions } from "./value-log.ts";
 import { reclaimValues } from "./value-reclaim.ts";
@@ -303,6 +304,10 @@ class LevelEngine implements Engine {
         this.#views.delete(point);
       },
     };
+  }
+
+  async neededFiles(): Promise<readonly string[]> {
+    return [...(await levelFiles(this.#database)), ...this.#values.paths];
   }
 
   sizeBytes(): number {

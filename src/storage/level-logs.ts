@@ -8,6 +8,7 @@
 // These files are named *.log, so a clean-up of logs may remove them. LevelDB does not notice.
 
 import { join } from "node:path";
+import { StorageError } from "../base/index.ts";
 import { listDirectory, syncDirectory, syncUnlessGone } from "./durable-files.ts";
 import type { Database } from "./level-reader.ts";
 import { flushWriteBuffer } from "./level-reclaim.ts";
@@ -55,7 +56,7 @@ export class LevelLogs {
     }
     // The write buffer is the only copy now, so the next start needs it as a table.
     await flushWriteBuffer(this.#database);
-    throw new Error("its *.log file, which holds data, was removed while in use");
+    throw new StorageError(`the *.log file in ${this.#directory}, which holds data, was removed`);
   }
 
   async #sync(number: number): Promise<void> {

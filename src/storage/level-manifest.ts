@@ -32,10 +32,22 @@ const fieldForms = new Map<number, readonly [varints: number, strings: number]>(
   [9, [1, 0]], // previous log number
 ]);
 
+/** Undefined if CURRENT is missing or names none. */
+export async function readManifestName(directory: string): Promise<string | undefined> {
+  try {
+    return /^MANIFEST-\d+/.exec(await readFile(join(directory, "CURRENT"), "latin1"))?.[0];
+  } catch (error) {
+    if (errorCode(error) === "ENOENT") {
+      return undefined;
+    }
+    throw error;
+  }
+}
+
 /** Their numbers; none without a manifest. */
 export async function readLiveTables(directory: string): Promise<ReadonlySet<number>> {
   try {
-    const name = /^MANIFEST-\d+/.exec(await readFile(join(directory, "CURRENT"), "latin1"))?.[0];
+    const name = await readManifestName(directory);
     return name === undefined ? new Set() : liveTablesOf(await readFile(join(directory, name)));
   } catch (error) {
     if (errorCode(error) === "ENOENT") {

@@ -113,6 +113,11 @@ export class ValueLog {
     return [...this.#files.values()];
   }
 
+  /** Of all files; none once it is closed. */
+  get paths(): readonly string[] {
+    return this.#isClosed ? [] : this.files.map(({ number }) => this.#path(number));
+  }
+
   /** Whether a file is there, if only for those who still read it. */
   has(number: number): boolean {
     return this.#files.has(number) || this.#leaving.some(({ file }) => file.number === number);

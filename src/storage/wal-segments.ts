@@ -14,6 +14,7 @@ import { constants, close, fdatasync, fstat, open, type Stats } from "node:fs";
 import { open as openHandle, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { CorruptionError } from "../base/index.ts";
 import {
   errorCode,
   fileMode,
@@ -203,7 +204,7 @@ export async function checkSegmentsInPlace(paths: readonly string[], file: numbe
   const [written, ...found] = await Promise.all([statFile(file), ...paths.map(find)]);
   const gone = found.at(-1)?.ino === written.ino ? paths[found.indexOf(undefined)] : paths.at(-1);
   if (gone !== undefined) {
-    throw new Error(`${gone} was removed or replaced while in use`);
+    throw new CorruptionError(`${gone} was removed or replaced while in use`);
   }
 }
 

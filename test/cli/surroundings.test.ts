@@ -1,13 +1,23 @@
-// What a host does to a server: stray signals, and a log that nobody takes.
+// What a host does to a server: stray signals, files that vanish, and a log that nobody takes.
 
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, constants, openSync, readSync, writeSync } from "node:fs";
+import {
+  closeSync,
+  constants,
+  cpSync,
+  openSync,
+  readSync,
+  rmSync,
+  symlinkSync,
+  writeSync,
+} from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { must } from "../../src/base/index.ts";
 import { LogOutput } from "../../src/cli/log-output.ts";
 import { connect, keyBytes } from "../../src/client/index.ts";
+import { Resp3Client } from "../redis/resp3-client.ts";
 import { temporaryDirectory } from "../storage/wal-fixtures.ts";
 import { freePorts } from "../support/ports.ts";
 import { ClusterProcesses, serverCommand } from "../support/processes.ts";
@@ -108,4 +118,34 @@ it.each(["SIGHUP", "SIGUSR1", "SIGUSR2"] as const)("ignores %s", async (signal) 
   await expect.poll(() => member.log, patience).toContain("ignored a signal");
   await put(member.endpoint);
   expect(member.log).not.toContain("Debugger");
+});
+
+it("stops when a file is removed that its next start needs", async () => {
+  await using cluster = await ClusterProcesses.start(1);
+  const member = must(cluster.members[0]);
+  rmSync(join(member.options.dataDirectory, "state-1/CURRENT"));
+  await expect.poll(() => member.running, patience).toBe(false);
+  expect(member.log).toContain("CURRENT was removed while in use");
+});
+
+it("runs its first script and hashes its first password while its package is replaced", async () => {
+  const root = join(import.meta.dirname, "../..");
+  const parent = await temporaryDirectory();
+  const installed = join(parent, "quorate");
+  const late = ["node_modules/bcryptjs", "node_modules/wasmoon-lua5.1"];
+  for (const path of ["bin", "dist/cli", "package.json", ...late]) {
+    cpSync(join(root, path), join(installed, path), { recursive: true });
+  }
+  symlinkSync(join(root, "node_modules"), join(parent, "node_modules"));
+  await using cluster = await ClusterProcesses.create(1);
+  const member = must(cluster.members[0]);
+  await member.start({ command: join(installed, "bin/quorate") });
+  rmSync(parent, { recursive: true });
+
+  const redis = await Resp3Client.connect(member.options.clientPort);
+  onTestFinished(() => redis.close());
+  expect(await redis.send(["EVAL", "return redis.call('incr', 'n')", "0"])).toBe(1);
+  const body = JSON.stringify({ name: "reader", password: "secret" });
+  const added = await fetch(`http://${member.endpoint}/v3/auth/user/add`, { method: "POST", body });
+  expect(added.status).toBe(200);
 });

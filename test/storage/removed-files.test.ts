@@ -3,10 +3,19 @@
 import { cp, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { utf8 } from "../../src/base/index.ts";
-import { createLevelEngine, openLevelEngine, openWal } from "../../src/storage/index.ts";
+import { must, utf8 } from "../../src/base/index.ts";
+import {
+  createDataDirectory,
+  createLevelEngine,
+  type DataDirectory,
+  openDataDirectory,
+  openLevelEngine,
+  openWal,
+} from "../../src/storage/index.ts";
+import { checkNeededFiles } from "../../src/storage/needed-files.ts";
 import { segmentPath } from "../../src/storage/wal-segments.ts";
-import { entries, hardState, newWal, temporaryDirectory } from "./wal-fixtures.ts";
+import { lastingRow } from "./values.ts";
+import { entries, hardState, identity, newWal, temporaryDirectory } from "./wal-fixtures.ts";
 
 const segmentSizeBytesMax = 4096;
 
@@ -56,3 +65,37 @@ test.each([true, false])(
     expect((await again.getMany([key])).map((found) => found && [...found])).toEqual([[...value]]);
   },
 );
+
+/** With a table and a file of values. */
+async function usedDirectory(path: string): Promise<DataDirectory> {
+  await createDataDirectory(path, { identity, salt: 1 });
+  const directory = await openDataDirectory(path);
+  onTestFinished(() => directory.close());
+  await directory.engine.write([lastingRow(utf8("key\n 99:"), 1)], { sync: true });
+  await directory.engine.reclaim?.();
+  return directory;
+}
+
+test.each([/^CURRENT/, /^incarnations/, /start$/, /.CURRENT/, /MANIFEST/, /ldb$/, /values$/])(
+  "a data directory notices that %s is gone",
+  async (pattern) => {
+    const path = await temporaryDirectory();
+    const directory = await usedDirectory(path);
+    await directory.checkFiles?.();
+    const names = await readdir(path, { recursive: true });
+    const file = join(path, must(names.sort().findLast((name) => pattern.test(name))));
+    await rm(file);
+    await expect(directory.checkFiles?.()).rejects.toThrow(`${file} was removed`);
+  },
+);
+
+test("a file that the store gives up during the check is not missed", async () => {
+  const needed = [join(await temporaryDirectory(), "merged.ldb")];
+  await expect(checkNeededFiles(async () => needed.splice(0))).resolves.toBeUndefined();
+});
+
+test("a closed engine needs no files, since a received state may have replaced it", async () => {
+  const { engine } = await usedDirectory(await temporaryDirectory());
+  await engine.close();
+  expect(await engine.neededFiles?.()).toEqual([]);
+});

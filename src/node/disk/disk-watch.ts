@@ -1,20 +1,23 @@
-// Looks at each tick for a disk that is slow or hangs. One that fails stops the member instead.
+// Looks at each tick for a disk that is slow or hangs, and now and then for files that are gone.
 
-import { emptyBytes, type MetricsRegistry } from "../../base/index.ts";
+import { CorruptionError, emptyBytes, type MetricsRegistry } from "../../base/index.ts";
 import { electionTicksOf } from "../loop/election-promise.ts";
 import type { Leadership } from "../loop/leadership.ts";
-import type { MemberCore } from "../loop/member-core.ts";
 import type { ServiceParts } from "../member-services.ts";
 import { decodeIndex, forwardedCall } from "../peers/forwarding.ts";
 import { PendingOperation } from "./pending-operation.ts";
 import { SlowLeader, type SlowLeaderNode } from "./slow-leader.ts";
 
+const fileCheckEveryMs = 5_000;
+
 export class DiskWatch {
   readonly logWrite: PendingOperation;
-  readonly #core: MemberCore;
+  readonly #parts: ServiceParts;
   readonly #slowLeader: SlowLeader;
   readonly #checkpoint: PendingOperation;
   readonly #read: PendingOperation;
+  /** Infinity while one is under way. */
+  #fileCheckInMs = fileCheckEveryMs;
 
   constructor(parts: ServiceParts, leadership: Leadership, registry: MetricsRegistry) {
     const { config, core } = parts;
@@ -30,7 +33,7 @@ export class DiskWatch {
           .then(decodeIndex),
       handOver: (to) => void leadership.handOver(to),
     };
-    this.#core = core;
+    this.#parts = parts;
     this.#slowLeader = new SlowLeader(node, logger);
     this.logWrite = new PendingOperation("log write", config, logger);
     this.#checkpoint = new PendingOperation("checkpoint", config, logger);
@@ -46,7 +49,7 @@ export class DiskWatch {
 
   /** As `NodeHandle.isStalled`. Where all disks hang, clients would find no better member. */
   get isStalled(): boolean {
-    const { machine, status } = this.#core;
+    const { machine, status } = this.#parts.core;
     const isStateHeld = (this.#checkpoint.hangs || this.#read.hangs) && machine.waitsForDisk;
     return (
       (this.logWrite.hangs || isStateHeld) &&
@@ -56,10 +59,29 @@ export class DiskWatch {
   }
 
   tick(): void {
-    const { driver, checkpointer, machine } = this.#core;
+    const { driver, checkpointer, machine } = this.#parts.core;
     this.logWrite.tick(driver.pendingWrite);
     this.#checkpoint.tick(checkpointer.pendingWrite);
     this.#read.tick(machine.pendingRead);
     this.#slowLeader.tick();
+    this.#fileCheckInMs -= this.#parts.config.heartbeatIntervalMs;
+    if (this.#fileCheckInMs <= 0) {
+      this.#checkFiles();
+    }
+  }
+
+  #checkFiles(): void {
+    this.#fileCheckInMs = Number.POSITIVE_INFINITY;
+    void this.#parts.devices.disk
+      .checkFiles?.()
+      .catch((error: unknown) => {
+        // Failing to look, as for want of descriptors, says nothing of the files.
+        if (error instanceof CorruptionError) {
+          this.#parts.onFatal(error);
+        }
+      })
+      .finally(() => {
+        this.#fileCheckInMs = fileCheckEveryMs;
+      });
   }
 }
