@@ -129,7 +129,10 @@ function readExactly(
         finish(bytes);
       }
     };
-    const timer = clock.after(handshakeMsMax, () => finish(new Error("no handshake in time")));
+    const timer = clock.after(handshakeMsMax, () => {
+      const missed = socket.connecting ? "answer from DNS or the host" : "handshake";
+      finish(new Error(`no ${missed} in time`));
+    });
     const finish = (outcome: Uint8Array | Error): void => {
       timer.cancel();
       socket.off("data", onData);

@@ -34,5 +34,6 @@ export { TcpPeerNetwork } from "./tcp-network.ts";
 export type { TcpPeerNetworkConfig } from "./tcp-network.ts";
 export { tlsTransport } from "./tls-transport.ts";
 export type { PeerTls } from "./tls-transport.ts";
+export { withStaleAnswers } from "./stale-lookups.ts";
 export { hostAndPort, listenOn, tcpTransport } from "./transport.ts";
 export type { PeerListener, PeerTransport } from "./transport.ts";

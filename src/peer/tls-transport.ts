@@ -12,6 +12,7 @@ import {
 } from "node:tls";
 import { hostAndPort, listenOn, type PeerListener, type PeerTransport } from "./transport.ts";
 import { tcpTransport } from "./transport.ts";
+import { lookUpPeer } from "./stale-lookups.ts";
 
 /** Certificates and rules. */
 export interface PeerTls {
@@ -37,7 +38,8 @@ export function tlsTransport(tls: PeerTls): PeerTransport {
         return tcpTransport.connect(url, onConnected);
       }
       const { host, port } = hostAndPort(url);
-      const socket = connect({ ...tls.clientOptions(host), host, port }, onConnected);
+      const options = { ...tls.clientOptions(host), host, port, lookup: lookUpPeer };
+      const socket = connect(options, onConnected);
       socket.setNoDelay(true);
       socket.setKeepAlive(true);
       return socket;

@@ -2,6 +2,7 @@
 
 import { connect, createServer, Socket } from "node:net";
 import type { Server } from "node:net";
+import { lookUpPeer } from "./stale-lookups.ts";
 
 export interface PeerListener {
   /** `host:port`, with the port that was given when 0 was asked for. */
@@ -32,7 +33,7 @@ export const tcpTransport: PeerTransport = {
     if (url.startsWith("https:")) {
       return new Socket().destroy(new Error("this member has no certificates for https"));
     }
-    return connect({ host, port, noDelay: true, keepAlive: true }, onConnected);
+    return connect({ host, port, lookup: lookUpPeer, noDelay: true, keepAlive: true }, onConnected);
   },
   listen(url, onSocket) {
     const server = createServer({ noDelay: true, keepAlive: true }, onSocket);

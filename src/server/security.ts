@@ -5,7 +5,7 @@ import { mkdirSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { type JwtOptions, JwtTokens } from "../requests/index.ts";
 import { ConfigError, type Logger } from "../base/index.ts";
-import { type PeerTransport, tcpTransport, tlsTransport } from "../peer/index.ts";
+import { type PeerTransport, tcpTransport, tlsTransport, withStaleAnswers } from "../peer/index.ts";
 import type { ClientTls } from "../port/index.ts";
 import type { MemberDisk } from "../storage/index.ts";
 import {
@@ -17,6 +17,11 @@ import {
 } from "../tls/index.ts";
 import { clientListenUrls, type ServerConfig } from "./config.ts";
 import { isUnixSocket } from "./urls.ts";
+
+const peerResolver = {
+  addressesOf: withStaleAnswers((name) => systemResolver.addressesOf(name)),
+  namesOf: withStaleAnswers((address) => systemResolver.namesOf(address)),
+};
 
 export interface Security {
   /** Of the ports of clients; undefined where there is no TLS. */
@@ -126,7 +131,7 @@ export function peerTransport(
       return certificate === undefined || skipAddressCheck
         ? credentials.refusal(socket)
         : (credentials.refusal(socket) ??
-            addressRefusal(certificate, socket.remoteAddress ?? "", systemResolver));
+            addressRefusal(certificate, socket.remoteAddress ?? "", peerResolver));
     },
     onRefused: refusalLog(logger, "rejected connection on peer endpoint"),
   });
