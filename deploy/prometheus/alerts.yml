@@ -69,6 +69,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has waited {{ $value | humanizeDuration }} for one read or write of its disk"
 
+      - alert: QuorateDiskSpaceLow
+        expr: quorate_disk_space_low == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is low on space in its {{ $labels.directory }} directory"
+          description: A backup or a snapshot may not fit, and the member stops when the disk is full.
+
       - alert: QuorateQuotaNear
         expr: >-
           etcd_mvcc_db_total_size_in_use_in_bytes > 0.85 * etcd_server_quota_backend_bytes

@@ -115,6 +115,7 @@ export const errorTable = {
   unhealthy: row(s.unavailable, "unhealthy cluster"),
   clusterUpgrading: row(s.unavailable, "the cluster is being upgraded"),
   diskStalled: row(s.unavailable, "the disk of this member hangs"),
+  diskSpaceLow: row(s.resourceExhausted, "too little free disk space on this member"),
   corrupt: row(s.dataLoss, "corrupt cluster"),
   learnerRpcNotSupported: row(s.failedPrecondition, "rpc not supported for learner"),
   badLeaderTransferee: row(s.failedPrecondition, "bad leader transferee"),

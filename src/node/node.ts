@@ -430,6 +430,7 @@ export class QuorateNode implements NodeHandle {
     this.#leases.tick();
     this.#core.pursueCompaction();
     this.#space.tick(nowMs);
+    this.#diskWatch.files.tick(nowMs);
     this.data.tick(nowMs);
     this.#corruption.forEach((check) => check.tick(nowMs));
     this.#promotion.tick(nowMs);

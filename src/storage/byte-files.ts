@@ -4,8 +4,13 @@ import { randomUUID } from "node:crypto";
 import { open, rm } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
-import { StorageError } from "../base/index.ts";
-import { fileMode, readFully, storageFailure, writeFully } from "./durable-files.ts";
+import { QuorateError, StorageError } from "../base/index.ts";
+import { fileMode, freeBytesAt, readFully, storageFailure, writeFully } from "./durable-files.ts";
+
+/** Scratch files leave so much to log and state, since a member stops when these find no space. */
+const reservedBytes = 128 * 1024 * 1024;
+/** Space is checked for so much ahead. A smaller file is not refused. */
+const grantBytes = 4 * 1024 * 1024;
 
 export interface ReadableFile {
   readonly sizeBytes: number;
@@ -15,6 +20,7 @@ export interface ReadableFile {
 }
 
 export interface ScratchFile extends ReadableFile {
+  /** Rejects with diskSpaceLow before the disk is full. */
   write(position: number, bytes: Uint8Array): Promise<void>;
   /** Closes and removes it. */
   close(): Promise<void>;
@@ -72,7 +78,17 @@ class OpenFile implements ReadableFile {
 }
 
 class OpenScratchFile extends OpenFile implements ScratchFile {
+  #grantedBytes = grantBytes;
+
   async write(position: number, bytes: Uint8Array): Promise<void> {
+    if (position + bytes.length > this.#grantedBytes) {
+      const wantedBytes = Math.max(grantBytes, bytes.length);
+      const freeBytes = await freeBytesAt(this.path);
+      if (freeBytes !== undefined && freeBytes < reservedBytes + wantedBytes) {
+        throw new QuorateError("diskSpaceLow");
+      }
+      this.#grantedBytes = position + wantedBytes;
+    }
     try {
       await writeFully(this.handle.fd, bytes, position);
     } catch (error) {

@@ -28,6 +28,7 @@ import type { HardState, SnapshotMeta } from "../base/index.ts";
 import { createScratchFile } from "./byte-files.ts";
 import type { ScratchFile } from "./byte-files.ts";
 import {
+  freeBytesAt,
   listDirectory,
   makeDirectory,
   removeTree,
@@ -38,6 +39,7 @@ import {
 import { CrashCheck, uncheckedName } from "./crash-check.ts";
 import { holderName } from "./directory-lock.ts";
 import type { Engine } from "./engine.ts";
+import { finishInstall } from "./finish-install.ts";
 import { beginIncarnation, incarnationsName, logStartName } from "./incarnations.ts";
 import type { Incarnations } from "./incarnations.ts";
 import { StoreLockedError, createLevelEngine, openLevelEngine } from "./level-engine.ts";
@@ -100,6 +102,8 @@ export interface DataDirectory {
   readonly crashChecked?: Promise<void>;
   /** Rejects with CorruptionError when a file is gone that the next start needs. */
   checkFiles?(): Promise<void>;
+  /** On the disk of the state, or on that of the log. */
+  freeBytes?(directory: "data" | "wal"): Promise<number | undefined>;
   close(): Promise<void>;
 }
 
@@ -359,32 +363,6 @@ function checkIdentity(path: string, found: WalIdentity, expected: Partial<WalId
   }
 }
 
-/** A crash between putting a received state in place and telling the log: the log is told now. */
-export async function finishInstall(
-  wal: Wal,
-  recovered: WalRecovered,
-  installed: SnapshotMeta | undefined,
-): Promise<WalRecovered> {
-  if (installed === undefined || installed.index <= (recovered.snapshot?.index ?? 0)) {
-    return recovered;
-  }
-  const { hardState, entries } = recovered;
-  const raised: HardState = {
-    term: installed.term > hardState.term ? installed.term : hardState.term,
-    vote: installed.term > hardState.term ? (0n as HardState["vote"]) : hardState.vote,
-    commit: installed.index > hardState.commit ? installed.index : hardState.commit,
-  };
-  await wal.append({ hardState: raised, entries: [], snapshot: installed });
-  const at = entries.findIndex((entry) => entry.index === installed.index);
-  const matches = entries[at]?.term === installed.term;
-  return {
-    identity: recovered.identity,
-    hardState: raised,
-    snapshot: installed,
-    entries: matches ? entries.slice(at + 1) : [],
-  };
-}
-
 interface OpenParts {
   readonly path: string;
   readonly pointer: StatePointer;
@@ -460,6 +438,10 @@ class OpenDataDirectory implements DataDirectory {
     const names = [pointerName, incarnationsName, join(walName, logStartName)];
     const own = names.map((name) => join(this.#path, name));
     return checkNeededFiles(async () => [...own, ...((await this.#engine.neededFiles?.()) ?? [])]);
+  }
+
+  freeBytes(directory: "data" | "wal"): Promise<number | undefined> {
+    return freeBytesAt(directory === "wal" ? join(this.#path, walName) : this.#path);
   }
 
   async raiseFormat(): Promise<void> {

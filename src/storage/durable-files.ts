@@ -3,7 +3,7 @@
 
 import { constants, write } from "node:fs";
 import type { Dirent } from "node:fs";
-import { mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { StorageError } from "../base/index.ts";
@@ -188,4 +188,10 @@ export async function readFully(
     done += bytesRead;
   }
   return done;
+}
+
+/** For users other than root. Undefined where the file system does not tell. */
+export async function freeBytesAt(path: string): Promise<number | undefined> {
+  const found = await statfs(path).catch(() => undefined);
+  return found === undefined || found.blocks === 0 ? undefined : found.bavail * found.bsize;
 }

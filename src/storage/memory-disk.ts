@@ -4,7 +4,7 @@
 import { randomBytes } from "node:crypto";
 import { StorageError, assert } from "../base/index.ts";
 import type { Entry, LogIndex, SnapshotMeta } from "../base/index.ts";
-import { finishInstall } from "./data-directory.ts";
+import { finishInstall } from "./finish-install.ts";
 import type {
   DataDirectory,
   MemberDisk,

@@ -11,13 +11,14 @@
 // pieces. Each takes a turn of the event loop, as a batch does, so they grow with the batches.
 
 import { constants, close, fdatasync, fstat, open, type Stats } from "node:fs";
-import { open as openHandle, rm, stat, statfs } from "node:fs/promises";
+import { open as openHandle, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { CorruptionError } from "../base/index.ts";
 import {
   errorCode,
   fileMode,
+  freeBytesAt,
   listDirectory,
   nameDurably,
   readFully,
@@ -63,11 +64,7 @@ export function archiveFilesIn(directory: string): ArchiveFiles {
       }),
     remove: (sequence) => rm(asidePath(directory, sequence)),
     // Where the system does not tell, nothing is kept.
-    freeBytes: () =>
-      statfs(directory).then(
-        ({ bavail, bsize }) => bavail * bsize,
-        () => 0,
-      ),
+    freeBytes: async () => (await freeBytesAt(directory)) ?? 0,
   };
 }
 

@@ -143,6 +143,12 @@ const cases: [string, Draft[], Partial<ClusterFacts>, RegExp][] = [
     /^problem: the disk of m2 hangs: .* 12 s\nwarning: no further member may fail/,
   ],
   [
+    "a disk that is nearly full",
+    [{}, { metrics: 'quorate_disk_space_low{directory="wal"} 1' }, {}],
+    {},
+    /^warning: m2 is low on disk space$/,
+  ],
+  [
     "a checkpoint that hangs",
     [{}, { metrics: "quorate_disk_state_pending_seconds 9" }, {}],
     {},

@@ -224,6 +224,9 @@ describe("the cluster", () => {
     };
     const used = "Redis and Memcached clients use";
     expect([problems(790), problems(1_000, "quorate_data_evicts 1")]).toEqual([[], []]);
+    expect(problems(0, "quorate_disk_space_low 1")).toEqual([
+      "warning: This member is low on disk space",
+    ]);
     expect(problems(800)).toEqual([`warning: ${used} 800 B of their 1000 B`]);
     expect(problems(0, "quorate_disk_state_pending_seconds 8")).toEqual([
       "critical: The disk of this member hangs: a read or write of its state has lasted 8 s",

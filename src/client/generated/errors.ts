@@ -563,6 +563,16 @@ export class DiskStalledError extends ClientError {
   }
 }
 
+/** `etcdserver: too little free disk space on this member` */
+export class DiskSpaceLowError extends ClientError {
+  override name = "DiskSpaceLowError";
+  declare readonly code: "diskSpaceLow";
+
+  constructor(options: ClientErrorOptions = {}) {
+    super(errorTable.diskSpaceLow.status, errorTable.diskSpaceLow.text, options, "diskSpaceLow");
+  }
+}
+
 /** `etcdserver: corrupt cluster` */
 export class CorruptError extends ClientError {
   override name = "CorruptError";
@@ -731,6 +741,7 @@ export const errorClasses = {
   unhealthy: UnhealthyError,
   clusterUpgrading: ClusterUpgradingError,
   diskStalled: DiskStalledError,
+  diskSpaceLow: DiskSpaceLowError,
   corrupt: CorruptError,
   learnerRpcNotSupported: LearnerRpcNotSupportedError,
   badLeaderTransferee: BadLeaderTransfereeError,

@@ -19,6 +19,7 @@ export function checkMemberHealth(
   return [
     ...checkClock(after),
     ...checkDisk(after),
+    ...checkDiskSpace(after),
     ...checkHeartbeats(before, after),
     ...checkElections(after),
     ...checkEventLoop(before, after),
@@ -54,6 +55,19 @@ function checkDisk({ member, metrics }: MemberReading): Finding[] {
           cause:
             "another program writes to the same disk, or it is no SSD; every write waits for it",
           mend: ["quoratectl check perf", "put the data directory on a disk of its own"],
+        },
+      ];
+}
+
+function checkDiskSpace({ member, metrics }: MemberReading): Finding[] {
+  return (metrics?.sum("quorate_disk_space_low") ?? 0) === 0
+    ? []
+    : [
+        {
+          severity: "warning",
+          what: `${titleOf(member)} is low on disk space`,
+          cause: "a backup or a snapshot may not fit, and a member stops when its disk is full",
+          mend: ["df -h   (on that machine)", "enlarge the disk, or delete keys and compact"],
         },
       ];
 }

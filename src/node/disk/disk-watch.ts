@@ -1,27 +1,26 @@
-// Looks at each tick for a disk that is slow or hangs, and now and then for files that are gone.
+// Looks at each tick for a disk that is slow or hangs. One that fails stops the member instead.
 
-import { CorruptionError, emptyBytes, type MetricsRegistry } from "../../base/index.ts";
+import { emptyBytes, type MetricsRegistry } from "../../base/index.ts";
 import { electionTicksOf } from "../loop/election-promise.ts";
 import type { Leadership } from "../loop/leadership.ts";
+import type { MemberCore } from "../loop/member-core.ts";
 import type { ServiceParts } from "../member-services.ts";
 import { decodeIndex, forwardedCall } from "../peers/forwarding.ts";
+import { FileWatch } from "./file-watch.ts";
 import { PendingOperation } from "./pending-operation.ts";
 import { SlowLeader, type SlowLeaderNode } from "./slow-leader.ts";
 
-const fileCheckEveryMs = 5_000;
-
 export class DiskWatch {
   readonly logWrite: PendingOperation;
-  readonly #parts: ServiceParts;
+  readonly files: FileWatch;
+  readonly #core: MemberCore;
   readonly #slowLeader: SlowLeader;
   readonly #checkpoint: PendingOperation;
   readonly #read: PendingOperation;
-  /** Infinity while one is under way. */
-  #fileCheckInMs = fileCheckEveryMs;
 
   constructor(parts: ServiceParts, leadership: Leadership, registry: MetricsRegistry) {
     const { config, core } = parts;
-    const { logger, network } = parts.devices;
+    const { disk, logger, network } = parts.devices;
     const node: SlowLeaderNode = {
       electionTicks: electionTicksOf(config),
       status: () => core.driver.raft.status(),
@@ -33,7 +32,10 @@ export class DiskWatch {
           .then(decodeIndex),
       handOver: (to) => void leadership.handOver(to),
     };
-    this.#parts = parts;
+    const storedBytes = (): number => core.machine.state.stores.sizeInUseBytes;
+    const onFatal = (error: unknown): void => parts.onFatal(error);
+    this.files = new FileWatch({ disk, storedBytes, onFatal }, registry, logger);
+    this.#core = core;
     this.#slowLeader = new SlowLeader(node, logger);
     this.logWrite = new PendingOperation("log write", config, logger);
     this.#checkpoint = new PendingOperation("checkpoint", config, logger);
@@ -49,7 +51,7 @@ export class DiskWatch {
 
   /** As `NodeHandle.isStalled`. Where all disks hang, clients would find no better member. */
   get isStalled(): boolean {
-    const { machine, status } = this.#parts.core;
+    const { machine, status } = this.#core;
     const isStateHeld = (this.#checkpoint.hangs || this.#read.hangs) && machine.waitsForDisk;
     return (
       (this.logWrite.hangs || isStateHeld) &&
@@ -59,29 +61,10 @@ export class DiskWatch {
   }
 
   tick(): void {
-    const { driver, checkpointer, machine } = this.#parts.core;
+    const { driver, checkpointer, machine } = this.#core;
     this.logWrite.tick(driver.pendingWrite);
     this.#checkpoint.tick(checkpointer.pendingWrite);
     this.#read.tick(machine.pendingRead);
     this.#slowLeader.tick();
-    this.#fileCheckInMs -= this.#parts.config.heartbeatIntervalMs;
-    if (this.#fileCheckInMs <= 0) {
-      this.#checkFiles();
-    }
-  }
-
-  #checkFiles(): void {
-    this.#fileCheckInMs = Number.POSITIVE_INFINITY;
-    void this.#parts.devices.disk
-      .checkFiles?.()
-      .catch((error: unknown) => {
-        // Failing to look, as for want of descriptors, says nothing of the files.
-        if (error instanceof CorruptionError) {
-          this.#parts.onFatal(error);
-        }
-      })
-      .finally(() => {
-        this.#fileCheckInMs = fileCheckEveryMs;
-      });
   }
 }

@@ -178,6 +178,13 @@ function problemsOf(
         "At the quota the cluster refuses to grow. Delete keys, compact old revisions, or raise --quota-backend-bytes.",
     });
   }
+  if ((metrics.sum("quorate_disk_space_low") ?? 0) > 0) {
+    problems.push({
+      severity: "warning",
+      title: "This member is low on disk space",
+      remedy: "Backups may fail, and it stops when none is left. Enlarge the disk, or delete keys.",
+    });
+  }
   return [...diskProblems(metrics), ...problems, ...dataProblems(metrics)];
 }
 
