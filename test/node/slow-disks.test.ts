@@ -3,6 +3,9 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { must, toLeaseId, utf8 } from "../../src/base/index.ts";
 import { makeLatch } from "../../src/node/loop/latch.ts";
+import { LaggingMembers } from "../../src/node/peers/lagging-members.ts";
+import { SnapshotExchange } from "../../src/node/peers/snapshot-exchange.ts";
+import { PeerError } from "../../src/peer/index.ts";
 import { DeleteRangeRequest, PutRequest } from "../../src/wire/index.ts";
 import type { SimMember } from "../sim/member.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
@@ -225,4 +228,29 @@ describe("a member is stalled", () => {
     await put(cluster, cluster.leader, 80);
     expect([said(cluster, "the disk hangs"), stalledOf(cluster).length]).toEqual([3, 0]);
   });
+});
+
+test("snapshots that keep failing are sent ever more rarely, until one is taken", async () => {
+  const cluster = await VirtualCluster.start(3, { snapshotCount: 5, catchUpEntries: 0 });
+  const { leader, follower, world } = cluster;
+  world.kill(follower, false);
+  await put(cluster, leader, 20);
+  vi.spyOn(LaggingMembers.prototype, "read").mockReturnValue(undefined);
+  let fail = (): void => undefined;
+  const receive = vi.spyOn(SnapshotExchange.prototype, "receive").mockImplementation(
+    () =>
+      new Promise((_, reject) => {
+        fail = () => reject(new PeerError("failed", "ENOSPC"));
+      }),
+  );
+  world.start(follower);
+  for (let second = 0; second < 60; second++) {
+    await cluster.run(1_000);
+    follower.process?.run(fail);
+  }
+  expect(receive.mock.calls.length).toBeGreaterThan(3);
+  expect(receive.mock.calls.length).toBeLessThan(20);
+  receive.mockRestore();
+  await cluster.run(20_000);
+  expect(said(cluster, "installed a received snapshot")).toBe(1);
 });

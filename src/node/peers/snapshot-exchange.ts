@@ -4,14 +4,24 @@
 // core learn of it.
 
 import { DecodeError, must } from "../../base/index.ts";
-import type { Logger, LogIndex, MemberId, SnapshotMeta } from "../../base/index.ts";
+import type { Clock, Logger, LogIndex, MemberId, SnapshotMeta } from "../../base/index.ts";
 import type { SnapshotRequest } from "../../raft/index.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
+import { PeerError } from "../../peer/index.ts";
 import type { ReceivedState } from "../../storage/index.ts";
 import type { NodeDevices } from "../devices.ts";
 import type { LaggingMembers } from "./lagging-members.ts";
 import { decodeMessage, encodeMessage } from "./peer-codec.ts";
 import type { RaftDriver } from "../loop/raft-driver.ts";
+
+/** The pause after a refused transfer is at most so many times as long as that took. */
+const pauseFactorMax = 15;
+const pauseMsMax = 60_000;
+
+interface Refusals {
+  readonly count: number;
+  readonly pauseEndMs: number;
+}
 
 export interface SnapshotExchangeCore {
   readonly driver: Pick<RaftDriver, "step" | "wantsSnapshot" | "reportSnapshot" | "supplyEntries">;
@@ -29,13 +39,16 @@ export class SnapshotExchange {
   readonly #disk: Pick<NodeDevices["disk"], "receive">;
   readonly #network: Pick<PeerNetwork, "sendSnapshot">;
   readonly #logger: Logger;
+  readonly #clock: Clock;
+  /** Of transfers in a row. A member with a full disk would be sent one after another. */
+  readonly #refusals = new Map<MemberId, Refusals>();
   readonly #sending = new Map<MemberId, AbortController>();
   /** By index: whole states that the core was told of and has not asked for yet. */
   readonly #received = new Map<LogIndex, ReceivedState>();
 
   constructor(
     core: SnapshotExchangeCore,
-    { disk, network, logger }: Pick<NodeDevices, "disk" | "network" | "logger">,
+    { disk, network, logger, clock }: Pick<NodeDevices, "disk" | "network" | "logger" | "clock">,
     lagging: LaggingMembers,
     onFatal: (error: unknown) => void,
   ) {
@@ -45,6 +58,7 @@ export class SnapshotExchange {
     this.#disk = disk;
     this.#network = network;
     this.#logger = logger;
+    this.#clock = clock;
   }
 
   /** Answers the core's wish to bring a follower up by state. One transfer a member at a time. */
@@ -144,14 +158,37 @@ export class SnapshotExchange {
   }
 
   #beginSnapshot(request: SnapshotRequest, signal: AbortSignal): void {
-    this.#lagging.beginSnapshot(request.to, request.snapshot.index);
+    const { to } = request;
+    const beganMs = this.#clock.monotonicMs();
+    if (beganMs < (this.#refusals.get(to)?.pauseEndMs ?? beganMs)) {
+      // The core asks again after the next heartbeat.
+      this.#clock.soon(() => this.#ended(to, false));
+      return;
+    }
+    this.#lagging.beginSnapshot(to, request.snapshot.index);
     this.#send(request, signal).then(
-      () => this.#ended(request.to, true),
+      () => {
+        this.#refusals.delete(to);
+        this.#ended(to, true);
+      },
       (error: unknown) => {
-        this.#logger.warn({ to: request.to.toString(16), err: error }, "snapshot not delivered");
-        this.#ended(request.to, false);
+        // Once a link is back, nothing should keep its member waiting.
+        const isRefused = error instanceof PeerError && error.reason === "failed";
+        const pauseMs = isRefused ? this.#pause(to, beganMs) : 0;
+        this.#logger.warn({ to: to.toString(16), err: error, pauseMs }, "snapshot not delivered");
+        this.#ended(to, false);
       },
     );
+  }
+
+  /** After a transfer that was refused. Returns for how long. */
+  #pause(to: MemberId, beganMs: number): number {
+    const nowMs = this.#clock.monotonicMs();
+    const count = this.#refusals.get(to)?.count ?? 0;
+    const factor = Math.min(pauseFactorMax, 2 ** count - 1);
+    const pauseMs = Math.round(Math.min(pauseMsMax, factor * (nowMs - beganMs)));
+    this.#refusals.set(to, { count: count + 1, pauseEndMs: nowMs + pauseMs });
+    return pauseMs;
   }
 
   async #send(request: SnapshotRequest, signal: AbortSignal): Promise<void> {
