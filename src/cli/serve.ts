@@ -5,6 +5,7 @@ import type { Logger } from "../base/index.ts";
 import type { InitialMember } from "../server/index.ts";
 import { startServer } from "../server/index.ts";
 import type { ServerConfig } from "./config.ts";
+import { optimiseEarly } from "./early-optimisation.ts";
 import type { Serve } from "./lifecycle.ts";
 import { joinByDiscovery } from "./service-discovery.ts";
 import { notifyReady } from "./service-notify.ts";
@@ -14,6 +15,7 @@ import { discoverMembers, systemSrvResolver } from "./srv-discovery.ts";
 export const serve: Serve = async (config, logger, signal) => {
   const findMembers = finderOf(config, logger);
   const server = await startServer(config, logger, { findMembers, signal });
+  optimiseEarly();
   notifyReady(logger);
   return server;
 };

@@ -1,0 +1,15 @@
+// Has V8's middle compiler, Maglev, take a function after fewer calls, so that the first requests
+// run on optimised code sooner (docs/decisions/process-settings.md).
+
+import { setFlagsFromString } from "node:v8";
+
+/** Version 24 gains nothing by it. */
+const nodeVersionMin = 26;
+
+/** To be called after the start, whose code is not worth compiling. */
+export function optimiseEarly(): void {
+  if (Number.parseInt(process.versions.node, 10) >= nodeVersionMin) {
+    setFlagsFromString("--invocation-count-for-maglev=50");
+    setFlagsFromString("--minimum-invocations-after-ic-update=30");
+  }
+}
