@@ -1,9 +1,9 @@
-// Brings the log in line with a received state, if a crash came between installing the one and
-// telling the other.
+// Records a received state in the log, if the process died after it had put the state in place.
 
 import type { HardState, SnapshotMeta } from "../base/index.ts";
 import type { Wal, WalRecovered } from "./wal-contract.ts";
 
+/** Resolves with `recovered` itself if the log has the record already. */
 export async function finishInstall(
   wal: Wal,
   recovered: WalRecovered,

@@ -16,6 +16,7 @@ import type {
   WalRecovered,
 } from "../../src/storage/index.ts";
 import { nameDurably } from "../../src/storage/durable-files.ts";
+import { finishInstall } from "../../src/storage/finish-install.ts";
 import type { Device } from "./device.ts";
 import { DurableLog } from "./durable-log.ts";
 import { Names } from "./names.ts";
@@ -137,7 +138,8 @@ export class VirtualDisk {
     const { wal, recovered, tornBytes } = await openVirtualWal(this.#wal, device);
     this.tornTailsCut += tornBytes > 0 ? 1 : 0;
     wal.onRead = () => this.logReads++;
-    const finished = await this.#finishInstall(wal, recovered);
+    const finished = await finishInstall(wal, recovered, this.#installed);
+    this.installsFinished += finished === recovered ? 0 : 1;
     const store: IncarnationStore = {
       record: this.#incarnations,
       write: (record) => this.#keepIncarnations(device, record),
@@ -244,30 +246,6 @@ export class VirtualDisk {
       }
       throw error;
     }
-  }
-
-  /** The rule of data-directory.ts. */
-  async #finishInstall(wal: VirtualWal, recovered: WalRecovered): Promise<WalRecovered> {
-    const installed = this.#installed;
-    if (installed === undefined || installed.index <= (recovered.snapshot?.index ?? 0)) {
-      return recovered;
-    }
-    this.installsFinished++;
-    const { hardState, entries } = recovered;
-    const raised: HardState = {
-      term: installed.term > hardState.term ? installed.term : hardState.term,
-      vote: installed.term > hardState.term ? (0n as HardState["vote"]) : hardState.vote,
-      commit: installed.index > hardState.commit ? installed.index : hardState.commit,
-    };
-    await wal.append({ hardState: raised, entries: [], snapshot: installed });
-    const at = entries.findIndex((entry) => entry.index === installed.index);
-    const matches = entries[at]?.term === installed.term;
-    return {
-      identity: recovered.identity,
-      hardState: raised,
-      snapshot: installed,
-      entries: matches ? entries.slice(at + 1) : [],
-    };
   }
 }
 
