@@ -12,7 +12,7 @@ import {
   UnavailableError,
 } from "./client-error.ts";
 import { type Balancing, Endpoints } from "./endpoints.ts";
-import { abortedBy, neverSent } from "./failures.ts";
+import { abortedBy, neverBegun } from "./failures.ts";
 import { methods, type UnaryMethod } from "./methods.ts";
 import { orAborted, takeManyListeners, timerMs } from "./timers.ts";
 import { isStaleToken, Tokens, type UserOptions } from "./tokens.ts";
@@ -256,7 +256,7 @@ export class Channels {
     if (error.status === grpcStatus.unavailable || error.status === grpcStatus.deadlineExceeded) {
       this.#endpoints.failed(channel);
     }
-    const unsent = neverSent(error);
+    const unsent = neverBegun(error);
     const endMs = unsent ? call.dialEndMs : (limits.deadlineMs ?? 0);
     const unavailable = error.status === grpcStatus.unavailable && (unsent || call.repeatable);
     const torn = call.repeatable && isTorn(error) && attempt <= this.#endpoints.channels.length;

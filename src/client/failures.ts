@@ -76,6 +76,6 @@ function isServiceError(error: unknown): error is ServiceError {
 }
 
 /** Whether a call failed before any member began it. */
-export function neverSent(error: ClientError): boolean {
+export function neverBegun(error: ClientError): boolean {
   return error.status === grpcStatus.unavailable && !error.uncertain;
 }

@@ -14,8 +14,9 @@
 //   monotonic clock.
 // - A read that fails is repeated at another endpoint. A read without an answer after half its
 //   time is sent to a second endpoint as well.
-// - A write is repeated only if it was certainly not sent, or if its token was refused before
-//   anything was done. `ClientError.uncertain` is true if a failed write may have taken effect.
+// - A write is repeated only if it was certainly not sent, or was refused before anything was done:
+//   for its token, or by a member whose disk hangs. `ClientError.uncertain` is true if a failed
+//   write may have taken effect.
 // - A watch resumes after a broken connection without losing or repeating an event, or it fails
 //   with CompactedError. Unread replies are bounded; then the server has to wait.
 // - No promise is rejected that no caller awaits.

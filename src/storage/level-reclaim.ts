@@ -52,7 +52,7 @@ export class RowReclaimer {
   readonly #rows: ReclaimedRows;
   /** What tables take for each byte of rows without garbage; undefined until it is known. */
   #tableShare: number | undefined;
-  /** When the last merge began. */
+  /** Whether a view was open when the last merge began. */
   #wasHeld = false;
 
   constructor(rows: ReclaimedRows) {

@@ -132,7 +132,7 @@ export class ValueLog {
     return Math.max(this.#fileBytesMin, this.sizeBytes * fileShare);
   }
 
-  /** No place that was given out is in a later one. */
+  /** The number of the newest file. */
   get lastFile(): number {
     return this.#lastNumber;
   }
@@ -200,7 +200,7 @@ export class ValueLog {
     });
   }
 
-  /** Until the returned function is called, no file up to `lastFile` goes. */
+  /** Until the returned function is called, no file with a number up to `lastFile` goes. */
   hold(lastFile: number = Number.POSITIVE_INFINITY): () => void {
     const holder = { lastFile };
     this.#holders.add(holder);

@@ -29,8 +29,8 @@ const stepBytes = 4 * 1024 * 1024;
 /** Keys that are remembered at a time: some ten MiB. What is behind them is counted again. */
 const listedKeysMax = 250_000;
 /**
- * Copying from a file that a view holds only takes space until the view ends. But views may follow
- * each other without a gap, so it is done if no more than this share is alive.
+ * Copying from a file that a view holds frees nothing until the view ends. But views may follow
+ * each other without a gap, so it is copied all the same if no more than this share is alive.
  */
 const heldAliveShareMax = 1 / 4;
 

@@ -199,7 +199,8 @@ export async function checkSegmentsInPlace(paths: readonly string[], file: numbe
       return undefined;
     });
   const [written, ...found] = await Promise.all([statFile(file), ...paths.map(find)]);
-  const gone = found.at(-1)?.ino === written.ino ? paths[found.indexOf(undefined)] : paths.at(-1);
+  const isReplaced = found.at(-1)?.ino !== written.ino;
+  const gone = isReplaced ? paths.at(-1) : paths.find((_, at) => found[at] === undefined);
   if (gone !== undefined) {
     throw new CorruptionError(`${gone} was removed or replaced while in use`);
   }

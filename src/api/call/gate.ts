@@ -1,7 +1,8 @@
 // What is asked of every call before its service sees it, in etcd's order. Has its client sent too
 // many requests? Does a learner serve the method (rpc-table.ts)? Is the client's API version text?
-// Is a leader known, if the client requires one? While authentication is on: is the caller a user,
-// or root, as the table says? Rights on keys are checked where the keys are read or written.
+// Is a leader known, if the client requires one? Would it wait for a disk that hangs? While
+// authentication is on: is the caller a user, or root, as the table says? Rights on keys are
+// checked where the keys are read or written.
 
 import { noMember, nobody, permit, QuorateError } from "../../base/index.ts";
 import type {
@@ -138,11 +139,12 @@ export class Gate {
 
 /** Refuses what would wait in vain, so that its client turns to another member. */
 function checkWhileStalled(rpc: Rpc, call: CallContext, request: Uint8Array | undefined): void {
-  const isRefused = waitsForApply(rpc)
-    ? !servedByLearner(rpc, request)
-    : followsApply(rpc) && requiresLeader(call);
-  if (isRefused) {
-    throw new QuorateError(rpc.kind === "unary" ? "diskStalled" : "noLeader");
+  // What a learner serves needs no current state.
+  if (waitsForApply(rpc) && !servedByLearner(rpc, request)) {
+    throw new QuorateError("diskStalled");
+  }
+  if (followsApply(rpc) && requiresLeader(call)) {
+    throw new QuorateError("noLeader");
   }
 }
 

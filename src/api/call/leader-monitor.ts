@@ -27,7 +27,7 @@ export class LeaderMonitor {
     return this.#api.handle.standing.leader !== noMember;
   }
 
-  /** Ends the stream when the leader is gone for long. */
+  /** Ends the stream when the leader is gone for long, or when a disk that it needs hangs. */
   watch(stream: GatedStream, needsDisk: boolean): void {
     stream.onOver(() => {
       this.#streams.delete(stream);
