@@ -1,10 +1,10 @@
-// What randomised tests begin with, printed by each that fails.
+// What randomised tests begin with, printed for each that fails (seed-setup.ts).
 
 import { randomInt } from "node:crypto";
 
-const given = process.env["SEED"];
+const seed = Number(process.env["SEED"] ?? randomInt(2 ** 31));
 
-/** The variable SEED, which the project's check sets; else another number each time. */
+/** The variable SEED, which the project's check sets; else another number in each process. */
 export function chosenSeed(): number {
-  return given === undefined ? randomInt(2 ** 31) : Number(given);
+  return seed;
 }
