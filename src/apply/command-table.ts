@@ -11,6 +11,7 @@ import { transactInParts, tryOnData } from "./data-operation.ts";
 import type { CommandDefinition } from "./definition.ts";
 import {
   boundedWorkLevel,
+  checkedLengthsLevel,
   countedUnpackingLevel,
   checkLevelIsKnown,
   exactRightsLevel,
@@ -97,6 +98,7 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
         areScriptsExact: features.value >= exactScriptsLevel,
         isUsageMeasured: features.value >= measuredUsageLevel,
         isUnpackingCounted: features.value >= countedUnpackingLevel,
+        areLengthsChecked: features.value >= checkedLengthsLevel,
         rights: features.value >= exactRightsLevel ? rights : undefined,
       };
       const { value, next } = transactInParts(

@@ -154,6 +154,7 @@ export function tryOnData(
     areScriptsExact: true,
     isUsageMeasured: true,
     isUnpackingCounted: true,
+    areLengthsChecked: true,
   };
   operation.execute(guard, request, parts, context);
 }

@@ -19,6 +19,7 @@
 //   8  what a command unpacks from a dump or from entries of a stream is work (types/work.ts)
 //   9  a step of the sweep goes on to further collections (types/maintenance.ts), and writes may
 //      wait for it (node/state/removal-debt.ts)
+//  10  an impossible length in a dump is damage, and no work (redis/rdb/strings.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -39,8 +40,9 @@ export const scriptReceiversLevel = 6;
 export const measuredUsageLevel = 7;
 export const countedUnpackingLevel = 8;
 export const pacedRemovalLevel = 9;
+export const checkedLengthsLevel = 10;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 9;
+export const newestFeatureLevel = 10;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

@@ -101,6 +101,8 @@ export interface OperationContext {
   readonly isUsageMeasured: boolean;
   /** `countedUnpackingLevel` is in force. */
   readonly isUnpackingCounted: boolean;
+  /** `checkedLengthsLevel` is in force. */
+  readonly areLengthsChecked: boolean;
   /**
    * Of the caller, for keys that the request does not name. Undefined while authentication is off,
    * and below `exactRightsLevel`.

@@ -25,6 +25,8 @@ export class Work {
   steps = 0;
   /** False while a member may be of a version that does not count it. */
   isUnpackingCounted = true;
+  /** False while a member may count the length that a damaged dump claims. */
+  areLengthsChecked = true;
   #stepsMax = Number.POSITIVE_INFINITY;
   readonly #onWork: (() => void) | undefined;
   #unreportedSteps = 0;

@@ -23,6 +23,7 @@ export function apply(
     areScriptsExact: true,
     isUsageMeasured: true,
     isUnpackingCounted: true,
+    areLengthsChecked: true,
     ...earlier,
   };
   const { value, next } = transactInParts(

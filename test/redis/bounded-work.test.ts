@@ -17,6 +17,7 @@ const level1 = {
   areScriptsExact: false,
   isUsageMeasured: false,
   isUnpackingCounted: false,
+  areLengthsChecked: false,
 };
 const stopped = "ERR the script was stopped: it takes too many steps";
 

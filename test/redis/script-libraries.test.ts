@@ -28,6 +28,7 @@ function apply(
     areScriptsExact,
     isUsageMeasured: false,
     isUnpackingCounted: false,
+    areLengthsChecked: false,
   };
   const { value } = transactInParts(
     world.store,

@@ -379,6 +379,7 @@ it("runs a script as it is after a trial run that missed its text", () => {
       areScriptsExact: true,
       isUsageMeasured: true,
       isUnpackingCounted: true,
+      areLengthsChecked: true,
     }).replies;
   };
   const engine = new LuaEngine();

@@ -81,6 +81,21 @@ it("refuses to uncompress a library of 500 MB", () => {
   ]);
 });
 
+it("takes a length that no compressed string can reach for damage, from level 10 on", () => {
+  const text = concatBytes([Uint8Array.of(0xc3, 2), lengthBytes(2 ** 31), Uint8Array.of(0, 7)]);
+  const dumped = (kind: number) => dumpOf(concatBytes([Uint8Array.of(kind), text]), 10);
+  const replies = (level = {}) =>
+    [
+      entryOf("restore", "k", 0, dumped(kinds.string)),
+      entryOf("function", "restore", dumped(libraryMark)),
+    ].flatMap((entry) => apply(new CommandWorld(), entry, level).replies);
+  expect(replies()).toMatchObject([
+    { message: "ERR Bad data format" },
+    { message: "ERR a compressed string cannot become so long" },
+  ]);
+  expect(replies({ areLengthsChecked: false })).toEqual([tooLarge, tooLarge]);
+});
+
 it.each([
   ["xread", "STREAMS", ...new Array(130).fill("s"), ...new Array(130).fill(0)],
   ["xclaim", "s", "g", "c", 0, ...new Array(130).fill("1-1"), "FORCE"],

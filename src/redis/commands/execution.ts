@@ -54,6 +54,7 @@ interface Limits {
   readonly areScriptsExact?: boolean;
   readonly isUsageMeasured?: boolean;
   readonly isUnpackingCounted?: boolean;
+  readonly areLengthsChecked?: boolean;
   readonly rights?: KeyRights | undefined;
   /** Given by a read that goes on with what its commands defer. */
   readonly elementsAtOnceMax?: number | undefined;
@@ -108,6 +109,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       areScriptsExact = true,
       isUsageMeasured = true,
       isUnpackingCounted = true,
+      areLengthsChecked = true,
       rights,
       elementsAtOnceMax,
     }: Limits = {
@@ -121,6 +123,7 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.#isWorkBounded = isWorkBounded;
     this.keySpace = keySpace;
     keySpace.work.isUnpackingCounted = isUnpackingCounted;
+    keySpace.work.areLengthsChecked = areLengthsChecked;
     this.nowMs = nowMs;
     this.areScriptsExact = areScriptsExact;
     this.isUsageMeasured = isUsageMeasured;

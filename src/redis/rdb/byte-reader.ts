@@ -7,6 +7,8 @@ export class RdbFormatError extends Error {
 
 /** Hears of what is about to be unpacked, and may throw to end that. */
 export interface UnpackingMeter {
+  /** If not, it also hears of lengths that only damage explains. */
+  readonly areLengthsChecked: boolean;
   unpack(elements: number, bytes: number): void;
 }
 

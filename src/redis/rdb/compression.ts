@@ -5,9 +5,13 @@ import { RdbFormatError } from "./byte-reader.ts";
 /** What three bytes can become at most. */
 const growthMax = 264;
 
+export function isPossibleLength(packed: Uint8Array, length: number): boolean {
+  return length <= packed.length * growthMax;
+}
+
 /** Throws RdbFormatError when it does not become `length` bytes. */
 export function decompress(packed: Uint8Array, length: number): Uint8Array {
-  if (length > packed.length * growthMax) {
+  if (!isPossibleLength(packed, length)) {
     throw new RdbFormatError("a compressed string cannot become so long");
   }
   const text = new Uint8Array(length);

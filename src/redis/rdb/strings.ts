@@ -2,7 +2,7 @@
 
 import { utf8, writeU32, writeU64 } from "../../base/index.ts";
 import { ByteReader, RdbFormatError } from "./byte-reader.ts";
-import { decompress } from "./compression.ts";
+import { decompress, isPossibleLength } from "./compression.ts";
 
 const longMark = 0x81;
 
@@ -53,7 +53,9 @@ export function readString(reader: ByteReader): Uint8Array {
   const packedLength = readLength(reader);
   const length = readLength(reader);
   const packed = reader.bytes(packedLength);
-  reader.meter?.unpack(0, length);
+  if (isPossibleLength(packed, length) || reader.meter?.areLengthsChecked === false) {
+    reader.meter?.unpack(0, length);
+  }
   return decompress(packed, length);
 }
 
