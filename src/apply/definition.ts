@@ -41,7 +41,7 @@ export type Execution = CommandResult | Steps<CommandResult>;
 /** What writes nothing, and notes which records are not in memory (recording-transaction.ts). */
 export type TrialTransaction = Omit<
   ValueTransaction,
-  "deleteKeys" | "deleteRange" | "expectNewKeys"
+  "deleteLeaseKeys" | "deleteRange" | "expectNewKeys"
 > &
   Pick<CommitSink, "onWork">;
 

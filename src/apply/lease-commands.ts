@@ -42,10 +42,10 @@ function* endLease(
   id: LeaseId,
   commits: CommitSink,
 ): Steps<void> {
-  const keys = store.leaseKeys(id);
-  if (keys.length > 0) {
-    committed(yield* store.transactInSteps((transaction) => transaction.deleteKeys(keys)), commits);
-  }
+  committed(
+    yield* store.transactInSteps((transaction) => transaction.deleteLeaseKeys(id)),
+    commits,
+  );
   lessor.revoke(id);
 }
 

@@ -8,7 +8,7 @@ import type { DataReader, DataWriter } from "../types/index.ts";
 import type { AlarmKind } from "./command.ts";
 
 /** What an operation may do: all but the deletions that pause on their way. */
-export type OperationTransaction = Omit<WriteTransaction, "deleteKeys" | "deleteRange">;
+export type OperationTransaction = Omit<WriteTransaction, "deleteLeaseKeys" | "deleteRange">;
 
 /** Answers for one caller: undefined for yes, else why not. */
 export interface Rights {

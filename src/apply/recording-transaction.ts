@@ -116,8 +116,8 @@ export class RecordingTransaction implements TrialTransaction {
     return this.#try(() => this.#store.at(revision, sub), undefined);
   }
 
-  leaseKeys(lease: LeaseId): Uint8Array[] {
-    return this.#try(() => this.#store.leaseKeys(lease), []);
+  leaseKeys(lease: LeaseId, limit?: number): Uint8Array[] {
+    return this.#try(() => this.#store.leaseKeys(lease, limit), []);
   }
 
   hasLeaseKey(lease: LeaseId, begin: Uint8Array, end: Uint8Array | undefined): boolean {

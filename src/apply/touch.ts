@@ -32,7 +32,7 @@ export function touchDeleteRange(
 
 /** The keys that will be deleted with the lease. */
 export function touchLease(reader: StoreReader, id: bigint): void {
-  for (const key of reader.leaseKeys(toLeaseId(id)).slice(0, deletedKeysMax)) {
+  for (const key of reader.leaseKeys(toLeaseId(id), deletedKeysMax)) {
     reader.meta(key);
   }
 }

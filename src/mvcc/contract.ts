@@ -150,7 +150,7 @@ export interface StoreReader {
   /** The pair written at exactly (revision, sub); for prev_kv. Undefined once compacted. */
   at(revision: Revision, sub: number): StoredKeyValue | undefined;
   /** Keys attached to a lease, sorted. */
-  leaseKeys(lease: LeaseId): Uint8Array[];
+  leaseKeys(lease: LeaseId, limit?: number): Uint8Array[];
   /**
    * Whether a key in [begin, end) is attached to it; no `end` means all from `begin` on. O(log n).
    */
@@ -285,8 +285,8 @@ export interface WriteTransaction extends StoreReader {
   put(key: Uint8Array, value: Uint8Array, lease: LeaseId): KeyMeta | undefined;
   /** Deletes one key, if it exists. */
   delete(key: Uint8Array, wantPrevious: boolean): Deletion;
-  /** Deletes keys that stand anywhere, and pauses as `deleteRange` does. */
-  deleteKeys(keys: readonly Uint8Array[]): Steps<void>;
+  /** Deletes the keys of a lease in their order, and pauses as `deleteRange` does. */
+  deleteLeaseKeys(lease: LeaseId): Steps<void>;
   /**
    * Deletes the keys of the range; returns their pairs, in key order, when asked, else counts.
    * Pauses whenever the transaction has looked at `StoreConfig.stepKeysMax` keys, deleted ones

@@ -13,10 +13,10 @@ import type { LeaseId } from "../base/index.ts";
 import type { Store } from "./contract.ts";
 import type { EventDraft } from "./history-block.ts";
 import { keyImageBytesMax, levelOf } from "./key-entry.ts";
-import { attachmentKey, emptyMeta, StoreState } from "./state.ts";
+import { emptyMeta, StoreState } from "./state.ts";
 import type { StoreConfig } from "./state.ts";
 import { MvccStore } from "./store.ts";
-import { attachmentImage, detach } from "./transaction.ts";
+import { needAttachments, reattach } from "./attachments.ts";
 
 export interface ImportedEvent {
   readonly revision: number;
@@ -96,7 +96,7 @@ export class HistoryImport {
     const from = entry.deleted ? noLease : entry.lease;
     const lease = event.isTombstone ? noLease : event.lease;
     const to = event.isAttached ? lease : noLease;
-    this.#needAttachments(key, from, to);
+    needAttachments(this.#state.leases, key, from, to);
     const draft = this.#draft(event, lease);
     pager.revision = revision - 1;
     const size = history.append(draft);
@@ -108,7 +108,7 @@ export class HistoryImport {
     entry.advance(draft.depth, draft.level, revision, sub, size);
     entry.write(this.#image);
     keys.set(slot, key, this.#image, revision);
-    this.#attach(key, from, to);
+    reattach(this.#state.leases, key, from, to);
     this.#revision = revision;
     this.#sub = sub;
     state.revision = revision;
@@ -156,32 +156,5 @@ export class HistoryImport {
       lease,
       pairBytes: 0,
     };
-  }
-
-  #needAttachments(key: Uint8Array, from: LeaseId, to: LeaseId): void {
-    const { leases, pager } = this.#state;
-    for (const lease of from === to ? [] : [from, to]) {
-      if (lease !== noLease) {
-        leases.isLoaded(attachmentKey(lease, key));
-      }
-    }
-    pager.throwIfMissing();
-  }
-
-  #attach(key: Uint8Array, from: LeaseId, to: LeaseId): void {
-    if (from === to) {
-      return;
-    }
-    if (from !== noLease) {
-      detach(this.#state, attachmentKey(from, key));
-    }
-    if (to !== noLease) {
-      const { leases } = this.#state;
-      const attachment = attachmentKey(to, key);
-      const slot = leases.locate(attachment);
-      if (slot < 0) {
-        leases.set(slot, attachment, attachmentImage, 0);
-      }
-    }
   }
 }

@@ -4,7 +4,6 @@
 // has a source of records, each is repeated by itself. Their loops are written out: they are the
 // hottest calls of all, and one loop for all of them would need a closure for each call.
 
-import { partOf } from "../base/index.ts";
 import type { LeaseId, Revision, Steps } from "../base/index.ts";
 import type {
   Commit,
@@ -32,11 +31,9 @@ import { range, readAt, readMeta, readPair } from "./range.ts";
 import { rangeSizeBytes } from "./range-size.ts";
 import { latest } from "./row-walk.ts";
 import { readKeys, readRows, visitRows } from "./rows.ts";
-import { attachmentKey } from "./state.ts";
+import { attachedKeyAt, attachmentKey, attachmentsEnd } from "./attachments.ts";
 import type { StoreState } from "./state.ts";
 import type { Writer } from "./transaction.ts";
-
-const noBytes = new Uint8Array(0);
 
 export class Reader implements StoreReader, ValueReader {
   protected readonly state: StoreState;
@@ -171,21 +168,21 @@ export class Reader implements StoreReader, ValueReader {
     visitRows(this.whole, start, end, limit, isReverse, wantsValues, visitor);
   }
 
-  leaseKeys(lease: LeaseId): Uint8Array[] {
+  leaseKeys(lease: LeaseId, limit: number = Number.POSITIVE_INFINITY): Uint8Array[] {
     const keys: Uint8Array[] = [];
     const { leases, pager } = this.whole;
-    const next = BigInt.asUintN(64, lease + 1n) as LeaseId;
+    let absent = 0;
     visitEntries(
       leases,
-      attachmentKey(lease, noBytes),
-      next === 0n ? undefined : attachmentKey(next, noBytes),
+      attachmentKey(lease),
+      attachmentsEnd(lease),
       (page, from, to) => {
-        for (let slot = from; slot < to; slot++) {
-          keys.push(partOf(page.keyAt(slot), 8));
+        for (let slot = from; slot < to && keys.length < limit; slot++) {
+          keys.push(attachedKeyAt(page, slot));
         }
-        return true;
+        return keys.length < limit;
       },
-      () => true,
+      (count) => (absent += count) < limit,
     );
     pager.throwIfMissing();
     return keys;
@@ -193,13 +190,11 @@ export class Reader implements StoreReader, ValueReader {
 
   hasLeaseKey(lease: LeaseId, begin: Uint8Array, end: Uint8Array | undefined): boolean {
     const { leases, pager } = this.whole;
-    const next = BigInt.asUintN(64, lease + 1n) as LeaseId;
-    const beyond = next === 0n ? undefined : attachmentKey(next, noBytes);
     let found = false;
     visitEntries(
       leases,
       attachmentKey(lease, begin),
-      end === undefined ? beyond : attachmentKey(lease, end),
+      end === undefined ? attachmentsEnd(lease) : attachmentKey(lease, end),
       (_page, from, to) => {
         found = from < to;
         return !found;
@@ -273,8 +268,8 @@ export class OpenTransaction extends Reader implements ValueTransaction {
     }
   }
 
-  deleteKeys(keys: readonly Uint8Array[]): Steps<void> {
-    return this.#writer.deleteKeys(keys);
+  deleteLeaseKeys(lease: LeaseId): Steps<void> {
+    return this.#writer.deleteLeaseKeys(lease);
   }
 
   deleteRange(keys: KeyRange, wantPrevious: boolean): Steps<Deletion> {

@@ -33,7 +33,7 @@ import type { RedoPart } from "./redo-plan.ts";
 import { emptyMeta, StoreState } from "./state.ts";
 import type { StoreConfig, StoreMeta } from "./state.ts";
 import { MvccStore } from "./store.ts";
-import { attachmentImage, detach } from "./transaction.ts";
+import { attach, detach } from "./attachments.ts";
 
 export class Recovery {
   readonly #config: StoreConfig;
@@ -230,13 +230,10 @@ export class Recovery {
       this.#redoEntry(key, block.sizeAt(index));
     }
     if (detaches) {
-      detach(state, from);
+      detach(state.leases, from);
     }
     if (attaches) {
-      const slot = state.leases.locate(to);
-      if (slot < 0) {
-        state.leases.set(slot, to, attachmentImage, 0);
-      }
+      attach(state.leases, to);
     }
   }
 

@@ -7,7 +7,7 @@ import { decodeGroupHeader } from "./directory.ts";
 import type { Group } from "./directory.ts";
 import { HistoryBlock } from "./history-block.ts";
 import { describeRecord, parseRecordKey } from "./record-keys.ts";
-import { attachmentKey } from "./state.ts";
+import { attachmentKey } from "./attachments.ts";
 
 export function parseGroup([key, value]: Row): Group {
   const name = parseRecordKey(key);

@@ -1,7 +1,6 @@
 // The data of a store. The other modules in this folder implement its operations.
 
 import { assert, CorruptionError } from "../base/index.ts";
-import type { LeaseId } from "../base/index.ts";
 import { blockLayout } from "./block-entry.ts";
 import type { BlockName } from "./cached-blocks.ts";
 import { type LoadedRecord, MissingRecords, type RecordSource } from "./contract.ts";
@@ -15,7 +14,6 @@ import {
   modRevisionAt,
   modSubAt,
 } from "./key-entry.ts";
-import { setLease } from "./numbers.ts";
 import { LocatedKeys } from "./located-keys.ts";
 import { NewKeys } from "./new-keys.ts";
 import { PageTree } from "./page-tree.ts";
@@ -238,12 +236,4 @@ export class StoreState {
       throw new CorruptionError(`event ${revision}.${sub} is missing from history`);
     }
   }
-}
-
-/** Key of a lease attachment. */
-export function attachmentKey(lease: LeaseId, key: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(8 + key.length);
-  setLease(bytes, 0, lease);
-  bytes.set(key, 8);
-  return bytes;
 }

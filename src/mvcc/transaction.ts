@@ -18,7 +18,14 @@ import { findVisible, visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
 import { dataRecords } from "./record-keys.ts";
 import { areFlagsEnough, ReplacedImages, wholeImage } from "./replaced-images.ts";
-import { attachmentKey } from "./state.ts";
+import {
+  attachedKeyAt,
+  attachmentKey,
+  attachmentsEnd,
+  needAttachments,
+  reattach,
+} from "./attachments.ts";
+import type { PageTree } from "./page-tree.ts";
 import type { StoreState } from "./state.ts";
 
 const noBytes = new Uint8Array(0);
@@ -110,9 +117,7 @@ export class Writer {
       entry.clear();
     }
     const previousLease = entry.deleted ? noLease : entry.lease;
-    if (lease !== previousLease) {
-      this.#needAttachments(key, previousLease, lease);
-    }
+    needAttachments(this.#state.leases, key, previousLease, lease);
     const replaced = entry.deleted ? undefined : metaOf(entry);
     const draft = this.#draft;
     draft.deleted = false;
@@ -121,7 +126,7 @@ export class Writer {
     draft.create = entry.deleted ? this.#state.revision + 1 : entry.create;
     draft.version = entry.deleted ? 1 : entry.version + 1;
     this.#write(key, slot);
-    this.#attach(key, previousLease, lease);
+    reattach(this.#state.leases, key, previousLease, lease);
     this.#state.putBytes += key.length + value.length;
     return replaced;
   }
@@ -173,21 +178,35 @@ export class Writer {
     return { deleted: 1, previous };
   }
 
-  *deleteKeys(keys: readonly Uint8Array[]): Steps<void> {
-    const { keys: index, pager } = this.#state;
+  *deleteLeaseKeys(lease: LeaseId): Steps<void> {
+    const { keys, pager } = this.#state;
+    this.settle();
     // What is missing is named together, before anything must be taken back.
-    for (let at = 0; at < keys.length && !pager.wantsEnough; at++) {
-      index.isLoaded(keys[at] as Uint8Array);
-      this.#sincePause++;
-      if (!pager.wantsAny && this.#mayPause()) {
-        yield;
-      }
-    }
+    yield* this.#forLeaseKeys(lease, (key) => keys.isLoaded(key));
     pager.throwIfMissing();
-    for (const key of keys) {
-      this.delete(key, false);
-      this.#sincePause++;
-      if (this.#mayPause()) {
+    yield* this.#forLeaseKeys(lease, (key) => {
+      const slot = keys.locate(key);
+      if (slot >= 0 && !isDeletedAt(keys.page, slot)) {
+        this.#deleteAt(slot, key);
+      }
+    });
+    pager.throwIfMissing();
+  }
+
+  /** `use` may detach its key. Does not pause once something is missing. */
+  *#forLeaseKeys(lease: LeaseId, use: (key: Uint8Array) => void): Steps<void> {
+    const { leases, pager } = this.#state;
+    const end = attachmentsEnd(lease);
+    let from: Uint8Array | undefined = attachmentKey(lease);
+    while (from !== undefined && !pager.wantsEnough) {
+      const found: Uint8Array[] = [];
+      from = this.#visit(leases, from, end, (page, first, beyond) => {
+        for (let slot = first; slot < beyond; slot++) {
+          found.push(attachedKeyAt(page, slot));
+        }
+      });
+      found.forEach(use);
+      if (!pager.wantsAny && this.#mayPause()) {
         yield;
       }
     }
@@ -248,7 +267,7 @@ export class Writer {
       const image = this.#replaced.pop();
       const event = this.#eventOf(i);
       const { key } = event;
-      this.#attach(key, event.lease, event.previousLease);
+      reattach(this.#state.leases, key, event.lease, event.previousLease);
       const slot = keys.locate(key);
       if (image === undefined) {
         keys.remove(slot);
@@ -297,7 +316,7 @@ export class Writer {
       }
     };
     for (let from: Uint8Array | undefined = start; from !== undefined; ) {
-      from = this.#visit(from, end, needMore);
+      from = this.#visit(this.#state.keys, from, end, needMore);
       if (!pager.wantsAny && this.#mayPause()) {
         yield;
       }
@@ -328,14 +347,15 @@ export class Writer {
    * deleted.
    */
   #visit(
+    tree: PageTree,
     from: Uint8Array,
     end: Uint8Array | undefined,
     see: (page: Page, first: number, beyond: number) => void,
   ): Uint8Array | undefined {
-    const { keys, config } = this.#state;
+    const { config } = this.#state;
     let next: Uint8Array | undefined;
     visitEntries(
-      keys,
+      tree,
       from,
       end,
       (page, first, beyond) => {
@@ -364,7 +384,7 @@ export class Writer {
     draft.create = entry.create;
     draft.version = entry.version;
     this.#write(key, slot);
-    this.#attach(key, previousLease, noLease);
+    reattach(this.#state.leases, key, previousLease, noLease);
   }
 
   /** Appends the drafted event and moves the key's entry, which is in `entry`, on to it. */
@@ -443,45 +463,6 @@ export class Writer {
     }
     history.seek(revision + 1, sub);
     return readEvent(new EventHead(), history.block, history.index);
-  }
-
-  #needAttachments(key: Uint8Array, from: LeaseId, to: LeaseId): void {
-    const { leases, pager } = this.#state;
-    if (from !== noLease) {
-      leases.isLoaded(attachmentKey(from, key));
-    }
-    if (to !== noLease) {
-      leases.isLoaded(attachmentKey(to, key));
-    }
-    pager.throwIfMissing();
-  }
-
-  /** Moves the key from one lease to another in the attachments. */
-  #attach(key: Uint8Array, from: LeaseId, to: LeaseId): void {
-    if (from === to) {
-      return;
-    }
-    const { leases } = this.#state;
-    if (from !== noLease) {
-      detach(this.#state, attachmentKey(from, key));
-    }
-    if (to !== noLease) {
-      const attachment = attachmentKey(to, key);
-      const slot = leases.locate(attachment);
-      if (slot < 0) {
-        leases.set(slot, attachment, attachmentImage, 0);
-      }
-    }
-  }
-}
-
-/** The image of an attachment: no flags, no payload. */
-export const attachmentImage: Uint8Array = new Uint8Array(1);
-
-export function detach(state: StoreState, attachment: Uint8Array): void {
-  const slot = state.leases.locate(attachment);
-  if (slot >= 0) {
-    state.leases.remove(slot);
   }
 }
 

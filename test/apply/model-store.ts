@@ -163,7 +163,7 @@ export class ModelStore implements Store {
     return undefined;
   }
 
-  leaseKeys(lease: LeaseId): Uint8Array[] {
+  leaseKeys(lease: LeaseId, limit?: number): Uint8Array[] {
     const keys: Uint8Array[] = [];
     for (const { key, versions } of this.#histories.values()) {
       const pair = versions.at(-1)?.pair;
@@ -171,7 +171,7 @@ export class ModelStore implements Store {
         keys.push(key);
       }
     }
-    return keys.sort(compareBytes);
+    return keys.sort(compareBytes).slice(0, limit);
   }
 
   hasLeaseKey(lease: LeaseId, begin: Uint8Array, end: Uint8Array | undefined): boolean {
@@ -315,13 +315,13 @@ export class ModelStore implements Store {
       meta: (key) => this.meta(key),
       get: (key) => this.get(key),
       at: (revision, sub) => this.at(revision, sub),
-      leaseKeys: (lease) => this.leaseKeys(lease),
+      leaseKeys: (lease, limit) => this.leaseKeys(lease, limit),
       hasLeaseKey: (lease, begin, end) => this.hasLeaseKey(lease, begin, end),
       events: () => this.events(),
       put: (key, value, lease) => this.#put(key, value, lease),
       delete: (key, wantPrevious) =>
         finish(this.#deleteRange({ key, rangeEnd: emptyBytes }, wantPrevious)),
-      deleteKeys: (keys) => this.#deleteKeys(keys),
+      deleteLeaseKeys: (lease) => this.#deleteKeys(this.leaseKeys(lease)),
       deleteRange: (range, wantPrevious) => this.#deleteRange(range, wantPrevious),
     };
   }

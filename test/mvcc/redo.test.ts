@@ -6,7 +6,7 @@ import { groupsOfTree } from "../../src/mvcc/directory.ts";
 import { leaseLayout } from "../../src/mvcc/key-entry.ts";
 import { mainRecords, parseRecordKey } from "../../src/mvcc/record-keys.ts";
 import { parseGroup } from "../../src/mvcc/redo-input.ts";
-import { attachmentKey } from "../../src/mvcc/state.ts";
+import { attachmentKey } from "../../src/mvcc/attachments.ts";
 import { ColdStore } from "./cold-store.ts";
 
 const value = new Uint8Array(100).fill(0x76);

@@ -91,13 +91,43 @@ it("tests no pair behind one that fails", () => {
   expect(tested).toBe(3);
 });
 
+it("loads a few pages for the first keys of a lease", () => {
+  const cold = filled();
+  const { page } = cold.loadsOf(() =>
+    expect(cold.store.leaseKeys(lease, 2).map(fromUtf8)).toEqual([1, 2].map(keyOf)),
+  );
+  expect(page).toBeLessThan(3);
+});
+
 it("loads the pages of a lease's keys together", () => {
   const cold = filled();
   const { store } = cold;
   const { rounds } = cold.loadsOf(() => {
-    const keys = store.leaseKeys(lease);
-    finish(store.transactInSteps((transaction) => transaction.deleteKeys(keys)));
+    finish(store.transactInSteps((transaction) => transaction.deleteLeaseKeys(lease)));
   });
   expect(store.keyCount).toBe(40);
   expect(rounds).toBeLessThan(6);
+});
+
+it("deletes the keys of a lease in their order and in steps, and none of the next lease", () => {
+  const cold = new ColdStore({ pageSizeBytesMax: 256, stepKeysMax: 20 });
+  const { store } = cold;
+  const next = toLeaseId(8n);
+  const names = Array.from({ length: 1_000 }, (_, at) => keyOf(at));
+  names.forEach((name, at) => cold.put(name, "", at % 4 === 0 ? next : lease));
+  const steps = store.transactInSteps((transaction) => transaction.deleteLeaseKeys(lease));
+  let pauses = 0;
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) {
+    pauses++;
+  }
+  expect(pauses).toBeGreaterThan(40);
+  expect(step.value.commit?.events.map(({ key }) => fromUtf8(key))).toEqual(
+    names.filter((_, at) => at % 4 !== 0),
+  );
+  expect([store.keyCount, store.leaseKeys(lease), store.leaseKeys(next).length]).toEqual([
+    250,
+    [],
+    250,
+  ]);
 });

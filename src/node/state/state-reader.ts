@@ -63,8 +63,8 @@ export class CallerKeys implements KeyReader {
     return this.#store.meta(key);
   }
 
-  leaseKeys(lease: LeaseId): Uint8Array[] {
-    const keys = this.#store.leaseKeys(lease);
+  leaseKeys(lease: LeaseId, limit?: number): Uint8Array[] {
+    const keys = this.#store.leaseKeys(lease, limit);
     permitKeys(this.#auth, this.#caller, keys);
     return keys;
   }
