@@ -288,7 +288,11 @@ export class QuorateNode implements NodeHandle {
     onPart?: OnPart,
   ): Promise<CommandResult> {
     const propose = (): Promise<CommandResult> => this.propose(kind, encoded, caller, onPart);
-    return this.#peers.features.use(level, propose, newestFeatureLevel);
+    return this.#peers.features.use(
+      level,
+      propose,
+      this.#config.featureLevel ?? newestFeatureLevel,
+    );
   }
 
   read<T>(caller: Caller, linearizable: boolean, read: (state: StateReader) => T): T | Promise<T> {

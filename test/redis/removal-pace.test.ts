@@ -83,7 +83,7 @@ test.each([
   });
   await run(redis, leader, times(40, "'del', i"));
   await redis.cluster.run(2_000);
-  expect(steps).toBe(stepCount);
+  expect([leader.featureLevel, steps]).toEqual([featureLevel, stepCount]);
   expect(must(leader.node).data.sizeInUseBytes).toBeLessThan(20_000);
 });
 
