@@ -1,7 +1,7 @@
 // A node:http server that passes requests over HTTP/1.1 to a handler. It never listens itself; the
 // client port hands connections to it.
 
-import { createServer, type IncomingMessage, type Server, ServerResponse } from "node:http";
+import { createServer, IncomingMessage, type Server, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
 import type { Logger } from "../base/index.ts";
@@ -41,45 +41,41 @@ export function createHttpServer(
   logger: Logger,
   bounds: ConnectionBounds,
 ): Server {
-  const answer = (
-    body: Promise<Buffer | undefined>,
-    request: IncomingMessage,
-    response: ServerResponse,
-  ): void => {
-    serve(connections, handle, body, request, response).catch((error: unknown) => {
-      logger.error({ err: error, path: request.url }, "an HTTP request failed unexpectedly");
-      if (response.headersSent) {
-        response.destroy();
-      } else {
-        send(
-          connections,
-          response,
-          errorReply(500, "Internal Server Error"),
-          request.method === "HEAD",
-        );
-      }
-    });
+  const answer = (request: IncomingMessage, response: ServerResponse): void => {
+    serve(connections, handle, readBody(request, bodyBytesMax), request, response).catch(
+      (error: unknown) => {
+        logger.error({ err: error, path: request.url }, "an HTTP request failed unexpectedly");
+        if (response.headersSent) {
+          response.destroy();
+        } else {
+          send(
+            connections,
+            response,
+            errorReply(500, "Internal Server Error"),
+            request.method === "HEAD",
+          );
+        }
+      },
+    );
   };
   const server = createServer(
     {
+      IncomingMessage: Request,
       headersTimeout: limits.headersTimeoutMs,
       requestTimeout: limits.requestTimeoutMs,
       keepAliveTimeout: limits.keepAliveTimeoutMs,
       connectionsCheckingInterval: limits.connectionsCheckingIntervalMs,
       maxHeaderSize: limits.headerBytesMax,
     },
-    (request, response) => answer(readBody(request, bodyBytesMax), request, response),
+    answer,
   );
   const connections = new HttpConnections(server, bounds);
   server.maxHeadersCount = limits.headersMax;
+  if (openWebSocket === undefined) {
+    return server;
+  }
   server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     const response = lastResponse(request, socket);
-    if (openWebSocket === undefined || !asksForWebSocket(request)) {
-      // Other protocols (h2c, which curl offers) are declined by answering as if not offered.
-      response.assignSocket(request.socket);
-      answer(readRawBody(request, [socket, head], bodyBytesMax), request, response);
-      return;
-    }
     try {
       const asked = doorRequest(request, Buffer.alloc(0), response);
       const reply = openWebSocket(asked, [socket, head]);
@@ -93,6 +89,24 @@ export function createHttpServer(
     }
   });
   return server;
+}
+
+/**
+ * node:http lets go of a connection if `upgrade` is set, whatever protocol was offered. Others than
+ * WebSocket, such as h2c, are declined by an ordinary answer. Node.js 20 has no
+ * `shouldUpgradeCallback` for that.
+ */
+class Request extends IncomingMessage {
+  // Only declared, since the constructor of IncomingMessage sets it.
+  declare isUpgradeOffered: boolean;
+
+  get upgrade(): boolean {
+    return this.isUpgradeOffered && (this.method === "CONNECT" || asksForWebSocket(this));
+  }
+
+  set upgrade(isOffered: boolean) {
+    this.isUpgradeOffered = isOffered;
+  }
 }
 
 function asksForWebSocket({ headers, method }: IncomingMessage): boolean {
@@ -153,30 +167,6 @@ async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buf
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
-}
-
-/** The same where node:http no longer reads; a body without a length is taken for none. */
-async function readRawBody(
-  request: IncomingMessage,
-  [socket, head]: RawConnection,
-  bytesMax: number,
-): Promise<Buffer | undefined> {
-  const length = Number(request.headers["content-length"] ?? 0);
-  if (!(length <= bytesMax)) {
-    return undefined;
-  }
-  const chunks = [head];
-  let received = head.length;
-  if (received < length) {
-    for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
-      chunks.push(chunk as Buffer);
-      received += (chunk as Buffer).length;
-      if (received >= length) {
-        break;
-      }
-    }
-  }
-  return Buffer.concat(chunks).subarray(0, length);
 }
 
 function doorRequest(

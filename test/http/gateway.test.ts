@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { Agent, type IncomingMessage, request } from "node:http";
+import { json } from "node:stream/consumers";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import {
@@ -57,6 +60,40 @@ const header = {
   revision: "2",
   raft_term: "3",
 };
+
+// As Java's HttpClient does with every request, and curl with --http2.
+describe("a client that offers to go on with HTTP/2", () => {
+  const offer = { connection: "Upgrade, HTTP2-Settings", upgrade: "h2c", "http2-settings": "" };
+
+  async function offering(path: string, body: object, headers = {}, agent = new Agent()) {
+    const sent = request(base + path, { method: "POST", agent, headers: { ...offer, ...headers } });
+    sent.end(JSON.stringify(body));
+    const [response] = (await once(sent, "response")) as [IncomingMessage];
+    return response;
+  }
+
+  it.each([{}, { "transfer-encoding": "chunked" }])(
+    "writes and reads a large value over one connection: %o",
+    async (headers) => {
+      const pair = { key: "YQ==", value: "YWFh".repeat(24_000) };
+      const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+      let connections = 0;
+      port.on("connection", () => connections++);
+      const ask = async (path: string, body: object) =>
+        json(await offering(path, body, headers, agent));
+      expect(await ask("/v3/kv/put", pair)).toEqual({ header });
+      expect(await ask("/v3/kv/range", { key: pair.key })).toMatchObject({ kvs: [pair] });
+      expect(connections).toBe(1);
+    },
+  );
+
+  it("ends its watch by closing the connection", async () => {
+    const response = await offering("/v3/watch", { create_request: { key: "YQ==" } });
+    await once(response, "data");
+    response.destroy();
+    await expect.poll(() => ended.map(([path]) => path)).toEqual(["/etcdserverpb.Watch/Watch"]);
+  });
+});
 
 it("has a route for every method but those that etcd gives none", () => {
   const routed = new Set(Object.values(gatewayRoutes).map(([s, m]) => `${s}/${m}`));
