@@ -419,6 +419,7 @@ export class QuorateNode implements NodeHandle {
         tick: () => {
           this.#core.driver.tick();
           this.#diskWatch.tick();
+          this.#core.machine.state.hub.progress(this.#devices.clock.monotonicMs());
         },
         onLate,
         housekeeping: (nowMs) => this.#housekeeping(nowMs),
@@ -441,7 +442,6 @@ export class QuorateNode implements NodeHandle {
     this.#peers.features.tick(this.#core.status.role === "leader");
     this.#peers.tick(nowMs);
     this.#snapshots.tick();
-    this.#core.machine.state.hub.progress(nowMs);
   }
 
   #onRaftChange(before: RaftStatus, now: RaftStatus): void {

@@ -184,11 +184,13 @@ export class WatchHub {
       if (stream.progressCount === 0) {
         continue;
       }
-      if (stream.progressDueMs === undefined || nowMs >= stream.progressDueMs) {
-        if (stream.progressDueMs !== undefined) {
-          this.#notifyProgress(stream);
-        }
-        stream.progressDueMs = nowMs + this.#progressDelayMs();
+      stream.progressDueMs ??= nowMs + this.#progressDelayMs();
+      if (nowMs >= stream.progressDueMs) {
+        this.#notifyProgress(stream);
+        // Counted from now, each interval would be rounded up to that of the calls.
+        const hasMissedOne = nowMs - stream.progressDueMs >= this.#progressIntervalMs;
+        stream.progressDueMs =
+          (hasMissedOne ? nowMs : stream.progressDueMs) + this.#progressDelayMs();
       }
       earliestMs = Math.min(earliestMs, stream.progressDueMs);
     }
