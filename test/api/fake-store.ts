@@ -81,7 +81,7 @@ export class FakeStore implements StoreReader {
         (query.minCreateRevision === 0 || kv.createRevision >= query.minCreateRevision) &&
         (query.maxCreateRevision === 0 || kv.createRevision <= query.maxCreateRevision),
     );
-    if (query.sortOrder !== "none") {
+    if (query.sortOrder !== "none" || query.sortTarget !== "key") {
       kvs.sort(sorts[query.sortTarget]);
     }
     if (query.sortOrder === "descend") {

@@ -418,6 +418,17 @@ describe("RangeStream", () => {
     expect(world.node.reads).toHaveLength(1);
   });
 
+  it("sorts by a target that comes without an order, as Range does", async () => {
+    const world = filled(30);
+    world.node.store.put(utf8("k025"), utf8("least"), 0n);
+    world.node.commit();
+    const stream = open(world, { ...all, sortTarget: 4 });
+    await settled();
+    const keys = chunks(stream).flatMap(({ kvs }) => kvs.map(({ key }) => [...key]));
+    expect([keys[0], keys.length]).toEqual([[...utf8("k025")], 30]);
+    expect(chunks(stream).at(-1)).toMatchObject({ count: 30, header: { revision: 32 } });
+  });
+
   it("refuses orders and filters in etcd's words", async () => {
     const world = filled(3);
     const refused = [

@@ -6,7 +6,7 @@
 
 import { type Caller, type Clock, type Counter, exponentialBuckets } from "../../base/index.ts";
 import { type Histogram, QuorateError } from "../../base/index.ts";
-import type { CallContext, ReplyBytes, Service } from "../../grpc/index.ts";
+import type { CallContext, ReplyBytes, Service, UnaryHandler } from "../../grpc/index.ts";
 import type { CommandResult, KeyReader, RangeQuery } from "../../node/handle.ts";
 import { expectKind, type QuotaGate, succeeded } from "../../requests/index.ts";
 import {
@@ -41,11 +41,12 @@ const overtakenMax = 3;
 
 export function kvService(api: ApiContext): Service {
   const kv = new Kv(api);
+  const range: UnaryHandler = (request, call) => kv.range(request, call);
   return {
     name: "etcdserverpb.KV",
     methods: {
-      Range: { kind: "unary", handle: (request, call) => kv.range(request, call) },
-      RangeStream: { kind: "stream", handle: (call) => rangeStream(api, call) },
+      Range: { kind: "unary", handle: range },
+      RangeStream: { kind: "stream", handle: (call) => rangeStream(api, call, range) },
       Put: { kind: "unary", handle: (request, call) => kv.put(request, call) },
       DeleteRange: { kind: "unary", handle: (request, call) => kv.deleteRange(request, call) },
       Txn: { kind: "unary", handle: (request, call) => kv.txn(request, call) },

@@ -7,7 +7,7 @@
 // read when the connection has sent the previous ones.
 
 import { type Caller, emptyBytes, grpcStatus, type Revision, successor } from "../../base/index.ts";
-import { RpcError, type StreamCall } from "../../grpc/index.ts";
+import { RpcError, type StreamCall, type UnaryHandler } from "../../grpc/index.ts";
 import type { RangeQuery, RangeResult } from "../../node/handle.ts";
 import { lengthPrefix, RangeRequest } from "../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
@@ -22,9 +22,9 @@ import { checkRange } from "../kv/validate.ts";
 const firstChunkKeys = 10;
 const rangeResponseField = 1;
 
-export function rangeStream(api: ApiContext, call: StreamCall): Promise<void> {
+export function rangeStream(api: ApiContext, call: StreamCall, unary: UnaryHandler): Promise<void> {
   return onRequest(call, (bytes) =>
-    send(api, call, bytes).then(
+    send(api, call, bytes, unary).then(
       () => call.end(),
       (error: unknown) => call.end(toRpcError(error, api.logger)),
     ),
@@ -36,11 +36,23 @@ interface Chunk {
   readonly current: Revision;
 }
 
-async function send(api: ApiContext, call: StreamCall, bytes: Uint8Array): Promise<void> {
+async function send(
+  api: ApiContext,
+  call: StreamCall,
+  bytes: Uint8Array,
+  unary: UnaryHandler,
+): Promise<void> {
   const request = RangeRequest.decode(bytes);
   checkRange(request);
   checkPlain(request);
-  let query: RangeQuery = { ...rangeQuery(request), sortTarget: "key", sortOrder: "none" };
+  if (request.sortTarget !== 0) {
+    // etcd accepts a target without an order, and sorts by it. That takes all pairs at once.
+    const parts = [await unary(bytes, call)].flat();
+    const length = parts.reduce((sum, part) => sum + part.length, 0);
+    call.write([lengthPrefix(rangeResponseField, length), ...parts]);
+    return;
+  }
+  let query: RangeQuery = { ...rangeQuery(request), sortOrder: "none" };
   const limit = query.limit === 0 ? Number.POSITIVE_INFINITY : query.limit;
   const caller = api.callerOf(call);
   let chunkKeys = firstChunkKeys;
@@ -104,7 +116,6 @@ async function write(call: StreamCall, head: Uint8Array[], result: RangeResult):
 
 function checkPlain(request: RangeRequest): void {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
-  // Without an order the target says nothing; keys ascend anyway.
   const inKeyOrder = request.sortOrder === 1 && request.sortTarget === 0;
   if (request.sortOrder !== 0 && !inKeyOrder) {
     throw new RpcError(grpcStatus.unimplemented, "RangeStream does not support custom sort orders");
