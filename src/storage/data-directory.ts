@@ -142,7 +142,7 @@ export async function hasDataDirectory(path: string): Promise<boolean> {
   if (names.includes("member")) {
     throw new StorageError(
       `${path} is a data directory of etcd (it has member/). Quorate does not read etcd's files: ` +
-        "give it another directory, and bring the data over with a snapshot",
+        "make another one from a snapshot with `quoratectl snapshot restore`, not with etcdutl",
     );
   }
   if (foreign.length > 0) {
