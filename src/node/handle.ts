@@ -284,6 +284,11 @@ export interface NodeHandle {
   readonly standing: Standing;
   /** The others commit entries that this member cannot apply, because its disk hangs. */
   readonly isStalled: boolean;
+  /**
+   * It has been as current as the leader once, perhaps before this start. Until then its state may
+   * lack all keys and users, and must not be served; a linearizable read waits for that.
+   */
+  readonly hasJoined: boolean;
   /** Whether that much more stays within the space quota, if there is one. */
   hasRoomFor(sizeBytes: number): boolean;
   /**

@@ -231,6 +231,15 @@ export class QuorateNode implements NodeHandle {
     return this.#diskWatch.isStalled;
   }
 
+  get hasJoined(): boolean {
+    if (this.#catchUp.isCurrent) {
+      return true;
+    }
+    // A member publishes them when it is current for the first time.
+    const self = this.#core.machine.state.membership.member(this.#config.memberId);
+    return self !== undefined && self.clientUrls.length > 0;
+  }
+
   hasRoomFor(sizeBytes: number): boolean {
     const { quotaBytes } = this.#config;
     return (
@@ -303,7 +312,7 @@ export class QuorateNode implements NodeHandle {
 
   openWatchStream(sink: CallerWatchSink): CallerWatchStream {
     this.#checkRunning();
-    return new CallerWatches(this, this.#core.machine.state.hub, sink);
+    return new CallerWatches(this, this.#core.machine.state.hub, sink, this.#catchUp);
   }
 
   leaseKeepAlive(id: LeaseId): Promise<number> {

@@ -11,6 +11,7 @@
 //   open-files.ts       whether the process has file descriptors to spare
 //   refusals.ts         counts and logs refused connections
 //   first-bytes.ts      finds the door for the first bytes of a connection
+//   waiting-door.ts     holds connections that a door cannot serve yet
 //   tls-handshakes.ts   TLS, inside of which the first bytes are examined again
 //   peer.ts             the client's address and certificate
 //   chunks.ts           hands on what a connection sends
@@ -40,6 +41,7 @@ export { onChunk } from "./chunks.ts";
 export * from "./client-port.ts";
 export { closeSocket } from "./close-socket.ts";
 export { Departures, type Sender } from "./departures.ts";
+export { waitingDoor } from "./waiting-door.ts";
 export type { ProtocolDoor } from "./door.ts";
 export { InputQueue } from "./input-queue.ts";
 export { LargeReplies, noRoomForReply } from "./large-replies.ts";

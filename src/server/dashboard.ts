@@ -24,8 +24,8 @@ export function dashboardOptions(
     redis: new Inspection(new MemberData(handle, rng, clock)),
     callerOf: async (client) => {
       requests.rates?.check(client, clock.monotonicMs());
-      if (handle.auth.enabled && requests.callers.isAhead(client)) {
-        // The login was answered by another member; this one is about to hear of it.
+      if (!handle.hasJoined || (handle.auth.enabled && requests.callers.isAhead(client))) {
+        // This member is about to hear of the users, or of a login that another one has answered.
         await handle.read(nobody, true, () => undefined);
       }
       return requests.callers.of(client);

@@ -1,9 +1,9 @@
 // The doors for clients of the data store: Redis and Memcached.
 
-import type { Clock, MetricsRegistry, Rng } from "../base/index.ts";
+import { type Clock, type MetricsRegistry, nobody, type Rng } from "../base/index.ts";
 import { MemcachedData, MemcachedDoor } from "../memcached/index.ts";
 import type { QuorateNode } from "../node/index.ts";
-import { type BufferedTotal, LargeReplies } from "../port/index.ts";
+import { type BufferedTotal, LargeReplies, type ProtocolDoor, waitingDoor } from "../port/index.ts";
 import { MemberData, RedisDoor } from "../redis/index.ts";
 import type { Requests } from "../requests/index.ts";
 import type { ServerConfig } from "./config.ts";
@@ -20,9 +20,12 @@ export interface DataDoorParts {
 
 /** A door is undefined when no address serves its clients. */
 export interface DataDoors {
-  readonly redis: RedisDoor | undefined;
-  readonly memcached: MemcachedDoor | undefined;
+  readonly redis: ProtocolDoor | undefined;
+  readonly memcached: ProtocolDoor | undefined;
 }
+
+/** Redis' clients know this error, and try again. */
+const loading = "-LOADING the member has not received the data of its cluster yet\r\n";
 
 export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataDoors {
   const { node, requests, clock, rng, registry, buffered } = parts;
@@ -32,19 +35,24 @@ export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataD
   const shared = { requests, clock, registry, connections };
   const servesRedis = config.redisOnClientUrls || config.listenRedisUrls.length > 0;
   const servesMemcached = config.memcachedOnClientUrls || config.listenMemcachedUrls.length > 0;
+  const redis = servesRedis
+    ? new RedisDoor({
+        ...shared,
+        data: new MemberData(node, rng, clock, bytesMax, undefined, large),
+      })
+    : undefined;
+  const memcached = servesMemcached
+    ? new MemcachedDoor({
+        ...shared,
+        buffered,
+        data: new MemcachedData(node, clock, bytesMax, large),
+      })
+    : undefined;
+  const caughtUp = async (): Promise<void> => node.read(nobody, true, () => undefined);
+  const joined = (): Promise<void> | undefined => (node.hasJoined ? undefined : caughtUp());
   return {
-    redis: servesRedis
-      ? new RedisDoor({
-          ...shared,
-          data: new MemberData(node, rng, clock, bytesMax, undefined, large),
-        })
-      : undefined,
-    memcached: servesMemcached
-      ? new MemcachedDoor({
-          ...shared,
-          buffered,
-          data: new MemcachedData(node, clock, bytesMax, large),
-        })
-      : undefined,
+    redis: redis && waitingDoor(redis, joined, loading),
+    // No text would suit its binary clients.
+    memcached: memcached && waitingDoor(memcached, joined, ""),
   };
 }

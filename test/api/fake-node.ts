@@ -121,6 +121,7 @@ export class FakeNode implements NodeHandle {
   }
 
   isStalled = false;
+  readonly hasJoined = true;
 
   get standing(): NodeStatus {
     return this.status();

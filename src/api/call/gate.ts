@@ -2,7 +2,8 @@
 // many requests? Does a learner serve the method (rpc-table.ts)? Is the client's API version text?
 // Is a leader known, if the client requires one? Would it wait for a disk that hangs? While
 // authentication is on: is the caller a user, or root, as the table says? Rights on keys are
-// checked where the keys are read or written.
+// checked where the keys are read or written. Where this member's state may be too old to judge the
+// caller, the call first waits until it is current.
 
 import { noMember, nobody, permit, QuorateError } from "../../base/index.ts";
 import type {
@@ -18,7 +19,13 @@ import { toRpcError } from "./errors.ts";
 import { GatedStream } from "./gated-stream.ts";
 import type { LeaderMonitor } from "./leader-monitor.ts";
 import type { RpcMetrics } from "./rpc-metrics.ts";
-import { followsApply, type Rpc, waitsForApply } from "./rpc-table.ts";
+import {
+  changesMembers,
+  describesMember,
+  followsApply,
+  type Rpc,
+  waitsForApply,
+} from "./rpc-table.ts";
 
 const replacementCharacter = "\ufffd";
 
@@ -41,36 +48,50 @@ export class Gate {
 
   #guardUnary(rpc: Rpc, handle: UnaryHandler): UnaryHandler {
     const { started, messages } = this.#metrics.countersOf(rpc);
+    const mustBeCurrent = changesMembers(rpc);
     return (request, call) => {
       started.inc();
       messages.received.inc();
       this.#check(rpc, call, "unary", request);
-      return this.#api.handle.auth.enabled
-        ? this.#authorizedUnary(rpc, handle, request, call)
-        : handle(request, call);
+      if (mustBeCurrent || this.#isBehind(rpc, call)) {
+        return this.#onceCurrent(rpc, handle, request, call);
+      }
+      if (this.#api.handle.auth.enabled) {
+        this.#authorize(rpc, call);
+      }
+      return handle(request, call);
     };
   }
 
-  /** A token issued by a command that is not applied here yet is waited for. */
-  #authorizedUnary(
+  async #onceCurrent(
     rpc: Rpc,
     handle: UnaryHandler,
     request: Uint8Array,
     call: CallContext,
-  ): ReplyBytes | Promise<ReplyBytes> {
-    const go = (): ReplyBytes | Promise<ReplyBytes> => {
-      this.#authorize(rpc, call);
-      return handle(request, call);
-    };
-    return this.#isAhead(call) ? this.#caughtUp().then(go) : go();
+  ): Promise<ReplyBytes> {
+    await this.#caughtUp(rpc, request);
+    this.#authorize(rpc, call);
+    return handle(request, call);
   }
 
-  #isAhead(call: CallContext): boolean {
-    return this.#api.requests.callers.isAhead(clientOf(call));
+  /** It has not joined, or has not applied the command that issued the caller's token. */
+  #isBehind(rpc: Rpc, call: CallContext): boolean {
+    const { handle, requests } = this.#api;
+    return (
+      (!handle.hasJoined && !describesMember(rpc)) ||
+      (handle.auth.enabled && requests.callers.isAhead(clientOf(call)))
+    );
   }
 
-  async #caughtUp(): Promise<void> {
+  async #caughtUp(rpc: Rpc, request?: Uint8Array): Promise<void> {
     await this.#api.handle.read(nobody, true, () => undefined);
+    this.#checkLearner(rpc, request);
+  }
+
+  #checkLearner(rpc: Rpc, request: Uint8Array | undefined): void {
+    if (this.#api.handle.standing.isLearner && !servedByLearner(rpc, request)) {
+      throw new QuorateError("learnerRpcNotSupported");
+    }
   }
 
   #authorize({ access }: Rpc, call: CallContext): void {
@@ -106,8 +127,8 @@ export class Gate {
         fail(error);
         return undefined;
       }
-      return this.#api.handle.auth.enabled && this.#isAhead(call)
-        ? this.#caughtUp().then(go, fail)
+      return this.#isBehind(rpc, call)
+        ? this.#caughtUp(rpc).then(() => (stream.cancelled ? undefined : go()), fail)
         : go();
     };
   }
@@ -119,16 +140,13 @@ export class Gate {
     request: Uint8Array | undefined,
   ): void {
     this.#api.requests.rates?.check(clientOf(call), this.#api.clock.monotonicMs());
-    const { isLearner, leader } = this.#api.handle.standing;
-    if (isLearner && !servedByLearner(rpc, request)) {
-      throw new QuorateError("learnerRpcNotSupported");
-    }
+    this.#checkLearner(rpc, request);
     const version = call.metadata("client-api-version");
     if (version !== undefined && !isText(version)) {
       throw new QuorateError("invalidClientApiVersion");
     }
     this.#metrics.clientRequest(type, version ?? "unknown");
-    if (leader === noMember && requiresLeader(call)) {
+    if (this.#api.handle.standing.leader === noMember && requiresLeader(call)) {
       throw new QuorateError("noLeader");
     }
     if (this.#api.handle.isStalled) {

@@ -114,6 +114,20 @@ export function followsApply({ service, access }: Rpc): boolean {
   return access === "watch" || service === election;
 }
 
+/** Whether it shows operators why a member has not joined yet, and none of the keys and users. */
+export function describesMember({ service, method }: Rpc): boolean {
+  return (
+    method === "Status" ||
+    method === "MemberList" ||
+    [health, reflection, reflectionAlpha].includes(service)
+  );
+}
+
+/** Whether the leader carries it out for another member, without asking who the caller was. */
+export function changesMembers({ service, access }: Rpc): boolean {
+  return service === cluster && access === "root";
+}
+
 export function rpcPath({ service, method }: Rpc): string {
   return `/${service}/${method}`;
 }

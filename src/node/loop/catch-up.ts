@@ -12,6 +12,7 @@ export class CatchUp {
   readonly #logger: Logger;
   readonly #isOver: () => boolean;
   #isCurrent = false;
+  #foundAuthOff = false;
   #done: Promise<void> = Promise.resolve();
 
   /** `isOver`: the node stops, so that it will not be current any more. */
@@ -23,6 +24,11 @@ export class CatchUp {
 
   get isCurrent(): boolean {
     return this.#isCurrent;
+  }
+
+  /** Authentication was off when the state became current. */
+  get foundAuthOff(): boolean {
+    return this.#foundAuthOff;
   }
 
   begin(): void {
@@ -38,7 +44,9 @@ export class CatchUp {
     while (!this.#isOver()) {
       try {
         await this.#core.linearize();
-        this.#core.machine.state.auth.tokens.clear();
+        const { auth } = this.#core.machine.state;
+        auth.tokens.clear();
+        this.#foundAuthOff = !auth.enabled;
         this.#isCurrent = true;
         return;
       } catch (error) {

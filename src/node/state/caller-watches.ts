@@ -2,13 +2,24 @@
 // is refused. If the caller loses that right later, the watch ends before it delivers any newer
 // event. (etcd checks only when a watch is created.)
 
-import { type Caller, permit } from "../../base/index.ts";
+import { type Caller, isSystem, permit } from "../../base/index.ts";
 import type { AuthReader } from "../../auth/index.ts";
 import type { WatchHub } from "../../watch/index.ts";
 import type { WatchOptions, WatchStream, WatchStreamSink } from "../../watch/contract.ts";
 import type { CallerWatchNotice, CallerWatchSink, CallerWatchStream } from "../handle.ts";
 
-/** A watch that a user made. Those made while authentication was off stay, whoever made them. */
+/** As in `CatchUp`. */
+interface Start {
+  readonly isCurrent: boolean;
+  readonly foundAuthOff: boolean;
+}
+
+const neverChecked = -1;
+
+/**
+ * A watch that a user made, or anybody before the member could know whether there are users. Those
+ * made while authentication was off stay, whoever made them.
+ */
 interface UsersWatch {
   readonly user: string;
   readonly options: WatchOptions;
@@ -20,6 +31,7 @@ interface UsersWatch {
 export class CallerWatches implements CallerWatchStream, WatchStreamSink {
   readonly #node: { readonly auth: AuthReader };
   readonly #sink: CallerWatchSink;
+  readonly #start: Start;
   readonly #stream: WatchStream;
   readonly #watches = new Map<bigint, UsersWatch>();
   #creating: UsersWatch | undefined;
@@ -29,7 +41,9 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
     node: { readonly auth: AuthReader },
     hub: Pick<WatchHub, "openStream">,
     sink: CallerWatchSink,
+    start: Start = { isCurrent: true, foundAuthOff: false },
   ) {
+    this.#start = start;
     this.#node = node;
     this.#sink = sink;
     this.#stream = hub.openStream(this);
@@ -43,8 +57,11 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
     const { auth } = this.#node;
     permit(auth.checkRead(caller, options.key, options.rangeEnd));
     const { user } = caller;
+    const authRevision = user === "" ? neverChecked : auth.revision;
     this.#creating =
-      user === "" ? undefined : { user, options, authRevision: auth.revision, isDenied: false };
+      user === "" && (this.#start.isCurrent || isSystem(caller))
+        ? undefined
+        : { user, options, authRevision, isDenied: false };
     this.#stream.create(options);
     this.#creating = undefined;
   }
@@ -89,7 +106,8 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
       return !watch.isDenied;
     }
     const { auth } = this.#node;
-    if (!watch.isDenied && auth.enabled && watch.authRevision !== auth.revision) {
+    const stays = watch.user === "" && this.#start.foundAuthOff;
+    if (!stays && !watch.isDenied && auth.enabled && watch.authRevision !== auth.revision) {
       this.#check(auth, watchId, watch);
     }
     return !watch.isDenied;
