@@ -32,6 +32,8 @@ export class RaftNode implements RaftCore {
   readonly #core: CoreState;
   readonly #transitions: Transitions;
   #role: RoleState;
+  /** The term whose leader has told this member to stand, before it could. */
+  #postponedTransferTerm: Term | undefined;
 
   constructor(config: RaftConfig) {
     const core = new CoreState(config);
@@ -251,6 +253,9 @@ export class RaftNode implements RaftCore {
       this.#role.applied();
     } else {
       this.#installHeldSnapshot();
+      if (this.#postponedTransferTerm === core.term && core.leader === noMember) {
+        this.#campaign(true);
+      }
     }
   }
 
@@ -370,6 +375,7 @@ export class RaftNode implements RaftCore {
 
   #campaign(transfer: boolean): void {
     const core = this.#core;
+    this.#postponedTransferTerm = undefined;
     if (!core.isPromotable) {
       if (this.#role.kind !== "follower") {
         this.#becomeFollower(core.term, noMember);
@@ -383,6 +389,8 @@ export class RaftNode implements RaftCore {
     core.resetElectionTimer();
     // With a membership change committed but not applied, this member would count the wrong voters.
     if (core.log.hasUnappliedConfChange(core.log.commit)) {
+      // A leader that is removed names its successor together with the commit of that change.
+      this.#postponedTransferTerm = transfer ? core.term : undefined;
       core.setLeader(noMember);
       return;
     }

@@ -106,3 +106,18 @@ test("whoever is removed, and whoever is asked for it, the answer is that it is 
   await remove(follower(), follower());
   await remove(cluster.leader, cluster.leader);
 });
+
+test.each([2, 3, 5])(
+  "has a successor at once when the leader of %d is removed",
+  async (members) => {
+    const cluster = await VirtualCluster.start(members, { leaseReads: true });
+    const { leader, follower } = cluster;
+    leader.process?.run(() => void leader.node?.memberRemove(leader.id));
+    await cluster.run(electionTimeoutMs / 4);
+    const outcomes: string[] = [];
+    cluster.put(follower, "k", (outcome) => outcomes.push(outcome));
+    await cluster.run(electionTimeoutMs / 4);
+    expect(outcomes).toEqual(["put"]);
+    expect(cluster.leader).not.toBe(leader);
+  },
+);
