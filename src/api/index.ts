@@ -53,6 +53,8 @@ export interface Api {
   readonly onTraffic: (receivedBytes: number, sentBytes: number) => void;
   /** Health turns to NOT_SERVING; call it before the server is closed. */
   shutdown(): void;
+  /** Ends watches and the like with UNAVAILABLE, so that their clients go on with another member. */
+  endStreams(): void;
 }
 
 export function createApi(options: ApiOptions): Api {
@@ -83,6 +85,7 @@ export function createApi(options: ApiOptions): Api {
     },
     onCallEnd: metrics.callEnded,
     onTraffic: metrics.traffic,
+    endStreams: () => gate.endStreams(),
     shutdown: () => {
       health.shutdown();
       leader.close();

@@ -37,7 +37,7 @@ import { checkPorts } from "./port-check.ts";
 import { openSecurity, type Security } from "./security.ts";
 import { quorateVersion } from "./version.ts";
 
-/** Streams do not end by themselves: the node ends them this long after clients are told to go. */
+/** Streams do not end by themselves: they are ended this long after clients are told to go. */
 const streamsMs = 500;
 /** How long clients may take to read their last answers, milliseconds. */
 const farewellMs = 1_500;
@@ -338,6 +338,7 @@ export class MemberServer {
     const drained = this.#ports.close(streamsMs + lastWritesMs + farewellMs);
     await Promise.race([drained, sleep(streamsMs, undefined, { ref: false })]);
     await lastWrites(() => this.#node.status().pendingProposals, this.failed);
+    this.#api.endStreams();
     await this.#node.stop();
     await Promise.race([drained, sleep(farewellMs, undefined, { ref: false })]);
     await this.#ports.abort();

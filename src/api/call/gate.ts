@@ -23,6 +23,7 @@ import {
   changesMembers,
   describesMember,
   followsApply,
+  isEndless,
   type Rpc,
   waitsForApply,
 } from "./rpc-table.ts";
@@ -33,6 +34,7 @@ export class Gate {
   readonly #api: ApiContext;
   readonly #metrics: RpcMetrics;
   readonly #leader: LeaderMonitor;
+  readonly #endless = new Set<GatedStream>();
 
   constructor(api: ApiContext, metrics: RpcMetrics, leader: LeaderMonitor) {
     this.#api = api;
@@ -44,6 +46,14 @@ export class Gate {
     return handler.kind === "unary"
       ? { kind: "unary", handle: this.#guardUnary(rpc, handler.handle) }
       : { kind: "stream", handle: this.#guardStream(rpc, handler.handle) };
+  }
+
+  /** As `Api.endStreams`. */
+  endStreams(): void {
+    const error = toRpcError(new QuorateError("stopped"), this.#api.logger);
+    for (const stream of this.#endless) {
+      stream.abort(error);
+    }
   }
 
   #guardUnary(rpc: Rpc, handle: UnaryHandler): UnaryHandler {
@@ -108,6 +118,10 @@ export class Gate {
     return (call) => {
       started.inc();
       const stream = new GatedStream(call, messages);
+      if (isEndless(rpc) && !stream.cancelled) {
+        this.#endless.add(stream);
+        stream.onOver(() => this.#endless.delete(stream));
+      }
       const fail = (error: unknown): void => stream.end(toRpcError(error, this.#api.logger));
       const go = (): void | Promise<void> => {
         try {

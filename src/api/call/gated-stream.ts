@@ -13,11 +13,11 @@ export class GatedStream implements StreamCall {
   readonly #call: StreamCall;
   readonly #counters: MessageCounters;
   readonly #cancelCallbacks: (() => void)[] = [];
+  readonly #overCallbacks: (() => void)[] = [];
   /** Messages that nobody has asked for yet, in order. The client is asked to wait meanwhile. */
   #held: Uint8Array[] = [];
   #onMessage: ((message: Uint8Array) => void) | undefined;
   #onHalfClose: (() => void) | undefined;
-  #onOver: (() => void) | undefined;
   #isHalfClosed = false;
   #isAborted = false;
   #isOver = false;
@@ -102,7 +102,7 @@ export class GatedStream implements StreamCall {
   }
   /** Runs once when the call has ended, however it did. */
   onOver(callback: () => void): void {
-    this.#onOver = callback;
+    this.#overCallbacks.push(callback);
   }
 
   write(message: ReplyBytes): boolean {
@@ -140,7 +140,7 @@ export class GatedStream implements StreamCall {
       return false;
     }
     this.#isOver = true;
-    this.#onOver?.();
+    this.#overCallbacks.forEach((callback) => callback());
     return true;
   }
 }

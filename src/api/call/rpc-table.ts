@@ -128,6 +128,11 @@ export function changesMembers({ service, access }: Rpc): boolean {
   return service === cluster && access === "root";
 }
 
+/** Whether it is a stream that stays open for as long as its client likes. */
+export function isEndless({ kind, service }: Rpc): boolean {
+  return kind === "bidiStream" || (kind === "serverStream" && [election, health].includes(service));
+}
+
 export function rpcPath({ service, method }: Rpc): string {
   return `/${service}/${method}`;
 }
