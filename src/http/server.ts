@@ -177,7 +177,8 @@ function doorRequest(
   const { headers, socket } = request;
   return {
     method: request.method ?? "",
-    path: request.url ?? "/",
+    // Proxies may send a whole URL (RFC 9112, 3.2.2).
+    path: (request.url ?? "/").replace(/^https?:\/\/[^/?]*\/?/i, "/"),
     authority: headers.host ?? "",
     header: (name) => {
       const value = headers[name];

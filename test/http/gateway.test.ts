@@ -95,6 +95,12 @@ describe("a client that offers to go on with HTTP/2", () => {
   });
 });
 
+it("takes a whole URL for the path, as proxies may send it", async () => {
+  const sent = request(base, { path: `${base}/version` }).end();
+  const [response] = (await once(sent, "response")) as [IncomingMessage];
+  expect(await json(response)).toMatchObject({ etcdserver: "3.6.7" });
+});
+
 it("has a route for every method but those that etcd gives none", () => {
   const routed = new Set(Object.values(gatewayRoutes).map(([s, m]) => `${s}/${m}`));
   const declared = Object.entries(serviceDescriptors).flatMap(([service, methods]) =>
