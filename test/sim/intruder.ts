@@ -19,6 +19,8 @@ const closedPaths = rpcTable
   .filter(({ service }) => /^etcdserverpb\.(Lease|Cluster|Maintenance|Auth)$/.test(service))
   .filter(({ kind, method }) => kind === "unary" && !openToNobody.includes(method))
   .map(rpcPath);
+/** Changes nothing where it is served. */
+const harmlessPath = "/etcdserverpb.Lease/LeaseLeases";
 
 /** `/package.Service/Method` in ways that a check by text may take for another. */
 const otherSpellings: readonly ((path: string) => string)[] = [
@@ -66,7 +68,15 @@ export class Intruder {
     if (kind !== "refused") {
       world.fail(new Error(`${name} finds a method by the path ${misspelt}`));
     }
-    if (node.auth.enabled) {
+    if (!node.hasJoined) {
+      // Whether it may be served is known only from what the others have applied.
+      const applied = Math.max(...world.members.map((other) => other.status()?.applied ?? 0));
+      void door.refusalOfNobody(harmlessPath).then((refusal) => {
+        if (refusal === undefined && node.status().applied < applied) {
+          world.fail(new Error(`${name} serves a stranger before it has caught up`));
+        }
+      });
+    } else if (node.auth.enabled) {
       void door.refusalOfNobody(path).then((refusal) => {
         try {
           const code = refusal instanceof QuorateError ? refusal.code : undefined;

@@ -63,13 +63,13 @@ export class Gate {
       started.inc();
       messages.received.inc();
       this.#check(rpc, call, "unary", request);
-      if (mustBeCurrent || this.#isBehind(rpc, call)) {
+      if (this.#isBehind(rpc, call)) {
         return this.#onceCurrent(rpc, handle, request, call);
       }
       if (this.#api.handle.auth.enabled) {
         this.#authorize(rpc, call);
       }
-      return handle(request, call);
+      return mustBeCurrent ? this.#onceCurrent(rpc, handle, request, call) : handle(request, call);
     };
   }
 

@@ -11,6 +11,13 @@ export const doorMutants: readonly Mutant[] = [
     replace: 'permit(access === "root" ? undefined : undefined);',
   },
   {
+    name: "served-before-joining",
+    bug: "a new member judges callers by its empty state, in which there are no users",
+    file: "src/api/call/gate.ts",
+    find: "(!handle.hasJoined && !describesMember(rpc)) ||",
+    replace: "",
+  },
+  {
     name: "path-without-slash",
     bug: "a method is found by a path that does not begin with a slash",
     file: "src/grpc/request-head.ts",
