@@ -53,6 +53,23 @@ test("what a view held back is freed by the first pass after it is closed", asyn
   await engine.close();
 }, 60_000);
 
+// Deletions are written again after a view, which makes LevelDB merge their tables. Puts are not.
+test("so are rows that were replaced under a view", async () => {
+  const engine = await createLevelEngine(await temporaryDirectory());
+  const putAll = (bytes: number) =>
+    write(
+      engine,
+      all.map((i) => ({ kind: "put", key: keyOf(i), value: randomBytes(bytes) })),
+    );
+  await putAll(rowBytes);
+  const view = engine.view();
+  await putAll(1);
+  expect(await sizeAfterReclaim(engine)).toBeGreaterThan(0.9 * rowsInAll * rowBytes);
+  await view.close();
+  expect(await sizeAfterReclaim(engine)).toBeLessThan(emptyBytesMax);
+  await engine.close();
+});
+
 test("rows are freed however much garbage there is", async () => {
   const engine = await createLevelEngine(await temporaryDirectory());
   await write(
