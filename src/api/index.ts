@@ -53,7 +53,7 @@ export interface Api {
   readonly onTraffic: (receivedBytes: number, sentBytes: number) => void;
   /** Health turns to NOT_SERVING; call it before the server is closed. */
   shutdown(): void;
-  /** Ends watches and the like with UNAVAILABLE, so that their clients go on with another member. */
+  /** Ends watches and the like with UNAVAILABLE, so that clients go on with another member. */
   endStreams(): void;
 }
 

@@ -42,21 +42,19 @@ export function createHttpServer(
   bounds: ConnectionBounds,
 ): Server {
   const answer = (request: IncomingMessage, response: ServerResponse): void => {
-    serve(connections, handle, readBody(request, bodyBytesMax), request, response).catch(
-      (error: unknown) => {
-        logger.error({ err: error, path: request.url }, "an HTTP request failed unexpectedly");
-        if (response.headersSent) {
-          response.destroy();
-        } else {
-          send(
-            connections,
-            response,
-            errorReply(500, "Internal Server Error"),
-            request.method === "HEAD",
-          );
-        }
-      },
-    );
+    serve(connections, handle, bodyBytesMax, request, response).catch((error: unknown) => {
+      logger.error({ err: error, path: request.url }, "an HTTP request failed unexpectedly");
+      if (response.headersSent) {
+        response.destroy();
+      } else {
+        send(
+          connections,
+          response,
+          errorReply(500, "Internal Server Error"),
+          request.method === "HEAD",
+        );
+      }
+    });
   };
   const server = createServer(
     {
@@ -130,12 +128,12 @@ function lastResponse(request: IncomingMessage, socket: Duplex): ServerResponse 
 async function serve(
   connections: HttpConnections,
   handler: DoorHandlers["handle"],
-  wholeBody: Promise<Buffer | undefined>,
+  bodyBytesMax: number,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   const turn = connections.turn(response);
-  const body = await wholeBody;
+  const body = await readBody(request, bodyBytesMax);
   await turn;
   if (body === undefined) {
     response.shouldKeepAlive = false;
