@@ -343,6 +343,7 @@ export class QuorateNode implements NodeHandle {
       view: () => this.#core.viewAtPoint(),
       createFile: () => this.#devices.disk.createScratchFile?.(),
       clock: this.#devices.clock,
+      isAnonymous: caller === nobody,
     };
     return timed(this.#devices.clock, this.#metrics.work.backupSeconds, () =>
       makeBackup(source, storageVersion, signal),

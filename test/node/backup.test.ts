@@ -11,6 +11,8 @@ import {
   totalLength,
   utf8,
 } from "../../src/base/index.ts";
+import { authKey } from "../../src/auth/index.ts";
+import { AuthRecord } from "../../src/wire/index.ts";
 import { countingReads, EtcdSnapshot } from "../../src/etcd-snapshot/index.ts";
 import { leaseRange } from "../../src/lease/index.ts";
 import { dataRecords } from "../../src/mvcc/index.ts";
@@ -24,6 +26,21 @@ import { chosenSeed } from "../support/seed.ts";
 
 const conf = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 const meta = { index: toLogIndex(1), term: toTerm(1), conf };
+
+test("is refused to a caller without a name if authentication is on in what it would have", async () => {
+  const engine = createMemoryEngine();
+  const value = AuthRecord.encode(AuthRecord.create({ enabled: true }));
+  await engine.write([{ kind: "put", key: authKey, value }], { sync: false });
+  const source = {
+    view: async () => ({ meta, view: engine.view() }),
+    createFile: async () => Object.assign(new MemoryFile(), { close: async () => undefined }),
+    clock: realClock,
+    isAnonymous: true,
+  };
+  await expect(makeBackup(source, "3.6.0", new AbortController().signal)).rejects.toThrow(
+    "user name is empty",
+  );
+});
 
 test("is given up while it is made", async () => {
   const giveUp = new AbortController();

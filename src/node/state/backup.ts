@@ -36,6 +36,8 @@ export interface BackupSource {
   view(): Promise<{ readonly meta: SnapshotMeta; readonly view: EngineView }>;
   readonly createFile: CreateScratchFile;
   readonly clock: Clock;
+  /** Its caller was let in because authentication was off. The view is taken later than that. */
+  readonly isAnonymous?: boolean;
 }
 
 /** Makes the file, without its hash; whoever gets it must close it. Ends when `signal` says so. */
@@ -101,6 +103,9 @@ async function contentsOf(
   });
   const membership = MembershipRecord.decode(members ?? new Uint8Array(0));
   const authentication = auth === undefined ? undefined : AuthRecord.decode(auth);
+  if (source.isAnonymous === true && authentication?.enabled === true) {
+    throw new QuorateError("userEmpty");
+  }
   const store = await openCopy(view, mainRecords);
   return {
     index: meta.index,
