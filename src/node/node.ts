@@ -235,7 +235,7 @@ export class QuorateNode implements NodeHandle {
     if (this.#catchUp.isCurrent) {
       return true;
     }
-    // A member publishes them when it is current for the first time.
+    // A member publishes its client URLs only once it has caught up.
     const self = this.#core.machine.state.membership.member(this.#config.memberId);
     return self !== undefined && self.clientUrls.length > 0;
   }

@@ -4,9 +4,17 @@
 // All chunks are read at the revision of the first one. If compaction passes that revision, the
 // stream ends with "compacted". Chunks contain disjoint pairs in key order and aim at the size
 // limit of requests. Header, `more` and `count` come with the last chunk only. The next chunk is
-// read when the connection has sent the previous ones.
+// read when the connection has sent the previous ones. A range that is sorted by anything but its
+// keys is answered as by Range, in one chunk.
 
-import { type Caller, emptyBytes, grpcStatus, type Revision, successor } from "../../base/index.ts";
+import {
+  type Caller,
+  emptyBytes,
+  grpcStatus,
+  type Revision,
+  successor,
+  totalLength,
+} from "../../base/index.ts";
 import { RpcError, type StreamCall, type UnaryHandler } from "../../grpc/index.ts";
 import type { RangeQuery, RangeResult } from "../../node/handle.ts";
 import { lengthPrefix, RangeRequest } from "../../wire/index.ts";
@@ -48,8 +56,7 @@ async function send(
   if (request.sortTarget !== 0) {
     // etcd accepts a target without an order, and sorts by it. That takes all pairs at once.
     const parts = [await unary(bytes, call)].flat();
-    const length = parts.reduce((sum, part) => sum + part.length, 0);
-    call.write([lengthPrefix(rangeResponseField, length), ...parts]);
+    call.write([lengthPrefix(rangeResponseField, totalLength(parts)), ...parts]);
     return;
   }
   let query: RangeQuery = { ...rangeQuery(request), sortOrder: "none" };

@@ -105,9 +105,13 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
       this.#watches.delete(watchId);
       return !watch.isDenied;
     }
+    if (watch.user === "" && !watch.isDenied && this.#start.foundAuthOff) {
+      // It was rightly made without a user, so its events need no more checks.
+      this.#watches.delete(watchId);
+      return true;
+    }
     const { auth } = this.#node;
-    const stays = watch.user === "" && this.#start.foundAuthOff;
-    if (!stays && !watch.isDenied && auth.enabled && watch.authRevision !== auth.revision) {
+    if (!watch.isDenied && auth.enabled && watch.authRevision !== auth.revision) {
       this.#check(auth, watchId, watch);
     }
     return !watch.isDenied;

@@ -7,7 +7,7 @@ export class RdbFormatError extends Error {
 
 /** Hears of what is about to be unpacked, and may throw to end that. */
 export interface UnpackingMeter {
-  /** If not, it also hears of lengths that only damage explains. */
+  /** False below feature level 10: then `unpack` is called for impossible lengths too. */
   readonly areLengthsChecked: boolean;
   unpack(elements: number, bytes: number): void;
 }
