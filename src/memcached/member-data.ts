@@ -1,6 +1,6 @@
 // The data of Memcached clients in the replicated state of a member.
 
-import { type Caller, type Clock, greatestOf, system } from "../base/index.ts";
+import { type Caller, type Clock, system } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
 import type { LargeReplies } from "../port/index.ts";
 import { GatheredWrites } from "../requests/index.ts";
@@ -81,7 +81,7 @@ export class MemberData implements DataAccess {
     commands: readonly MemcachedCommand[],
   ): readonly Answer[] | Promise<readonly Answer[]> {
     const refusals = commands.map((command) => this.#refusalOf(caller, command));
-    const room = refusals.includes(outOfMemory) ? this.#roomFor(commands) : undefined;
+    const room = refusals.includes(outOfMemory) ? this.#roomFor(commands, refusals) : undefined;
     if (room !== undefined) {
       return room.then(() => this.run(caller, commands));
     }
@@ -93,9 +93,12 @@ export class MemberData implements DataAccess {
       : this.#writes.add(caller, commands);
   }
 
-  #roomFor(commands: readonly MemcachedCommand[]): Promise<void> | undefined {
-    const sizes = commands.map(({ key, value }) => key.length + value.length);
-    return this.#handle.data.roomFor(greatestOf(sizes));
+  #roomFor(
+    commands: readonly MemcachedCommand[],
+    refusals: readonly (Refusal | undefined)[],
+  ): Promise<void> | undefined {
+    const refused = commands.filter((_, at) => refusals[at] === outOfMemory);
+    return this.#handle.data.roomFor(refused.map(({ key, value }) => key.length + value.length));
   }
 
   /** What is refused has its error, and the rest is executed. */

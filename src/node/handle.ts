@@ -218,10 +218,10 @@ export interface DataHandle {
   /** There may be room again soon, since keys are evicted or removed. */
   readonly isMakingRoom: boolean;
   /**
-   * For a write of that size which finds no room: resolves when it should look again, since keys
-   * are evicted or removed. Undefined where that would not help.
+   * For writes of these sizes which find no room: resolves when they should look again, since keys
+   * are evicted or removed. Undefined where that would help none of them.
    */
-  roomFor(sizeBytes: number): Promise<void> | undefined;
+  roomFor(sizesBytes: readonly number[]): Promise<void> | undefined;
   /** Of what exists now. */
   readonly sizeInUseBytes: number;
   readonly limits: DataLimitsReader;

@@ -3,7 +3,6 @@
 import {
   type Caller,
   type Clock,
-  greatestOf,
   idToHex,
   QuorateError,
   type Rng,
@@ -186,11 +185,17 @@ export class MemberData implements DataAccess {
   /** Resolves when it should be tried again, since there may be room then. */
   #roomFor(commands: readonly DataCommand[], refusals: Refusals): Promise<void> | undefined {
     const { data } = this.#handle;
-    const isFull =
-      refusals.includes(outOfMemory) || (!data.hasRoomFor(0) && commands.some(isScript));
-    return isFull
-      ? data.roomFor(greatestOf(commands.map(({ args }) => totalLength(args))))
-      : undefined;
+    const isFull = !data.hasRoomFor(0);
+    if (!isFull && !refusals.includes(outOfMemory)) {
+      return undefined;
+    }
+    const sizesBytes = commands.flatMap((command, at) => {
+      const sizeBytes = totalLength(command.args);
+      // A script is not refused while room is being made, so it must wait however large it is.
+      const ofScript = isFull && isScript(command) ? [sizeBytes, 0] : [];
+      return refusals[at] === outOfMemory ? [sizeBytes] : ofScript;
+    });
+    return data.roomFor(sizesBytes);
   }
 
   #addWrites(

@@ -2,6 +2,8 @@
 
 import { expect, test } from "vitest";
 import { must, nobody } from "../../src/base/index.ts";
+import { outOfMemory } from "../../src/redis/commands/script-runner.ts";
+import type { EvictionPolicy } from "../../src/types/index.ts";
 import { plain } from "./command-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
@@ -50,4 +52,41 @@ test("writes go on while an evicted collection is swept", async () => {
     return data.sizeInUseBytes;
   });
   expect(sizeBytes).toBeGreaterThan(fullBytes / 3);
+});
+
+/** A member that has ten times as much data as fits once `limit` is called. */
+async function overfull() {
+  const redis = await RedisCluster.start(1, { memoryBudgetBytes: 100_000_000 });
+  const { leader } = redis.cluster;
+  const { data } = must(leader.node);
+  const fields = Array.from({ length: 2_000 }, (_, at) => `${at} ${value}`);
+  await redis.run(leader, `HSET large ${fields.join(" ")}`);
+  const maxBytes = Math.floor(data.sizeInUseBytes / 10);
+  const limit = (evictionPolicy: EvictionPolicy) =>
+    data.changeSettings(nobody, { maxBytes, evictionPolicy });
+  return { redis, leader, limit, tooLarge: "x".repeat(maxBytes) };
+}
+
+test("a write waits for room though one that came with it can never fit", async () => {
+  const { redis, leader, limit, tooLarge } = await overfull();
+  const replies = await redis.on(leader, async (door) => {
+    await limit("allkeys-lru");
+    return door.run(nobody, [`SET a ${tooLarge}`, `SET b ${value}`].map(commandOf));
+  });
+  expect(replies).toEqual([outOfMemory, "OK"]);
+});
+
+test.each([
+  ["evicted", "volatile-lru", "PERSIST other"],
+  ["removed", "noeviction", "DEL other"],
+] as const)("a large script adds nothing while too little is %s", async (_, policy, line) => {
+  const { redis, leader, limit, tooLarge } = await overfull();
+  const members = Array.from({ length: 2_000 }, (_, at) => at);
+  await redis.run(leader, `SADD other ${members.join(" ")}`);
+  const script = `EVAL return(redis.call("SET",KEYS[1],ARGV[1])) 1 new ${tooLarge}`;
+  const [reply] = await redis.on(leader, async (door) => {
+    await Promise.all([door.run(nobody, [commandOf(line)]), limit(policy)]);
+    return door.run(nobody, [commandOf(script)]);
+  });
+  expect(reply).toMatchObject({ message: expect.stringMatching(/^OOM /) });
 });

@@ -20,6 +20,7 @@ import {
   type Caller,
   type Clock,
   emptyBytes,
+  greatestOf,
   InternalError,
   permit,
   type Revision,
@@ -272,13 +273,17 @@ export class DataService implements DataHandle {
     return canHaveRoom && evictionPolicy !== "noeviction" && !this.#parts.evictedRoom.isInVain;
   }
 
-  roomFor(sizeBytes: number): Promise<void> | undefined {
+  roomFor(sizesBytes: readonly number[]): Promise<void> | undefined {
     const { bytesMax } = this.limits;
-    // So much is free as soon as nobody writes.
-    if (sizeBytes < reserveBytesOf(bytesMax) && this.#isEvicting) {
-      return this.#parts.evictedRoom.wait(sizeBytes);
-    }
-    return sizeBytes < bytesMax && this.#isRemoving ? this.#removedRoom.wait(sizeBytes) : undefined;
+    const wait = (queue: RoomQueue, roomBytes: number): Promise<void> | undefined => {
+      const fitting = sizesBytes.filter((sizeBytes) => sizeBytes < roomBytes);
+      return fitting.length > 0 ? queue.wait(greatestOf(fitting)) : undefined;
+    };
+    // Eviction frees the reserve as soon as nobody writes, and no more.
+    return (
+      (this.#isEvicting ? wait(this.#parts.evictedRoom, reserveBytesOf(bytesMax)) : undefined) ??
+      (this.#isRemoving ? wait(this.#removedRoom, bytesMax) : undefined)
+    );
   }
 
   get sizeInUseBytes(): number {
