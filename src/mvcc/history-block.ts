@@ -33,14 +33,14 @@ import {
 } from "./numbers.ts";
 
 const format = 1;
-const fixedBytes = 11;
+export const fixedBytes = 11;
 const offsetBytes = 4;
 const countBytes = 4;
 /** The most that an entry takes besides body and jumps: fixed part, varints, leases. */
 const headBytesMax = fixedBytes + 4 * 8 + 16;
 /** The most that one jump takes: two varints. */
 const jumpBytesMax = 8 + 5;
-const deleteFlag = 1;
+export const deleteFlag = 1;
 const createdFlag = 2;
 const leaseFlag = 4;
 const previousLeaseFlag = 8;
@@ -161,7 +161,7 @@ export class HistoryBlock {
       at += 8;
     }
     this.end = putBody(b, at, draft);
-    return this.#entered(start, revision, draft.sub);
+    return this.enter(start, revision, draft.sub);
   }
 
   /** Appends the entries from..to of another block as they are. */
@@ -172,7 +172,7 @@ export class HistoryBlock {
     for (let index = from; index < to; index++) {
       this.end = start + other.endAt(index) - first;
       const at = start + other.offsetAt(index) - first;
-      this.#entered(at, getU48(this.bytes, at + 1), getU32(this.bytes, at + 7));
+      this.enter(at, getU48(this.bytes, at + 1), getU32(this.bytes, at + 7));
     }
   }
 
@@ -332,7 +332,8 @@ export class HistoryBlock {
       : revision - this.firstRevision;
   }
 
-  #entered(start: number, revision: number, sub: number): number {
+  /** Counts the entry that was written from `start` to `end`; returns the bytes it takes. */
+  enter(start: number, revision: number, sub: number): number {
     (this.#offsets as number[]).push(start);
     this.count++;
     this.lastRevision = revision;

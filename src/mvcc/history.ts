@@ -94,9 +94,13 @@ export class History {
     if (this.index === 0) {
       this.starts.note(this.tail);
     }
-    this.appendedBytes += size;
-    this.starts.add(1, size);
+    this.noteAppended(1, size);
     return size;
+  }
+
+  noteAppended(events: number, bytes: number): void {
+    this.appendedBytes += bytes;
+    this.starts.add(events, bytes);
   }
 
   /** Ends the tail block, if it has events, and begins one with room for `bodyBytes`. */

@@ -30,6 +30,7 @@
 //   put            search of two directory levels and a page, one append, one entry overwritten; a
 //                  key that the transaction has looked at is not searched again (located-keys.ts)
 //   new keys       of one collection: an append for each, then whole pages at once (new-keys.ts)
+//   long deletion  an event and a tombstone for each key, written page by page (bulk-deletion.ts)
 //   point read     the same search, then a block; the newest pair of a key that was read before is
 //                  found without a search (known-pairs.ts)
 //   count          sums of the directory, and the two pages at the borders; at an old revision also

@@ -24,19 +24,21 @@ import type { Page } from "./page.ts";
 import type { TreeLayout } from "./tree-layout.ts";
 
 export const keyPayloadBytes = 38;
-const modAt = 1;
-const subAt = 7;
+export const modAt = 1;
+export const subAt = 7;
 const createAt = 11;
 const versionAt = 17;
-const depthAt = 23;
-const leaseAt = 27;
-const sizeAt = 35;
+export const depthAt = 23;
+export const leaseAt = 27;
+export const sizeAt = 35;
 const anchorsAt = 1 + keyPayloadBytes;
 /** Of the number in a value. */
 const numberBytes = 8;
 /** Neither of them: not known, since an earlier version wrote the entry. */
 const beginsWithZeroFlag = 2;
 const beginsOtherwiseFlag = 4;
+/** The flags that count the anchors. */
+export const anchorsMask = 0x70;
 export const keyImageBytesMax = anchorsAt + extrasMax * extraBytes;
 
 export const keyLayout: TreeLayout = {

@@ -16,9 +16,9 @@ import {
   varintLength,
 } from "./numbers.ts";
 
-const keyTag = 0x0a;
+export const keyTag = 0x0a;
 const createTag = 0x10;
-const modTag = 0x18;
+export const modTag = 0x18;
 const versionTag = 0x20;
 const valueTag = 0x2a;
 const leaseTag = 0x30;

@@ -88,6 +88,13 @@ export class KnownPairs {
     }
   }
 
+  /** Cheaper than forgetting very many keys one by one. */
+  forgetAll(): void {
+    if (this.#table.length > 0) {
+      this.#begin(0);
+    }
+  }
+
   #place(hash: number, block: HistoryBlock, offset: number): void {
     if (offset > offsetMask) {
       return;

@@ -79,14 +79,11 @@ export class PageTree {
       const oldWeight = weightOf(layout, page, slot);
       page.replace(slot, image);
       const weight = weightOf(layout, page, slot) - oldWeight;
-      this.#add(page.visible - oldVisible, 0, weight);
+      this.#add(page.visible - oldVisible, 0, weight, revision);
     } else {
       const at = -1 - slot;
       page.insert(at, key, image);
-      this.#add(page.visible - oldVisible, 1, weightOf(layout, page, at));
-    }
-    if (page.visible !== oldVisible) {
-      this.#noteChange(revision);
+      this.#add(page.visible - oldVisible, 1, weightOf(layout, page, at), revision);
     }
     if (page.bytes.length !== oldBytes) {
       this.pager.resized(page, oldBytes);
@@ -104,18 +101,15 @@ export class PageTree {
     const oldWeight = layout.weigh?.(page, slot) ?? 0;
     this.pager.markDirty(group, page);
     const visible = page.rewrite(slot, entry);
-    this.#add(visible, 0, (layout.weigh?.(page, slot) ?? 0) - oldWeight);
-    if (visible !== 0) {
-      this.#noteChange(revision);
-    }
+    this.#add(visible, 0, (layout.weigh?.(page, slot) ?? 0) - oldWeight, revision);
   }
 
-  /** A key has come or gone in the page that `locate` found. */
-  #noteChange(revision: number): void {
-    if (revision > this.ref.newest) {
-      this.ref.newest = revision;
-      this.group.newest = Math.max(this.group.newest, revision);
-    }
+  /** The caller has hidden entries in the page that `locate` found. They weigh as before. */
+  noteHidden(count: number, revision: number): void {
+    this.pager.markDirty(this.group, this.page);
+    this.page.visible -= count;
+    this.page.visibleSlots = undefined;
+    this.#add(0 - count, 0, 0, revision);
   }
 
   /** `rewrite` in any page that is in memory. Nothing moves, so slots of other entries stay good. */
@@ -135,7 +129,7 @@ export class PageTree {
     const weight = weightOf(this.layout, page, slot);
     page.remove(slot);
     // Negated, 0 would be the double -0, and V8 would change the shape of all references.
-    this.#add(page.visible - oldVisible, -1, 0 - weight);
+    this.#add(page.visible - oldVisible, -1, 0 - weight, 0);
     this.pager.resized(page, oldBytes);
     if (page.count === 0) {
       this.#drop(group, this.#refIndex);
@@ -174,8 +168,12 @@ export class PageTree {
   }
 
   /** Counts a change of the page that the last `locate` found, on all levels. */
-  #add(visible: number, total: number, weight: number): void {
+  #add(visible: number, total: number, weight: number, revision: number): void {
     const { ref, group } = this;
+    if (visible !== 0 && revision > ref.newest) {
+      ref.newest = revision;
+      group.newest = Math.max(group.newest, revision);
+    }
     group.addVisible(ref, visible);
     ref.total += total;
     ref.weight += weight;

@@ -76,6 +76,10 @@ export class Page {
     return this.#heapEnd - this.#garbageBytes + this.count * slotBytes;
   }
 
+  get prefixBytes(): number {
+    return this.#prefixBytes;
+  }
+
   /** The slot that holds `key`, or -1 - (the slot where it belongs). */
   find(key: Uint8Array): number {
     const b = this.bytes;

@@ -49,11 +49,7 @@ export class ReplacedImages {
 
   /** Notes the image in a slot; below 0 for a key without an entry. */
   push(page: Page, slot: number, isFlagsOnly = false): void {
-    if (this.#end + keyImageBytesMax >= this.#piece.length) {
-      this.#full.push(this.#piece.subarray(0, this.#end));
-      this.#piece = new Uint8Array(pieceBytes);
-      this.#end = 0;
-    }
+    this.#makeRoom();
     const piece = this.#piece;
     const end = this.#end;
     let length = 0;
@@ -65,6 +61,21 @@ export class ReplacedImages {
     }
     piece[end + length] = length;
     this.#end = end + length + 1;
+  }
+
+  /** Notes the first byte of an image, where that is enough. */
+  pushFlags(flags: number): void {
+    this.#makeRoom();
+    this.#piece[this.#end++] = flags;
+    this.#piece[this.#end++] = 1;
+  }
+
+  #makeRoom(): void {
+    if (this.#end + keyImageBytesMax >= this.#piece.length) {
+      this.#full.push(this.#piece.subarray(0, this.#end));
+      this.#piece = new Uint8Array(pieceBytes);
+      this.#end = 0;
+    }
   }
 
   /** The one that was noted last; undefined for a key that had no entry. */

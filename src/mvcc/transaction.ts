@@ -8,6 +8,7 @@
 
 import { compareBytes, noLease, successor } from "../base/index.ts";
 import type { LeaseId, Revision, Steps } from "../base/index.ts";
+import { deleteInBulk } from "./bulk-deletion.ts";
 import type { Deletion, KeyMeta, KeyRange, StoredEvent, StoredKeyValue } from "./contract.ts";
 import { HistoryEvent, readEvent } from "./event.ts";
 import { type EventDraft, EventHead } from "./history-block.ts";
@@ -246,10 +247,16 @@ export class Writer {
         const keyBytes = page.keyLengthAt(slot);
         key = key.length === keyBytes ? key : new Uint8Array(keyBytes);
         page.copyKey(slot, key);
+        const hadLease = hasLeaseAt(page, slot);
         this.#deleteAt(slot, key);
         if (page.count !== count) {
           // The entry has grown and split its page.
           return key;
+        }
+        // Where one key has a lease, mostly its neighbours have one too.
+        if (this.#isWatched && !this.keepsEvents && !hadLease) {
+          slot = deleteInBulk(this.#state, this.#replaced, slot + 1, beyond) - 1;
+          this.#written = this.#state.history.tail.lastSub + 1;
         }
       }
     }
