@@ -12,7 +12,6 @@ export class CatchUp {
   readonly #logger: Logger;
   readonly #isOver: () => boolean;
   #isCurrent = false;
-  #foundAuthOff = false;
   #done: Promise<void> = Promise.resolve();
 
   /** `isOver`: the node stops, so that it will not be current any more. */
@@ -26,9 +25,20 @@ export class CatchUp {
     return this.#isCurrent;
   }
 
-  /** Authentication was off when the state became current. */
-  get foundAuthOff(): boolean {
-    return this.#foundAuthOff;
+  /**
+   * Whether authentication is off in a state that is current after this call. Asks until a quorum
+   * answers, and is false once the answer is not wanted any more.
+   */
+  async isAuthOff(isWanted: () => boolean): Promise<boolean> {
+    while (isWanted() && !this.#isOver()) {
+      try {
+        await this.#core.linearize();
+        return !this.#core.machine.state.auth.enabled;
+      } catch {
+        // It has timed out, or the member stops.
+      }
+    }
+    return false;
   }
 
   begin(): void {
@@ -44,9 +54,7 @@ export class CatchUp {
     while (!this.#isOver()) {
       try {
         await this.#core.linearize();
-        const { auth } = this.#core.machine.state;
-        auth.tokens.clear();
-        this.#foundAuthOff = !auth.enabled;
+        this.#core.machine.state.auth.tokens.clear();
         this.#isCurrent = true;
         return;
       } catch (error) {

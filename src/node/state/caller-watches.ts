@@ -9,16 +9,15 @@ import type { WatchOptions, WatchStream, WatchStreamSink } from "../../watch/con
 import type { CallerWatchNotice, CallerWatchSink, CallerWatchStream } from "../handle.ts";
 
 /** As in `CatchUp`. */
-interface Start {
-  readonly isCurrent: boolean;
-  readonly foundAuthOff: boolean;
+interface CurrentState {
+  isAuthOff(isWanted: () => boolean): Promise<boolean>;
 }
 
 const neverChecked = -1;
 
 /**
- * A watch that a user made, or anybody before the member could know whether there are users. Those
- * made while authentication was off stay, whoever made them.
+ * A watch that a user made. Or anybody, until a quorum has confirmed that authentication is off:
+ * this member may have been down or cut off when it was enabled. A confirmed one stays for good.
  */
 interface UsersWatch {
   readonly user: string;
@@ -31,19 +30,22 @@ interface UsersWatch {
 export class CallerWatches implements CallerWatchStream, WatchStreamSink {
   readonly #node: { readonly auth: AuthReader };
   readonly #sink: CallerWatchSink;
-  readonly #start: Start;
+  readonly #current: CurrentState | undefined;
   readonly #stream: WatchStream;
   readonly #watches = new Map<bigint, UsersWatch>();
   #creating: UsersWatch | undefined;
 
-  /** `node` is asked for its users anew each time: a received state brings others. */
+  /**
+   * `node` is asked for its users anew each time: a received state brings others. Without `current`
+   * it is never behind.
+   */
   constructor(
     node: { readonly auth: AuthReader },
     hub: Pick<WatchHub, "openStream">,
     sink: CallerWatchSink,
-    start: Start = { isCurrent: true, foundAuthOff: false },
+    current?: CurrentState,
   ) {
-    this.#start = start;
+    this.#current = current;
     this.#node = node;
     this.#sink = sink;
     this.#stream = hub.openStream(this);
@@ -59,7 +61,7 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
     const { user } = caller;
     const authRevision = user === "" ? neverChecked : auth.revision;
     this.#creating =
-      user === "" && (this.#start.isCurrent || isSystem(caller))
+      user === "" && (this.#current === undefined || isSystem(caller))
         ? undefined
         : { user, options, authRevision, isDenied: false };
     this.#stream.create(options);
@@ -86,7 +88,7 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
   notify(notice: CallerWatchNotice): void {
     if (notice.kind === "created") {
       if (this.#creating !== undefined) {
-        this.#watches.set(notice.watchId, this.#creating);
+        this.#add(notice.watchId, this.#creating);
       }
     } else if (this.#watches.size > 0 && notice.kind !== "refused") {
       if (!this.#mayHear(notice.kind, notice.watchId)) {
@@ -94,6 +96,20 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
       }
     }
     this.#sink.notify(notice);
+  }
+
+  #add(watchId: bigint, watch: UsersWatch): void {
+    this.#watches.set(watchId, watch);
+    if (watch.user === "") {
+      void this.#confirm(watchId, watch);
+    }
+  }
+
+  async #confirm(watchId: bigint, watch: UsersWatch): Promise<void> {
+    const isOpen = (): boolean => this.#watches.get(watchId) === watch && !watch.isDenied;
+    if ((await this.#current?.isAuthOff(isOpen)) === true && isOpen()) {
+      this.#watches.delete(watchId);
+    }
   }
 
   #mayHear(kind: CallerWatchNotice["kind"], watchId: bigint): boolean {
@@ -104,11 +120,6 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
     if (kind === "canceled" || kind === "compacted") {
       this.#watches.delete(watchId);
       return !watch.isDenied;
-    }
-    if (watch.user === "" && !watch.isDenied && this.#start.foundAuthOff) {
-      // It was rightly made without a user, so its events need no more checks.
-      this.#watches.delete(watchId);
-      return true;
     }
     const { auth } = this.#node;
     if (!watch.isDenied && auth.enabled && watch.authRevision !== auth.revision) {
