@@ -43,11 +43,11 @@ export function deleteInBulk(
       continue;
     }
     const depth = (entries.getUint32(image + depthAt) + 1) >>> 0;
-    const hasLease = entries.getInt32(image + leaseAt) | entries.getInt32(image + leaseAt + 4);
+    const leaseBits = entries.getInt32(image + leaseAt) | entries.getInt32(image + leaseAt + 4);
     const keyBytes = prefixBytes + (head >>> 8);
     const pairBytes = 1 + varintLength(keyBytes) + keyBytes + modFieldBytes;
     const bodyBytes = 3 + varintLength(pairBytes) + pairBytes;
-    if (hasLease !== 0 || levelOf(depth) > 0 || !tail.hasRoom(0, bodyBytes)) {
+    if (leaseBits !== 0 || levelOf(depth) > 0 || !tail.hasRoom(0, bodyBytes)) {
       break;
     }
     const mod = joinHalves(entries.getUint16(image + modAt), entries.getUint32(image + modAt + 2));

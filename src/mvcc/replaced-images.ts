@@ -49,6 +49,10 @@ export class ReplacedImages {
 
   /** Notes the image in a slot; below 0 for a key without an entry. */
   push(page: Page, slot: number, isFlagsOnly = false): void {
+    if (isFlagsOnly) {
+      this.pushFlags(page.bytes[page.imageAt(slot)] as number);
+      return;
+    }
     this.#makeRoom();
     const piece = this.#piece;
     const end = this.#end;
@@ -56,7 +60,7 @@ export class ReplacedImages {
     if (slot >= 0) {
       const { bytes } = page;
       const at = page.imageAt(slot);
-      length = isFlagsOnly ? 1 : imageLength(keyPayloadBytes, bytes[at] as number);
+      length = imageLength(keyPayloadBytes, bytes[at] as number);
       copyShort(bytes, at, piece, end, length);
     }
     piece[end + length] = length;
