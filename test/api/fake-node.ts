@@ -179,7 +179,7 @@ export class FakeNode implements NodeHandle {
   }
 
   openWatchStream(sink: CallerWatchSink): CallerWatchStream {
-    return new CallerWatches(this, this.#hub, sink);
+    return new CallerWatches(this, this.#hub, sink, { isAuthOff: async () => !this.auth.enabled });
   }
 
   /** Lets watchers that are behind catch up. */

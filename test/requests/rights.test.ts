@@ -167,7 +167,7 @@ describe("while authentication is on", () => {
   it("ends a watch when its user loses the right, before it hears of what came after", async () => {
     const notices: CallerWatchNotice[] = [];
     const sink = { writable: true, notify: (notice: CallerWatchNotice) => notices.push(notice) };
-    const watches = new CallerWatches(state, state.hub, sink);
+    const watches = new CallerWatches(state, state.hub, sink, { isAuthOff: async () => false });
     const options = {
       rangeEnd: emptyBytes,
       watchId: 0n,

@@ -104,7 +104,8 @@ function setUp(buffered = { isAmple: true }) {
       revision: store.revision,
       ...standing,
     }),
-    openWatchStream: (sink: CallerWatchSink) => new CallerWatches({ auth }, hub, sink),
+    openWatchStream: (sink: CallerWatchSink) =>
+      new CallerWatches({ auth }, hub, sink, { isAuthOff: async () => !auth.enabled }),
     auth,
   } as unknown as NodeHandle;
   const clock = { soon: (callback: () => void) => setImmediate(callback) } as unknown as Clock;

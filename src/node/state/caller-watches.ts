@@ -16,8 +16,8 @@ interface CurrentState {
 const neverChecked = -1;
 
 /**
- * A watch that a user made. Or anybody, until a quorum has confirmed that authentication is off:
- * this member may have been down or cut off when it was enabled. A confirmed one stays for good.
+ * A watch whose rights are checked. An anonymous one is checked until a quorum confirms that
+ * authentication is off, since this member may have been down or cut off when it was enabled.
  */
 interface UsersWatch {
   readonly user: string;
@@ -30,20 +30,17 @@ interface UsersWatch {
 export class CallerWatches implements CallerWatchStream, WatchStreamSink {
   readonly #node: { readonly auth: AuthReader };
   readonly #sink: CallerWatchSink;
-  readonly #current: CurrentState | undefined;
+  readonly #current: CurrentState;
   readonly #stream: WatchStream;
   readonly #watches = new Map<bigint, UsersWatch>();
   #creating: UsersWatch | undefined;
 
-  /**
-   * `node` is asked for its users anew each time: a received state brings others. Without `current`
-   * it is never behind.
-   */
+  /** `node` is asked for its users anew each time: a received state brings others. */
   constructor(
     node: { readonly auth: AuthReader },
     hub: Pick<WatchHub, "openStream">,
     sink: CallerWatchSink,
-    current?: CurrentState,
+    current: CurrentState,
   ) {
     this.#current = current;
     this.#node = node;
@@ -61,7 +58,7 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
     const { user } = caller;
     const authRevision = user === "" ? neverChecked : auth.revision;
     this.#creating =
-      user === "" && (this.#current === undefined || isSystem(caller))
+      user === "" && isSystem(caller)
         ? undefined
         : { user, options, authRevision, isDenied: false };
     this.#stream.create(options);
@@ -107,7 +104,7 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
 
   async #confirm(watchId: bigint, watch: UsersWatch): Promise<void> {
     const isOpen = (): boolean => this.#watches.get(watchId) === watch && !watch.isDenied;
-    if ((await this.#current?.isAuthOff(isOpen)) === true && isOpen()) {
+    if ((await this.#current.isAuthOff(isOpen)) && isOpen()) {
       this.#watches.delete(watchId);
     }
   }
