@@ -8,6 +8,7 @@ import { binaryMagic, Connection } from "./connection.ts";
 import { MemcachedMember, type MemcachedMemberParts } from "./session/member.ts";
 
 export class MemcachedDoor implements ProtocolDoor {
+  readonly hasSilentClients = true;
   readonly #member: MemcachedMember;
   readonly #connections = new Set<Connection>();
   #onEmpty: (() => void) | undefined;

@@ -202,7 +202,10 @@ export class ClientPort {
     this.#undecided.add(socket);
     socket.once("close", () => this.#undecided.delete(socket));
     const { doors, prefaceTimeoutMs } = this.#options;
-    readFirstBytes(socket, only === undefined ? doors : [], prefaceTimeoutMs, (recipient) => {
+    const mayBeSilent =
+      plaintext && (only !== undefined || doors.some((door) => door.hasSilentClients));
+    const patience = { timeoutMs: prefaceTimeoutMs, mayBeSilent };
+    readFirstBytes(socket, only === undefined ? doors : [], patience, (recipient) => {
       this.#undecided.delete(socket);
       const door = recipient === "tls" ? undefined : (recipient ?? only);
       if (recipient === "tls" && handshakes !== undefined) {

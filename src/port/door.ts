@@ -28,4 +28,9 @@ export interface ProtocolDoor {
    * socket. For other doors the port does it.
    */
   readonly boundsUnreadBytes?: boolean;
+  /**
+   * The protocol has no greeting, so pools connect long before they send anything. The port then
+   * sets no time limit for the first byte.
+   */
+  readonly hasSilentClients?: boolean | undefined;
 }

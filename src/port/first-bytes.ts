@@ -31,24 +31,26 @@ export function recipientOf(head: Uint8Array, doors: readonly ProtocolDoor[]): R
 
 /**
  * Calls back once the recipient is known, with the socket paused and its bytes put back. A client
- * that ends before, or says too little within `timeoutMs`, is closed.
+ * that ends before, or says too little within `timeoutMs`, is closed. If it `mayBeSilent`, that time
+ * begins with its first byte.
  */
 export function readFirstBytes(
   socket: Socket,
   doors: readonly ProtocolDoor[],
-  timeoutMs: number,
+  { timeoutMs, mayBeSilent }: { readonly timeoutMs: number; readonly mayBeSilent: boolean },
   onKnown: (recipient: Recipient) => void,
 ): void {
   let head: Buffer = Buffer.alloc(0);
   const destroy = (): void => {
     socket.destroy();
   };
-  const timer = setTimeout(destroy, timeoutMs);
+  let timer = mayBeSilent ? undefined : setTimeout(destroy, timeoutMs);
   const stopTimer = (): void => clearTimeout(timer);
   const onData = (chunk: Buffer): void => {
     head = head.length === 0 ? chunk : Buffer.concat([head, chunk]);
     const recipient = recipientOf(head, doors);
     if (recipient === "more") {
+      timer ??= setTimeout(destroy, timeoutMs);
       return;
     }
     stopTimer();

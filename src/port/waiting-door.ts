@@ -14,6 +14,7 @@ export function waitingDoor(
 ): ProtocolDoor {
   let isClosed = false;
   return {
+    hasSilentClients: door.hasSilentClients,
     speaks: (head) => door.speaks(head),
     accept(socket, unread) {
       const waiting = wait();

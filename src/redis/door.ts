@@ -14,6 +14,7 @@ import { answererOf } from "./session/other-members.ts";
 const star = 0x2a;
 
 export class RedisDoor implements ProtocolDoor {
+  readonly hasSilentClients = true;
   readonly #member: RedisMember;
   readonly #connections = new Set<Connection>();
   #onEmpty: (() => void) | undefined;

@@ -1,6 +1,7 @@
 // The client port: telling protocols apart, TLS, bounds, closing, errors of listening.
 
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer as createHttpServer, get } from "node:http";
 import { get as getOverTls } from "node:https";
@@ -20,6 +21,7 @@ import {
   type ClientTls,
   peerOf,
   type ProtocolDoor,
+  waitingDoor,
 } from "../../src/port/index.ts";
 import { kinds, RawClient, startServer, until } from "../grpc/harness.ts";
 
@@ -269,6 +271,7 @@ test("close frees the port, cuts who never spoke, and is idempotent", async () =
 
 /** A protocol of lines that begin with `*`, answered with who asked; as a new door would be. */
 class StarDoor implements ProtocolDoor {
+  readonly hasSilentClients = true;
   readonly sockets = new Set<Socket>();
 
   speaks([first]: Uint8Array): boolean {
@@ -338,6 +341,30 @@ describe("another door", () => {
     await until(() => star.sockets.size === 1);
     await new Promise((resolve) => setTimeout(resolve, 100));
     expect(await answer(socket, "PING\n")).toBe("PING from nobody, false\n");
+    await port.close(1_000);
+  });
+
+  test("keeps silent clients, but not those that stop half-way or owe a handshake", async () => {
+    const star = waitingDoor(new StarDoor(), () => undefined, "");
+    const doors = [createGrpcServer("direct", grpcOptions), star];
+    const tls = withCertificate("server");
+    const port = new ClientPort({ ...clientPortLimits, doors, tls, prefaceTimeoutMs: 1_000 });
+    const host = "127.0.0.1";
+    const place = { host, port: 0, plaintext: true, tls: true };
+    const shared = await port.listen(place);
+    const own = await port.listen({ ...place, only: star });
+    const secure = await port.listen({ ...place, plaintext: false });
+    const encrypted = connectTls({ host, port: secure.port, ca: file("server.crt") });
+    await once(encrypted, "session");
+    const silent = [encrypted, connect(shared.port, host), connect(own.port, host)];
+    await until(() => port.connections === 3);
+    const half = connect(shared.port, host);
+    half.write("PR");
+    await Promise.all([untilClosed(half), untilClosed(connect(secure.port, host))]);
+    expect(silent.map((socket) => socket.writable)).toEqual([true, true, true]);
+    for (const socket of silent) {
+      expect(await answer(socket, "*1\n")).toContain("*1 from nobody");
+    }
     await port.close(1_000);
   });
 
