@@ -2,12 +2,15 @@
 //
 // Numbers of 64 bits are slow, so each is held in two halves.
 
+import { writeU32 } from "../../base/index.ts";
+
 /** The polynomial with its bits reversed. */
 const polynomialHigh = 0x95ac9329;
 const polynomialLow = 0xac4bc9b5;
 
-const highOf = new Uint32Array(256);
-const lowOf = new Uint32Array(256);
+/** Slicing by four: the table at 256 * n is for a byte that n more follow. */
+const highOf = new Int32Array(4 * 256);
+const lowOf = new Int32Array(4 * 256);
 
 for (let byte = 0; byte < 256; byte++) {
   let high = 0;
@@ -25,6 +28,23 @@ for (let byte = 0; byte < 256; byte++) {
   lowOf[byte] = low;
 }
 
+for (let at = 256; at < lowOf.length; at++) {
+  const high = highOf[at - 256] as number;
+  const low = lowOf[at - 256] as number;
+  lowOf[at] = ((low >>> 8) | (high << 24)) ^ (lowOf[low & 0xff] as number);
+  highOf[at] = (high >>> 8) ^ (highOf[low & 0xff] as number);
+}
+
+/** What the tables have for the four bytes of `word`, together. */
+function entriesOf(table: Int32Array, word: number): number {
+  return (
+    (table[768 + (word & 0xff)] as number) ^
+    (table[512 + ((word >>> 8) & 0xff)] as number) ^
+    (table[256 + ((word >>> 16) & 0xff)] as number) ^
+    (table[word >>> 24] as number)
+  );
+}
+
 /** Of bytes that come in pieces. */
 export class Checksum {
   #high = 0;
@@ -33,7 +53,18 @@ export class Checksum {
   update(bytes: Uint8Array): void {
     let high = this.#high;
     let low = this.#low;
-    for (let at = 0; at < bytes.length; at++) {
+    let at = 0;
+    for (; at + 4 <= bytes.length; at += 4) {
+      const word =
+        low ^
+        (bytes[at] as number) ^
+        ((bytes[at + 1] as number) << 8) ^
+        ((bytes[at + 2] as number) << 16) ^
+        ((bytes[at + 3] as number) << 24);
+      low = high ^ entriesOf(lowOf, word);
+      high = entriesOf(highOf, word);
+    }
+    for (; at < bytes.length; at++) {
       const index = (low ^ (bytes[at] as number)) & 0xff;
       low = ((low >>> 8) | (high << 24)) ^ (lowOf[index] as number);
       high = (high >>> 8) ^ (highOf[index] as number);
@@ -45,10 +76,9 @@ export class Checksum {
   /** 8 bytes, little endian. */
   get bytes(): Uint8Array {
     const checksum = new Uint8Array(8);
-    const view = new DataView(checksum.buffer);
-    view.setUint32(0, this.#low, true);
-    view.setUint32(4, this.#high, true);
-    return checksum;
+    writeU32(checksum, 0, this.#high);
+    writeU32(checksum, 4, this.#low);
+    return checksum.reverse();
   }
 }
 

@@ -113,9 +113,10 @@ class PieceReader {
     this.#keptBytes = 0;
     this.#keptFrom = this.#at;
     pass();
-    this.#copy();
     this.#kept = undefined;
-    return this.#keptBytes > keptBytesMax ? undefined : Buffer.concat(kept);
+    const last = this.#piece.subarray(this.#keptFrom, this.#at);
+    kept.push(last);
+    return this.#keptBytes + last.length > keptBytesMax ? undefined : Buffer.concat(kept);
   }
 
   /** Of everything up to here. */
