@@ -64,7 +64,7 @@ describe.skipIf(!isRedisInstalled())("import --redis", () => {
     await repeat(source, 700, "'rpush', 'k', i .. ('x'):rep(1e5)");
     await source.setrange("long", 70_000_000, "x");
     const { exit, out, err } = await importSaved();
-    expect([exit, out]).toEqual([1, one.out]);
+    expect([exit, out], err).toEqual([1, one.out]);
     expect(err).toContain("key long of database 0: a string may have 64 MiB at most");
     expect([await target.keys("*"), await target.llen("k")]).toEqual([["k"], 700]);
     expect(await target.lindex("k", 698)).toBe(await source.lindex("k", 698));

@@ -26,7 +26,9 @@ async function dumpsAtOnce(valueBytes: number): Promise<number[]> {
     },
   };
   const names = new Set<string>();
-  for await (const { key } of new RedisServerKeys(server as RedisConnection, "server").keys(0)) {
+  const { signal } = new AbortController();
+  const source = new RedisServerKeys(server as RedisConnection, "server", signal);
+  for await (const { key } of source.keys(0)) {
     names.add(String(key));
   }
   expect(names.size).toBe(keyCount);

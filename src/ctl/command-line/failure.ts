@@ -88,3 +88,9 @@ export function callFailure(
     ? new CommandError(exitCodes.badConnection, error.message, hintOf(error), { cause: error })
     : new CommandError(exitCode, wrap(error.message), hintOf(error), { cause: error });
 }
+
+export function failIfInterrupted(interruption: AbortSignal): void {
+  if (interruption.aborted) {
+    throw new CommandError(exitCodes.interrupted, "interrupted");
+  }
+}

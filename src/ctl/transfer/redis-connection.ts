@@ -35,6 +35,8 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
+const keepAliveMs = 1_000;
+
 export class RedisConnection implements Disposable {
   readonly #socket: Socket;
   readonly #name: string;
@@ -48,11 +50,18 @@ export class RedisConnection implements Disposable {
     socket.on("data", (chunk: Buffer) => this.#take(chunk));
     socket.on("error", (error) => this.#fail(textOf(error)));
     socket.on("close", () => this.#fail("the connection was closed"));
-    socket.setTimeout(answerMs, () => {
-      if (this.#waiting.length > 0) {
-        this.#fail("no answer in time");
-      }
+    socket.setTimeout(answerMs).on("timeout", () => {
+      // If this process was busy or stopped, the answer may only be unread.
+      const { bytesRead } = socket;
+      const [oldest] = this.#waiting;
+      setImmediate(() => {
+        if (oldest !== undefined && socket.bytesRead === bytesRead) {
+          this.#fail("no answer in time");
+        }
+      });
     });
+    const pings = setInterval(() => this.#keepAlive(), keepAliveMs).unref();
+    socket.on("close", () => clearInterval(pings));
   }
 
   /** Connects and logs in. Fails with CommandError. */
@@ -106,6 +115,14 @@ export class RedisConnection implements Disposable {
 
   [Symbol.dispose](): void {
     this.#socket.destroy();
+  }
+
+  /** Servers and proxies close idle connections, and reading a large file takes minutes. */
+  #keepAlive(): void {
+    if (this.#waiting.length === 0) {
+      // The next command tells of a failure.
+      this.run(["PING"]).catch(() => undefined);
+    }
   }
 
   #take(chunk: Buffer): void {

@@ -26,8 +26,7 @@ export async function exportRedis(
 ): Promise<RedisExport> {
   const { contentOfDump, SavedFileWriter } = await import("../../redis/rdb/saved-file.ts");
   using source = await connectToCluster(context.connection);
-  const interruption = context.io.interruption();
-  const server = new RedisServerKeys(source, "the cluster");
+  const server = new RedisServerKeys(source, "the cluster", context.io.interruption());
   const file = new SavedFileWriter();
   const found = prefix.length === 0 ? await server.libraries() : [];
   const libraries = found.filter((code) => code !== undefined);
@@ -39,9 +38,6 @@ export async function exportRedis(
   let unwrittenBytes = 0;
   for (const index of databases.keys()) {
     for await (const { dumped, ...key } of server.keys(index, prefix)) {
-      if (interruption.aborted) {
-        throw new CommandError(exitCodes.interrupted, "interrupted");
-      }
       const value = contentOfDump(dumped() ?? new Uint8Array(0));
       if (value === undefined) {
         const name = `key ${visible(key.key)} of database ${index}`;

@@ -2,7 +2,7 @@
 
 import { stat } from "node:fs/promises";
 import { type Arguments, type Context, isSet } from "../command-line/context.ts";
-import { CommandError, exitCodes } from "../command-line/failure.ts";
+import { CommandError, exitCodes, failIfInterrupted } from "../command-line/failure.ts";
 import { visible } from "../output/visible.ts";
 import { KeyPrefixes } from "./key-prefixes.ts";
 import { connectToCluster, RedisConnection, timeoutsOf } from "./redis-connection.ts";
@@ -62,11 +62,8 @@ export async function importRedis(
       "save it to a file first",
     );
   }
-  let total = 0;
   const libraries: RedisLibraryCode[] = [];
-  for await (const _ of keysOfFile(source, libraries)) {
-    total++;
-  }
+  const total = await run.count(keysOfFile(source, libraries));
   await run.takeLibraries(libraries);
   await run.take(keysOfFile(source), total);
   run.finish();
@@ -74,7 +71,7 @@ export async function importRedis(
 
 async function importServer(context: Context, run: RedisImport, url: RedisUrl): Promise<void> {
   using server = await RedisConnection.open(url, timeoutsOf(context.connection));
-  const keys = new RedisServerKeys(server, url.name);
+  const keys = new RedisServerKeys(server, url.name, context.io.interruption());
   if (await keys.isShard()) {
     context.io.errorLine(
       `Warning: ${url.name} is one node of a Redis Cluster; import from each of its masters`,
@@ -145,13 +142,24 @@ class RedisImport {
     return reply instanceof RedisRefusal ? reply.text : undefined;
   }
 
+  async count(keys: AsyncIterable<RedisKey>): Promise<number> {
+    using progress = this.#context.progress("checking");
+    let seen = 0;
+    for await (const _ of keys) {
+      failIfInterrupted(this.#interruption);
+      progress.count(++seen, "keys");
+    }
+    return seen;
+  }
+
   async take(keys: AsyncIterable<RedisKey>, total: number): Promise<void> {
     using progress = this.#context.progress("importing");
     let batch: Entry[] = [];
     let batchBytes = 0;
     let seen = 0;
     for await (const found of keys) {
-      seen++;
+      failIfInterrupted(this.#interruption);
+      progress.count(++seen, "keys", total);
       const entry = this.#entryOf(found);
       if (entry === undefined) {
         continue;
@@ -162,7 +170,6 @@ class RedisImport {
         await this.#write(batch);
         batch = [];
         batchBytes = 0;
-        progress.count(seen, "keys", total);
       }
       batch.push(entry);
       batchBytes += bytes;
@@ -207,9 +214,7 @@ class RedisImport {
     if (first === undefined) {
       return;
     }
-    if (this.#interruption.aborted) {
-      throw new CommandError(exitCodes.interrupted, "interrupted");
-    }
+    failIfInterrupted(this.#interruption);
     if (this.#target === undefined) {
       await this.#try(batch);
       return;

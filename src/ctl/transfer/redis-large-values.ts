@@ -7,7 +7,7 @@
 import { randomBytes } from "node:crypto";
 import type * as SavedFile from "../../redis/rdb/saved-file.ts";
 import type { RdbValue } from "../../redis/rdb/saved-file.ts";
-import { CommandError, exitCodes } from "../command-line/failure.ts";
+import { failIfInterrupted } from "../command-line/failure.ts";
 import type { RedisConnection } from "./redis-connection.ts";
 import { RedisRefusal, type RedisReply } from "./redis-replies.ts";
 import { elementCountOf, splitValue } from "./redis-value-parts.ts";
@@ -85,9 +85,7 @@ export async function writeInParts(
   }
   if (refusal !== undefined) {
     await target.run(["UNLINK", name]);
-    if (interruption.aborted) {
-      throw new CommandError(exitCodes.interrupted, "interrupted");
-    }
+    failIfInterrupted(interruption);
   }
   return refusal;
 }

@@ -2,8 +2,9 @@
 
 import { closeSync, openSync, readSync } from "node:fs";
 import { unescape } from "node:querystring";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { totalLength } from "../../base/index.ts";
-import { CommandError, exitCodes } from "../command-line/failure.ts";
+import { CommandError, exitCodes, failIfInterrupted } from "../command-line/failure.ts";
 import type { RedisAddress, RedisConnection } from "./redis-connection.ts";
 import { RedisRefusal, type RedisReply } from "./redis-replies.ts";
 
@@ -33,12 +34,21 @@ export async function* keysOfFile(
   const { dumpOf, RdbFormatError, savedKeys } = await import("../../redis/rdb/saved-file.ts");
   const file = openSync(path, "r");
   try {
+    let hasRead = false;
     const keys = savedKeys(
-      (into) => readSync(file, into),
+      (into) => {
+        hasRead = true;
+        return readSync(file, into);
+      },
       (code) => libraries.push(code),
     );
-    for (const { value, ...saved } of keys) {
-      yield { ...saved, dumped: () => value && dumpOf(value, dumpVersion) };
+    for (const { databaseIndex, key, deadlineMs, value } of keys) {
+      if (hasRead) {
+        // Signals and timers would wait for the end of the file otherwise.
+        hasRead = false;
+        await nextTurn();
+      }
+      yield { databaseIndex, key, deadlineMs, dumped: () => value && dumpOf(value, dumpVersion) };
     }
   } catch (error) {
     throw error instanceof RdbFormatError
@@ -89,12 +99,14 @@ const bytesAtOnceTarget = 8 * 1024 * 1024;
 export class RedisServerKeys {
   readonly #server: RedisConnection;
   readonly #name: string;
+  readonly #interruption: AbortSignal;
   /** Follows the size of the values that have come. */
   #keysAtOnce = 1;
 
-  constructor(server: RedisConnection, name: string) {
+  constructor(server: RedisConnection, name: string, interruption: AbortSignal) {
     this.#server = server;
     this.#name = name;
+    this.#interruption = interruption;
   }
 
   /** How many keys each database has. */
@@ -132,6 +144,7 @@ export class RedisServerKeys {
     this.#check(await this.#server.run(["SELECT", String(databaseIndex)]));
     let cursor = "0";
     do {
+      failIfInterrupted(this.#interruption);
       const reply = await this.#server.run(["SCAN", cursor, "COUNT", "1000"]);
       const [next, found] = this.#list(reply) as [RedisReply, RedisReply];
       cursor = Buffer.from(this.#bytes(next)).toString();
@@ -139,6 +152,7 @@ export class RedisServerKeys {
         .map((key) => this.#bytes(key))
         .filter((key) => Buffer.compare(key.subarray(0, prefix.length), prefix) === 0);
       while (keys.length > 0) {
+        failIfInterrupted(this.#interruption);
         yield* await this.#read(databaseIndex, keys.splice(0, this.#keysAtOnce));
       }
     } while (cursor !== "0");
