@@ -10,5 +10,11 @@
 //
 // Ids are derived in node/members/ids.ts, which needs SHA-1.
 
-export { decodeMembership, Membership, membershipKey } from "./membership.ts";
+export {
+  decodeMembership,
+  emptyOrigin,
+  unknownOrigin,
+  Membership,
+  membershipKey,
+} from "./membership.ts";
 export type { Member, MembershipState } from "./membership.ts";

@@ -21,13 +21,20 @@ export interface MembershipState {
   /** Ids that were members once. */
   readonly removed: readonly MemberId[];
   readonly confState: ConfState;
+  /** Stands for the data that the cluster began with; a hash of it after a restore. */
+  readonly origin?: number | undefined;
 }
+
+/** Of a member that has no state of its cluster yet, or one that an earlier version has written. */
+export const unknownOrigin = 0;
+export const emptyOrigin = 1;
 
 /** The record that holds everything; also what a start reads. */
 export const membershipKey: Uint8Array = Uint8Array.of(0x6d);
 
 export class Membership {
   readonly clusterId: ClusterId;
+  readonly origin: number;
   readonly #members = new Map<MemberId, Member>();
   readonly #removed = new Set<MemberId>();
   #confState: ConfState;
@@ -36,6 +43,7 @@ export class Membership {
   /** A state that is not in the engine yet; `decodeMembership` gives one that is. */
   constructor(state: MembershipState, options: { readonly stored: boolean }) {
     this.clusterId = state.clusterId;
+    this.origin = state.origin ?? unknownOrigin;
     for (const member of state.members) {
       this.#members.set(member.id, member);
     }
@@ -47,7 +55,7 @@ export class Membership {
   }
 
   /** The first members of a new cluster, all of them voters unless they are learners. */
-  static bootstrap(clusterId: ClusterId, members: readonly Member[]): Membership {
+  static bootstrap(clusterId: ClusterId, members: readonly Member[], origin?: number): Membership {
     const sorted = [...members].sort((a, b) => compareIds(a.id, b.id));
     const confState: ConfState = {
       voters: sorted.filter((member) => !member.isLearner).map((member) => member.id),
@@ -57,7 +65,7 @@ export class Membership {
       autoLeave: false,
     };
     return new Membership(
-      { clusterId, members: sorted, removed: [], confState },
+      { clusterId, members: sorted, removed: [], confState, origin },
       { stored: false },
     );
   }
@@ -69,6 +77,7 @@ export class Membership {
     return new Membership(
       {
         clusterId: this.clusterId,
+        origin: this.origin,
         members: members
           .filter(({ id }) => id === self)
           .map((member) => ({ ...member, isLearner: false })),
@@ -228,6 +237,7 @@ export class Membership {
       members: this.members(),
       removed: [...this.#removed].sort(compareIds),
       confState: this.#confState,
+      origin: this.origin,
     });
   }
 }
@@ -247,6 +257,7 @@ export function decodeMembership(value: Uint8Array): Membership {
   return new Membership(
     {
       clusterId: toClusterId(record.clusterId),
+      origin: record.origin,
       members: record.members.map((member) => ({ ...member, id: toMemberId(member.id) })),
       removed: record.removed.map(toMemberId),
       confState: {

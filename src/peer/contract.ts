@@ -36,7 +36,7 @@ export interface IncomingFrame {
 /**
  * Why a link was refused; told to the other side and counted. `diskLost`, `diskSetBack`: by what
  * the other says of itself it has not the data that it had before. `featureLevel`: it runs a version
- * that does not know all that the cluster uses.
+ * that does not know all that the cluster uses. `origin`: it did not begin with the same data.
  */
 export type RefusalReason =
   | "protocolVersion"
@@ -47,7 +47,8 @@ export type RefusalReason =
   | "stopping"
   | "diskLost"
   | "diskSetBack"
-  | "featureLevel";
+  | "featureLevel"
+  | "origin";
 
 /** Takes what a member says of itself; resolves with a reason when its link is to be refused. */
 export type IntroductionJudge = (introduction: Uint8Array) => Promise<RefusalReason | undefined>;

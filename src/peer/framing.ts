@@ -71,6 +71,7 @@ const refusals: readonly (RefusalReason | undefined)[] = [
   "diskLost",
   "diskSetBack",
   "featureLevel",
+  "origin",
 ];
 
 export function encodeHello(hello: Hello): Uint8Array {

@@ -307,6 +307,7 @@ export class OutgoingLink {
     }
     const refusal = decodeVerdict(answer);
     if (refusal !== undefined) {
+      this.#pauseMs = pauseMsMax;
       frames.destroy(new RefusedError(`member ${idToHex(this.#to)}`, refusal));
       return;
     }

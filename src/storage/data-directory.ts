@@ -6,13 +6,14 @@
 //   incarnations  the id of this directory, and those of the other members (incarnations.ts)
 //   holder        the process that has the directory open; left behind if it dies (crash-check.ts)
 //   unchecked     exists while a damaged table may have ended the last process (crash-check.ts)
+//   restore.tmp   exists while a backup is being restored
 //
 // The owner of the directory is the process that holds LevelDB's lock on the state named by
 // CURRENT. The kernel releases this lock when the process ends in any way, and it also works
 // between containers. CURRENT is read again once the lock is held, since the previous owner may
 // have just switched to a new state.
 
-import { readFile, rmdir } from "node:fs/promises";
+import { readFile, rmdir, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import {
@@ -28,6 +29,7 @@ import type { HardState, SnapshotMeta } from "../base/index.ts";
 import { createScratchFile } from "./byte-files.ts";
 import type { ScratchFile } from "./byte-files.ts";
 import {
+  fileMode,
   freeBytesAt,
   listDirectory,
   makeDirectory,
@@ -54,6 +56,7 @@ import type { StatePointer } from "./state-pointer.ts";
 import type { Wal, WalIdentity, WalRecovered } from "./wal-contract.ts";
 
 const walName = "wal";
+const restoreName = "restore.tmp";
 const firstState = 1;
 
 export interface NewDataDirectory {
@@ -62,6 +65,8 @@ export interface NewDataDirectory {
   readonly salt: number;
   /** For a member that begins with a state (a restored backup): writes it into the new engine. */
   readonly fill?: ((engine: Engine) => Promise<void>) | undefined;
+  /** If this is cut short, only another restore may make the directory anew. */
+  readonly isRestore?: boolean | undefined;
   /** Where that state stands in the log. */
   readonly snapshot?: SnapshotMeta | undefined;
   readonly hardState?: HardState | undefined;
@@ -162,6 +167,7 @@ function isLeftover(name: string): boolean {
   const known = [walName, pointerName, holderName, uncheckedName, incarnationsName];
   return (
     known.some((each) => name === each || name === `${each}.tmp`) ||
+    name === restoreName ||
     stateNumber(name) !== undefined ||
     bystanders.includes(name)
   );
@@ -181,11 +187,17 @@ export async function createDataDirectory(
   }
   try {
     await makeDirectory(path);
-    await removeUnfinished(path);
+    await removeUnfinished(path, contents);
+    if (contents.isRestore === true) {
+      // Durable with the name of the state, which is made next.
+      await writeFile(join(path, restoreName), "", { mode: fileMode });
+    }
     await makeFirstState(path, contents, options);
+    await removeTree(join(path, restoreName));
   } catch (error) {
     if (error instanceof FillFailure) {
       await removeTree(join(path, stateName(firstState)));
+      await removeTree(join(path, restoreName));
       // Other than empty only if it was there before.
       await rmdir(path).catch(() => undefined);
       throw error.cause;
@@ -235,7 +247,7 @@ function makeLog(
  * Clears what a creation left. A finished state without a log is no such thing: there the log was
  * lost, and starting afresh would make the member forget its votes.
  */
-async function removeUnfinished(path: string): Promise<void> {
+async function removeUnfinished(path: string, { isRestore }: NewDataDirectory): Promise<void> {
   const pointer = await readPointer(path);
   if (pointer !== undefined && !pointer.isFounding) {
     throw new CorruptionError(
@@ -243,7 +255,14 @@ async function removeUnfinished(path: string): Promise<void> {
         adviceToRejoin,
     );
   }
-  for (const { name } of (await listDirectory(path)) ?? []) {
+  const entries = (await listDirectory(path)) ?? [];
+  if (isRestore !== true && entries.some(({ name }) => name === restoreName)) {
+    throw new StorageError(
+      `${path} holds a restore that has not finished: wait for it, or run quoratectl snapshot ` +
+        "restore again. To begin without the backup, empty the directory",
+    );
+  }
+  for (const { name } of entries) {
     if (stateNumber(name) !== undefined) {
       await removeUnlocked(path, join(path, name));
     }

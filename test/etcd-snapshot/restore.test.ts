@@ -1,7 +1,7 @@
 // Restoring what is not whole is refused with the reason and leaves nothing behind; what can be
 // asked of a restore: other revisions, all of them compacted.
 
-import { existsSync } from "node:fs";
+import { cpSync, existsSync, readdirSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -105,6 +105,21 @@ async function pointOf(dataDirectory: string): Promise<Written> {
   await disk.close();
   return { revision, compacted: compactedRevision };
 }
+
+test("no member starts on a restore that was killed, until it is repeated", async () => {
+  const [dataDirectory, killed] = [join(directory, "restored"), join(directory, "killed")];
+  const onProgress = (): void => {
+    if (existsSync(join(dataDirectory, "state-1")) && !existsSync(killed)) {
+      // LevelDB renames its files meanwhile.
+      cpSync(dataDirectory, killed, { recursive: true, filter: (at) => !at.includes("state-1/") });
+    }
+  };
+  await restore(whole, { dataDirectory, onProgress });
+  await expect(pointOf(killed)).rejects.toThrow("holds a restore that has not finished");
+  await restore(whole, { dataDirectory: killed });
+  expect(readdirSync(killed)).toEqual(["CURRENT", "state-1", "wal"]);
+  expect(await pointOf(killed)).toEqual(await pointOf(dataDirectory));
+});
 
 describe("a snapshot file", () => {
   test("has the size that shows that it has a hash", () => {

@@ -94,6 +94,7 @@ const usual = {
   earlierNonces: [10n, 20n],
   promiseMs: 0,
   follows: true,
+  origin: 0,
 };
 
 const later = { start: 4, nonce: 40n, earlierNonces: [10n, 20n, 30n] };
@@ -111,6 +112,25 @@ test("who does not know what the cluster uses is refused until it was upgraded",
   expect(introductions.features.isOutdated(started)).toBe(false);
   // The first release does not introduce itself.
   expect(introductions.features.heard(started, 0)).toBe(false);
+});
+
+test("origins count only where both members know theirs", async () => {
+  expect(await judge(started, { origin: 8 })).toBeUndefined();
+  membership = Membership.bootstrap(toClusterId(9n), membership.members(), 7);
+  expect(await judge(started, { origin: 8 })).toBe("origin");
+  expect(introductions.isRefused(started)).toBe(true);
+  expect(await judge(started, { origin: 0 })).toBeUndefined();
+  expect(await judge(started, { origin: 7 })).toBeUndefined();
+});
+
+test("a member stops when most voters have another origin, by their last word", async () => {
+  const self = { ...common, id: toMemberId(4n), name: "" };
+  membership = Membership.bootstrap(toClusterId(9n), [...membership.members(), self], 7);
+  await judge(started, { origin: 8 });
+  await judge(stranger, { origin: 8 });
+  await judge(started, { origin: 7 });
+  await judge(newcomer, { origin: 8 });
+  await expect(judge(started, { origin: 8 })).rejects.toThrow("did not begin with the same data");
 });
 
 test("who was never met is welcome, with an empty log only if it never had another", async () => {

@@ -83,6 +83,18 @@ test.each(["called", "calling"])("a member that is refused when %s is not heard"
   expect(b.frames).toEqual([]);
 });
 
+test("a member that is refused pauses before it calls again", async () => {
+  const timesMs: number[] = [];
+  const { overrides } = judging(() => {
+    timesMs.push(performance.now());
+    return Promise.resolve("origin");
+  });
+  const [a, b] = [await startMember(1), await startMember(2, { overrides })];
+  a.network.setPeers([{ id: b.id, urls: [b.url] }]);
+  await until(() => timesMs.length >= 2);
+  expect((timesMs[1] as number) - (timesMs[0] as number)).toBeGreaterThan(400);
+});
+
 test("a judge is there before the other member is asked what it is", async () => {
   const order: string[] = [];
   const overridesOf = (id: number): Partial<PeerHandlers> => ({

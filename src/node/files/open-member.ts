@@ -16,7 +16,7 @@ import type {
   Rng,
   SnapshotMeta,
 } from "../../base/index.ts";
-import { Membership } from "../../membership/index.ts";
+import { emptyOrigin, Membership } from "../../membership/index.ts";
 import { bootstrapState, joinState } from "../../raft/index.ts";
 import { type PeerTransport, tcpTransport } from "../../peer/index.ts";
 import type { DataDirectory, MemberDisk } from "../../storage/index.ts";
@@ -121,6 +121,7 @@ async function found(place: MemberDisk, name: string, founding: Founding, rng: R
 /** What the member `name` of a new cluster begins with. */
 export function foundingState(
   founding: Pick<Founding, "members" | "token"> & { readonly name: string },
+  origin: number = emptyOrigin,
 ): FoundingState {
   const { name } = founding;
   const members = founding.members.map(
@@ -140,7 +141,7 @@ export function foundingState(
   const ids = members.map((member) => member.id).sort(compareIds);
   const clusterId = deriveClusterId(ids);
   const { hardState, snapshot } = bootstrapState(ids);
-  const membership = Membership.bootstrap(clusterId, members);
+  const membership = Membership.bootstrap(clusterId, members, origin);
   return {
     identity: { clusterId, memberId: self.id },
     membership,

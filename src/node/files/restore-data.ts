@@ -8,12 +8,17 @@ import type { Engine, Row } from "../../storage/engine.ts";
 import { KeySpace, waiterDatabase } from "../../types/index.ts";
 import { loading } from "../state/loading.ts";
 import { openStore } from "../state/open-store.ts";
+import type { OriginHash } from "./origin-hash.ts";
 
 const memoryBudgetBytes = 64 * 1024 * 1024;
 /** Changes are handed to the engine when they are so many, bytes. */
 const batchBytes = 4 * 1024 * 1024;
 
-export async function restoreData(engine: Engine, snapshot: EtcdSnapshot): Promise<void> {
+export async function restoreData(
+  engine: Engine,
+  snapshot: EtcdSnapshot,
+  hash: OriginHash,
+): Promise<void> {
   const store = await openStore(engine, { memoryBudgetBytes, records: dataRecords });
   const write = async (): Promise<void> => {
     await engine.write(store.checkpoint().operations, { sync: false });
@@ -28,6 +33,7 @@ export async function restoreData(engine: Engine, snapshot: EtcdSnapshot): Promi
   let isEmpty = true;
   for await (const rows of snapshot.data()) {
     isEmpty = false;
+    rows.forEach(([key, value]) => hash.addPair(key, value));
     await loading(engine, store, () => add(rows));
     if (store.pendingBytes >= batchBytes) {
       await write();

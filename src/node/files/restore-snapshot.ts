@@ -17,6 +17,7 @@ import type { NewDataDirectory } from "../../storage/index.ts";
 import type { BatchOperation, Engine } from "../../storage/engine.ts";
 import { AuthRecord, LeaseRecord, Role, User } from "../../wire/index.ts";
 import { foundingState } from "./open-member.ts";
+import { OriginHash } from "./origin-hash.ts";
 import { restoreData } from "./restore-data.ts";
 import { loading } from "../state/loading.ts";
 import { foundingRecords } from "../state/replicated-state.ts";
@@ -25,6 +26,8 @@ import { foundingRecords } from "../state/replicated-state.ts";
 const batchBytes = 4 * 1024 * 1024;
 const leasesPerBatch = 5_000;
 const leaseTtlSecondsMax = 9_000_000_000;
+
+type Put = Extract<BatchOperation, { kind: "put" }>;
 
 export interface RestoreOptions {
   readonly dataDirectory: string;
@@ -63,15 +66,18 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
     const total = file.sizeBytes * (options.skipHashCheck ? 1 : 2);
     const source = countingReads(file, (bytes) => options.onProgress?.(bytes, total));
     const snapshot = await EtcdSnapshot.open(source, options);
-    const { identity, membership, hardState, snapshot: at } = foundingState(options);
+    const { identity, hardState, snapshot: at } = foundingState(options);
     let restored: Restored | undefined;
     const contents: NewDataDirectory = {
       identity,
       salt: options.rng.next(),
       hardState,
       snapshot: at,
+      isRestore: true,
       fill: async (engine) => {
-        restored = await fill(engine, snapshot, options);
+        const hash = new OriginHash();
+        restored = await fill(engine, snapshot, hash, options);
+        const { membership } = foundingState(options, hash.origin);
         await engine.write(foundingRecords(membership, at), { sync: true });
       },
     };
@@ -86,12 +92,13 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
 async function fill(
   engine: Engine,
   snapshot: EtcdSnapshot,
+  hash: OriginHash,
   options: RestoreOptions,
 ): Promise<Restored> {
-  const leases = await restoreLeases(engine, snapshot);
-  await restoreAuth(engine, snapshot);
-  await restoreData(engine, snapshot);
-  return new HistoryRestore(engine, leases, options).run(snapshot);
+  const leases = await restoreLeases(engine, snapshot, hash);
+  await restoreAuth(engine, snapshot, hash);
+  await restoreData(engine, snapshot, hash);
+  return new HistoryRestore(engine, leases, options).run(snapshot, hash);
 }
 
 /** The replay of history, with the engine behind it. */
@@ -111,7 +118,7 @@ class HistoryRestore {
     this.#import = new HistoryImport({ ...storeConfigDefault, memoryBudgetBytes });
   }
 
-  async run(snapshot: EtcdSnapshot): Promise<Restored> {
+  async run(snapshot: EtcdSnapshot, hash: OriginHash): Promise<Restored> {
     for await (const events of snapshot.history()) {
       let next = 0;
       await this.#loading(() => {
@@ -120,6 +127,11 @@ class HistoryRestore {
           this.#add(events[next] as SnapshotEvent);
         }
       });
+      for (const { revision, pair } of events) {
+        hash.addNumbers(revision, pair.createRevision, pair.version);
+        hash.addId(pair.lease);
+        hash.addPair(pair.key, pair.value);
+      }
       this.#rows += events.length;
       if (this.#import.store.pendingBytes >= batchBytes) {
         await this.#write();
@@ -130,6 +142,7 @@ class HistoryRestore {
     const { bumpRevision, markCompacted } = this.#options;
     const revision = Math.max(this.#revision, scheduled) + bumpRevision;
     const compactedRevision = markCompacted ? revision : scheduled;
+    hash.addNumbers(revision, compactedRevision);
     const point = { revision, compactedRevision, freedTo: finished };
     await this.#loading(() => this.#import.finish(point));
     do {
@@ -184,7 +197,11 @@ function checkEvent({ revision, sub, isTombstone, pair }: SnapshotEvent): void {
   }
 }
 
-async function restoreLeases(engine: Engine, snapshot: EtcdSnapshot): Promise<Set<LeaseId>> {
+async function restoreLeases(
+  engine: Engine,
+  snapshot: EtcdSnapshot,
+  hash: OriginHash,
+): Promise<Set<LeaseId>> {
   const ids = new Set<LeaseId>();
   let batch: BatchOperation[] = [];
   for await (const leases of snapshot.leases()) {
@@ -192,6 +209,8 @@ async function restoreLeases(engine: Engine, snapshot: EtcdSnapshot): Promise<Se
       const operation = leaseRecord(lease);
       ids.add(toLeaseId(lease.id));
       batch.push(operation);
+      hash.addId(lease.id);
+      hash.addNumbers(lease.grantedTtlSeconds);
     }
     if (batch.length >= leasesPerBatch) {
       await engine.write(batch, { sync: false });
@@ -220,9 +239,13 @@ function leaseRecord(lease: SnapshotLease): BatchOperation {
   return { kind: "put", key, value: LeaseRecord.encode(lease) };
 }
 
-async function restoreAuth(engine: Engine, snapshot: EtcdSnapshot): Promise<void> {
+async function restoreAuth(
+  engine: Engine,
+  snapshot: EtcdSnapshot,
+  hash: OriginHash,
+): Promise<void> {
   const { enabled, revision, users, roles } = await snapshot.auth();
-  const batch: BatchOperation[] = [];
+  const batch: Put[] = [];
   for (const user of users) {
     const sorted = { ...user, roles: sortedByBytes(user.roles) };
     batch.push(named(userRange.from, user.name, User.encode(sorted)));
@@ -236,6 +259,7 @@ async function restoreAuth(engine: Engine, snapshot: EtcdSnapshot): Promise<void
   if (revision > 0) {
     batch.push({ kind: "put", key: authKey, value: AuthRecord.encode({ enabled, revision }) });
   }
+  batch.forEach(({ key, value }) => hash.addPair(key, value));
   await engine.write(batch, { sync: false });
 }
 
@@ -243,7 +267,7 @@ function sortedByBytes(names: readonly string[]): string[] {
   return [...names].sort((a, b) => compareBytes(utf8(a), utf8(b)));
 }
 
-function named(prefix: Uint8Array, name: Uint8Array, value: Uint8Array): BatchOperation {
+function named(prefix: Uint8Array, name: Uint8Array, value: Uint8Array): Put {
   const key = new Uint8Array(prefix.length + name.length);
   key.set(prefix);
   key.set(name, prefix.length);

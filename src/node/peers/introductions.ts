@@ -9,6 +9,7 @@
 // and stops. It must be removed from the cluster and added again, under another id.
 //
 // A member is refused if one of these is true:
+// - It did not begin with the same data; origins.ts decides which of the two stops.
 // - It runs on another data directory than before.
 // - It runs on an older start of the same directory, or on another copy of it than the one that was
 //   started when it was last met.
@@ -31,6 +32,7 @@ import type { DataClock } from "../duties/data-clock.ts";
 import type { FeatureAgreement } from "../duties/feature-agreement.ts";
 import type { ElectionPromise } from "../loop/election-promise.ts";
 import type { DiskRefusal } from "../members/member-errors.ts";
+import { Origins } from "./origins.ts";
 
 /** What a new member's log may hold before it has heard from others: the founding configuration. */
 const foundingIndex = 1;
@@ -42,12 +44,13 @@ export interface IntroductionsNode {
   isRemoved(id: MemberId): boolean;
   /** As RaftCore.introduced. */
   introduced(from: MemberId, promiseMs: number, saysThatItFollows: boolean): void;
-  /** What was seen of others, or promised to them, cannot be written down. */
+  /** This member cannot go on, as when what was seen of others cannot be written down. */
   onFatal(error: unknown): void;
 }
 
 export class Introductions {
   readonly features: FeatureAgreement;
+  readonly origins: Origins;
   #toldIndex = 0;
   readonly #node: IntroductionsNode;
   readonly #incarnations: Incarnations;
@@ -65,6 +68,10 @@ export class Introductions {
     logger: Logger,
   ) {
     this.features = features;
+    this.origins = new Origins(
+      { ...node, isNew: () => node.raft().lastIndex <= foundingIndex },
+      logger,
+    );
     this.#node = node;
     this.#incarnations = incarnations;
     this.#time = time;
@@ -84,6 +91,7 @@ export class Introductions {
       ...this.#time.told,
       promiseMs: this.#promise.toldMs,
       follows: role !== "leader",
+      origin: this.#node.membership().origin,
     });
   }
 
@@ -130,6 +138,10 @@ export class Introductions {
     told: Introduction,
     hadData: boolean,
   ): Promise<RefusalReason | undefined> {
+    if (!this.origins.accepts(from, told.origin)) {
+      this.#refused.add(from);
+      return "origin";
+    }
     const known = this.#incarnations.peer(from);
     const refusal = this.#refusalOf(from, told, known, hadData);
     if (refusal !== undefined) {

@@ -30,7 +30,7 @@ const ownEntryBytesMax = 1024;
 /** The part of Introductions that links need. */
 export type PeerIntroductions = Pick<
   Introductions,
-  "own" | "expect" | "isRefused" | "takeNews" | "keepPromise" | "features"
+  "own" | "expect" | "isRefused" | "takeNews" | "keepPromise" | "features" | "origins"
 >;
 
 export interface PeerExchangeNode {
@@ -181,6 +181,8 @@ export class PeerExchange implements PeerHandlers {
       this.#node.refused(new DataLostError(reason));
     } else if (reason === "featureLevel") {
       this.#node.refused(new LaterVersionError("what the cluster uses"));
+    } else if (reason === "origin") {
+      this.#introductions.origins.differs(to);
     }
   }
 

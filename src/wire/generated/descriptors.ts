@@ -1103,6 +1103,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 2, name: "members", jsonName: "members", property: "members", type: "quoratepb.MemberRecord", repeated: true },
       { number: 3, name: "removed", jsonName: "removed", property: "removed", type: "uint64", repeated: true },
       { number: 4, name: "conf_state", jsonName: "confState", property: "confState", type: "quoratepb.ConfStateRecord", repeated: false },
+      { number: 5, name: "origin", jsonName: "origin", property: "origin", type: "uint32", repeated: false },
     ],
   },
   "quoratepb.MemberRecord": {
@@ -1151,6 +1152,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 10, name: "earlier_nonces", jsonName: "earlierNonces", property: "earlierNonces", type: "fixed64", repeated: true },
       { number: 11, name: "promise_ms", jsonName: "promiseMs", property: "promiseMs", type: "uint32", repeated: false },
       { number: 12, name: "follows", jsonName: "follows", property: "follows", type: "bool", repeated: false },
+      { number: 13, name: "origin", jsonName: "origin", property: "origin", type: "uint32", repeated: false },
     ],
   },
   "v3electionpb.CampaignRequest": {

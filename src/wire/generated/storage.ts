@@ -2829,6 +2829,7 @@ export interface MembershipRecord {
   readonly members: readonly MemberRecord[];
   readonly removed: readonly bigint[];
   readonly confState: ConfStateRecord | undefined;
+  readonly origin: number;
 }
 
 const membershipRecordFields: KnownFields = {
@@ -2838,6 +2839,7 @@ const membershipRecordFields: KnownFields = {
     2: "Members",
     3: "Removed",
     4: "ConfState",
+    5: "Origin",
   },
 };
 
@@ -2848,6 +2850,7 @@ export const MembershipRecord = {
       members: partial.members ?? [],
       removed: partial.removed ?? [],
       confState: partial.confState ?? undefined,
+      origin: partial.origin ?? 0,
     };
   },
   encode(message: MembershipRecord): Uint8Array {
@@ -2856,6 +2859,10 @@ export const MembershipRecord = {
     return sharedWriter.finish();
   },
   encodeTo(message: MembershipRecord, writer: Writer): void {
+    if (message.origin !== 0) {
+      writer.uint64(message.origin);
+      writer.tag(40);
+    }
     if (message.confState !== undefined) {
       const mark = writer.mark();
       ConfStateRecord.encodeTo(message.confState, writer);
@@ -2890,6 +2897,7 @@ export const MembershipRecord = {
     const members: MemberRecord[] = [];
     const removed: bigint[] = [];
     let confState: MembershipRecord["confState"] = undefined;
+    let origin: MembershipRecord["origin"] = 0;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -2919,11 +2927,14 @@ export const MembershipRecord = {
           reader.leave(outer);
           break;
         }
+        case 40:
+          origin = reader.uint32();
+          break;
         default:
           reader.unknown(tag, membershipRecordFields);
       }
     }
-    return { clusterId, members, removed, confState };
+    return { clusterId, members, removed, confState, origin };
   },
 };
 
@@ -3219,6 +3230,7 @@ export interface Introduction {
   readonly earlierNonces: readonly bigint[];
   readonly promiseMs: number;
   readonly follows: boolean;
+  readonly origin: number;
 }
 
 const introductionFields: KnownFields = {
@@ -3236,6 +3248,7 @@ const introductionFields: KnownFields = {
     10: "EarlierNonces",
     11: "PromiseMs",
     12: "Follows",
+    13: "Origin",
   },
 };
 
@@ -3254,6 +3267,7 @@ export const Introduction = {
       earlierNonces: partial.earlierNonces ?? [],
       promiseMs: partial.promiseMs ?? 0,
       follows: partial.follows ?? false,
+      origin: partial.origin ?? 0,
     };
   },
   encode(message: Introduction): Uint8Array {
@@ -3262,6 +3276,10 @@ export const Introduction = {
     return sharedWriter.finish();
   },
   encodeTo(message: Introduction, writer: Writer): void {
+    if (message.origin !== 0) {
+      writer.uint64(message.origin);
+      writer.tag(104);
+    }
     if (message.follows) {
       writer.bool(message.follows);
       writer.tag(96);
@@ -3332,6 +3350,7 @@ export const Introduction = {
     const earlierNonces: bigint[] = [];
     let promiseMs: Introduction["promiseMs"] = 0;
     let follows: Introduction["follows"] = false;
+    let origin: Introduction["origin"] = 0;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -3379,10 +3398,13 @@ export const Introduction = {
         case 96:
           follows = reader.bool();
           break;
+        case 104:
+          origin = reader.uint32();
+          break;
         default:
           reader.unknown(tag, introductionFields);
       }
     }
-    return { directoryId, start, nonce, term, lastIndex, appliedIndex, featureLevel, dataClockMs, wallClockMs, earlierNonces, promiseMs, follows };
+    return { directoryId, start, nonce, term, lastIndex, appliedIndex, featureLevel, dataClockMs, wallClockMs, earlierNonces, promiseMs, follows, origin };
   },
 };
