@@ -2,7 +2,7 @@
 // an example in the help of every verb.
 
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -37,6 +37,14 @@ async function put(key: string, value: string): Promise<number> {
   const json = await printed([at, "put", key, value, "-w=json"]);
   return (JSON.parse(json) as { header: { revision: number } }).header.revision;
 }
+
+test("an export that is interrupted leaves no file", async () => {
+  const path = join(directory, "interrupted.jsonl");
+  const io = new MemoryIo();
+  io.interrupt();
+  expect(await runControl([at, "export", `--output=${path}`], {}, io)).toBe(5);
+  expect([path, `${path}.part`].filter((each) => existsSync(each))).toEqual([]);
+});
 
 test("tree draws keys by level, counts below a depth, and is JSON when asked", async () => {
   for (const key of ["t/a", "t/b", "t/b/c", "t/b/d/e", "t/z"]) {

@@ -77,7 +77,10 @@ function firstSign(socket: Socket, secure: boolean): Promise<string> {
 
 function answerText(bytes: Buffer): string {
   if (bytes[3] === settingsFrame) {
-    return "answers, but no call came back in time; endpoint status shows whether there is a leader";
+    return (
+      "answers, but no call came back in time; endpoint status shows whether there is a leader, " +
+      "and --command-timeout gives a large request more time"
+    );
   }
   return bytes[0] === tlsAlert
     ? "speaks TLS: write https:// and give --cacert"

@@ -10,7 +10,7 @@ import {
   textFlag,
   wholeFlag,
 } from "../command-line/context.ts";
-import { CommandError, exitCodes, textOf } from "../command-line/failure.ts";
+import { CommandError, exitCodes, failIfInterrupted, textOf } from "../command-line/failure.ts";
 import { boolFlag, numberFlag, type Verb, valueFlag } from "../command-line/verb.ts";
 import type { Progress } from "../output/progress.ts";
 import { bytesOf } from "../terminal/raw-text.ts";
@@ -49,13 +49,15 @@ async function exportKeys(context: Context, argv: Arguments): Promise<void> {
     return;
   }
   const partial = `${path}.part`;
+  const interruption = context.io.interruption();
   try {
     const file = await open(partial, "w", 0o600);
     let exported: string;
     try {
-      exported = await writeKeys(context, argv, prefix, progress, (piece) =>
-        file.appendFile(piece),
-      );
+      exported = await writeKeys(context, argv, prefix, progress, (piece) => {
+        failIfInterrupted(interruption);
+        return file.appendFile(piece);
+      });
       await file.sync();
     } finally {
       await file.close();
