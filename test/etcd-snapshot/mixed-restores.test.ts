@@ -1,11 +1,11 @@
 // Members that began with different data have the same ids and the same log. They must not form a
 // cluster, in which each would give its own answers.
 
-import { mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { printed } from "../support/control.ts";
+import { control, printed } from "../support/control.ts";
 import { ClusterProcesses, type MemberProcess } from "../support/processes.ts";
 
 type Three = [MemberProcess, MemberProcess, MemberProcess];
@@ -81,3 +81,36 @@ test("an empty member gives way to a single restored one", { timeout: 90_000 }, 
   await Promise.all([started, second.start()]);
   expect(await ask(second, "get", "k")).toBe("k\nnewer\n");
 });
+
+test("a copy of another member's directory is refused, and the original is not", async () => {
+  await using cluster = await ClusterProcesses.create(3);
+  const [first, second, third] = cluster.members as Three;
+  const startOnCopy = async (): Promise<void> => {
+    await rm(second.options.dataDirectory, { recursive: true, force: true });
+    await cp(first.options.dataDirectory, second.options.dataDirectory, { recursive: true });
+    await second.start();
+  };
+  await restore(first, "newer");
+  await expect(startOnCopy()).rejects.toThrow("but the flags are those of node2");
+  await Promise.all([restore(second, "newer"), restore(third, "newer")]);
+  await Promise.all(cluster.members.map((member) => member.start()));
+  await expect.poll(() => ask(first, "member", "list")).not.toContain("unstarted");
+  await second.stop();
+  await first.stop();
+  await expect(startOnCopy()).rejects.toThrow("belongs to member node1");
+  await first.start();
+  expect(await ask(first, "get", "k")).toBe("k\nnewer\n");
+}, 90_000);
+
+test("doctor finds members that were each restored as a cluster of one", async () => {
+  await using cluster = await ClusterProcesses.create(2, ["--initial-cluster-state=existing"]);
+  for (const member of cluster.members) {
+    const target = `--data-dir=${member.options.dataDirectory}`;
+    await printed(["snapshot", "restore", join(directory, "newer"), target]);
+    await member.start();
+  }
+  const [one, other] = cluster.endpoints;
+  const { exit, out } = await control([`--endpoints=${one},${other},http://${one}`, "doctor"]);
+  expect(out).toContain(`2 separate clusters: ${one}, http://${one}; ${other}`);
+  expect(exit).toBe(5);
+}, 90_000);

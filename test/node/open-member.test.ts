@@ -157,3 +157,23 @@ it("says whom --force-new-cluster removes", async () => {
   await (await open(urls, { forceNewCluster: true })).disk.close();
   expect(warnings).toEqual([{ removed: [expect.stringMatching(/^[\da-f]{16}$/)] }]);
 });
+
+describe("the directory of the member at a", () => {
+  it.each([
+    ["another member", "other", [b, a, c], true],
+    ["another member, without --initial-cluster", "other", [b], true],
+    ["a member that was added since", "other", [elsewhere, a, b, c], true],
+    ["itself, renamed", "other", [a, b, c], false],
+    ["itself, renamed and moved", "other", [elsewhere, b, c], false],
+    ["itself, with a default URL that is another's", "other", [c], false],
+    ["itself, moved to another's URL", "node0", [b, a, c], false],
+  ])("with the flags of %s", async (_, storedName, urls, isRefused) => {
+    const names = { [a]: storedName, [b]: "node0", [c]: "third" };
+    await found([a, b, c], (members) =>
+      members.map((member) => ({ ...member, name: names[member.peerUrls[0] ?? ""] ?? "" })),
+    );
+    expect(await outcome(urls, { state: "existing" })).toMatch(
+      isRefused ? /belongs to member other at http:..a:2380/ : /^(?:started|warned)$/,
+    );
+  });
+});

@@ -20,6 +20,7 @@ import {
   type Unanswered,
 } from "../doctor/doctor-checks.ts";
 import type { Finding } from "../doctor/finding.ts";
+import { checkSeparateClusters } from "../doctor/separate-clusters.ts";
 import { CommandError, exitCodes, textOf } from "../command-line/failure.ts";
 import { boolFlag, type Verb } from "../command-line/verb.ts";
 
@@ -29,7 +30,11 @@ const handshakeTimeoutMs = 3_000;
 
 async function doctor(context: Context, argv: Arguments): Promise<void> {
   using progress = context.progress("asking the members");
-  const findings = await examine(context, isSet(argv, "quick"), (text) => progress.note(text));
+  const found = await Promise.all([
+    checkSeparateClusters(context),
+    examine(context, isSet(argv, "quick"), (text) => progress.note(text)),
+  ]);
+  const findings = found.flat();
   progress.end();
   if (context.format === "simple") {
     print(context, findings);

@@ -93,6 +93,7 @@ export async function openMember(
       return { clusterId, memberId, disk, opened: alone, isNewCluster: false };
     }
     checkCluster(place.name, disk, opened.state.membership, founding);
+    checkOwner(place.name, memberId, opened.state.membership, { ...founding, name });
     const isNewCluster = isFirstStart && founding.state === "new";
     return { clusterId, memberId, disk, opened, isNewCluster };
   } catch (error) {
@@ -199,6 +200,36 @@ function checkPosition(path: string, disk: DataDirectory, { applied }: OpenedSta
 }
 
 /**
+ * Refuses the directory of another member before anybody hears of this start. Once a copy has
+ * introduced itself, the others would refuse the original, and the cluster had lost two members.
+ */
+function checkOwner(
+  path: string,
+  owner: MemberId,
+  membership: Membership,
+  { members, name }: Founding & { readonly name: string },
+): void {
+  const urls = members.find((member) => member.name === name)?.peerUrls ?? [];
+  const isAtUrls = ({ peerUrls }: Member): boolean => peerUrls.some((url) => urls.includes(url));
+  const self = membership.member(owner);
+  if (self === undefined || isAtUrls(self) || self.name === name) {
+    return;
+  }
+  // Another name and URL alone may be defaults, or were given to this member while it was down.
+  const isOwnerNamed = members.some(({ peerUrls }) =>
+    peerUrls.some((url) => self.peerUrls.includes(url)),
+  );
+  if (isOwnerNamed || membership.members().find(isAtUrls)?.name === name) {
+    throw new StorageError(
+      `${path} belongs to member ${self.name || idToHex(owner)} at ${self.peerUrls.join(",")}, ` +
+        `but the flags are those of ${name} at ${urls.join(",")}. A member cannot run on another's ` +
+        "directory or a copy of it: use its own, restore it with its own --name, or remove the " +
+        "member and add it anew",
+    );
+  }
+}
+
+/**
  * The flags of a first start are not needed on a later one, and may be out of date once members
  * were changed. Where none was, a new cluster that is another than the stored one is refused: the
  * directory is the wrong one.
@@ -231,8 +262,8 @@ function checkCluster(
   if (founding.state === "new" && !isChanged) {
     throw new StorageError(
       `${path} belongs to another cluster: it holds ${stored}, --initial-cluster and ` +
-        `--initial-cluster-token name ${other} (if the data is the right one, start with ` +
-        "--initial-cluster-state=existing)",
+        `--initial-cluster-token name ${other} (if it was restored, restore it again with these ` +
+        "flags; if its data and members are right, start with --initial-cluster-state=existing)",
     );
   }
   founding.logger?.warn(
