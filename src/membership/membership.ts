@@ -70,10 +70,14 @@ export class Membership {
     );
   }
 
-  /** A cluster of `self` alone. The others are removed: none of them may come back. */
-  reducedTo(self: MemberId): Membership {
+  /**
+   * A cluster of `self` alone. The others are removed: none of them may come back. So are those in
+   * the `pending` changes of the log, which therefore fail their check when they are applied.
+   */
+  reducedTo(self: MemberId, pending: readonly ConfChange[]): Membership {
     const members = this.members();
-    const others = members.filter(({ id }) => id !== self).map(({ id }) => id);
+    const named = pending.flatMap(({ steps }) => steps.map((step) => toMemberId(step.memberId)));
+    const others = [...this.#members.keys(), ...named].filter((id) => id !== self);
     return new Membership(
       {
         clusterId: this.clusterId,
@@ -146,8 +150,13 @@ export class Membership {
       case ConfChangeStepKind.UPDATE:
         return member === undefined ? "memberNotFound" : this.#checkUrls(id, step.peerUrls);
       default:
-        return member === undefined ? "memberNotFound" : undefined;
+        return member === undefined ? "memberNotFound" : this.#checkRemoval(id);
     }
+  }
+
+  #checkRemoval(id: MemberId): ErrorCode | undefined {
+    const { voters } = this.#confState;
+    return voters.length === 1 && voters[0] === id ? "memberNotEnoughStarted" : undefined;
   }
 
   #checkPromotion(member: Member | undefined): ErrorCode | undefined {

@@ -76,3 +76,11 @@ test("nobody is waited for who is not there", async () => {
   const { disk } = await firstStart("http://127.0.0.1:2", new MemoryDisk());
   await disk.close();
 });
+
+test("one that has joined and received nothing cannot go on alone", async () => {
+  const other = await otherMember({ name: "", clientURLs: [] });
+  const disk = new MemoryDisk();
+  await (await firstStart(other, disk, { state: "existing" })).disk.close();
+  const forced = firstStart(other, disk, { forceNewCluster: true });
+  await expect(forced).rejects.toThrow("has not received the cluster's data");
+});

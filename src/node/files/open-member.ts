@@ -21,6 +21,7 @@ import { bootstrapState, joinState } from "../../raft/index.ts";
 import { type PeerTransport, tcpTransport } from "../../peer/index.ts";
 import type { DataDirectory, MemberDisk } from "../../storage/index.ts";
 import type { Member } from "../handle.ts";
+import { decodeConfChange } from "../members/conf-change.ts";
 import { deriveClusterId, deriveMemberId } from "../members/ids.ts";
 import { checkIsNew, findCluster } from "../members/join.ts";
 import { foundingRecords, openState } from "../state/replicated-state.ts";
@@ -84,8 +85,14 @@ export async function openMember(
           `${place.name} belongs to a member that was removed from its cluster`,
         );
       }
+      if (opened.applied.index === 0) {
+        throw new StorageError(
+          `${place.name} belongs to a new member that has not received the cluster's data: use ` +
+            "--force-new-cluster on another member, or restore a backup",
+        );
+      }
       const others = opened.state.membership.members().filter(({ id }) => id !== memberId);
-      const alone = await standAlone(disk, memberId, options);
+      const alone = await standAlone(disk, opened, memberId, options);
       founding.logger?.warn(
         { removed: others.map((other) => other.name || idToHex(other.id)) },
         "--force-new-cluster has removed all other members; take the flag out before the next start",
@@ -177,11 +184,14 @@ async function join(place: MemberDisk, name: string, founding: Founding, rng: Rn
 /** The members are this one; what its log holds beyond what is applied is taken as committed. */
 async function standAlone(
   disk: DataDirectory,
+  { state, applied }: OpenedState,
   self: MemberId,
   options: StateOptions,
 ): Promise<OpenedState> {
-  const { state } = await openState(disk.engine, options);
-  const alone = state.membership.reducedTo(self);
+  const pending = disk.recovered.entries
+    .filter(({ index, kind }) => kind === "confChange" && index > applied.index)
+    .flatMap(({ data }) => decodeConfChange(data) ?? []);
+  const alone = state.membership.reducedTo(self, pending);
   await disk.engine.write(alone.collectDirty(), { sync: true });
   return openState(disk.engine, options);
 }
