@@ -111,10 +111,8 @@ export async function openMember(
 
 async function found(place: MemberDisk, name: string, founding: Founding, rng: Rng): Promise<void> {
   const { identity, membership, hardState, snapshot } = foundingState({ ...founding, name });
-  const others = membership.members().filter(({ id }) => id !== identity.memberId);
   await checkIsNew(
-    identity.memberId,
-    others.flatMap(({ peerUrls }) => peerUrls),
+    { clusterId: identity.clusterId, members: membership.members(), self: identity.memberId },
     founding.transport ?? tcpTransport,
   );
   await place.create({

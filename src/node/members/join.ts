@@ -51,24 +51,47 @@ export async function findCluster(
 }
 
 /**
- * Throws DataLostError when a member at `peerUrls` knows that `self` has had data. Whoever cannot be
+ * Asks the other founders of `planned`. Throws DataLostError when one knows that this member has
+ * had data, and StorageError when it should join a running cluster instead. Whoever cannot be
  * reached is not waited for.
  */
-export async function checkIsNew(
-  self: MemberId,
-  peerUrls: readonly string[],
-  transport: PeerTransport,
-): Promise<void> {
-  const lists = await Promise.all(
-    peerUrls.map((url) =>
-      fetchMembers(url, transport, askFounderTimeoutMs).then(
-        ({ members }) => members,
-        () => [],
-      ),
-    ),
+export async function checkIsNew(planned: RunningCluster, transport: PeerTransport): Promise<void> {
+  const urls = planned.members.flatMap(({ id, peerUrls }) => (id === planned.self ? [] : peerUrls));
+  const answers = await Promise.all(
+    urls.map((url) => fetchMembers(url, transport, askFounderTimeoutMs).catch(() => [])),
   );
-  if (lists.flat().some((member) => member.id === self && isPublished(member))) {
+  const running = answers.flat().filter(({ members }) => members.some(isPublished));
+  const known = running.flatMap(({ members }) => members);
+  if (known.some((member) => member.id === planned.self && isPublished(member))) {
     throw new DataLostError("diskLost");
+  }
+  running.forEach((cluster) => checkNeedNotJoin(planned, cluster));
+}
+
+/** Two members that found a cluster by mistake are a majority of it, and serve an empty store. */
+function checkNeedNotJoin(
+  planned: RunningCluster,
+  { clusterId, members }: Omit<RunningCluster, "self">,
+): void {
+  const ownUrls = planned.members.find(({ id }) => id === planned.self)?.peerUrls ?? [];
+  const listed = members.find(({ peerUrls }) => peerUrls.some((url) => ownUrls.includes(url)));
+  const cluster = `cluster ${idToHex(clusterId)}`;
+  if (listed !== undefined && listed.id !== planned.self && !isPublished(listed)) {
+    throw new StorageError(
+      `this member was added to the running ${cluster}: start it with ` +
+        "--initial-cluster-state=existing",
+    );
+  }
+  // The same id means the same peer URLs and token.
+  const founder = members.find(
+    (member) => isPublished(member) && planned.members.some(({ id }) => id === member.id),
+  );
+  if (clusterId !== planned.clusterId && founder !== undefined) {
+    throw new StorageError(
+      `${founder.name} already runs in ${cluster}, which began with another --initial-cluster. To ` +
+        "join it, use quoratectl member add and --initial-cluster-state=existing. To begin a " +
+        "separate cluster, give it another --initial-cluster-token",
+    );
   }
 }
 

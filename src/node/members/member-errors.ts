@@ -10,7 +10,7 @@ export class RemovedError extends Error {
   constructor() {
     super(
       "this member has been removed from the cluster; to have it back, delete its data " +
-        "directory, add it anew and start it empty",
+        "directory, add it anew and start it empty, with --initial-cluster-state=existing",
     );
   }
 }
