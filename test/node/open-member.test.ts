@@ -177,3 +177,14 @@ describe("the directory of the member at a", () => {
     );
   });
 });
+
+it.each([false, true])("tells a member that has moved what to do; forced: %s", async (isForced) => {
+  const texts: string[] = [];
+  const hearing: Logger = { ...silentLogger, warn: (_, text) => void texts.push(text) };
+  const given = { state: "existing", forceNewCluster: isForced, logger: hearing } as const;
+  await found([a, b, c]);
+  await outcome([a, elsewhere, c], given);
+  expect(texts.join()).not.toContain("member update");
+  await outcome([elsewhere, b, c], given);
+  expect(texts.at(-1)).toMatch(/at http:..a:2380.*member update \w+ --peer-urls=http:..d:2380$/);
+});

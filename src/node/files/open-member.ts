@@ -78,6 +78,7 @@ export async function openMember(
     const opened = await openState(disk.engine, options);
     const { clusterId, memberId } = disk.recovered.identity;
     checkPosition(place.name, disk, opened);
+    const urlAdvice = adviceOnUrls(opened.state.membership.member(memberId), name, founding);
     // Without data there is nothing to go on with alone: a first start is like any other.
     if (founding.forceNewCluster && !isFirstStart) {
       if (opened.state.membership.isRemoved(memberId)) {
@@ -95,11 +96,12 @@ export async function openMember(
       const alone = await standAlone(disk, opened, memberId, options);
       founding.logger?.warn(
         { removed: others.map((other) => other.name || idToHex(other.id)) },
-        "--force-new-cluster has removed all other members; take the flag out before the next start",
+        "--force-new-cluster has removed all other members; take the flag out before the next start" +
+          urlAdvice,
       );
       return { clusterId, memberId, disk, opened: alone, isNewCluster: false };
     }
-    checkCluster(place.name, disk, opened.state.membership, founding);
+    checkCluster(place.name, disk, opened.state.membership, founding, urlAdvice);
     checkOwner(place.name, memberId, opened.state.membership, { ...founding, name });
     const isNewCluster = isFirstStart && founding.state === "new";
     return { clusterId, memberId, disk, opened, isNewCluster };
@@ -207,6 +209,15 @@ function checkPosition(path: string, disk: DataDirectory, { applied }: OpenedSta
   }
 }
 
+/** For the end of a warning; empty unless the flags give this member other peer URLs. */
+function adviceOnUrls(self: Member | undefined, name: string, { members }: Founding): string {
+  const urls = members.find((member) => member.name === name)?.peerUrls ?? [];
+  return self === undefined || urls.every((url) => self.peerUrls.includes(url))
+    ? ""
+    : `. Other members look for this one at ${self.peerUrls.join(",")}. If it has moved: ` +
+        `quoratectl member update ${idToHex(self.id)} --peer-urls=${urls.join(",")}`;
+}
+
 /**
  * Refuses the directory of another member before anybody hears of this start. Once a copy has
  * introduced itself, the others would refuse the original, and the cluster had lost two members.
@@ -247,6 +258,7 @@ function checkCluster(
   { recovered }: DataDirectory,
   membership: Membership,
   founding: Founding,
+  urlAdvice: string,
 ): void {
   const ids = founding.members.map((member) => deriveMemberId(member.peerUrls, founding.token));
   const named = deriveClusterId(ids);
@@ -277,7 +289,7 @@ function checkCluster(
   founding.logger?.warn(
     { "data-dir": path, "cluster-id": stored, "named-cluster-id": other },
     "--initial-cluster and --initial-cluster-token name another cluster than the data; " +
-      "the data counts",
+      `the data counts${urlAdvice}`,
   );
 }
 
