@@ -13,7 +13,7 @@
 // between containers. CURRENT is read again once the lock is held, since the previous owner may
 // have just switched to a new state.
 
-import { readFile, rmdir, writeFile } from "node:fs/promises";
+import { readFile, rmdir } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import {
@@ -29,7 +29,6 @@ import type { HardState, SnapshotMeta } from "../base/index.ts";
 import { createScratchFile } from "./byte-files.ts";
 import type { ScratchFile } from "./byte-files.ts";
 import {
-  fileMode,
   freeBytesAt,
   listDirectory,
   makeDirectory,
@@ -164,10 +163,9 @@ const bystanders: readonly string[] = ["lost+found", "fixtures"];
 
 /** What a cut-short creation may leave, and what was there before. */
 function isLeftover(name: string): boolean {
-  const known = [walName, pointerName, holderName, uncheckedName, incarnationsName];
+  const known = [walName, pointerName, holderName, uncheckedName, incarnationsName, restoreName];
   return (
     known.some((each) => name === each || name === `${each}.tmp`) ||
-    name === restoreName ||
     stateNumber(name) !== undefined ||
     bystanders.includes(name)
   );
@@ -189,8 +187,7 @@ export async function createDataDirectory(
     await makeDirectory(path);
     await removeUnfinished(path, contents);
     if (contents.isRestore === true) {
-      // Durable with the name of the state, which is made next.
-      await writeFile(join(path, restoreName), "", { mode: fileMode });
+      await writeFileAtomically(join(path, restoreName), new Uint8Array(0));
     }
     await makeFirstState(path, contents, options);
     await removeTree(join(path, restoreName));
