@@ -273,6 +273,7 @@ test("top prints the columns of its first release in their places", () => {
 describe("from facts", () => {
   test("a cluster that is well gets no word", () => {
     expect(say(well)).toEqual([]);
+    expect(say(well.map(() => ({ metrics: "quorate_feature_level 0" })))).toEqual([]);
     const full = "quorate_data_quota_bytes 9\nquorate_data_size_in_use_bytes 9";
     expect(say([{ metrics: `${full}\nquorate_data_evicts 1` }, {}, {}])).toEqual([]);
     const withRedisData = 'quorate_version{version="1"} 1\netcd_server_quota_backend_bytes 5000';

@@ -114,3 +114,14 @@ test("doctor finds members that were each restored as a cluster of one", async (
   expect(out).toContain(`2 separate clusters: ${one}, http://${one}; ${other}`);
   expect(exit).toBe(5);
 }, 90_000);
+
+test("a restored cluster is a new one: its leader reads under a lease", async () => {
+  await using cluster = await ClusterProcesses.create(2);
+  await Promise.all(cluster.members.map((member) => restore(member, "newer")));
+  await Promise.all(cluster.members.map((member) => member.start()));
+  const metrics = (): Promise<string[]> =>
+    Promise.all(cluster.endpoints.map(async (at) => (await fetch(`http://${at}/metrics`)).text()));
+  await expect
+    .poll(async () => (await metrics()).join().includes("\nquorate_read_lease 1"))
+    .toBe(true);
+}, 90_000);

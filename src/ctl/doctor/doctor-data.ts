@@ -25,7 +25,10 @@ function checkFeatureLevel(readings: readonly MemberReading[]): Finding[] {
   const levels = readings
     .map(({ metrics }) => metrics?.sum("quorate_feature_level"))
     .filter((level) => level !== undefined);
-  return levels.length === 0 || Math.max(...levels) >= dataLevel
+  // Only the first release lacks the metric. Without such a member the first request raises it.
+  return levels.length === 0 ||
+    levels.length === readings.length ||
+    Math.max(...levels) >= dataLevel
     ? []
     : [
         {

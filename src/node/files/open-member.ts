@@ -16,7 +16,7 @@ import type {
   Rng,
   SnapshotMeta,
 } from "../../base/index.ts";
-import { emptyOrigin, Membership } from "../../membership/index.ts";
+import { emptyOrigin, Membership, unknownOrigin } from "../../membership/index.ts";
 import { bootstrapState, joinState } from "../../raft/index.ts";
 import { type PeerTransport, tcpTransport } from "../../peer/index.ts";
 import type { DataDirectory, MemberDisk } from "../../storage/index.ts";
@@ -24,6 +24,7 @@ import type { Member } from "../handle.ts";
 import { decodeConfChange } from "../members/conf-change.ts";
 import { deriveClusterId, deriveMemberId } from "../members/ids.ts";
 import { checkIsNew, findCluster } from "../members/join.ts";
+import { foundingIndex } from "../peers/introductions.ts";
 import { foundingRecords, openState } from "../state/replicated-state.ts";
 import type { OpenedState, StateOptions } from "../state/replicated-state.ts";
 
@@ -101,14 +102,19 @@ export async function openMember(
       );
       return { clusterId, memberId, disk, opened: alone, isNewCluster: false };
     }
-    checkCluster(place.name, disk, opened.state.membership, founding, urlAdvice);
     checkOwner(place.name, memberId, opened.state.membership, { ...founding, name });
-    const isNewCluster = isFirstStart && founding.state === "new";
-    return { clusterId, memberId, disk, opened, isNewCluster };
+    checkCluster(place.name, disk, opened.state.membership, founding, urlAdvice);
+    return { clusterId, memberId, disk, opened, isNewCluster: isNew(disk, opened) };
   } catch (error) {
     await disk.close();
     throw withAdvice(error);
   }
+}
+
+/** Whether it has had no leader yet, and was not made by the first release. */
+function isNew({ recovered }: DataDirectory, { state, applied }: OpenedState): boolean {
+  const lastIndex = recovered.entries.at(-1)?.index ?? applied.index;
+  return state.membership.origin !== unknownOrigin && lastIndex === foundingIndex;
 }
 
 async function found(place: MemberDisk, name: string, founding: Founding, rng: Rng): Promise<void> {
@@ -220,7 +226,7 @@ function adviceOnUrls(self: Member | undefined, name: string, { members }: Found
 
 /**
  * Refuses the directory of another member before anybody hears of this start. Once a copy has
- * introduced itself, the others would refuse the original, and the cluster had lost two members.
+ * introduced itself, the others would refuse the original, and the cluster would lack two members.
  */
 function checkOwner(
   path: string,

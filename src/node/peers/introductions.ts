@@ -35,7 +35,7 @@ import type { DiskRefusal } from "../members/member-errors.ts";
 import { Origins } from "./origins.ts";
 
 /** What a new member's log may hold before it has heard from others: the founding configuration. */
-const foundingIndex = 1;
+export const foundingIndex = 1;
 
 export interface IntroductionsNode {
   raft(): RaftStatus;
