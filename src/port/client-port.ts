@@ -21,7 +21,7 @@ export interface ClientPortOptions {
   readonly tls?: ClientTls | undefined;
   readonly connectionsMax: number;
   readonly connectionsPerAddressMax: number;
-  /** For the first bytes and for the TLS handshake, each, milliseconds. */
+  /** For the TLS handshake and for the first bytes, each; but see `hasSilentClients` of a door. */
   readonly prefaceTimeoutMs: number;
   /** What clients leave unread, counted together with that of other ports. */
   readonly buffered?: BufferedTotal | undefined;
@@ -202,8 +202,8 @@ export class ClientPort {
     this.#undecided.add(socket);
     socket.once("close", () => this.#undecided.delete(socket));
     const { doors, prefaceTimeoutMs } = this.#options;
-    const mayBeSilent =
-      plaintext && (only !== undefined || doors.some((door) => door.hasSilentClients));
+    const candidates = only === undefined ? doors : [only];
+    const mayBeSilent = plaintext && candidates.some((door) => door.hasSilentClients);
     const patience = { timeoutMs: prefaceTimeoutMs, mayBeSilent };
     readFirstBytes(socket, only === undefined ? doors : [], patience, (recipient) => {
       this.#undecided.delete(socket);

@@ -25,7 +25,7 @@ function checkFeatureLevel(readings: readonly MemberReading[]): Finding[] {
   const levels = readings
     .map(({ metrics }) => metrics?.sum("quorate_feature_level"))
     .filter((level) => level !== undefined);
-  // Only the first release lacks the metric. Without such a member the first request raises it.
+  // If all members have the metric, none is of the first release: a request will raise the level.
   return levels.length === 0 ||
     levels.length === readings.length ||
     Math.max(...levels) >= dataLevel

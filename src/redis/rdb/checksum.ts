@@ -8,7 +8,7 @@ import { writeU32 } from "../../base/index.ts";
 const polynomialHigh = 0x95ac9329;
 const polynomialLow = 0xac4bc9b5;
 
-/** Slicing by four: the table at 256 * n is for a byte that n more follow. */
+/** Slicing by four: the table at 256 * n is for a byte that is followed by n others. */
 const highOf = new Int32Array(4 * 256);
 const lowOf = new Int32Array(4 * 256);
 
