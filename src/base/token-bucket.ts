@@ -13,11 +13,15 @@ export class TokenBucket {
     this.#tokens = burst;
   }
 
+  /** Adds tokens, as far as there is room. */
+  give(count: number): void {
+    this.#tokens = Math.min(this.#burst, this.#tokens + count);
+  }
+
   /** Takes one; false when there is none. */
   take(nowMs: number): boolean {
     if (nowMs > this.#filledMs) {
-      const gained = (nowMs - this.#filledMs) * this.#perMs;
-      this.#tokens = Math.min(this.#burst, this.#tokens + gained);
+      this.give((nowMs - this.#filledMs) * this.#perMs);
       this.#filledMs = nowMs;
     }
     if (this.#tokens < 1) {

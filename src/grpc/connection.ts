@@ -5,6 +5,7 @@
 import { equalBytes, type GrpcStatus, RisingMap } from "../base/index.ts";
 import { BufferedShare, type BufferedTotal } from "../port/index.ts";
 import { type Call, type CallOwner, type HeldCall, RefusedCall } from "./call.ts";
+import { ClosedStreams } from "./closed-streams.ts";
 import type {
   GrpcServerOptions,
   HttpAnswer,
@@ -41,9 +42,6 @@ export interface ConnectionShared {
   readonly buffered: BufferedTotal;
 }
 
-/** Ids of streams that this side reset, remembered so that frames under way are not an error. */
-const rememberedResets = 1_024;
-const rememberedGaps = 32;
 /** Not refused for what waits for others: it takes no more than its call, often a write. */
 const smallReplyBytesMax = 1_024;
 const drainPing = Uint8Array.of(0x64, 0x72, 0x61, 0x69, 0x6e, 0, 0, 0);
@@ -55,6 +53,7 @@ export class Connection implements CallOwner {
   readonly credit: ReceiveCredit;
   readonly share: BufferedShare;
   readonly sender: Sender;
+  readonly closed = new ClosedStreams();
   readonly messageBytesMax: number;
   readonly answerHttp: ((request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>) | undefined;
   nowMs: number;
@@ -67,12 +66,8 @@ export class Connection implements CallOwner {
   #opened: Call | undefined;
   /** Odd, so that the first stream of an ordinary client is the next one. */
   #lastStreamId = -1;
-  /** Ranges of ids that the client left out. */
-  readonly #skipped: { readonly from: number; readonly to: number }[] = [];
   /** Streams above it are not served: what the GOAWAY said. */
   #lastServedId = 0x7fff_ffff;
-  readonly #resetHere = new Set<number>();
-  readonly #resetByPeer = new Set<number>();
   #runningHandlers = 0;
   #held: HeldCall[] = [];
   #bufferedBytes = 0;
@@ -221,7 +216,7 @@ export class Connection implements CallOwner {
     if (!call.remoteClosed) {
       // The answer is complete: the client need not send the rest of its request.
       this.sender.writer.rstStream(call.id, errorCode.noError);
-      this.#remember(this.#resetHere, call.id);
+      this.closed.resetHere(call.id);
     }
     this.#remove(call);
   }
@@ -229,7 +224,7 @@ export class Connection implements CallOwner {
   abort(call: Call): void {
     this.sender.discard(call);
     this.sender.writer.rstStream(call.id, errorCode.cancel);
-    this.#remember(this.#resetHere, call.id);
+    this.closed.resetHere(call.id);
     this.wake();
     this.#remove(call);
     call.cancel();
@@ -250,24 +245,12 @@ export class Connection implements CallOwner {
 
   /** Whether frames of a closed stream may still come in because this side closed it. */
   closedHere(streamId: number): boolean {
-    return this.#resetHere.has(streamId) || streamId > this.#lastServedId;
-  }
-
-  closedByPeerReset(streamId: number): boolean {
-    return this.#resetByPeer.has(streamId);
-  }
-
-  /** Whether a stream was never opened, though later ones were (RFC 9113 section 5.1.1). */
-  skipped(streamId: number): boolean {
-    return this.#skipped.some(({ from, to }) => from <= streamId && streamId <= to);
+    return this.closed.mayHaveBeenResetHere(streamId) || streamId > this.#lastServedId;
   }
 
   #advanceTo(streamId: number): void {
     if (streamId !== this.#lastStreamId + 2) {
-      this.#skipped.push({ from: this.#lastStreamId + 1, to: streamId - 1 });
-      if (this.#skipped.length > rememberedGaps) {
-        this.#skipped.shift();
-      }
+      this.closed.skip(this.#lastStreamId + 1, streamId - 1);
     }
     this.#lastStreamId = streamId;
   }
@@ -287,8 +270,13 @@ export class Connection implements CallOwner {
       return undefined;
     }
     const most = this.shared.options.concurrentStreamsMax;
-    if (this.#runningHandlers >= most || this.#streams.size >= most) {
-      this.resetStream(streamId, errorCode.refusedStream);
+    if (this.#streams.size >= most) {
+      this.#resetStream(streamId, errorCode.refusedStream);
+      return undefined;
+    }
+    if (this.#runningHandlers >= most) {
+      this.guard.refused(this.nowMs, this.sender.answers);
+      this.#writeReset(streamId, errorCode.refusedStream);
       return undefined;
     }
     const call = this.#makeCall(streamId, head);
@@ -333,24 +321,31 @@ export class Connection implements CallOwner {
   /** The client broke a rule of one stream (RFC 9113 section 5.4.2). */
   streamError(streamId: number, code: ErrorCode): void {
     this.guard.streamError();
-    this.resetStream(streamId, code);
+    this.#resetStream(streamId, code);
   }
 
   /** Resets a stream because of what the client did. */
-  resetStream(streamId: number, code: ErrorCode): void {
-    this.guard.reset(this.nowMs);
+  #resetStream(streamId: number, code: ErrorCode): void {
+    this.guard.reset(this.nowMs, this.sender.answers);
+    this.#writeReset(streamId, code);
+    this.#drop(streamId);
+  }
+
+  #writeReset(streamId: number, code: ErrorCode): void {
     this.sender.writer.rstStream(streamId, code);
     this.controlFrameWritten();
-    this.#remember(this.#resetHere, streamId);
-    this.#drop(streamId);
+    this.closed.resetHere(streamId);
   }
 
   /** The client reset a stream. */
   peerReset(streamId: number): void {
-    if (this.#streams.get(streamId) !== undefined) {
-      // A reset after the answer costs nothing; only calls that were under way are counted.
-      this.guard.reset(this.nowMs);
-      this.#remember(this.#resetByPeer, streamId);
+    const call = this.#streams.get(streamId);
+    if (call !== undefined) {
+      // Calls that were waited for cannot be a flood, since only so many are open at a time.
+      if (this.nowMs - call.startedMs < this.shared.limits.prematureResetMs) {
+        this.guard.reset(this.nowMs, this.sender.answers);
+      }
+      this.closed.resetByPeer(streamId);
       this.#drop(streamId);
     } else {
       this.guard.lateFrame(this.nowMs, this.sender.answers);
@@ -377,16 +372,6 @@ export class Connection implements CallOwner {
     if (this.#streams.size === 0) {
       this.#idleSinceMs = this.nowMs;
       this.#closeWhenDrained();
-    }
-  }
-
-  #remember(ids: Set<number>, streamId: number): void {
-    ids.add(streamId);
-    if (ids.size > rememberedResets) {
-      for (const oldest of ids) {
-        ids.delete(oldest);
-        break;
-      }
     }
   }
 

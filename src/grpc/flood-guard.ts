@@ -23,6 +23,8 @@ export class FloodGuard {
   #streamErrors = 0;
   #windowUpdates = 0;
   #lateFrames = 0;
+  #refusals = 0;
+  #answersAtReset = 0;
   /** Control frames and PING acknowledgements written since the socket last took all. */
   #controlFramesQueued = 0;
   #pingAcksQueued = 0;
@@ -40,11 +42,27 @@ export class FloodGuard {
     this.#noise = perMinute(limits.noiseFramesPerMinute);
   }
 
-  /** A running call was reset by the client, or had to be reset because of it. */
-  reset(nowMs: number): void {
+  /**
+   * A call was reset prematurely, or had to be reset because of its client. Each answer (`answers`
+   * counts them) allows one more: gRPC clients end streams and give up calls that way.
+   */
+  reset(nowMs: number, answers: number): void {
+    this.#resets.give(answers - this.#answersAtReset);
+    this.#answersAtReset = answers;
     if (!this.#resets.take(nowMs)) {
       throw flood("too many resets");
     }
+  }
+
+  /**
+   * A call was refused since the handlers of cancelled ones still run. A client cannot know that,
+   * so it counts only against one that breaks streams (MadeYouReset).
+   */
+  refused(nowMs: number, answers: number): void {
+    if (this.#streamErrors > 0) {
+      this.reset(nowMs, answers);
+    }
+    this.#refusals++;
   }
 
   streamError(): void {
@@ -93,10 +111,10 @@ export class FloodGuard {
 
   /**
    * A frame without data on a stream that is closed here already. The end of a request and a reset
-   * may cross with each answer (`answers` counts them); more are noise.
+   * may cross with each answer (`answers` counts them) or refusal; more are noise.
    */
   lateFrame(nowMs: number, answers: number): void {
-    if (++this.#lateFrames > 2 * answers) {
+    if (++this.#lateFrames > 2 * (answers + this.#refusals)) {
       this.noise(nowMs);
     }
   }

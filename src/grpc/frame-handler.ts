@@ -234,11 +234,11 @@ export class FrameHandler implements FrameSink {
       }
       return;
     }
-    if (connection.closedByPeerReset(streamId)) {
+    if (connection.closed.wasResetByPeer(streamId)) {
       connection.streamError(streamId, errorCode.streamClosed);
       return;
     }
-    if (connection.skipped(streamId)) {
+    if (connection.closed.wasSkipped(streamId)) {
       throw protocolError("frame on a stream that was left out");
     }
     throw new ConnectionError(errorCode.streamClosed, "frame on a closed stream");

@@ -1,6 +1,6 @@
 // The bounds of the direct HTTP/2 server, with the attack or accident that each one answers. They
-// hold for one connection unless the name says otherwise. A client that keeps to HTTP/2 and gRPC
-// never meets one.
+// hold for one connection unless the name says otherwise. Those that an ordinary client can meet
+// stand in docs/compatibility.md.
 
 import { type UnreadLimits, unreadLimits } from "../port/index.ts";
 
@@ -24,7 +24,9 @@ export interface ConnectionLimits extends UnreadLimits {
   readonly headerFieldsMax: number;
   readonly continuationFramesMax: number;
 
-  /** Resets of running calls by the client, and resets it provokes (Rapid Reset). */
+  /** A call that its client resets sooner was not waited for. */
+  readonly prematureResetMs: number;
+  /** Such resets, and those that the client provokes, beyond one for each answer (Rapid Reset). */
   readonly resetsBurst: number;
   readonly resetsPerSecond: number;
   /** Frames that broke a stream, ever. */
@@ -68,6 +70,7 @@ export const connectionLimits: ConnectionLimits = {
   headerFieldsMax: 128,
   continuationFramesMax: 8,
 
+  prematureResetMs: 10,
   resetsBurst: 1_000,
   resetsPerSecond: 33,
   streamErrorsMax: 100,
