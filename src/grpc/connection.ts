@@ -3,7 +3,7 @@
 // frame-handler.ts reads the frames; this file keeps the streams and their calls.
 
 import { equalBytes, type GrpcStatus, RisingMap } from "../base/index.ts";
-import { BufferedShare, type BufferedTotal } from "../port/index.ts";
+import { BufferedShare, type BufferedTotal, closedMessage } from "../port/index.ts";
 import { type Call, type CallOwner, type HeldCall, RefusedCall } from "./call.ts";
 import { ClosedStreams } from "./closed-streams.ts";
 import type {
@@ -30,6 +30,8 @@ export interface ConnectionHost {
   wantFlush(): void;
   /** Nothing more will come; close once the writer is empty. */
   wantClose(): void;
+  /** Tells the operator of a bound that the client has met. */
+  warn(message: string): void;
   watchDeadline(call: Call): void;
   forgetDeadline(call: Call): void;
 }
@@ -460,6 +462,9 @@ export class Connection implements CallOwner {
       return;
     }
     this.#closing = true;
+    if (error.code !== errorCode.noError) {
+      this.host.warn(closedMessage(error.message));
+    }
     this.sender.writer.goaway(this.lastStreamId, error.code, error.message);
     this.wake();
     this.gone();

@@ -2,7 +2,7 @@
 // bytes. Both servers (server.ts, grpc-js-server.ts) implement it. Nothing here knows of the
 // store.
 
-import type { GrpcStatus } from "../base/index.ts";
+import type { GrpcStatus, Logger } from "../base/index.ts";
 import type { BufferedTotal, PeerInfo, ProtocolDoor } from "../port/index.ts";
 import type { ConnectionLimits } from "./limits.ts";
 
@@ -150,6 +150,8 @@ export interface GrpcServerOptions {
   readonly onTraffic?: ((receivedBytes: number, sentBytes: number) => void) | undefined;
   /** Bounds of a connection other than the defaults. Only the direct implementation has them. */
   readonly limits?: Partial<ConnectionLimits> | undefined;
+  /** Told of clients that meet these bounds. */
+  readonly logger?: Logger | undefined;
   /** What this server shares with others; its own unless given. Only the direct one counts it. */
   readonly buffered?: BufferedTotal | undefined;
   /**

@@ -5,9 +5,12 @@
 // write is under way, further frames gather for the next one.
 
 import type { Socket } from "node:net";
+import { silentLogger } from "../base/index.ts";
 import {
   type BufferedShare,
   BufferedTotal,
+  ClientWarnings,
+  closedMessage,
   type Holder,
   InputQueue,
   type PeerInfo,
@@ -209,8 +212,15 @@ class SocketConnection implements ConnectionHost, Holder {
     this.#messagesSeen = messagesAssembled;
   }
 
-  /** Closes without a word. */
-  drop(): void {
+  warn(message: string): void {
+    this.#server.warnings.warn(message, this.peer.address);
+  }
+
+  /** Closes without a word to the client. */
+  drop(cause?: string): void {
+    if (cause !== undefined) {
+      this.warn(closedMessage(cause));
+    }
     this.connection.gone();
     this.share.set(0);
     this.#socket.destroy();
@@ -221,6 +231,7 @@ export class DirectServer implements GrpcServer {
   readonly boundsUnreadBytes = true;
   readonly speaks = speaksHttp2;
   readonly options: GrpcServerOptions;
+  readonly warnings: ClientWarnings;
   readonly deadlines = new DeadlineWheel();
   readonly input = new InputQueue();
   readonly #shared: ConnectionShared;
@@ -231,6 +242,7 @@ export class DirectServer implements GrpcServer {
 
   constructor(options: GrpcServerOptions) {
     this.options = options;
+    this.warnings = new ClientWarnings(options.logger ?? silentLogger);
     const limits = { ...connectionLimits, ...options.limits };
     const buffered = options.buffered ?? new BufferedTotal(limits.serverBufferedBytesMax);
     this.#shared = { options, limits, router: new Router(), buffered };

@@ -1,13 +1,15 @@
 // Ends connections whose clients take too long: for the preface, for the rest of a frame, to read
 // their answers, or to answer a keep-alive ping. Each is checked about once a second.
 
-import { isStalled } from "../port/index.ts";
+import { closedMessage, isStalled } from "../port/index.ts";
 import type { Call } from "./call.ts";
 import type { Connection } from "./connection.ts";
 import { ConnectionError, type ErrorCode, errorCode } from "./frame.ts";
 import type { FrameHandler } from "./frame-handler.ts";
 
 const keepAlivePing = Uint8Array.of(0x6b, 0x65, 0x65, 0x70, 0, 0, 0, 0);
+/** How long all streams of a connection may be taken before the operator is told. */
+const fullWarningMs = 3_000;
 
 /** "drop" closes without a word, to a client that would not read it. */
 export type Verdict = ConnectionError | "drop" | undefined;
@@ -28,6 +30,8 @@ export class StallWatch {
   #progressMs: number;
   /** Streams with something queued: the frames each had sent, and since when. */
   #queues = new Map<Call, { readonly sent: number; readonly sinceMs: number }>();
+  /** The newest stream while no further one may be opened, and when that is to be logged. */
+  #full: { readonly lastStreamId: number; warnMs: number } | undefined;
   #dataFramesSeen = 0;
   #messagesSeen = 0;
   #pingedMs: number | undefined;
@@ -52,6 +56,7 @@ export class StallWatch {
     if (this.#connection.closing) {
       return undefined;
     }
+    this.#checkStreamLimit(nowMs);
     return (
       this.#checkStart(nowMs) ??
       this.#checkPartial(nowMs) ??
@@ -59,6 +64,22 @@ export class StallWatch {
       this.#checkIdle(nowMs) ??
       this.#keepAlive(nowMs)
     );
+  }
+
+  /** Clients hold further calls back without an error, so only the log can tell why they hang. */
+  #checkStreamLimit(nowMs: number): void {
+    const { host, lastStreamId, shared, streamCount } = this.#connection;
+    if (streamCount < shared.options.concurrentStreamsMax) {
+      this.#full = undefined;
+    } else if (this.#full?.lastStreamId !== lastStreamId) {
+      this.#full = { lastStreamId, warnMs: nowMs + fullWarningMs };
+    } else if (nowMs >= this.#full.warnMs) {
+      this.#full.warnMs = Number.POSITIVE_INFINITY;
+      host.warn(
+        `a client keeps ${streamCount} calls open, and further ones wait for them: ` +
+          "if they are watches or locks, raise --max-concurrent-streams",
+      );
+    }
   }
 
   #checkStart(nowMs: number): Verdict {
@@ -99,6 +120,7 @@ export class StallWatch {
     if (!waiting || moved) {
       this.#progressMs = nowMs;
     } else if (isStalled(limits, queued, nowMs - this.#progressMs)) {
+      connection.host.warn(closedMessage("it does not read its answers or finish its requests"));
       return "drop";
     }
     this.#checkStreams(nowMs);
@@ -119,6 +141,7 @@ export class StallWatch {
         const seen = before.get(call);
         const queue = seen?.sent === sent ? seen : { sent, sinceMs: nowMs };
         if (isStalled(connection.shared.limits, call.partsBytes, nowMs - queue.sinceMs)) {
+          connection.host.warn("reset a stream that its client does not read");
           connection.abort(call);
         } else {
           this.#queues.set(call, queue);

@@ -6,7 +6,8 @@
 
 import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { Readable } from "node:stream";
+import type { Writable } from "node:stream";
+import type { Logger } from "../base/index.ts";
 import {
   type BufferedTotal,
   InputQueue,
@@ -14,9 +15,8 @@ import {
   UnreadWatch,
   type WatchedSocket,
 } from "../port/index.ts";
+import { pieceBytes, PiecewiseWriter } from "./piecewise-writer.ts";
 
-/** Bodies up to this are written whole, also when nothing larger may wait. */
-const pieceBytes = 64 * 1024;
 /** While so many requests of a connection wait for their answers, no more is read from it. */
 const waitingRequestsMax = 64;
 
@@ -27,13 +27,13 @@ export interface ConnectionBounds {
 
 class HttpConnection {
   readonly #socket: Socket;
-  readonly #watched: WatchedSocket;
+  readonly watched: WatchedSocket;
   #lastAnswer: Promise<void> = Promise.resolve();
   #waitingCount = 0;
 
   constructor(socket: Socket, watched: WatchedSocket) {
     this.#socket = socket;
-    this.#watched = watched;
+    this.watched = watched;
     // node:http resumes the socket behind each request.
     socket.on("resume", () => this.#pauseIfFull());
   }
@@ -60,27 +60,6 @@ class HttpConnection {
     });
     return before;
   }
-
-  /** Sends the rest of an answer whose head is written. */
-  sendBody(response: ServerResponse, body: Uint8Array): void {
-    let unsentBytes = body.length;
-    const sent = (bytes: number): void => {
-      // A piece may still be asked for when all has been given up.
-      const counted = Math.min(bytes, unsentBytes);
-      unsentBytes -= counted;
-      this.#watched.queue(-counted);
-    };
-    this.#watched.queue(body.length);
-    response.once("close", () => sent(unsentBytes));
-    const pieces = function* (): Generator<Uint8Array> {
-      for (let at = 0; at < body.length; at += pieceBytes) {
-        const piece = body.subarray(at, at + pieceBytes);
-        sent(piece.length);
-        yield piece;
-      }
-    };
-    Readable.from(pieces(), { highWaterMark: 1 }).pipe(response);
-  }
 }
 
 export class HttpConnections {
@@ -88,9 +67,9 @@ export class HttpConnections {
   readonly #total: BufferedTotal;
   readonly #connections = new Map<Socket, HttpConnection>();
 
-  constructor(server: Server, { buffered, limits }: ConnectionBounds) {
+  constructor(server: Server, { buffered, limits }: ConnectionBounds, logger: Logger) {
     this.#total = buffered;
-    const unread = new UnreadWatch(buffered, limits);
+    const unread = new UnreadWatch(buffered, limits, logger);
     server.on("connection", (socket: Socket) => {
       this.#connections.set(socket, new HttpConnection(socket, unread.watch(socket)));
       socket.once("close", () => this.#connections.delete(socket));
@@ -108,12 +87,18 @@ export class HttpConnections {
   }
 
   sendBody(response: ServerResponse, body: Uint8Array): void {
-    const connection = body.length > pieceBytes ? this.#of(response) : undefined;
-    if (connection === undefined) {
+    if (body.length <= pieceBytes) {
       response.end(body);
     } else {
-      connection.sendBody(response, body);
+      const writer = this.writer(response.req.socket, response);
+      writer.write(body);
+      writer.end();
     }
+  }
+
+  /** For a response on a socket, or for the socket itself once it has left HTTP. */
+  writer(socket: Socket, target: Writable = socket): PiecewiseWriter {
+    return new PiecewiseWriter(target, this.#connections.get(socket)?.watched);
   }
 
   #of({ req }: ServerResponse): HttpConnection | undefined {

@@ -7,6 +7,7 @@ import { TLSSocket } from "node:tls";
 import type { Logger } from "../base/index.ts";
 import type { HttpReply } from "../grpc/contract.ts";
 import { type ConnectionBounds, HttpConnections } from "./connections.ts";
+import type { PiecewiseWriter } from "./piecewise-writer.ts";
 import { type DoorReply, type DoorRequest, errorReply, type StreamSink } from "./reply.ts";
 
 /** Bounds against clients that are slow or never done, milliseconds and bytes. */
@@ -23,8 +24,8 @@ const noBody = new Uint8Array(0);
 /** In place of a large answer when too much waits for all clients together. */
 const tooManyWait = errorReply(503, "too many bytes of replies wait for clients to read them");
 
-/** A socket that has left HTTP, and what it had received beyond the request's head. */
-export type RawConnection = readonly [Duplex, Buffer];
+/** A socket that has left HTTP, what it had received beyond the request's head, and its writer. */
+export type RawConnection = readonly [Duplex, Buffer, PiecewiseWriter];
 
 export interface DoorHandlers {
   readonly handle: (request: DoorRequest) => DoorReply | Promise<DoorReply>;
@@ -43,6 +44,10 @@ export function createHttpServer(
 ): Server {
   const answer = (request: IncomingMessage, response: ServerResponse): void => {
     serve(connections, handle, bodyBytesMax, request, response).catch((error: unknown) => {
+      if (error === request.errored) {
+        // The client has left before its request was complete.
+        return;
+      }
       logger.error({ err: error, path: request.url }, "an HTTP request failed unexpectedly");
       if (response.headersSent) {
         response.destroy();
@@ -67,7 +72,7 @@ export function createHttpServer(
     },
     answer,
   );
-  const connections = new HttpConnections(server, bounds);
+  const connections = new HttpConnections(server, bounds, logger);
   server.maxHeadersCount = limits.headersMax;
   if (openWebSocket === undefined) {
     return server;
@@ -76,7 +81,7 @@ export function createHttpServer(
     const response = lastResponse(request, socket);
     try {
       const asked = doorRequest(request, Buffer.alloc(0), response);
-      const reply = openWebSocket(asked, [socket, head]);
+      const reply = openWebSocket(asked, [socket, head, connections.writer(request.socket)]);
       if (reply !== undefined) {
         response.assignSocket(request.socket);
         send(connections, response, reply, false);
@@ -201,29 +206,31 @@ function doorRequest(
 class ResponseSink implements StreamSink {
   readonly #connections: HttpConnections;
   readonly #response: ServerResponse;
+  readonly #writer: PiecewiseWriter;
 
   constructor(connections: HttpConnections, response: ServerResponse) {
     this.#connections = connections;
     this.#response = response;
+    this.#writer = connections.writer(response.req.socket, response);
   }
 
   get queuedBytes(): number {
-    return this.#response.writableLength;
+    return this.#writer.queuedBytes;
   }
   start(status: number, headers: HttpReply["headers"]): void {
     this.#response.writeHead(status, flat(headers));
   }
   write(text: string): boolean {
-    return this.#response.write(text);
+    return this.#writer.write(Buffer.from(text));
   }
   end(): void {
-    this.#response.end();
+    this.#writer.end();
   }
   replyInstead(reply: HttpReply): void {
     send(this.#connections, this.#response, reply, false);
   }
   onDrain(callback: () => void): void {
-    this.#response.on("drain", callback);
+    this.#writer.onDrain(callback);
   }
 }
 

@@ -11,7 +11,8 @@ export interface Holder {
   readonly share: BufferedShare;
   /** When its client last took what it should (ReadingPace). */
   readonly paceMs: number;
-  drop(): void;
+  /** Closes it, and logs why. */
+  drop(cause: string): void;
 }
 
 export class BufferedTotal {
@@ -82,7 +83,7 @@ export class BufferedTotal {
       if (!this.isFull) {
         return;
       }
-      holder.drop();
+      holder.drop("it is too slow while the memory for clients is full");
     }
   }
 }

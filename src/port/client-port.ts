@@ -78,7 +78,11 @@ export class ClientPort {
   constructor(options: ClientPortOptions) {
     this.#options = options;
     this.#doors = new Set(options.doors);
-    this.#unread = new UnreadWatch(options.buffered ?? new BufferedTotal(), options.unreadLimits);
+    this.#unread = new UnreadWatch(
+      options.buffered ?? new BufferedTotal(),
+      options.unreadLimits,
+      options.logger,
+    );
     this.#refusals = new Refusals(options.logger ?? silentLogger);
   }
 

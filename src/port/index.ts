@@ -10,6 +10,7 @@
 //   accept-queue.ts     lets requests wait while many connections wait to be accepted
 //   open-files.ts       whether the process has file descriptors to spare
 //   refusals.ts         counts and logs refused connections
+//   client-warnings.ts  logs what clients meet again and again
 //   first-bytes.ts      finds the door for the first bytes of a connection
 //   waiting-door.ts     holds connections that a door cannot serve yet
 //   tls-handshakes.ts   TLS, inside of which the first bytes are examined again
@@ -32,13 +33,11 @@
 // Rules:
 // - Limits on connections, time and unread bytes are here, so that no door can forget them.
 // - A refused connection is closed at once without an answer, since its protocol is not known yet.
-//
-// Limits: on a shared address a client that sends nothing for ten seconds is disconnected, since
-// the server cannot tell which protocol it waits for.
 
 export { BufferedShare, BufferedTotal, countedBytesMin, type Holder } from "./buffered-total.ts";
 export { onChunk } from "./chunks.ts";
 export * from "./client-port.ts";
+export { ClientWarnings, closedMessage } from "./client-warnings.ts";
 export { closeSocket } from "./close-socket.ts";
 export { Departures, type Sender } from "./departures.ts";
 export { waitingDoor } from "./waiting-door.ts";

@@ -1,9 +1,7 @@
 // Counts the connections that were refused because of a limit, and logs which setting helps.
-// Refused clients try again and again, so each limit is logged once a minute at most.
 
 import type { Logger } from "../base/index.ts";
-
-const quietMs = 60_000;
+import { ClientWarnings } from "./client-warnings.ts";
 
 const advice = {
   connections: "raise --max-connections",
@@ -15,12 +13,11 @@ const advice = {
 export type Bound = keyof typeof advice;
 
 export class Refusals {
-  readonly #logger: Logger;
-  readonly #lines = new Map<Bound, { sinceMs: number; untold: number }>();
+  readonly #warnings: ClientWarnings;
   #count = 0;
 
   constructor(logger: Logger) {
-    this.#logger = logger;
+    this.#warnings = new ClientWarnings(logger, "refused");
   }
 
   /** Since the start. */
@@ -30,16 +27,9 @@ export class Refusals {
 
   refused(bound: Bound, remoteAddress: string): void {
     this.#count++;
-    const nowMs = performance.now();
-    const line = this.#lines.get(bound);
-    if (line !== undefined && nowMs - line.sinceMs < quietMs) {
-      line.untold++;
-      return;
-    }
-    this.#lines.set(bound, { sinceMs: nowMs, untold: 0 });
-    this.#logger.warn(
-      { "remote-addr": remoteAddress, refused: (line?.untold ?? 0) + 1 },
+    this.#warnings.warn(
       `refused a connection, since too many are open: ${advice[bound]}`,
+      remoteAddress,
     );
   }
 }

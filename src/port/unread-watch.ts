@@ -1,7 +1,10 @@
 // Closes clients that do not read their answers, and adds what waits for them to BufferedTotal.
 
 import type { Socket } from "node:net";
+import { type Logger, silentLogger } from "../base/index.ts";
 import { BufferedShare, type BufferedTotal, type Holder } from "./buffered-total.ts";
+import { ClientWarnings, closedMessage } from "./client-warnings.ts";
+import { peerOf } from "./peer.ts";
 import { isStalled, ReadingPace } from "./reading-pace.ts";
 import { type UnreadLimits, unreadLimits } from "./unread-limits.ts";
 
@@ -11,13 +14,15 @@ const tickMs = 1_000;
 export class WatchedSocket implements Holder {
   readonly share: BufferedShare;
   readonly #socket: Socket;
+  readonly #warnings: ClientWarnings;
   readonly #pace: ReadingPace;
   #outsideBytes = 0;
   #takenBytes = 0;
   #movedMs: number;
   #isSending = false;
 
-  constructor(socket: Socket, total: BufferedTotal, nowMs: number) {
+  constructor(socket: Socket, total: BufferedTotal, nowMs: number, warnings: ClientWarnings) {
+    this.#warnings = warnings;
     this.#socket = socket;
     this.share = new BufferedShare(total);
     this.#pace = new ReadingPace(nowMs);
@@ -30,8 +35,11 @@ export class WatchedSocket implements Holder {
 
   /** Bytes for the client are queued outside of the socket, or have left that queue (negative). */
   queue(bytes: number): void {
-    this.#outsideBytes += bytes;
-    this.share.add(bytes);
+    // All of its share is given back when it closes.
+    if (!this.#socket.destroyed) {
+      this.#outsideBytes += bytes;
+      this.share.add(bytes);
+    }
   }
 
   /** The client has sent more. It may be one that reads only at the end of its pipeline. */
@@ -39,7 +47,10 @@ export class WatchedSocket implements Holder {
     this.#isSending = true;
   }
 
-  drop(): void {
+  drop(cause: string): void {
+    if (!this.#socket.destroyed) {
+      this.#warnings.warn(closedMessage(cause), peerOf(this.#socket).address);
+    }
     this.share.set(0);
     this.#socket.destroy();
   }
@@ -56,7 +67,7 @@ export class WatchedSocket implements Holder {
       this.#takenBytes = takenBytes;
       this.#movedMs = nowMs;
     } else if (isStalled(limits, queuedBytes, nowMs - this.#movedMs)) {
-      this.drop();
+      this.drop("it does not read its answers");
     }
   }
 }
@@ -64,10 +75,16 @@ export class WatchedSocket implements Holder {
 export class UnreadWatch {
   readonly #total: BufferedTotal;
   readonly #limits: UnreadLimits;
+  readonly #warnings: ClientWarnings;
   readonly #watched = new Map<Socket, WatchedSocket>();
   #timer: ReturnType<typeof setInterval> | undefined;
 
-  constructor(total: BufferedTotal, limits: Partial<UnreadLimits> = {}) {
+  constructor(
+    total: BufferedTotal,
+    limits: Partial<UnreadLimits> = {},
+    logger: Logger = silentLogger,
+  ) {
+    this.#warnings = new ClientWarnings(logger);
     this.#total = total;
     this.#limits = { ...unreadLimits, ...limits };
   }
@@ -78,7 +95,7 @@ export class UnreadWatch {
   }
 
   #begin(socket: Socket): WatchedSocket {
-    const watched = new WatchedSocket(socket, this.#total, performance.now());
+    const watched = new WatchedSocket(socket, this.#total, performance.now(), this.#warnings);
     this.#watched.set(socket, watched);
     this.#total.join(watched);
     socket.once("close", () => this.#closed(socket, watched));

@@ -131,7 +131,7 @@ export class Connection implements Link, Holder {
     this.#outgoing.message(encoded);
     this.#member.requests.handle.data.keepAlive();
     if (this.unsentBytes > unsentMessagesBytesMax) {
-      this.drop();
+      this.#watched.drop("it reads its messages too slowly");
     }
   }
 

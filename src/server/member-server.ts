@@ -394,6 +394,7 @@ export class MemberServer {
       keepAliveIntervalMs: config.keepAliveIntervalMs,
       keepAliveTimeoutMs: config.keepAliveTimeoutMs,
       onCallEnd: this.#api.onCallEnd,
+      logger: this.#logger,
       onTraffic: this.#api.onTraffic,
       onHttpRequest: isSplit(config) ? undefined : this.#http.handle,
     };

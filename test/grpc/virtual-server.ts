@@ -14,6 +14,7 @@ export class VirtualServer {
   readonly seen: Seen = { cancelled: [], ended: [], streams: [], calls: [], finish: [] };
   readonly connection: Connection;
   readonly frames: FrameHandler;
+  readonly warnings: string[] = [];
   readonly parser = new FrameParser();
   /** The server wants the connection closed. */
   closeWanted = false;
@@ -26,6 +27,7 @@ export class VirtualServer {
     router.register(testService(this.seen));
     const host: ConnectionHost = {
       peer: { address: "test:1", certificateCommonName: undefined },
+      warn: (message) => this.warnings.push(message),
       wantFlush: () => {},
       wantClose: () => {
         this.closeWanted = true;

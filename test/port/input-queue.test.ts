@@ -6,7 +6,7 @@ import { PassThrough } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { beforeEach, expect, it } from "vitest";
 import { BufferedTotal, InputQueue, Output, PipelinedSocket } from "../../src/port/index.ts";
-import { WatchedSocket } from "../../src/port/unread-watch.ts";
+import { UnreadWatch } from "../../src/port/unread-watch.ts";
 import { ManualLoop } from "../support/manual-loop.ts";
 
 let loop: ManualLoop;
@@ -83,7 +83,7 @@ it("keeps no more than 256 KiB of a connection, and 32 MiB of all", () => {
 
 it("lets no answer overtake those that wait for their turn after a drain", async () => {
   const socket = new PassThrough() as unknown as Socket;
-  const watched = new WatchedSocket(socket, new BufferedTotal(), 0);
+  const watched = new UnreadWatch(new BufferedTotal()).watch(socket);
   const pipeline = new PipelinedSocket(socket, watched, queue, () => heard.push("room"));
   const received: Buffer[] = [];
   pipeline.sendShared([Buffer.alloc(1_000_000, "a")]);

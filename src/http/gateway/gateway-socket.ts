@@ -5,11 +5,11 @@
 // Browsers cannot set headers for a WebSocket, so a token may be sent as the subprotocol "Bearer,
 // <token>".
 
-import type { Duplex } from "node:stream";
 import { fromUtf8 } from "../../base/index.ts";
 import { failureOf, GatewayCall, GatewayStream, messagesFrom } from "./gateway-call.ts";
 import type { Gateway, GatewayTarget } from "./gateway.ts";
 import type { DoorRequest, StreamSink } from "../reply.ts";
+import type { RawConnection } from "../server.ts";
 import { acceptHead, WebSocket } from "./websocket.ts";
 import { closeCode } from "./websocket-frames.ts";
 
@@ -24,7 +24,7 @@ export function openGatewaySocket(
   gateway: Gateway,
   target: GatewayTarget,
   request: DoorRequest,
-  [socket, head]: readonly [Duplex, Buffer],
+  [socket, head, writer]: RawConnection,
   { messageBytesMax, onUnexpected }: GatewaySocketOptions,
 ): void {
   const [scheme = "", token] = (request.header("sec-websocket-protocol") ?? "")
@@ -33,7 +33,7 @@ export function openGatewaySocket(
   const hasToken = scheme === "Bearer" && token !== undefined;
   const key = request.header("sec-websocket-key") ?? "";
   socket.write(acceptHead(key, scheme === "" ? undefined : scheme));
-  const websocket = new WebSocket(socket, messageBytesMax);
+  const websocket = new WebSocket(socket, messageBytesMax, writer);
   const closed: (() => void)[] = [];
   const call = new GatewayCall(target.path, {
     ...request,

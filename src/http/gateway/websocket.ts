@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import type { Duplex } from "node:stream";
 import { utf8 } from "../../base/index.ts";
+import type { PiecewiseWriter } from "../piecewise-writer.ts";
 import {
   closeCode,
   encodeFrame,
@@ -44,13 +45,15 @@ export function acceptHead(key: string, protocol: string | undefined): string {
 
 export class WebSocket {
   readonly #socket: Duplex;
+  readonly #writer: PiecewiseWriter;
   readonly #reader: WebSocketReader;
   readonly #pings: NodeJS.Timeout;
   #handlers: WebSocketHandlers | undefined;
   #hasSpoken = true;
   #isClosing = false;
 
-  constructor(socket: Duplex, messageBytesMax: number) {
+  constructor(socket: Duplex, messageBytesMax: number, writer: PiecewiseWriter) {
+    this.#writer = writer;
     this.#socket = socket;
     this.#reader = new WebSocketReader(messageBytesMax);
     this.#pings = setInterval(() => this.#ping(), pingIntervalMs);
@@ -62,7 +65,7 @@ export class WebSocket {
     this.#handlers = handlers;
     const socket = this.#socket;
     socket.on("error", () => socket.destroy());
-    socket.on("end", () => socket.end());
+    socket.on("end", () => this.#writer.end());
     socket.once("close", () => {
       clearInterval(this.#pings);
       handlers.onClosed();
@@ -74,16 +77,16 @@ export class WebSocket {
   }
 
   get queuedBytes(): number {
-    return this.#socket.writableLength;
+    return this.#writer.queuedBytes;
   }
 
   /** False asks to wait for `onDrain`. */
   send(text: string): boolean {
-    return this.#isClosing || this.#socket.write(encodeFrame(opcode.text, utf8(text)));
+    return this.#isClosing || this.#writer.write(encodeFrame(opcode.text, utf8(text)));
   }
 
   onDrain(callback: () => void): void {
-    this.#socket.on("drain", callback);
+    this.#writer.onDrain(callback);
   }
 
   pause(): void {
@@ -101,9 +104,12 @@ export class WebSocket {
     }
     this.#isClosing = true;
     const body = Buffer.concat([Buffer.from([code >> 8, code & 0xff]), utf8(reason)]);
-    this.#socket.write(encodeFrame(opcode.close, body));
     this.#socket.resume();
-    setTimeout(() => this.#socket.destroy(), closeTimeoutMs).unref();
+    this.#writer.whenWritten(() => {
+      this.#socket.write(encodeFrame(opcode.close, body), () => {
+        setTimeout(() => this.#socket.destroy(), closeTimeoutMs).unref();
+      });
+    });
   }
 
   #receive(chunk: Buffer): void {
@@ -117,7 +123,7 @@ export class WebSocket {
       }
       this.#socket.removeAllListeners("data");
       this.close(error.code, error.message);
-      this.#socket.end();
+      this.#writer.end();
       return;
     }
     for (const event of events) {
@@ -134,24 +140,27 @@ export class WebSocket {
         return;
       case "ping":
         if (!this.#isClosing && this.queuedBytes < pongQueueBytesMax) {
-          this.#socket.write(encodeFrame(opcode.pong, event.body));
+          this.#writer.write(encodeFrame(opcode.pong, event.body));
         }
         return;
       case "pong":
         return;
       case "close":
         this.close();
-        this.#socket.end();
+        this.#writer.end();
         return;
     }
   }
 
   #ping(): void {
-    if (!this.#hasSpoken) {
+    if (this.queuedBytes > 0) {
+      // A ping would wait in line. Whether the client reads is for UnreadWatch to find.
+      this.#hasSpoken = true;
+    } else if (!this.#hasSpoken) {
       this.#socket.destroy();
     } else if (!this.#isClosing) {
       this.#hasSpoken = false;
-      this.#socket.write(encodeFrame(opcode.ping, new Uint8Array(0)));
+      this.#writer.write(encodeFrame(opcode.ping, new Uint8Array(0)));
     }
   }
 }
