@@ -9,6 +9,7 @@ import {
   type ClusterConfig,
   defaultMemoryBudgetBytes,
   memoryBudgetBytesMin,
+  extraStreamsDefault,
   operationSizeBytesDefault,
   quotaBytesDefault,
   isUnixSocket,
@@ -204,6 +205,7 @@ function readLimits(read: SettingReader) {
       ? read.positive("max-request-bytes")
       : operationSizeBytesDefault,
     concurrentStreamsMax: Math.min(read.whole("max-concurrent-streams") || streamsMax, streamsMax),
+    extraStreamsMax: read.isSet("max-concurrent-streams") ? 0 : extraStreamsDefault,
     connectionsMax: read.positive("max-connections"),
     connectionsPerAddressMax: read.positive("max-connections-per-address"),
     requestsPerSecondMax: read.whole("max-requests-per-second"),

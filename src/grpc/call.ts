@@ -8,12 +8,12 @@
 // asking again.
 
 import { type GrpcStatus, grpcStatus } from "../base/index.ts";
+import type { Backpressure } from "./backpressure.ts";
 import {
   type CallContext,
   type HttpAnswer,
   type HttpRequest,
   type PeerInfo,
-  type ReplyBytes,
   RpcError,
 } from "./contract.ts";
 import { rpcErrorFrom } from "./handler-error.ts";
@@ -27,10 +27,7 @@ export interface CallOwner {
   readonly messageBytesMax: number;
   readonly sender: Sender;
   readonly answerHttp: ((request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>) | undefined;
-  /** So much waits for this client, or for all, that a reply may not join it. */
-  refuses(call: Call, reply: ReplyBytes): boolean;
-  /** True when the call was taken to be run later, because too much waits for the client. */
-  hold(call: HeldCall): boolean;
+  readonly backpressure: Backpressure;
   watchDeadline(call: Call): void;
   forgetDeadline(call: Call): void;
   /** The call has its status; reported once. */
@@ -50,11 +47,6 @@ export interface CallOwner {
   sendClosed(call: Call): void;
   /** Ends the stream without trailers. */
   abort(call: Call): void;
-}
-
-/** A call whose handler may be made to wait. */
-export interface HeldCall {
-  run(): void;
 }
 
 export abstract class Call extends OutgoingStream implements CallContext, ReceiveWindow {

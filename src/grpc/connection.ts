@@ -4,24 +4,20 @@
 
 import { equalBytes, type GrpcStatus, RisingMap } from "../base/index.ts";
 import { BufferedShare, type BufferedTotal, closedMessage } from "../port/index.ts";
-import { type Call, type CallOwner, type HeldCall, RefusedCall } from "./call.ts";
+import { Backpressure } from "./backpressure.ts";
+import { type Call, type CallOwner, RefusedCall } from "./call.ts";
 import { ClosedStreams } from "./closed-streams.ts";
-import type {
-  GrpcServerOptions,
-  HttpAnswer,
-  HttpRequest,
-  PeerInfo,
-  ReplyBytes,
-} from "./contract.ts";
+import type { GrpcServerOptions, HttpAnswer, HttpRequest, PeerInfo } from "./contract.ts";
 import { FloodGuard } from "./flood-guard.ts";
-import { type ConnectionError, type ErrorCode, errorCode } from "./frame.ts";
+import { type ConnectionError, type ErrorCode, errorCode, settingId } from "./frame.ts";
 import { serverSettings } from "./frame-writer.ts";
 import { StreamingCall, UnaryCall } from "./grpc-call.ts";
 import { HttpExchange } from "./http-exchange.ts";
 import type { ConnectionLimits } from "./limits.ts";
 import { ReceiveCredit, streamWindowBytes } from "./receive-credit.ts";
-import type { RequestHead, Router } from "./request-head.ts";
-import { replyLength, Sender } from "./sender.ts";
+import { isLongLived, type RequestHead, type Router } from "./request-head.ts";
+import { Sender } from "./sender.ts";
+import { type ExtraStreams, StreamLimit } from "./stream-limit.ts";
 
 /** What drives a connection: sockets and timers, or a test. */
 export interface ConnectionHost {
@@ -42,10 +38,9 @@ export interface ConnectionShared {
   readonly limits: ConnectionLimits;
   readonly router: Router;
   readonly buffered: BufferedTotal;
+  readonly extraStreams: ExtraStreams;
 }
 
-/** Not refused for what waits for others: it takes no more than its call, often a write. */
-const smallReplyBytesMax = 1_024;
 const drainPing = Uint8Array.of(0x64, 0x72, 0x61, 0x69, 0x6e, 0, 0, 0);
 
 export class Connection implements CallOwner {
@@ -55,6 +50,8 @@ export class Connection implements CallOwner {
   readonly credit: ReceiveCredit;
   readonly share: BufferedShare;
   readonly sender: Sender;
+  readonly backpressure: Backpressure;
+  readonly streamLimit: StreamLimit;
   readonly closed = new ClosedStreams();
   readonly messageBytesMax: number;
   readonly answerHttp: ((request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>) | undefined;
@@ -71,7 +68,6 @@ export class Connection implements CallOwner {
   /** Streams above it are not served: what the GOAWAY said. */
   #lastServedId = 0x7fff_ffff;
   #runningHandlers = 0;
-  #held: HeldCall[] = [];
   #bufferedBytes = 0;
   #assemblingBytes = 0;
   #messagesAssembled = 0;
@@ -92,6 +88,15 @@ export class Connection implements CallOwner {
     this.guard = new FloodGuard(limits, options.keepAliveMinTimeMs);
     this.share = new BufferedShare(shared.buffered);
     this.sender = new Sender(() => this.wake(), this.share);
+    this.backpressure = new Backpressure(this.sender, limits, shared.buffered);
+    this.streamLimit = new StreamLimit(
+      options.concurrentStreamsMax,
+      shared.extraStreams,
+      (count) => {
+        this.sender.writer.settings([[settingId.maxConcurrentStreams, count]]);
+        this.wake();
+      },
+    );
     this.credit = new ReceiveCredit(this.sender.writer, limits.assemblyBytesMax);
     const settings = serverSettings(
       options.concurrentStreamsMax,
@@ -149,24 +154,6 @@ export class Connection implements CallOwner {
   }
 
   // For calls.
-
-  refuses(call: Call, reply: ReplyBytes): boolean {
-    const { sender, share, shared } = this;
-    if (sender.queuedBytes > shared.limits.queuedBytesMax) {
-      return true;
-    }
-    // What has begun goes on: its handler waits for the client when there is much.
-    const length = share.total.isFull && !call.headersSent ? replyLength(reply) : 0;
-    return length > smallReplyBytesMax && !sender.takes(call, length);
-  }
-
-  hold(call: HeldCall): boolean {
-    if (this.sender.queuedBytes <= this.shared.limits.queuedBytesHold) {
-      return false;
-    }
-    this.#held.push(call);
-    return true;
-  }
 
   watchDeadline(call: Call): void {
     this.host.watchDeadline(call);
@@ -271,7 +258,7 @@ export class Connection implements CallOwner {
       this.streamError(streamId, errorCode.protocolError);
       return undefined;
     }
-    const most = this.shared.options.concurrentStreamsMax;
+    const most = this.streamLimit.streamsMax;
     if (this.#streams.size >= most) {
       this.#resetStream(streamId, errorCode.refusedStream);
       return undefined;
@@ -284,6 +271,9 @@ export class Connection implements CallOwner {
     const call = this.#makeCall(streamId, head);
     this.#runningHandlers++;
     this.#streams.set(streamId, call);
+    if (isLongLived(head)) {
+      this.streamLimit.count(1);
+    }
     this.#opened?.watchUnanswered();
     this.#opened = call;
     this.#recent = call;
@@ -364,6 +354,10 @@ export class Connection implements CallOwner {
   }
 
   #remove(call: Call): void {
+    if (isLongLived(call.head) && this.#streams.get(call.id) !== undefined) {
+      this.streamLimit.count(-1);
+    }
+    this.backpressure.forget(call);
     this.#streams.delete(call.id);
     if (this.#recent === call) {
       this.#recent = undefined;
@@ -406,13 +400,7 @@ export class Connection implements CallOwner {
     } else if (!this.#closing) {
       this.guard.flushed();
       this.sender.pump();
-      this.#runHeld();
-    }
-  }
-
-  #runHeld(): void {
-    while (this.#held.length > 0 && this.sender.queuedBytes <= this.shared.limits.queuedBytesHold) {
-      this.#held.shift()?.run();
+      this.backpressure.release();
     }
   }
 
@@ -474,7 +462,7 @@ export class Connection implements CallOwner {
   /** The client is gone: cancels all calls. */
   gone(): void {
     this.#closing = true;
-    this.#held = [];
+    this.streamLimit.close();
     for (const call of this.#streams.values()) {
       this.sender.discard(call);
       call.cancel();

@@ -68,6 +68,8 @@ export interface StreamCall extends CallContext {
   /** Queues one message; false asks to wait for `onDrain` (the message is taken all the same). */
   write(message: ReplyBytes): boolean;
   onDrain(callback: () => void): void;
+  /** False asks to wait for `onDrain` before the next `write`: its connection holds too much. */
+  hasRoom?(): boolean;
   /** Bytes queued and not yet taken by the connection. */
   readonly queuedBytes: number;
   /** Stop and resume taking messages from the client. */
@@ -85,9 +87,18 @@ export interface StreamCall extends CallContext {
  */
 export type StreamHandler = (call: StreamCall) => void | Promise<void>;
 
-export type MethodHandler =
-  | { readonly kind: "unary"; readonly handle: UnaryHandler }
-  | { readonly kind: "stream"; readonly handle: StreamHandler };
+export type MethodHandler = (
+  | {
+      readonly kind: "unary";
+      readonly handle: UnaryHandler;
+      /** For a read: makes the reply anew, if the connection had no room for the first one. */
+      readonly repeat?: UnaryHandler | undefined;
+    }
+  | { readonly kind: "stream"; readonly handle: StreamHandler }
+) & {
+  /** Its calls wait for other calls, perhaps for ever. */
+  readonly isLongLived?: boolean;
+};
 
 /** Full service name, e.g. "etcdserverpb.KV", and its methods by name. */
 export interface Service {
@@ -139,6 +150,8 @@ export interface GrpcServerOptions {
   /** Largest request message, bytes. */
   readonly receiveMessageBytesMax: number;
   readonly concurrentStreamsMax: number;
+  /** Long-lived calls beyond that, of all connections together. Only the direct one has them. */
+  readonly extraStreamsMax?: number | undefined;
   /** Client pings faster than this are answered with GOAWAY too_many_pings, milliseconds. */
   readonly keepAliveMinTimeMs: number;
   /** Idle time before the server pings, and how long it waits for the answer, milliseconds. */

@@ -411,7 +411,9 @@ export class FrameHandler implements FrameSink {
       if (length !== 0) {
         throw sizeError("SETTINGS acknowledgement with a payload");
       }
-      connection.guard.settings(connection.nowMs, 0);
+      if (!connection.streamLimit.acknowledge()) {
+        connection.guard.settings(connection.nowMs, 0);
+      }
       this.#settingsAcknowledged = true;
       return;
     }

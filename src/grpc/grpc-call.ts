@@ -1,7 +1,8 @@
 // gRPC calls: one request and one reply, or streams of messages.
 
 import { emptyBytes, type GrpcStatus, grpcStatus } from "../base/index.ts";
-import { Call, type HeldCall } from "./call.ts";
+import type { HeldCall } from "./backpressure.ts";
+import { Call } from "./call.ts";
 import { type ReplyBytes, RpcError, type StreamCall, type UnaryHandler } from "./contract.ts";
 import { MessageAssembler, type MessageSink, takeWholeMessages } from "./grpc-frame.ts";
 import { pack, unpack } from "./gzip.ts";
@@ -82,6 +83,8 @@ const gzipHeaders = [
 export class UnaryCall extends MessageCall implements HeldCall {
   #request: Uint8Array | undefined = undefined;
   #isCompressed = false;
+  /** Of a read that has been run, and may be run again. */
+  #repeatable: Uint8Array | undefined = undefined;
 
   open(): void {}
 
@@ -115,7 +118,7 @@ export class UnaryCall extends MessageCall implements HeldCall {
   protected messagesEnded(): void {
     if (this.#request === undefined) {
       this.fail(new RpcError(this.cutStatus, "EOF"));
-    } else if (!this.owner.hold(this)) {
+    } else if (!this.owner.backpressure.hold(this)) {
       this.run();
     }
   }
@@ -127,12 +130,13 @@ export class UnaryCall extends MessageCall implements HeldCall {
     if (this.ended || target.kind !== "unary" || request === undefined) {
       return;
     }
+    const { repeat } = target;
+    const handle = repeat === undefined || this.#repeatable === undefined ? target.handle : repeat;
+    this.#repeatable = repeat === undefined ? undefined : request;
     this.#dropRequest();
     try {
       const result =
-        this.head.encoding === "gzip"
-          ? this.#handlePacked(target.handle, request)
-          : target.handle(request, this);
+        this.head.encoding === "gzip" ? this.#handlePacked(handle, request) : handle(request, this);
       if (result instanceof Promise) {
         this.#wait(result);
       } else {
@@ -181,12 +185,17 @@ export class UnaryCall extends MessageCall implements HeldCall {
     if (this.ended) {
       return;
     }
-    if (this.owner.refuses(this, reply)) {
-      this.refuseOverfull();
+    const { backpressure, sender } = this.owner;
+    backpressure.forget(this);
+    if (backpressure.refuses(this, reply)) {
+      if (this.#repeatable !== undefined && backpressure.postpone(this, reply)) {
+        this.takeMessage(this.#repeatable, this.#isCompressed);
+      } else {
+        this.refuseOverfull();
+      }
       return;
     }
     this.finish(grpcStatus.ok);
-    const { sender } = this.owner;
     if (this.head.encoding === "gzip" && reply instanceof Uint8Array && reply.length > 0) {
       sender.httpHead(this, 200, gzipHeaders, false);
       sender.httpBody(this, prefixOf(reply.length, true), false);
@@ -214,6 +223,14 @@ export class StreamingCall extends MessageCall implements StreamCall {
     return this.partsBytes;
   }
 
+  override get isStreamed(): boolean {
+    return true;
+  }
+
+  hasRoom(): boolean {
+    return this.ended || this.owner.backpressure.hasRoom(this);
+  }
+
   onMessage(callback: (message: Uint8Array) => void): void {
     this.#messageCallback = callback;
     this.#deliverLater();
@@ -232,7 +249,7 @@ export class StreamingCall extends MessageCall implements StreamCall {
     if (this.ended) {
       return true;
     }
-    if (this.owner.refuses(this, message)) {
+    if (this.owner.backpressure.refuses(this, message)) {
       this.refuseOverfull();
       return true;
     }

@@ -99,7 +99,7 @@ export class HttpExchange extends Call {
           return true;
         }
         const bytes = utf8(text);
-        if (this.owner.refuses(this, bytes)) {
+        if (this.owner.backpressure.refuses(this, bytes)) {
           this.refuseOverfull();
           return true;
         }
@@ -128,7 +128,7 @@ export class HttpExchange extends Call {
 
   #answer(asked: HttpReply): void {
     if (!this.ended) {
-      const reply = this.owner.refuses(this, asked.body) ? tooManyWait : asked;
+      const reply = this.owner.backpressure.refuses(this, asked.body) ? tooManyWait : asked;
       this.finish(grpcStatus.ok);
       const length = ["content-length", String(reply.body.length)] as const;
       // The answer to HEAD has the length of the body that GET would get, but no body.

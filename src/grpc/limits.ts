@@ -49,9 +49,9 @@ export interface ConnectionLimits extends UnreadLimits {
   readonly controlFramesQueuedMax: number;
   /** Bytes of frames behind a write that the socket has not taken: no more requests are read. */
   readonly framedBytesMax: number;
-  /** Reply bytes waiting for the client beyond which its further unary calls wait too. */
+  /** Unary replies waiting for the client, in bytes, beyond which further such calls wait too. */
   readonly queuedBytesHold: number;
-  /** Reply bytes waiting beyond which another reply becomes RESOURCE_EXHAUSTED. */
+  /** Bytes waiting beyond which a large reply is postponed, or becomes RESOURCE_EXHAUSTED. */
   readonly queuedBytesMax: number;
   /** Bytes of incomplete large requests; further large ones wait for their window. */
   readonly assemblyBytesMax: number;

@@ -2,15 +2,14 @@
 // The result is immutable, so requests with the same header block share it.
 
 import { type GrpcStatus, grpcStatus } from "../base/index.ts";
-import type { Service, StreamHandler, UnaryHandler } from "./contract.ts";
+import type { MethodHandler, Service } from "./contract.ts";
 import { acceptedEncodings, isEncodingKnown, unknownEncoding } from "./gzip.ts";
 import { decodeBinaryValue, isGrpcContentType, parseTimeout, timeoutFault } from "./grpc-text.ts";
 import { fieldKind, type HeaderField } from "./hpack-tables.ts";
 
 /** Where a request goes. */
 export type Target =
-  | { readonly kind: "unary"; readonly handle: UnaryHandler }
-  | { readonly kind: "stream"; readonly handle: StreamHandler }
+  | MethodHandler
   | { readonly kind: "http" }
   | {
       readonly kind: "refused";
@@ -78,6 +77,10 @@ export interface RequestHead {
   /** -1 for none. */
   readonly contentLength: number;
   readonly target: Target;
+}
+
+export function isLongLived({ target }: RequestHead): boolean {
+  return (target.kind === "unary" || target.kind === "stream") && target.isLongLived === true;
 }
 
 /** The first value of a header; "-bin" values decoded. */

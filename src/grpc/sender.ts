@@ -55,6 +55,11 @@ export abstract class OutgoingStream {
     this.sendWindow = sendWindow;
   }
 
+  /** Its client reads it message by message, at a pace of its own. */
+  get isStreamed(): boolean {
+    return false;
+  }
+
   /** The queue has fallen to half its bound after it was above. */
   abstract onQueueDrained(): void;
   /** END_STREAM was written. */
@@ -81,6 +86,7 @@ export class Sender {
   #streamWindow = initialWindowBytes;
   #frameBytesMax = 16_384;
   #queuedBytes = 0;
+  #streamedBytes = 0;
   #dataFrames = 0;
   /** HEADERS and DATA frames written. */
   #answers = 0;
@@ -103,6 +109,11 @@ export class Sender {
   /** Bytes of messages that wait in streams. */
   get queuedBytes(): number {
     return this.#queuedBytes;
+  }
+
+  /** The part of them that waits in streaming calls. */
+  get streamedBytes(): number {
+    return this.#streamedBytes;
   }
 
   get dataFrames(): number {
@@ -242,7 +253,7 @@ export class Sender {
 
   /** Drops what a stream still wants to send. */
   discard(stream: OutgoingStream): void {
-    this.#queued(-stream.partsBytes);
+    this.#queued(stream, -stream.partsBytes);
     stream.partsBytes = 0;
     stream.parts = undefined;
     stream.sendClosed = true;
@@ -341,11 +352,12 @@ export class Sender {
       stream.parts ??= [];
       stream.parts.push(bytes);
       stream.partsBytes += bytes.length;
-      this.#queued(bytes.length);
+      this.#queued(stream, bytes.length);
     }
   }
 
-  #queued(bytes: number): void {
+  #queued(stream: OutgoingStream, bytes: number): void {
+    this.#streamedBytes += stream.isStreamed ? bytes : 0;
     this.#queuedBytes += bytes;
     this.#share.add(bytes);
   }
@@ -369,7 +381,7 @@ export class Sender {
     this.#writeParts(stream, length);
     this.#window -= length;
     stream.sendWindow -= length;
-    this.#queued(-length);
+    this.#queued(stream, -length);
     stream.queuedFramesSent++;
     this.#dataFrames++;
     this.#answers++;

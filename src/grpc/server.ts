@@ -195,6 +195,9 @@ class SocketConnection implements ConnectionHost, Holder {
       this.drop();
     } else if (error !== undefined) {
       this.connection.fail(error);
+    } else {
+      this.connection.backpressure.wakeStreams();
+      this.connection.streamLimit.adjust();
     }
   }
 
@@ -245,7 +248,8 @@ export class DirectServer implements GrpcServer {
     this.warnings = new ClientWarnings(options.logger ?? silentLogger);
     const limits = { ...connectionLimits, ...options.limits };
     const buffered = options.buffered ?? new BufferedTotal(limits.serverBufferedBytesMax);
-    this.#shared = { options, limits, router: new Router(), buffered };
+    const extraStreams = { freeCount: options.extraStreamsMax ?? 0 };
+    this.#shared = { options, limits, router: new Router(), buffered, extraStreams };
     this.#timer = setInterval(() => this.#tick(), tickMs(options, limits));
     this.#timer.unref();
   }

@@ -68,8 +68,8 @@ export class StallWatch {
 
   /** Clients hold further calls back without an error, so only the log can tell why they hang. */
   #checkStreamLimit(nowMs: number): void {
-    const { host, lastStreamId, shared, streamCount } = this.#connection;
-    if (streamCount < shared.options.concurrentStreamsMax) {
+    const { host, lastStreamId, streamCount, streamLimit } = this.#connection;
+    if (streamCount < streamLimit.streamsMax) {
       this.#full = undefined;
     } else if (this.#full?.lastStreamId !== lastStreamId) {
       this.#full = { lastStreamId, warnMs: nowMs + fullWarningMs };

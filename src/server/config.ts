@@ -103,6 +103,8 @@ export interface ServerConfig extends AuthConfig, SecurityConfig, ClusterConfig 
   /** The same for Redis clients, which count on more. */
   readonly operationSizeBytesMax: number;
   readonly concurrentStreamsMax: number;
+  /** Watches and other long-lived calls beyond that, of all connections together. */
+  readonly extraStreamsMax?: number | undefined;
   /** Of clients, on each port. */
   readonly connectionsMax: number;
   readonly connectionsPerAddressMax: number;
@@ -155,6 +157,9 @@ export const electionTimeoutMsMax = 50_000;
 export const quotaBytesDefault = 2 * 1024 * 1024 * 1024;
 /** Values of the most that etcd recommends for a request, and room for their keys. */
 export const operationSizeBytesDefault: number = 10 * 1024 * 1024 + 64 * 1024;
+
+/** A stream for each watch that a member may have. */
+export const extraStreamsDefault = 100_000;
 /** As long as the kube-apiserver keeps history by itself, milliseconds. */
 export const quotaCompactionRetentionMsDefault = 300_000;
 export const dataQuotaBytesDefault = 8 * 1024 * 1024 * 1024;

@@ -19,6 +19,7 @@ export {
   clientListenUrls,
   electionTimeoutMsMax,
   memoryBudgetBytesMin,
+  extraStreamsDefault,
   operationSizeBytesDefault,
   quotaBytesDefault,
 } from "./config.ts";

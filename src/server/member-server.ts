@@ -390,6 +390,7 @@ export class MemberServer {
     return {
       receiveMessageBytesMax: config.requestSizeBytesMax + requestOverheadBytes,
       concurrentStreamsMax: config.concurrentStreamsMax,
+      extraStreamsMax: config.extraStreamsMax,
       keepAliveMinTimeMs: config.keepAliveMinTimeMs,
       keepAliveIntervalMs: config.keepAliveIntervalMs,
       keepAliveTimeoutMs: config.keepAliveTimeoutMs,

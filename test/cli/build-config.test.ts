@@ -81,6 +81,7 @@ describe("defaults", () => {
       requestSizeBytesMax: 1_572_864,
       operationSizeBytesMax: 10_551_296,
       concurrentStreamsMax: 1_024,
+      extraStreamsMax: 100_000,
       keepAliveMinTimeMs: 5000,
       keepAliveIntervalMs: 7_200_000,
       keepAliveTimeoutMs: 20_000,
@@ -264,6 +265,10 @@ describe("relations", () => {
     const listed = ["--cert-file=c", "--key-file=k", "--client-cert-allowed-hostname=a"];
     expect(warned(...listed)).toEqual([{ flag: "--trusted-ca-file" }]);
     expect(warned(...listed, "--trusted-ca-file=ca")).toEqual([]);
+  });
+
+  it("counts all streams against a limit that was set", () => {
+    expect(configOf("--max-concurrent-streams=1024").extraStreamsMax).toBe(0);
   });
 
   it("turns zero and negative into what etcd means by them", () => {

@@ -63,6 +63,7 @@ export function testService(seen: Seen): Service {
         kind: "unary",
         handle: (request) => new Promise((resolve) => setImmediate(() => resolve(request))),
       },
+      Read: { kind: "unary", handle: read, repeat: read },
       /** "13:text" answers status 13 with that text. */
       Fail: {
         kind: "unary",
@@ -118,6 +119,7 @@ export function testService(seen: Seen): Service {
         },
       },
       Control: {
+        isLongLived: true,
         kind: "stream",
         handle: (call) => {
           note(call);
@@ -126,6 +128,11 @@ export function testService(seen: Seen): Service {
       },
     },
   };
+}
+
+/** Answers as many bytes as its request says, later. */
+function read(request: Uint8Array): Promise<Uint8Array> {
+  return Promise.resolve(new Uint8Array(Number(fromUtf8(request))));
 }
 
 function download(call: StreamCall): void {

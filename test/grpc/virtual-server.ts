@@ -22,7 +22,11 @@ export class VirtualServer {
   deadlines = 0;
   nowMs = 0;
 
-  constructor(options: Partial<GrpcServerOptions> = {}, limits: Partial<ConnectionLimits> = {}) {
+  constructor(
+    options: Partial<GrpcServerOptions> = {},
+    limits: Partial<ConnectionLimits> = {},
+    extraStreams = { freeCount: 0 },
+  ) {
     const router = new Router();
     router.register(testService(this.seen));
     const host: ConnectionHost = {
@@ -53,6 +57,7 @@ export class VirtualServer {
       },
       limits: { ...connectionLimits, ...limits },
       router,
+      extraStreams,
       buffered: new BufferedTotal(),
     };
     this.connection = new Connection(shared, host, 0);

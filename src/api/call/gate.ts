@@ -26,6 +26,7 @@ import {
   isEndless,
   type Rpc,
   waitsForApply,
+  waitsForOthers,
 } from "./rpc-table.ts";
 
 const replacementCharacter = "\ufffd";
@@ -43,9 +44,15 @@ export class Gate {
   }
 
   guard(rpc: Rpc, handler: MethodHandler): MethodHandler {
+    const isLongLived = isEndless(rpc) || waitsForOthers(rpc.method);
     return handler.kind === "unary"
-      ? { kind: "unary", handle: this.#guardUnary(rpc, handler.handle) }
-      : { kind: "stream", handle: this.#guardStream(rpc, handler.handle) };
+      ? {
+          kind: "unary",
+          isLongLived,
+          repeat: handler.repeat,
+          handle: this.#guardUnary(rpc, handler.handle),
+        }
+      : { kind: "stream", isLongLived, handle: this.#guardStream(rpc, handler.handle) };
   }
 
   /** As `Api.endStreams`. */

@@ -48,6 +48,9 @@ export class GatedStream implements StreamCall {
   get queuedBytes(): number {
     return this.#call.queuedBytes;
   }
+  hasRoom(): boolean {
+    return this.#call.hasRoom?.() ?? true;
+  }
   metadata(name: string): string | undefined {
     return this.#call.metadata(name);
   }

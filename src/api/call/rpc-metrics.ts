@@ -6,7 +6,7 @@ import { exponentialBuckets, grpcStatus, type GrpcStatus } from "../../base/inde
 import { type RequestKind, type RequestMetricNames, RequestMetrics } from "../../requests/index.ts";
 import type { SlowRequests } from "../../requests/index.ts";
 import type { MessageCounters } from "./gated-stream.ts";
-import { type Rpc, rpcPath, rpcTable } from "./rpc-table.ts";
+import { type Rpc, rpcPath, rpcTable, waitsForOthers } from "./rpc-table.ts";
 
 const grpcTypes = {
   unary: "unary",
@@ -51,9 +51,6 @@ const names: RequestMetricNames = {
     help: "Time from the start of an RPC to its end, seconds.",
   },
 };
-
-/** Their answers wait until somebody else lets go. */
-const waitingMethods: ReadonlySet<string> = new Set(["Lock", "Campaign"]);
 
 /** What the gate counts of a method. */
 export interface RpcCounters {
@@ -112,7 +109,7 @@ export class RpcMetrics {
         messages: { received: received.with(...labels), sent: sent.with(...labels) },
         isUnary: type === "unary",
         method,
-        isPrompt: type === "unary" && !waitingMethods.has(method),
+        isPrompt: type === "unary" && !waitsForOthers(method),
         succeeded: undefined,
         failed: undefined,
       });

@@ -133,6 +133,11 @@ export function isEndless({ kind, service }: Rpc): boolean {
   return kind === "bidiStream" || (kind === "serverStream" && [election, health].includes(service));
 }
 
+/** Whether its answer waits until somebody else lets go. */
+export function waitsForOthers(method: string): boolean {
+  return method === "Lock" || method === "Campaign";
+}
+
 export function rpcPath({ service, method }: Rpc): string {
   return `/${service}/${method}`;
 }

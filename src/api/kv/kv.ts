@@ -45,7 +45,7 @@ export function kvService(api: ApiContext): Service {
   return {
     name: "etcdserverpb.KV",
     methods: {
-      Range: { kind: "unary", handle: range },
+      Range: { kind: "unary", handle: range, repeat: range },
       RangeStream: { kind: "stream", handle: (call) => rangeStream(api, call, range) },
       Put: { kind: "unary", handle: (request, call) => kv.put(request, call) },
       DeleteRange: { kind: "unary", handle: (request, call) => kv.deleteRange(request, call) },

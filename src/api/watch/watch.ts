@@ -87,6 +87,7 @@ class WatchCall implements CallerWatchSink {
   #late: CallerWatchNotice[] | undefined;
   /** The first of these turns has come: until then everybody is told of the same events. */
   #isBusy = false;
+  #onRoom: (() => void) | undefined;
   #over = false;
 
   constructor(api: ApiContext, bodies: BodyEncoder, watches: WatchTable, call: StreamCall) {
@@ -98,7 +99,13 @@ class WatchCall implements CallerWatchSink {
   }
 
   get writable(): boolean {
+    this.#isFull ||= this.#lacksRoom;
     return !this.#isFull && !this.#isBusy;
+  }
+
+  /** The connection, which other streams share. It tells by a drain when to ask again. */
+  get #lacksRoom(): boolean {
+    return !this.#over && this.#call.hasRoom?.() === false;
   }
 
   start(): void {
@@ -234,13 +241,21 @@ class WatchCall implements CallerWatchSink {
     await this.#api.turn();
     this.#isBusy = true;
     const body = await encoding;
-    if (this.#isCut(watch, body)) {
-      const fragments = this.#fragments(watch, body);
-      while (!this.#over && fragments.next().done !== true) {
-        await this.#api.turn();
+    const responses = this.#responses(watch, body);
+    for (let isDone = false; !this.#over; ) {
+      if (this.#lacksRoom) {
+        await new Promise<void>((resolve) => {
+          this.#onRoom = resolve;
+        });
+      } else if (isDone) {
+        // There is room for what came meanwhile, too.
+        break;
+      } else {
+        isDone = responses.next().done === true;
+        if (!isDone) {
+          await this.#api.turn();
+        }
       }
-    } else {
-      this.#write([body.header, watch.idField, ...body.parts]);
     }
     this.#isBusy = false;
     const late = this.#late ?? [];
@@ -251,6 +266,14 @@ class WatchCall implements CallerWatchSink {
     }
     if (this.#late === undefined) {
       this.#goOn();
+    }
+  }
+
+  *#responses(watch: Watch, body: Body): Steps<void> {
+    if (this.#isCut(watch, body)) {
+      yield* this.#fragments(watch, body);
+    } else {
+      this.#write([body.header, watch.idField, ...body.parts]);
     }
   }
 
@@ -298,7 +321,7 @@ class WatchCall implements CallerWatchSink {
       this.#waiting >= queuedResponsesMax ||
       this.#call.queuedBytes >= queuedBytesMax ||
       this.#api.options.buffered?.isAmple === false;
-    if (!this.#isFull && isEnough) {
+    if (isEnough) {
       this.#isFull = true;
       this.#call.pause();
     }
@@ -306,6 +329,7 @@ class WatchCall implements CallerWatchSink {
 
   #drained(): void {
     this.#waiting = undefined;
+    this.#onRoom?.();
     if (this.#isFull) {
       this.#isFull = false;
       this.#goOn();
@@ -323,6 +347,7 @@ class WatchCall implements CallerWatchSink {
   #close(): void {
     if (!this.#over) {
       this.#over = true;
+      this.#onRoom?.();
       this.#watches.clear();
       this.#stream.close();
     }

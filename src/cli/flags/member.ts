@@ -61,7 +61,7 @@ export const memberFlags: readonly Flag[] = [
     "uint",
     "1024",
     "works",
-    "Calls a client may have open on one connection.",
+    "Calls a client may have open on one connection; unless set, watches and locks come on top.",
   ),
   row(
     "grpc-keepalive-min-time",

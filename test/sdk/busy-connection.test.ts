@@ -1,0 +1,110 @@
+// Programs that do much at once through the one connection that a client has to a member.
+
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { utf8 } from "../../src/base/index.ts";
+import { acquireLock, Quorate } from "../../src/index.ts";
+import { ClusterProcesses } from "../support/processes.ts";
+
+let cluster: ClusterProcesses;
+let store: Quorate;
+
+beforeEach(async () => {
+  cluster = await ClusterProcesses.start(1);
+  store = new Quorate({ endpoints: cluster.endpoints, callTimeoutMs: 15_000 });
+});
+
+afterEach(async () => {
+  store.close();
+  await cluster[Symbol.asyncDispose]();
+});
+
+function together<T>(count: number, run: (index: number) => T): Promise<Awaited<T>[]> {
+  return Promise.all(Array.from({ length: count }, (_, index) => Promise.resolve(run(index))));
+}
+
+async function first<T>(source: AsyncIterable<T>): Promise<T | undefined> {
+  for await (const item of source) {
+    return item;
+  }
+  return undefined;
+}
+
+it("holds thousands of locks, and releases them at once", async () => {
+  const locks = await together(2_500, (i) => acquireLock(store, `lock-${i}`, { ttlSeconds: 60 }));
+  expect(await store.count({ prefix: "lock-" })).toBe(2_500);
+  await Promise.all(locks.map((lock) => lock.release()));
+  expect(await store.count({ prefix: "lock-" })).toBe(0);
+});
+
+it("unlocks while more than a thousand calls of the Lock service wait", async () => {
+  const { client } = store;
+  const [holder, waiter] = await together(2, () => store.lease({ ttlSeconds: 60 }));
+  const lockAll = (lease: bigint) =>
+    together(1_100, (i) => client.lock({ name: utf8(`l${i}`), lease }));
+  await lockAll(holder!.id);
+  const waiting = lockAll(waiter!.id);
+  await expect.poll(() => store.count({ prefix: "l" }), { timeout: 15_000 }).toBe(2_200);
+  await holder!.revoke();
+  expect(await waiting).toHaveLength(1_100);
+});
+
+it("tells a large value to hundreds of watches", async () => {
+  const value = "x".repeat(300_000);
+  const watches = await together(400, () => store.watch("key"));
+  await Promise.all(watches.map((watch) => watch.opened()));
+  await store.put("key", value);
+  const keys = await Promise.all(watches.map(async (watch) => (await first(watch))?.key));
+  expect(new Set(keys)).toEqual(new Set(["key"]));
+});
+
+it("tells a large deletion to many watches", async () => {
+  const value = "x".repeat(1_000);
+  await together(100, (i) =>
+    store
+      .txn()
+      .do(...Array.from({ length: 100 }, (_, j) => store.op.put(`k${i}-${j}`, value)))
+      .commit(),
+  );
+  const range = { key: utf8("k"), rangeEnd: utf8("l") };
+  const watches = await together(12, () => store.client.watch({ ...range, prevKv: true }));
+  await Promise.all(watches.map((watch) => watch.opened()));
+  await store.delete({ prefix: "k" });
+  const counts = await Promise.all(
+    watches.map(async (watch) => (await first(watch))?.events.length),
+  );
+  expect(new Set(counts)).toEqual(new Set([10_000]));
+});
+
+it("writes and locks while several watches are far behind, which miss nothing", async () => {
+  const watches = await together(4, () => store.watch("key"));
+  await Promise.all(watches.map((watch) => watch.opened()));
+  const revisions: number[] = [];
+  for (let i = 0; i < 200; i++) {
+    revisions.push((await store.put("key", "x".repeat(100_000))).revision);
+  }
+  const held = await acquireLock(store, "lock");
+  const next = acquireLock(store, "lock");
+  await expect.poll(() => store.count({ prefix: "lock/" }), { timeout: 15_000 }).toBe(2);
+  await held.release();
+  await next;
+  for (const watch of watches) {
+    const heard: number[] = [];
+    for await (const { revision } of watch) {
+      if (heard.push(revision) === revisions.length) {
+        break;
+      }
+    }
+    expect(heard).toEqual(revisions);
+  }
+});
+
+it("reads more at once than may wait for it, and writes meanwhile", async () => {
+  await together(4, (i) => store.put(`large/${i}`, "x".repeat(1_000_000)));
+  const range = { key: utf8("large/"), rangeEnd: utf8("large0") };
+  const [counts] = await Promise.all([
+    together(50, async () => (await store.client.range(range)).kvs.length),
+    together(50, () => store.put("small", "x")),
+  ]);
+  expect(new Set(counts)).toEqual(new Set([4]));
+  expect((await store.get("small"))?.version).toBe(50);
+});
