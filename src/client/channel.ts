@@ -8,20 +8,16 @@ import {
   Metadata,
 } from "@grpc/grpc-js";
 import { grpcStatus, timerMsMax } from "../base/index.ts";
-import type { ClientError } from "./client-error.ts";
+import { type CallLimits, inLimits } from "./call-limits.ts";
+import { CallWindow } from "./call-window.ts";
+import { type ClientError, DeadlineExceededError } from "./client-error.ts";
 import { errorOf, toClientError } from "./failures.ts";
-import type { UnaryMethod } from "./methods.ts";
+import { methods, type UnaryMethod } from "./methods.ts";
 import { reachOf, type TlsOptions } from "./tls.ts";
 
 /** Streams of encoded messages. */
 export type ByteStream = ClientDuplexStream<Uint8Array, Uint8Array>;
 export type ByteSource = ClientReadableStream<Uint8Array>;
-
-export interface CallLimits {
-  /** performance.now() at which the call must end; undefined for never. */
-  readonly deadlineMs: number | undefined;
-  readonly signal: AbortSignal | undefined;
-}
 
 /** What all channels of a client have in common. */
 export interface ChannelOptions {
@@ -43,6 +39,8 @@ const channelOptions = {
   "grpc.initial_reconnect_backoff_ms": 50,
   "grpc.max_reconnect_backoff_ms": 2_000,
 } as const;
+
+const turnLate = "the call was not sent in time, since too many others were before it";
 
 function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -72,6 +70,7 @@ function toWallMs(monotonicMs: number): number {
 export class Channel {
   /** As the user wrote it. */
   readonly endpoint: string;
+  readonly #window = new CallWindow();
   readonly #client: Client;
   /** Calls and streams under way: grpc-js lets them go on when a channel is closed. */
   readonly #active = new Set<{ cancel(): void }>();
@@ -132,6 +131,35 @@ export class Channel {
     limits: CallLimits,
     token?: string,
   ): Promise<Response> {
+    const send = (): Promise<Response> => this.#send(method, request, limits, token);
+    // They may wait for a call that comes behind them.
+    if (method.path === methods.lock.path || method.path === methods.campaign.path) {
+      return send();
+    }
+    const turn = this.#window.enter();
+    return turn === undefined
+      ? send().finally(this.#window.leave)
+      : this.#inTurn(turn, limits, send);
+  }
+
+  async #inTurn<T>(turn: Promise<void>, limits: CallLimits, send: () => Promise<T>): Promise<T> {
+    try {
+      await inLimits(turn, limits, turnLate);
+      if (limits.deadlineMs !== undefined && performance.now() >= limits.deadlineMs) {
+        throw new DeadlineExceededError(turnLate, { unsent: true });
+      }
+      return await send();
+    } finally {
+      void turn.then(this.#window.leave);
+    }
+  }
+
+  #send<Request, Response>(
+    method: UnaryMethod<Request, Response>,
+    request: Request,
+    limits: CallLimits,
+    token: string | undefined,
+  ): Promise<Response> {
     return new Promise((resolve, reject) => {
       const { signal, deadlineMs } = limits;
       const { endpoint } = this;
@@ -181,6 +209,28 @@ export class Channel {
         metadataOf(options.token, options.requireLeader),
       ),
     );
+  }
+
+  /** As `stream`, for one of many. It has a place in the window until its server answers. */
+  async streamInTurn(
+    path: string,
+    options: StreamOptions,
+    isWanted: () => boolean,
+  ): Promise<ByteStream | undefined> {
+    await this.#window.enter();
+    let stream: ByteStream | undefined;
+    const leave = (): void => {
+      stream?.off("metadata", leave).off("status", leave);
+      this.#window.leave();
+    };
+    try {
+      stream = isWanted() ? this.stream(path, options) : undefined;
+      return stream?.on("metadata", leave).on("status", leave);
+    } finally {
+      if (stream === undefined) {
+        leave();
+      }
+    }
   }
 
   /** Sends `request` and gives what comes back, for as long as it comes. */

@@ -4,17 +4,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { grpcStatus } from "../base/index.ts";
 import { AuthenticateRequest } from "../wire/index.ts";
-import { type CallLimits, Channel, type ChannelOptions } from "./channel.ts";
-import {
-  ClientClosedError,
-  ClientError,
-  DeadlineExceededError,
-  UnavailableError,
-} from "./client-error.ts";
+import { type CallLimits, inLimits } from "./call-limits.ts";
+import { Channel, type ChannelOptions } from "./channel.ts";
+import { ClientClosedError, ClientError, UnavailableError } from "./client-error.ts";
 import { type Balancing, Endpoints } from "./endpoints.ts";
 import { abortedBy, neverBegun } from "./failures.ts";
 import { methods, type UnaryMethod } from "./methods.ts";
-import { orAborted, takeManyListeners, timerMs } from "./timers.ts";
+import { takeManyListeners, timerMs } from "./timers.ts";
 import { isStaleToken, Tokens, type UserOptions } from "./tokens.ts";
 
 export interface CallOptions {
@@ -48,6 +44,8 @@ interface Attempt<Request, Response> {
   readonly channel: Channel;
   readonly token: string | undefined;
 }
+
+const loginLate = "the login was not answered in time";
 
 export class Channels {
   readonly #options: ChannelsOptions;
@@ -159,7 +157,7 @@ export class Channels {
       try {
         // Without an await where nothing is to be waited for: most calls go out at once.
         const current = this.#tokens?.current();
-        token = typeof current === "object" ? await inLimits(current, limits) : current;
+        token = typeof current === "object" ? await inLimits(current, limits, loginLate) : current;
         if (channel.dialling) {
           await this.#dial(channel, dialEndMs, limits.signal);
         }
@@ -194,7 +192,7 @@ export class Channels {
     const limits = this.limitsOf(options);
     try {
       for (let staleTokens = 1; ; staleTokens++) {
-        const token = await inLimits(Promise.resolve(this.#tokens?.current()), limits);
+        const token = await inLimits(Promise.resolve(this.#tokens?.current()), limits, loginLate);
         try {
           return await channel.unary(method, request, limits, token);
         } catch (error) {
@@ -335,20 +333,4 @@ export class Channels {
 /** How connections that end in the middle of a call look, other than as unavailable. */
 function isTorn({ code, status }: ClientError): boolean {
   return code === undefined && (status === grpcStatus.internal || status === grpcStatus.cancelled);
-}
-
-/** The token of a login that is under way, which other calls may wait for longer. */
-async function inLimits<Token>(login: Promise<Token>, limits: CallLimits): Promise<Token> {
-  const { deadlineMs = Number.POSITIVE_INFINITY, signal } = limits;
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    const give = (): void =>
-      reject(new DeadlineExceededError("the login was not answered in time", { unsent: true }));
-    timer = setTimeout(give, timerMs(deadlineMs - performance.now()));
-  });
-  try {
-    return await orAborted(Promise.race([login, late]), signal, abortedBy);
-  } finally {
-    clearTimeout(timer);
-  }
 }

@@ -3,7 +3,8 @@
 
 import { grpcStatus } from "../base/index.ts";
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../wire/index.ts";
-import type { ByteStream, CallLimits, Channel } from "./channel.ts";
+import type { CallLimits } from "./call-limits.ts";
+import type { ByteStream, Channel } from "./channel.ts";
 import type { Channels } from "./channels.ts";
 import {
   CallAbortedError,

@@ -143,18 +143,20 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
 
   /** Opens the watch, on the endpoint of now. Never rejects. */
   async #open(): Promise<void> {
-    let stream: ByteStream;
+    let stream: ByteStream | undefined;
     let channel: Channel;
     let token: string | undefined;
     try {
       token = await this.#channels.token();
       channel = await this.#channels.forStream();
-      if (this.#closed) {
-        return;
-      }
-      stream = channel.stream(watchPath, { requireLeader: true, token });
+      const options = { requireLeader: true, token };
+      stream = await channel.streamInTurn(watchPath, options, () => !this.#closed);
     } catch (error) {
       this.#onBreak(toClientError(error), undefined, undefined);
+      return;
+    }
+    if (stream === undefined || this.#closed) {
+      stream?.cancel();
       return;
     }
     this.#stream = stream;

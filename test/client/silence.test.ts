@@ -182,3 +182,18 @@ it("has nothing unheard when it is closed in the middle of everything", async ()
   process.off("unhandledRejection", listen);
   expect(unheard).toEqual([]);
 });
+
+it("keeps back calls beyond those under way, so that it knows which were not sent", async () => {
+  const one = client([proxy.endpoint], { callTimeoutMs: 20_000 });
+  const request = { key: keyBytes("a") };
+  await one.put(request);
+  proxy.hold();
+  const waiting = Array.from({ length: 1_100 }, () => errorOf(one.put(request)));
+  const late = await errorOf(one.put(request, { timeoutMs: 50 }));
+  expect(late).toBeInstanceOf(DeadlineExceededError);
+  expect(late).toMatchObject({ uncertain: false });
+  one.close();
+  expect(
+    (await Promise.all(waiting)).filter((error) => !(error instanceof ClientClosedError)),
+  ).toEqual([]);
+});

@@ -108,3 +108,11 @@ it("reads more at once than may wait for it, and writes meanwhile", async () => 
   expect(new Set(counts)).toEqual(new Set([4]));
   expect((await store.get("small"))?.version).toBe(50);
 });
+
+it("takes more calls at once than Node.js can queue, after many that gave up", async () => {
+  await store.put("key", "");
+  await together(3_000, () => store.get("key", { timeoutMs: 1 }).catch(() => undefined));
+  await together(3_000, () => store.watch("other").close());
+  await together(7_000, () => store.put("key", ""));
+  expect((await store.get("key"))?.version).toBe(7_001);
+});
