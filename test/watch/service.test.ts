@@ -21,6 +21,7 @@ const requestBytesMax = 1000;
 const fragmentBytes = 1000 + 512 * 1024;
 
 class FakeCall implements StreamCall {
+  halfClose: () => void = () => {};
   readonly path = "/etcdserverpb.Watch/Watch";
   readonly peer = { address: "test", certificateCommonName: undefined };
   readonly deadlineMs = undefined;
@@ -43,7 +44,9 @@ class FakeCall implements StreamCall {
   onMessage(callback: (message: Uint8Array) => void): void {
     this.#onMessage = callback;
   }
-  onHalfClose(): void {}
+  onHalfClose(callback: () => void): void {
+    this.halfClose = callback;
+  }
   onDrain(callback: () => void): void {
     this.#onDrain = callback;
   }
@@ -416,4 +419,20 @@ describe("watch service", () => {
     expect(Math.max(...readAtOnce)).toBeLessThanOrEqual(1_000);
     expect(call.paused).toBe(false);
   });
+});
+
+it("ends a half-closed stream only if its client has cancelled all of its watches", () => {
+  const { open } = setUp();
+  const endings = [[], [0n], [0n, 1n]].map((ids) => {
+    const call = open();
+    call.create({ key: utf8("a") });
+    call.create({ key: utf8("b") });
+    for (const id of ids) {
+      call.cancelWatch(id);
+    }
+    call.halfClose();
+    expect(call.taken()).toHaveLength(2 + ids.length);
+    return call.ended;
+  });
+  expect(endings).toMatchObject([undefined, undefined, { message: "etcdserver: watch canceled" }]);
 });

@@ -55,6 +55,10 @@ export class WatchTable {
       : undefined;
   }
 
+  get isEmpty(): boolean {
+    return this.#watches.size === 0;
+  }
+
   get(watchId: bigint): Watch | undefined {
     return this.#watches.get(watchId);
   }

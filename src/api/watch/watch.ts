@@ -88,6 +88,7 @@ class WatchCall implements CallerWatchSink {
   /** The first of these turns has come: until then everybody is told of the same events. */
   #isBusy = false;
   #onRoom: (() => void) | undefined;
+  #hasCancelled = false;
   #over = false;
 
   constructor(api: ApiContext, bodies: BodyEncoder, watches: WatchTable, call: StreamCall) {
@@ -112,7 +113,18 @@ class WatchCall implements CallerWatchSink {
     this.#call.onCancel(() => this.#close());
     this.#call.onDrain(() => this.#drained());
     this.#call.onMessage((message) => this.#request(message));
-    this.#call.onHalfClose(() => {});
+    this.#call.onHalfClose(() => this.#halfClosed());
+  }
+
+  /**
+   * jetcd leaves the stream of each closed watch open, where nothing can be said any more. It
+   * ignores an error there, but would tell its listener of an ordinary end a second time.
+   */
+  #halfClosed(): void {
+    if (this.#hasCancelled && this.#watches.isEmpty && this.#late === undefined) {
+      this.#close();
+      this.#call.end(toRpcError(new QuorateError("watchCanceled"), this.#api.logger));
+    }
   }
 
   notify(notice: CallerWatchNotice): void {
@@ -173,6 +185,7 @@ class WatchCall implements CallerWatchSink {
           this.#create(requestUnion.value);
           break;
         case "cancelRequest":
+          this.#hasCancelled = true;
           this.#stream.cancel(requestUnion.value.watchId);
           break;
         case "progressRequest":
