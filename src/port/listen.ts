@@ -1,6 +1,7 @@
 // Listening on an address, with errors in words for the operator.
 
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { acceptQueue } from "./accept-queue.ts";
 import { clearStaleSocket } from "./stale-socket.ts";
 
 /**
@@ -8,6 +9,8 @@ import { clearStaleSocket } from "./stale-socket.ts";
  * again a second later.
  */
 const backlog = 4_096;
+/** While they come too fast: behind a long queue, each client has given up when its turn comes. */
+const congestedBacklog = 511;
 
 /** Where to listen. */
 export interface Place {
@@ -73,7 +76,23 @@ export async function listen(
       const address = server.address();
       const isTcp = typeof address === "object" && address !== null;
       const bound = isTcp ? address : { address: path ?? "", family: "unix", port: 0 };
+      if (isTcp) {
+        followCongestion(server);
+      }
       resolve({ server, bound });
     });
   });
+}
+
+/** Not for unix sockets, whose clients get an error instead of trying again. */
+function followCongestion(server: Server): void {
+  const resize = (isCongested: boolean): void => {
+    // Not documented. It repeats listen(2), which keeps the connections that wait already.
+    const { _handle: handle } = server as {
+      readonly _handle?: { listen?(backlog: number): number } | null;
+    };
+    handle?.listen?.(isCongested ? congestedBacklog : backlog);
+  };
+  acceptQueue.congestionListeners.add(resize);
+  server.once("close", () => acceptQueue.congestionListeners.delete(resize));
 }
