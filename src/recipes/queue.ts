@@ -17,18 +17,21 @@
 //   is held.
 //
 // Costs: pushing is one read and one write. Taking is a lease, one read and one write. `done` is
-// one write, and the lease is revoked. Waiting is one watch, and each new item wakes all waiting
-// workers. The read covers the items in work and a few more. One Queue object pushes its items
-// one after another.
+// one write, and the lease is revoked. The workers of one Queue object wait with one watch, and
+// each new item wakes one worker of every object. The read covers the items in work and a few
+// more. One Queue object pushes its items one after another.
 
 import { randomBytes } from "node:crypto";
+import { must } from "../base/index.ts";
 import { type CallOptions, LeaseNotFoundError, onAbort, optionCheck } from "../client/index.ts";
 import {
   type Codec,
   type Condition,
+  type Entry,
   InvalidValueError,
   json,
   type Lease,
+  type Operation,
   type Quorate,
   text,
 } from "../sdk/index.ts";
@@ -37,6 +40,7 @@ import { HoldLostError, onHoldLost } from "./hold-lost.ts";
 import { OnceWriter } from "./once-writer.ts";
 import { anyOf, giveBack, giveBackSoon, untilAnswered } from "./patience.ts";
 import { padNumber } from "./sortable.ts";
+import { Turns } from "./turns.ts";
 import { untilEvent } from "./until-event.ts";
 
 export interface QueueOptions<V> {
@@ -61,8 +65,9 @@ const checkOptions = optionCheck<QueueOptions<never>>("Queue", { codec: true, tt
 const checkPushOptions = optionCheck<PushOptions>("push", { priority: true, signal: true });
 const checkTakeOptions = optionCheck<TakeOptions>("take", { signal: true });
 
-interface Found<V> {
-  readonly item: QueueItem<V> | undefined;
+interface Found {
+  /** The ids of the first items that nobody has. */
+  readonly free: readonly string[];
   /** The revision of the read. */
   readonly revision: number;
 }
@@ -177,6 +182,11 @@ export class Queue<V = unknown> implements AsyncDisposable {
   readonly #items: Quorate<V>;
   readonly #ttlSeconds: number;
   readonly #writer: OnceWriter;
+  /** Workers that looked at the same time would all try for the same item. */
+  readonly #turns = new Turns();
+  #claimingCount = 0;
+  /** Items in work at the last look. */
+  #takenCount = 0;
 
   constructor(store: AnyStore, name: string, options: QueueOptions<V> = {}) {
     checkOptions(options as QueueOptions<never>);
@@ -207,22 +217,26 @@ export class Queue<V = unknown> implements AsyncDisposable {
    */
   async take(options: TakeOptions = {}): Promise<QueueItem<V>> {
     checkTakeOptions(options);
+    const { signal } = options;
     for (;;) {
-      const found = await this.#tryTake(options.signal);
-      if (found.item !== undefined) {
-        return found.item;
+      const item = await this.#turns.run(async (passOn) => {
+        const free = await this.#untilFree(signal);
+        const isAlone = this.#claimingCount === 0 && !this.#turns.hasWaiting;
+        if (free.length > this.#claimingCount + 1) {
+          passOn();
+        }
+        return await this.#takeOneOf(isAlone ? free.slice(0, 1) : free, signal);
+      }, signal);
+      if (item !== undefined) {
+        return item;
       }
-      await untilEvent(
-        this.#store,
-        { prefix: "" },
-        { after: found.revision, signal: options.signal, matches: mayFree },
-      );
     }
   }
 
   /** Takes an item if one is free; else resolves with undefined. */
   async tryTake(options: TakeOptions = {}): Promise<QueueItem<V> | undefined> {
-    return (await this.#tryTake(options.signal)).item;
+    const { free } = await untilAnswered((call) => this.#look(call), options.signal);
+    return await this.#takeOneOf(free.slice(0, 1), options.signal);
   }
 
   /** The number of items, including those in work. */
@@ -250,43 +264,52 @@ export class Queue<V = unknown> implements AsyncDisposable {
     return id;
   }
 
-  async #tryTake(signal: AbortSignal | undefined): Promise<Found<V>> {
+  async #untilFree(signal: AbortSignal | undefined): Promise<readonly string[]> {
     for (;;) {
       const { free, revision } = await untilAnswered((call) => this.#look(call), signal);
-      if (free === undefined) {
-        return { item: undefined, revision };
+      if (free.length > 0) {
+        return free;
       }
-      const ttlSeconds = this.#ttlSeconds;
-      const lease = await untilAnswered(
-        (call) => this.#store.lease({ ttlSeconds, ...call }),
-        signal,
-      );
-      try {
-        const item = await this.#claim(free, lease, signal);
-        if (item !== undefined) {
-          return { item, revision };
+      await untilEvent(this.#store, { prefix: "" }, { after: revision, signal, matches: mayFree });
+    }
+  }
+
+  /** If others were faster it looks again, for as long as any item is free. */
+  async #takeOneOf(
+    ids: readonly string[],
+    signal: AbortSignal | undefined,
+  ): Promise<QueueItem<V> | undefined> {
+    const ttlSeconds = this.#ttlSeconds;
+    let lease: Lease | undefined;
+    this.#claimingCount++;
+    try {
+      for (let free = ids; free.length > 0; ) {
+        lease ??= await untilAnswered((call) => this.#store.lease({ ttlSeconds, ...call }), signal);
+        try {
+          const item = await this.#claim(free, lease, signal);
+          if (item !== undefined) {
+            lease = undefined;
+            return item;
+          }
+        } catch (error) {
+          const failed = lease as Lease;
+          lease = undefined;
+          endAfter(failed, error, signal);
         }
+        ({ free } = await untilAnswered((call) => this.#look(call), signal));
+      }
+      return undefined;
+    } finally {
+      this.#claimingCount--;
+      if (lease !== undefined) {
         giveBackSoon(lease);
-      } catch (error) {
-        if (error instanceof InvalidValueError) {
-          // As if its worker had died: the claim stays for the TTL, and later items get their turn.
-          lease.abandon();
-          throw error;
-        }
-        const wasLost = error instanceof LeaseNotFoundError || !lease.alive;
-        giveBackSoon(lease);
-        signal?.throwIfAborted();
-        // The store was away for longer than the TTL: nothing is lost by beginning anew.
-        if (!wasLost) {
-          throw error;
-        }
       }
     }
   }
 
-  /** Finds the first free item. */
-  async #look(call: CallOptions): Promise<{ readonly free?: string; readonly revision: number }> {
-    for (let limit = spareItems; ; ) {
+  async #look(call: CallOptions): Promise<Found> {
+    for (;;) {
+      const limit = this.#takenCount + spareItems;
       const done = await this.#store
         .txn()
         .do(
@@ -298,48 +321,79 @@ export class Queue<V = unknown> implements AsyncDisposable {
       const [claims, items] = done.succeeded ? done.results : [];
       const taken = new Set(claims?.entries.map(({ key }) => key.slice("claims/".length)));
       const ids = items?.entries.map(({ key }) => key.slice("items/".length)) ?? [];
-      const free = ids.find((id) => !taken.has(id));
-      if (free !== undefined) {
+      const free = ids.filter((id) => !taken.has(id)).slice(0, spareItems);
+      this.#takenCount = taken.size;
+      if (free.length > 0 || ids.length < limit) {
         return { free, revision };
       }
-      if (ids.length < limit) {
-        return { revision };
-      }
-      limit = taken.size + spareItems;
     }
   }
 
-  /** Takes the item, unless another worker was faster. */
+  /** Takes the first of the items that no other worker has taken meanwhile. */
   async #claim(
-    id: string,
+    ids: readonly string[],
     lease: Lease,
     signal: AbortSignal | undefined,
   ): Promise<QueueItem<V> | undefined> {
     const store = this.#store;
-    const [item, claim] = [`items/${id}`, `claims/${id}`];
-    const holder = lease.id.toString(16);
-    const done = await untilAnswered(
-      (call) =>
-        store
-          .txn()
-          .if(store.when(item).exists(), store.when(claim).absent())
-          .do(store.op.put(claim, holder, { lease }), this.#items.op.get(item))
-          .else(store.op.get(claim), this.#items.op.get(item))
-          .commit(call),
-      anyOf(signal, lease.signal),
-    );
-    const [, entry] = done.results;
-    if (entry === undefined) {
-      return undefined;
-    }
+    const claims = { prefix: "claims/" };
+    const either = anyOf(signal, lease.signal);
+    const txn = store
+      .txn()
+      .if(store.when(claims).lease("!=", lease))
+      .do(...this.#claimFirst(ids, lease))
+      .else(store.op.list(claims));
+    const done = await untilAnswered((call) => txn.commit(call), either);
+    const itemOf = (entry: Entry<V> | undefined, token: number): QueueItem<V> | undefined =>
+      entry && new QueueItem(store, entry.key.slice("items/".length), entry.value, token, lease);
     if (done.succeeded) {
-      return new QueueItem(store, id, entry.value, done.revision, lease);
+      return itemOf(done.results[0], done.revision);
     }
     // A claim with this lease is ours: only the answer was lost.
-    const [claimed] = done.results;
-    return claimed?.value === holder
-      ? new QueueItem(store, id, entry.value, claimed.createRevision, lease)
-      : undefined;
+    const claim = must(done.results[0].entries.find(({ leaseId }) => leaseId === lease.id));
+    const key = `items/${claim.key.slice("claims/".length)}`;
+    const entry = await untilAnswered((call) => this.#items.get(key, call), either);
+    if (entry === undefined) {
+      // Somebody has deleted the item. With its claim the lease could claim no other.
+      await giveBack(lease);
+    }
+    return itemOf(entry, claim.createRevision);
+  }
+
+  /** Transactions inside of each other, one for each item; none without items. */
+  #claimFirst([id, ...others]: readonly string[], lease: Lease): Operation<Entry<V> | undefined>[] {
+    if (id === undefined) {
+      return [];
+    }
+    const store = this.#store;
+    const [item, claim] = [`items/${id}`, `claims/${id}`];
+    const txn = store
+      .txn()
+      .if(store.when(item).exists(), store.when(claim).absent())
+      .do(this.#items.op.get(item), store.op.put(claim, lease.id.toString(16), { lease }))
+      .else(...this.#claimFirst(others, lease));
+    return [
+      {
+        request: () => txn.request(),
+        result: async (response, revision) => (await txn.result(response, revision)).results[0],
+      },
+    ];
+  }
+}
+
+/** Ends the lease of a claim that has failed. Throws unless another lease may help. */
+function endAfter(lease: Lease, error: unknown, signal: AbortSignal | undefined): void {
+  if (error instanceof InvalidValueError) {
+    // As if its worker had died: the claim stays for the TTL, and later items get their turn.
+    lease.abandon();
+    throw error;
+  }
+  const wasLost = error instanceof LeaseNotFoundError || !lease.alive;
+  giveBackSoon(lease);
+  signal?.throwIfAborted();
+  // The store was away for longer than the TTL: nothing is lost by beginning anew.
+  if (!wasLost) {
+    throw error;
   }
 }
 

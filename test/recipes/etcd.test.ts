@@ -42,6 +42,16 @@ describe.each(targetNames.filter(isInstalled))("on %s", (name) => {
     await expect.poll(() => store.count({ prefix: "queue/" }), patient).toBe(0);
   });
 
+  it("a queue hands out in order to workers that take at once", async () => {
+    await using queue = new Queue<number>(store, "busy");
+    const values = Array.from({ length: 30 }, (_, i) => i);
+    for (const value of values) {
+      await queue.push(value);
+    }
+    const items = await Promise.all(values.map(() => queue.take()));
+    expect(items.toSorted((a, b) => a.token - b.token).map(({ value }) => value)).toEqual(values);
+  });
+
   it("a topic gives its history and what comes, over a compaction", async () => {
     await using topic = new Topic<number>(store, "topic", { historyMax: 4 });
     for (let i = 1; i <= 6; i++) {

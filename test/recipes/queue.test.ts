@@ -2,7 +2,7 @@
 // are killed and links cut.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { HoldLostError, Queue } from "../../src/recipes/index.ts";
 import { Quorate } from "../../src/sdk/index.ts";
 import type { TestCluster } from "../../src/testing/index.ts";
@@ -72,6 +72,50 @@ describe("a queue", () => {
     expect([late.succeeded, dead.held]).toEqual([false, false]);
     const fine = await store.txn().if(item.condition()).do(store.op.put("fine", "x")).commit();
     expect(fine.succeeded).toBe(true);
+  });
+
+  it.for([
+    ["one object", 8],
+    ["an object each", 16],
+  ] as const)("takes few calls for an item, with many workers and %s", async ([name, callsMax]) => {
+    await using own = new Quorate({ endpoints: cluster.endpoints });
+    await using shared = new Queue<number>(own, name);
+    const values = Array.from({ length: 60 }, (_, i) => i);
+    for (const value of values) {
+      await shared.push(value);
+    }
+    const txn = vi.spyOn(own.client, "txn");
+    const items = await Promise.all(
+      values.map(() => (name === "one object" ? shared : new Queue<number>(own, name)).take()),
+    );
+    expect(items.toSorted((a, b) => a.token - b.token).map(({ value }) => value)).toEqual(values);
+    expect(txn.mock.calls.length / values.length).toBeLessThan(callsMax);
+  });
+
+  it("claims one item for a worker whose request is executed twice", async () => {
+    await using own = new Quorate({ endpoints: cluster.endpoints });
+    await using queue = new Queue<number>(own, "twice");
+    for (let i = 0; i < 8; i++) {
+      await queue.push(i);
+    }
+    const txn = own.client.txn.bind(own.client);
+    own.client.txn = (request, options) => txn(request, options).then(() => txn(request, options));
+    const items = await Promise.all([queue.take(), queue.take(), queue.take()]);
+    expect(items.map(({ value }) => value).toSorted((a, b) => a - b)).toEqual([0, 1, 2]);
+    expect(await store.count({ prefix: "twice/claims/" })).toBe(3);
+    await Promise.all(items.map((item) => item.done()));
+  });
+
+  it("serves waiting workers after those before them have given up", async () => {
+    await using queue = new Queue<string>(store, "impatient");
+    const leaving = [200, 50].map((ms) =>
+      queue.take({ signal: AbortSignal.timeout(ms) }).catch(() => "left"),
+    );
+    const staying = queue.take();
+    expect(await queue.tryTake()).toBeUndefined();
+    expect(await Promise.all(leaving)).toEqual(["left", "left"]);
+    await queue.push("x");
+    expect((await staying).value).toBe("x");
   });
 
   it("refuses priorities that do not fit", async () => {
