@@ -6,8 +6,8 @@
 
 import { Fifo } from "../base/index.ts";
 
-/** As many as a member takes on one connection. */
-const callsMax = 1_024;
+/** As many as a member lets a connection cancel at once. */
+const callsMax = 1_000;
 
 export class CallWindow {
   readonly #waiting = new Fifo<() => void>();

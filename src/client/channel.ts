@@ -40,6 +40,8 @@ const channelOptions = {
   "grpc.max_reconnect_backoff_ms": 2_000,
 } as const;
 
+/** By then most calls are over, and a member takes the others for no flood of resets. */
+const cancelAgainMs = 50;
 const turnLate = "the call was not sent in time, since too many others were before it";
 
 function toBuffer(bytes: Uint8Array): Buffer {
@@ -65,6 +67,17 @@ function toWallMs(monotonicMs: number): number {
   const leftMs = monotonicMs - performance.now();
   // For a time that is very far grpc-js throws where nobody can catch it.
   return leftMs > timerMsMax ? Number.POSITIVE_INFINITY : Date.now() + leftMs;
+}
+
+/**
+ * grpc-js 1.14 starts a call some microtasks after it was made, also if it was cancelled in between
+ * (ResolvingCall). It would stay open on both sides, but hears of a later cancellation.
+ */
+export function cancelCall(call: { cancel(): void } | undefined): void {
+  if (call !== undefined) {
+    call.cancel();
+    setTimeout(() => call.cancel(), cancelAgainMs).unref();
+  }
 }
 
 export class Channel {
@@ -164,7 +177,7 @@ export class Channel {
       const { signal, deadlineMs } = limits;
       const { endpoint } = this;
       let call: { cancel(): void } | undefined;
-      const cancel = (): void => call?.cancel();
+      const cancel = (): void => cancelCall(call);
       const active = { cancel };
       this.#active.add(active);
       try {
@@ -267,7 +280,7 @@ export class Channel {
   /** Ends all calls and streams. */
   close(): void {
     for (const call of [...this.#active]) {
-      call.cancel();
+      cancelCall(call);
     }
     this.#active.clear();
     this.#client.close();

@@ -1,6 +1,6 @@
 // Calls with a stream of replies: KV.RangeStream, Maintenance.Snapshot and Election.Observe.
 
-import type { Channel, StreamOptions } from "./channel.ts";
+import { cancelCall, type Channel, type StreamOptions } from "./channel.ts";
 
 /** Every message of one stream. Rejects with ClientError. Ends the call when it is left early. */
 export async function* messagesOf(
@@ -17,6 +17,6 @@ export async function* messagesOf(
   } catch (error) {
     throw channel.error(error);
   } finally {
-    stream.cancel();
+    cancelCall(stream);
   }
 }

@@ -4,7 +4,7 @@
 import { grpcStatus } from "../base/index.ts";
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../wire/index.ts";
 import type { CallLimits } from "./call-limits.ts";
-import type { ByteStream, Channel } from "./channel.ts";
+import { cancelCall, type ByteStream, type Channel } from "./channel.ts";
 import type { Channels } from "./channels.ts";
 import {
   CallAbortedError,
@@ -88,7 +88,7 @@ class RenewalStream {
     }
     this.#ended = true;
     clearTimeout(this.#idle);
-    this.#stream.cancel();
+    cancelCall(this.#stream);
     for (const waiting of [...this.#waiting.values()].flat()) {
       waiting.reject(error);
     }

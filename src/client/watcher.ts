@@ -4,7 +4,7 @@
 
 import { grpcStatus } from "../base/index.ts";
 import { type Event, WatchCreateRequest, WatchRequest, WatchResponse } from "../wire/index.ts";
-import type { ByteStream, Channel } from "./channel.ts";
+import { cancelCall, type ByteStream, type Channel } from "./channel.ts";
 import type { Channels } from "./channels.ts";
 import {
   ClientClosedError,
@@ -156,7 +156,7 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
       return;
     }
     if (stream === undefined || this.#closed) {
-      stream?.cancel();
+      cancelCall(stream);
       return;
     }
     this.#stream = stream;
@@ -173,7 +173,7 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
         try {
           this.#onReply(WatchResponse.decode(bytes), channel, bytes.length);
         } catch (error) {
-          stream.cancel();
+          cancelCall(stream);
           broken(channel.error(error));
         }
       }
@@ -249,7 +249,7 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
         : errorOf(grpcStatus.cancelled, text, { endpoint });
     if (isStaleToken(error)) {
       this.#onBreak(error, channel, this.#token);
-      stream?.cancel();
+      cancelCall(stream);
     } else {
       this.#finish(error);
     }
@@ -276,7 +276,7 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
     clearTimeout(this.#timer);
     clearTimeout(this.#progressTimer);
     this.#streamIsOpen = false;
-    this.#stream?.cancel();
+    cancelCall(this.#stream);
     this.#stream = undefined;
     this.#inbox.end(error);
     for (const { reject } of this.#opened.splice(0)) {

@@ -116,3 +116,29 @@ it("takes more calls at once than Node.js can queue, after many that gave up", a
   await together(7_000, () => store.put("key", ""));
   expect((await store.get("key"))?.version).toBe(7_001);
 });
+
+it("leaves nothing open on the member, however soon calls are cancelled", async () => {
+  const { client } = store;
+  const name = utf8("lock");
+  await client.lock({ name, lease: (await store.lease({ ttlSeconds: 60 })).id });
+  const { id: lease } = await store.lease({ ttlSeconds: 60 });
+  for (let microtasks = 0; microtasks < 30; microtasks++) {
+    const stop = new AbortController();
+    const { signal } = stop;
+    store.watch("key", { signal });
+    const options = { signal, timeoutMs: Number.POSITIVE_INFINITY };
+    const waiting = client.lock({ name, lease }, options).catch(() => undefined);
+    for (let i = 0; i < microtasks; i++) {
+      await Promise.resolve();
+    }
+    stop.abort();
+    await waiting;
+    await store.put("key", "");
+  }
+  const openStreams = async () => {
+    const metrics = await (await fetch(`http://${cluster.endpoints[0]}/metrics`)).text();
+    return /^etcd_debugging_mvcc_watch_stream_total (\d+)/m.exec(metrics)?.[1];
+  };
+  await expect.poll(openStreams, { timeout: 10_000 }).toBe("0");
+  await expect.poll(() => store.count({ prefix: "lock" }), { timeout: 10_000 }).toBe(1);
+});
