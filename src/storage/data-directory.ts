@@ -161,6 +161,15 @@ export async function hasDataDirectory(path: string): Promise<boolean> {
 /** What a file system puts into an empty volume; certificates that a server made for itself. */
 const bystanders: readonly string[] = ["lost+found", "fixtures"];
 
+export async function refuseUnfinishedRestore(path: string): Promise<void> {
+  if ((await listDirectory(path))?.some(({ name }) => name === restoreName) === true) {
+    throw new StorageError(
+      `${path} holds a restore that has not finished: wait for it, or run quoratectl snapshot ` +
+        "restore again. To begin without the backup, empty the directory",
+    );
+  }
+}
+
 /** What a cut-short creation may leave, and what was there before. */
 function isLeftover(name: string): boolean {
   const known = [walName, pointerName, holderName, uncheckedName, incarnationsName, restoreName];
@@ -252,14 +261,10 @@ async function removeUnfinished(path: string, { isRestore }: NewDataDirectory): 
         adviceToRejoin,
     );
   }
-  const entries = (await listDirectory(path)) ?? [];
-  if (isRestore !== true && entries.some(({ name }) => name === restoreName)) {
-    throw new StorageError(
-      `${path} holds a restore that has not finished: wait for it, or run quoratectl snapshot ` +
-        "restore again. To begin without the backup, empty the directory",
-    );
+  if (isRestore !== true) {
+    await refuseUnfinishedRestore(path);
   }
-  for (const { name } of entries) {
+  for (const { name } of (await listDirectory(path)) ?? []) {
     if (stateNumber(name) !== undefined) {
       await removeUnlocked(path, join(path, name));
     }

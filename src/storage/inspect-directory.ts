@@ -10,7 +10,7 @@ import {
   adviceToRejoin,
   idToHex,
 } from "../base/index.ts";
-import { hasDataDirectory } from "./data-directory.ts";
+import { hasDataDirectory, refuseUnfinishedRestore } from "./data-directory.ts";
 import { holderOf } from "./directory-lock.ts";
 import { openShadow, verifyTables } from "./shadow.ts";
 import type { Shadow } from "./shadow.ts";
@@ -40,8 +40,11 @@ export interface InspectedDirectory {
  * that is in use, which changes while it is read, or one of a later version.
  */
 export async function inspectDirectory(path: string, report: Report): Promise<InspectedDirectory> {
-  if (!(await hasDataDirectory(path)) && (await stateNames(path)).length === 0) {
-    throw new StorageError(`${path} holds no data of a member`);
+  if (!(await hasDataDirectory(path))) {
+    await refuseUnfinishedRestore(path);
+    if ((await stateNames(path)).length === 0) {
+      throw new StorageError(`${path} holds no data of a member`);
+    }
   }
   await checkOwners(path, report);
   const pointer = await attempt(report, () => findPointer(path));

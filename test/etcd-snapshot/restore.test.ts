@@ -6,6 +6,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { inspectDirectory } from "../../src/storage/inspect-directory.ts";
 import { SeededRng } from "../../src/base/index.ts";
 import { openMember, restoreSnapshot } from "../../src/node/index.ts";
 import type { RestoreOptions } from "../../src/node/index.ts";
@@ -116,6 +117,7 @@ test("no member starts on a restore that was killed, until it is repeated", asyn
   };
   await restore(whole, { dataDirectory, onProgress });
   await expect(pointOf(killed)).rejects.toThrow("holds a restore that has not finished");
+  await expect(inspectDirectory(killed, () => {})).rejects.toThrow("has not finished");
   await restore(whole, { dataDirectory: killed });
   expect(readdirSync(killed)).toEqual(["CURRENT", "state-1", "wal"]);
   expect(await pointOf(killed)).toEqual(await pointOf(dataDirectory));
