@@ -15,6 +15,7 @@ const system = [
   "test/grpc/{fuzz,interop,soak}.test.ts",
   "test/mvcc/{altered-records,bounds,corruption,model}.test.ts",
   "test/{apply/differential,node/fault-matrix,sdk/faults,sim/checkers,watch/model}.test.ts",
+  "test/sdk/busy-connection.test.ts",
   "test/raft/{cluster,search}.test.ts",
   "test/{memcached,redis}/compare.test.ts",
   "test/storage/{level-engine,value-log,wal-crash,wal-power}.test.ts",
