@@ -75,6 +75,17 @@ it("tells a large deletion to many watches", async () => {
   expect(new Set(counts)).toEqual(new Set([10_000]));
 });
 
+it("tells a revision in fragments that are more than may wait", async () => {
+  for (let i = 0; i < 90; i++) {
+    await store.put(`k${i}`, "x".repeat(1_000_000));
+  }
+  const range = { key: utf8("k"), rangeEnd: utf8("l") };
+  const watch = store.client.watch({ ...range, prevKv: true, fragment: true });
+  await watch.opened();
+  await store.delete({ prefix: "k" });
+  expect((await first(watch))?.events.length).toBe(90);
+});
+
 it("writes and locks while several watches are far behind, which miss nothing", async () => {
   const watches = await together(4, () => store.watch("key"));
   await Promise.all(watches.map((watch) => watch.opened()));

@@ -45,6 +45,8 @@ import { type Watch, WatchTable, WatchTotals } from "./watch-table.ts";
 /** Responses and bytes that may wait for the connection before events are held back. */
 const queuedResponsesMax = 128;
 const queuedBytesMax = 4 * 1024 * 1024;
+/** Of more than this, each fragment waits until the connection has room. */
+const fragmentedAtOnceBytesMax = 8 * 1024 * 1024;
 
 /** The names in Go of the codes that a watch can be refused with. */
 const goCodes: Readonly<Record<number, string>> = {
@@ -238,7 +240,10 @@ class WatchCall implements CallerWatchSink {
       return;
     }
     const body = this.#bodies.encode(events, revision);
-    if (body instanceof Promise) {
+    if (
+      body instanceof Promise ||
+      (body.sizeBytes > fragmentedAtOnceBytesMax && this.#isCut(watch, body))
+    ) {
       this.#late = [];
       void this.#sendInTurns(watch, body);
     } else if (this.#isCut(watch, body)) {
@@ -249,7 +254,7 @@ class WatchCall implements CallerWatchSink {
   }
 
   /** Meanwhile no request of the client is read, and nothing overtakes the events. */
-  async #sendInTurns(watch: Watch, encoding: Promise<Body>): Promise<void> {
+  async #sendInTurns(watch: Watch, encoding: Body | Promise<Body>): Promise<void> {
     this.#call.pause();
     await this.#api.turn();
     this.#isBusy = true;
