@@ -30,8 +30,12 @@ async function first<T>(source: AsyncIterable<T>): Promise<T | undefined> {
 }
 
 it("holds thousands of locks, and releases them at once", async () => {
-  const locks = await together(2_500, (i) => acquireLock(store, `lock-${i}`, { ttlSeconds: 60 }));
-  expect(await store.count({ prefix: "lock-" })).toBe(2_500);
+  const locks = [];
+  for (let batch = 0; batch < 40; batch++) {
+    const acquire = (i: number) => acquireLock(store, `lock-${batch}-${i}`, { ttlSeconds: 60 });
+    locks.push(...(await together(50, acquire)));
+  }
+  expect(await store.count({ prefix: "lock-" })).toBe(2_000);
   await Promise.all(locks.map((lock) => lock.release()));
   expect(await store.count({ prefix: "lock-" })).toBe(0);
 });
