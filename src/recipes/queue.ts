@@ -23,7 +23,13 @@
 
 import { randomBytes } from "node:crypto";
 import { must } from "../base/index.ts";
-import { type CallOptions, LeaseNotFoundError, onAbort, optionCheck } from "../client/index.ts";
+import {
+  type CallOptions,
+  LeaseNotFoundError,
+  onAbort,
+  optionCheck,
+  TooManyOpsError,
+} from "../client/index.ts";
 import {
   type Codec,
   type Condition,
@@ -185,6 +191,8 @@ export class Queue<V = unknown> implements AsyncDisposable {
   /** Workers that looked at the same time would all try for the same item. */
   readonly #turns = new Turns();
   #claimingCount = 0;
+  /** Items that one claim tries. */
+  #candidatesMax = spareItems;
   /** Items in work at the last look. */
   #takenCount = 0;
 
@@ -286,7 +294,7 @@ export class Queue<V = unknown> implements AsyncDisposable {
       for (let free = ids; free.length > 0; ) {
         lease ??= await untilAnswered((call) => this.#store.lease({ ttlSeconds, ...call }), signal);
         try {
-          const item = await this.#claim(free, lease, signal);
+          const item = await this.#claimInLimit(free, lease, signal);
           if (item !== undefined) {
             lease = undefined;
             return item;
@@ -326,6 +334,24 @@ export class Queue<V = unknown> implements AsyncDisposable {
       if (free.length > 0 || ids.length < limit) {
         return { free, revision };
       }
+    }
+  }
+
+  /** Servers may allow fewer operations in a transaction than they do by default. */
+  async #claimInLimit(
+    free: readonly string[],
+    lease: Lease,
+    signal: AbortSignal | undefined,
+  ): Promise<QueueItem<V> | undefined> {
+    const ids = free.slice(0, this.#candidatesMax);
+    try {
+      return await this.#claim(ids, lease, signal);
+    } catch (error) {
+      if (!(error instanceof TooManyOpsError) || ids.length === 1) {
+        throw error;
+      }
+      this.#candidatesMax = Math.min(this.#candidatesMax, ids.length >> 1);
+      return undefined;
     }
   }
 

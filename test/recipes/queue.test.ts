@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { HoldLostError, Queue } from "../../src/recipes/index.ts";
 import { Quorate } from "../../src/sdk/index.ts";
 import type { TestCluster } from "../../src/testing/index.ts";
+import { ClusterProcesses } from "../support/processes.ts";
 import { threeMembers, underFaults } from "./chaos.ts";
 
 const patient = { timeout: 20_000 };
@@ -116,6 +117,16 @@ describe("a queue", () => {
     expect(await Promise.all(leaving)).toEqual(["left", "left"]);
     await queue.push("x");
     expect((await staying).value).toBe("x");
+  });
+
+  it("serves many workers where transactions must be small", async () => {
+    await using small = await ClusterProcesses.start(1, ["--max-txn-ops=3"]);
+    await using own = new Quorate({ endpoints: small.endpoints });
+    await using queue = new Queue<number>(own, "small");
+    const values = [0, 1, 2, 3, 4, 5];
+    await Promise.all(values.map((value) => queue.push(value)));
+    const items = await Promise.all(values.map(() => queue.take()));
+    expect(new Set(items.map(({ value }) => value))).toEqual(new Set(values));
   });
 
   it("refuses priorities that do not fit", async () => {
