@@ -118,7 +118,7 @@ export class Backpressure {
       this.#held.delete(id);
       call.run();
     }
-    // Not for the room of one message: each time all of them are woken.
+    // Waking all streams is costly, so it waits until many messages fit.
     if (this.#sender.queuedBytes <= this.#limits.queuedBytesMax / 2) {
       this.wakeStreams();
     }

@@ -150,7 +150,7 @@ export interface GrpcServerOptions {
   /** Largest request message, bytes. */
   readonly receiveMessageBytesMax: number;
   readonly concurrentStreamsMax: number;
-  /** Long-lived calls beyond that, of all connections together. Only the direct one has them. */
+  /** Long-lived calls beyond that, of all connections together. For the direct server alone. */
   readonly extraStreamsMax?: number | undefined;
   /** Client pings faster than this are answered with GOAWAY too_many_pings, milliseconds. */
   readonly keepAliveMinTimeMs: number;
