@@ -31,11 +31,11 @@ async function first<T>(source: AsyncIterable<T>): Promise<T | undefined> {
 
 it("holds thousands of locks, and releases them at once", async () => {
   const locks = [];
-  for (let batch = 0; batch < 40; batch++) {
+  for (let batch = 0; batch < 50; batch++) {
     const acquire = (i: number) => acquireLock(store, `lock-${batch}-${i}`, { ttlSeconds: 60 });
     locks.push(...(await together(50, acquire)));
   }
-  expect(await store.count({ prefix: "lock-" })).toBe(2_000);
+  expect(await store.count({ prefix: "lock-" })).toBe(2_500);
   await Promise.all(locks.map((lock) => lock.release()));
   expect(await store.count({ prefix: "lock-" })).toBe(0);
 });
