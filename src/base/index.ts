@@ -30,3 +30,4 @@ export * from "./text-diff.ts";
 export * from "./text-file.ts";
 export * from "./time-slices.ts";
 export * from "./token-bucket.ts";
+export { Semaphore } from "./semaphore.ts";

@@ -7,12 +7,12 @@ import {
   connectivityState,
   Metadata,
 } from "@grpc/grpc-js";
-import { grpcStatus, timerMsMax } from "../base/index.ts";
+import { grpcStatus, Semaphore, timerMsMax } from "../base/index.ts";
 import { type CallLimits, inLimits } from "./call-limits.ts";
-import { CallWindow } from "./call-window.ts";
 import { type ClientError, DeadlineExceededError } from "./client-error.ts";
 import { errorOf, toClientError } from "./failures.ts";
 import { methods, type UnaryMethod } from "./methods.ts";
+import { takeTurn } from "./take-turn.ts";
 import { reachOf, type TlsOptions } from "./tls.ts";
 
 /** Streams of encoded messages. */
@@ -40,7 +40,13 @@ const channelOptions = {
   "grpc.max_reconnect_backoff_ms": 2_000,
 } as const;
 
-/** By then most calls are over, and a member takes the others for no flood of resets. */
+/**
+ * Unanswered calls; as many as a member lets a connection cancel at once. Further ones must not
+ * wait in Node.js: nghttp2 ends a connection with more than 5,000 frames to send
+ * (github.com/nghttp2/nghttp2/pull/2826).
+ */
+const callsMax = 1_000;
+/** Late enough that a member does not count the cancellation as premature. */
 const cancelAgainMs = 50;
 const turnLate = "the call was not sent in time, since too many others were before it";
 
@@ -83,7 +89,7 @@ export function cancelCall(call: { cancel(): void } | undefined): void {
 export class Channel {
   /** As the user wrote it. */
   readonly endpoint: string;
-  readonly #window = new CallWindow();
+  readonly #window = new Semaphore(callsMax);
   readonly #client: Client;
   /** Calls and streams under way: grpc-js lets them go on when a channel is closed. */
   readonly #active = new Set<{ cancel(): void }>();
@@ -149,21 +155,21 @@ export class Channel {
     if (method.path === methods.lock.path || method.path === methods.campaign.path) {
       return send();
     }
-    const turn = this.#window.enter();
-    return turn === undefined
-      ? send().finally(this.#window.leave)
-      : this.#inTurn(turn, limits, send);
+    return this.#window.tryAcquire()
+      ? send().finally(this.#window.release)
+      : this.#inTurn(limits, send);
   }
 
-  async #inTurn<T>(turn: Promise<void>, limits: CallLimits, send: () => Promise<T>): Promise<T> {
+  async #inTurn<T>(limits: CallLimits, send: () => Promise<T>): Promise<T> {
+    const turn = takeTurn(this.#window);
     try {
-      await inLimits(turn, limits, turnLate);
+      await inLimits(turn.begun, limits, turnLate);
       if (limits.deadlineMs !== undefined && performance.now() >= limits.deadlineMs) {
         throw new DeadlineExceededError(turnLate, { unsent: true });
       }
       return await send();
     } finally {
-      void turn.then(this.#window.leave);
+      turn.end();
     }
   }
 
@@ -230,18 +236,15 @@ export class Channel {
     options: StreamOptions,
     isWanted: () => boolean,
   ): Promise<ByteStream | undefined> {
-    await this.#window.enter();
+    const turn = takeTurn(this.#window);
+    await turn.begun;
     let stream: ByteStream | undefined;
-    const leave = (): void => {
-      stream?.off("metadata", leave).off("status", leave);
-      this.#window.leave();
-    };
     try {
       stream = isWanted() ? this.stream(path, options) : undefined;
-      return stream?.on("metadata", leave).on("status", leave);
+      return stream?.on("metadata", turn.end).on("status", turn.end);
     } finally {
       if (stream === undefined) {
-        leave();
+        turn.end();
       }
     }
   }

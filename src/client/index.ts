@@ -37,6 +37,7 @@ export { Client, type ClientOptions, clientOptionNames, connect } from "./client
 export * from "./errors.ts";
 export { elapsedMs, type Moment, momentNow } from "./elapsed.ts";
 export type { Balancing } from "./endpoints.ts";
+export { takeTurn } from "./take-turn.ts";
 export { abortedBy, errorOf } from "./failures.ts";
 export { callOptionNames, optionCheck } from "./options.ts";
 export { keyBytes, oneKey, openEnd, prefixEnd, prefixRange } from "./ranges.ts";

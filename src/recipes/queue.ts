@@ -22,12 +22,13 @@
 // more. One Queue object pushes its items one after another.
 
 import { randomBytes } from "node:crypto";
-import { must } from "../base/index.ts";
+import { must, Semaphore } from "../base/index.ts";
 import {
   type CallOptions,
   LeaseNotFoundError,
   onAbort,
   optionCheck,
+  takeTurn,
   TooManyOpsError,
 } from "../client/index.ts";
 import {
@@ -44,9 +45,8 @@ import {
 import type { AnyStore } from "./contender.ts";
 import { HoldLostError, onHoldLost } from "./hold-lost.ts";
 import { OnceWriter } from "./once-writer.ts";
-import { anyOf, giveBack, giveBackSoon, untilAnswered } from "./patience.ts";
+import { anyOf, giveBack, giveBackSoon, inTime, untilAnswered } from "./patience.ts";
 import { padNumber } from "./sortable.ts";
-import { Turns } from "./turns.ts";
 import { untilEvent } from "./until-event.ts";
 
 export interface QueueOptions<V> {
@@ -189,7 +189,7 @@ export class Queue<V = unknown> implements AsyncDisposable {
   readonly #ttlSeconds: number;
   readonly #writer: OnceWriter;
   /** Workers that looked at the same time would all try for the same item. */
-  readonly #turns = new Turns();
+  readonly #looking = new Semaphore(1);
   #claimingCount = 0;
   /** Items that one claim tries. */
   #candidatesMax = spareItems;
@@ -227,16 +227,21 @@ export class Queue<V = unknown> implements AsyncDisposable {
     checkTakeOptions(options);
     const { signal } = options;
     for (;;) {
-      const item = await this.#turns.run(async (passOn) => {
+      const turn = takeTurn(this.#looking);
+      try {
+        await inTime(turn.begun, signal);
         const free = await this.#untilFree(signal);
-        const isAlone = this.#claimingCount === 0 && !this.#turns.hasWaiting;
+        const isAlone = this.#claimingCount === 0 && !this.#looking.hasWaiting;
         if (free.length > this.#claimingCount + 1) {
-          passOn();
+          // There are items enough for the next worker too.
+          turn.end();
         }
-        return await this.#takeOneOf(isAlone ? free.slice(0, 1) : free, signal);
-      }, signal);
-      if (item !== undefined) {
-        return item;
+        const item = await this.#takeOneOf(isAlone ? free.slice(0, 1) : free, signal);
+        if (item !== undefined) {
+          return item;
+        }
+      } finally {
+        turn.end();
       }
     }
   }
