@@ -16,6 +16,7 @@ import {
   checkLevelIsKnown,
   exactRightsLevel,
   exactScriptsLevel,
+  laterDumpsLevel,
   measuredUsageLevel,
 } from "./feature-level.ts";
 import type { AnyOperation, DataOperation, Operation } from "./operation.ts";
@@ -99,6 +100,7 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
         isUsageMeasured: features.value >= measuredUsageLevel,
         isUnpackingCounted: features.value >= countedUnpackingLevel,
         areLengthsChecked: features.value >= checkedLengthsLevel,
+        areLaterDumpsRead: features.value >= laterDumpsLevel,
         rights: features.value >= exactRightsLevel ? rights : undefined,
       };
       const { value, next } = transactInParts(

@@ -155,6 +155,7 @@ export function tryOnData(
     isUsageMeasured: true,
     isUnpackingCounted: true,
     areLengthsChecked: true,
+    areLaterDumpsRead: true,
   };
   operation.execute(guard, request, parts, context);
 }

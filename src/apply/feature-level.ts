@@ -20,6 +20,8 @@
 //   9  a step of the sweep goes on to further collections (types/maintenance.ts), and writes may
 //      wait for it (node/state/removal-debt.ts)
 //  10  an impossible length in a dump is damage, and no work (redis/rdb/strings.ts)
+//  11  RESTORE reads dumps of Redis 8.6 and Valkey 9, and counts of any size (redis/rdb/value.ts),
+//      and leaves no delivery in the future (redis/commands/streams-dump.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -41,8 +43,9 @@ export const measuredUsageLevel = 7;
 export const countedUnpackingLevel = 8;
 export const pacedRemovalLevel = 9;
 export const checkedLengthsLevel = 10;
+export const laterDumpsLevel = 11;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 10;
+export const newestFeatureLevel = 11;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

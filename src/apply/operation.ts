@@ -103,6 +103,8 @@ export interface OperationContext {
   readonly isUnpackingCounted: boolean;
   /** `checkedLengthsLevel` is in force. */
   readonly areLengthsChecked: boolean;
+  /** `laterDumpsLevel` is in force. */
+  readonly areLaterDumpsRead: boolean;
   /**
    * Of the caller, for keys that the request does not name. Undefined while authentication is off,
    * and below `exactRightsLevel`.

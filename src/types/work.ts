@@ -27,6 +27,8 @@ export class Work {
   isUnpackingCounted = true;
   /** False while a member may count the length that a damaged dump claims. */
   areLengthsChecked = true;
+  /** False while a member may refuse the dumps of Redis 8.6 and Valkey 9. */
+  areLaterDumpsRead = true;
   #stepsMax = Number.POSITIVE_INFINITY;
   readonly #onWork: (() => void) | undefined;
   #unreportedSteps = 0;

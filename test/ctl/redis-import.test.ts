@@ -19,6 +19,12 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { RedisConnection } from "../../src/ctl/transfer/redis-connection.ts";
 import { writeInParts } from "../../src/ctl/transfer/redis-large-values.ts";
 import { isRedisInstalled, RedisServer } from "../redis/compare/redis-server.ts";
+import {
+  arrayOfRedis88,
+  hashOfValkey91,
+  streamOfRedis86,
+  streamOfRedis88,
+} from "../redis/later-dumps.ts";
 import { control, type Outcome } from "../support/control.ts";
 import { freePorts } from "../support/ports.ts";
 import { ClusterProcesses } from "../support/processes.ts";
@@ -111,6 +117,16 @@ async function contents(redis: Redis): Promise<Map<string, unknown>> {
   }
   await redis.select(0);
   return found;
+}
+
+/** Without a checksum. */
+function fileOf(head: string, dumps: Readonly<Record<string, Buffer>>): Buffer {
+  const keys = Object.entries(dumps).flatMap(([key, dumped]) => [
+    dumped.subarray(0, 1),
+    Buffer.of(key.length, ...Buffer.from(key)),
+    dumped.subarray(1, -10),
+  ]);
+  return Buffer.concat([Buffer.from(head), ...keys, Buffer.of(255), Buffer.alloc(8)]);
 }
 
 const isInstalled = isRedisInstalled();
@@ -296,6 +312,11 @@ describe.skipIf(!isInstalled)("import --redis", () => {
         Buffer.concat([whole, Buffer.from("*1\r\n$4\r\nPING\r\n")]),
         "it is an append-only file: load it in Redis, and SAVE there",
       ],
+      [
+        fileOf("REDIS0012", { k: hashOfValkey91 }),
+        'the value of "k" is of kind 22, which is not known',
+      ],
+      [Buffer.from("REDIS0015\u00f2", "latin1"), "parts of kind 242 are not known"],
       [Buffer.from("PK and no dump"), "it is not a file that Redis saved"],
     ];
     for (const [bytes, fault] of cases) {
@@ -321,6 +342,22 @@ describe.skipIf(!isInstalled)("import --redis", () => {
         "key m of database 0: values of Redis modules cannot be imported\n" +
         "Error: 1 keys and 1 library of functions cannot be imported; they are named above\n",
     });
+  });
+
+  it("reads the files of Redis 8.8 and Valkey 9", async () => {
+    writeFileSync(
+      file,
+      fileOf("REDIS0014", { a: arrayOfRedis88, s: streamOfRedis88, t: streamOfRedis86 }),
+    );
+    const outcome = await importing(file);
+    expect(outcome).toMatchObject({ exit: 1, out: "2 keys imported\n" });
+    expect(outcome.err).toContain("key a of database 0: arrays cannot be imported\n");
+    expect([await target.xlen("s"), await target.xlen("t")]).toEqual([5, 5]);
+
+    writeFileSync(file, fileOf("VALKEY080", { h: hashOfValkey91 }));
+    expect((await importing("--dry-run", file)).out).toBe("1 keys would be imported\n");
+    expect((await importing(file)).exit).toBe(0);
+    expect(await target.call("HPEXPIRETIME", "h", "FIELDS", 1, "a")).toEqual([9_999_999_999_999]);
   });
 
   it("warns of a server that has only a part of a cluster's keys", async () => {

@@ -10,6 +10,7 @@ import {
   readRdbValue,
   savedKeys,
 } from "../../src/redis/rdb/saved-file.ts";
+import { arrayOfRedis88, hashOfValkey91, streamOfRedis88 } from "../redis/later-dumps.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";
 import { bounded, type Target } from "./target.ts";
@@ -42,6 +43,7 @@ const values: readonly Uint8Array[] = [
   }),
   // Compressed: 20 times the same letter.
   Uint8Array.of(0, 0xc3, 5, 20, 0, 97, 0xe0, 10, 0),
+  ...[streamOfRedis88, arrayOfRedis88].map((dumped) => dumped.subarray(0, -10)),
 ];
 
 const deadline = [252, ...timeMs];
@@ -66,6 +68,11 @@ const whole = Buffer.concat([
   Buffer.of(255, ...Buffer.alloc(8)),
 ]);
 
+const ofValkey = Buffer.concat([
+  text("VALKEY080"),
+  Buffer.of(22, ...string("k"), ...hashOfValkey91.subarray(1, -10), 255, ...Buffer.alloc(8)),
+]);
+
 function readAll(bytes: Uint8Array, pieceBytes: number): unknown[] {
   let at = 0;
   const keys = savedKeys((into) => {
@@ -74,8 +81,10 @@ function readAll(bytes: Uint8Array, pieceBytes: number): unknown[] {
     at += piece.length;
     return piece.length;
   });
-  return Array.from(keys, ({ databaseIndex, deadlineMs, key, value }) => {
-    bounded([RdbFormatError], () => readRdbValue(new ByteReader(value ?? Buffer.alloc(0))));
+  return Array.from(keys, ({ databaseIndex, deadlineMs, key, value, version }) => {
+    bounded([RdbFormatError], () =>
+      readRdbValue(new ByteReader(value ?? Buffer.alloc(0)), version),
+    );
     return [databaseIndex, deadlineMs, Buffer.from(key), value && Buffer.from(value)];
   });
 }
@@ -94,6 +103,7 @@ const savedFiles: Target = {
   property: fc.property(edits, fc.integer({ min: 1, max: 400 }), (list, pieceBytes) => {
     expect(isDeepStrictEqual(readAll(whole, pieceBytes), expected), "a file is read wrong");
     bounded([RdbFormatError], () => readAll(mutate(whole, list), pieceBytes));
+    bounded([RdbFormatError], () => readAll(mutate(ofValkey, list), pieceBytes));
   }),
 };
 

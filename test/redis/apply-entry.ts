@@ -24,6 +24,7 @@ export function apply(
     isUsageMeasured: true,
     isUnpackingCounted: true,
     areLengthsChecked: true,
+    areLaterDumpsRead: true,
     ...earlier,
   };
   const { value, next } = transactInParts(

@@ -18,6 +18,7 @@ const level1 = {
   isUsageMeasured: false,
   isUnpackingCounted: false,
   areLengthsChecked: false,
+  areLaterDumpsRead: false,
 };
 const stopped = "ERR the script was stopped: it takes too many steps";
 

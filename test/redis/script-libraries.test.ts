@@ -29,6 +29,7 @@ function apply(
     isUsageMeasured: false,
     isUnpackingCounted: false,
     areLengthsChecked: false,
+    areLaterDumpsRead: false,
   };
   const { value } = transactInParts(
     world.store,

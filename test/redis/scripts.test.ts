@@ -380,6 +380,7 @@ it("runs a script as it is after a trial run that missed its text", () => {
       isUsageMeasured: true,
       isUnpackingCounted: true,
       areLengthsChecked: true,
+      areLaterDumpsRead: true,
     }).replies;
   };
   const engine = new LuaEngine();

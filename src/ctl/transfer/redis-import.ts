@@ -313,8 +313,12 @@ function nameOf({ databaseIndex, key }: Pick<Entry, "databaseIndex" | "key">): s
 }
 
 const moduleKinds: readonly number[] = [6, 7];
+const arrayKind = 28;
 
 function unreadable([kind = -1]: Uint8Array): string {
+  if (kind === arrayKind) {
+    return "arrays cannot be imported";
+  }
   return moduleKinds.includes(kind)
     ? "values of Redis modules cannot be imported"
     : "its value cannot be read";

@@ -132,9 +132,9 @@ function hasExpiredWhole(value: RdbValue): boolean {
 
 /** Undefined for a value that cannot be read. */
 export async function readDump(dumped: Uint8Array): Promise<RdbValue | undefined> {
-  const { ByteReader, RdbFormatError, readRdbValue } = await loadFormat();
+  const { ByteReader, RdbFormatError, readRdbValue, versionOfDump } = await loadFormat();
   try {
-    return readRdbValue(new ByteReader(dumped));
+    return readRdbValue(new ByteReader(dumped), versionOfDump(dumped));
   } catch (error) {
     if (error instanceof RdbFormatError) {
       return undefined;

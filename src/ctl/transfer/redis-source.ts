@@ -17,9 +17,6 @@ export interface RedisKey {
   dumped(): Uint8Array | undefined;
 }
 
-/** RESTORE takes every version; this one has the deadlines of a hash's fields. */
-const dumpVersion = 12;
-
 /** The code of a library of functions; undefined for one that is too long. */
 export type RedisLibraryCode = Uint8Array | undefined;
 
@@ -42,13 +39,13 @@ export async function* keysOfFile(
       },
       (code) => libraries.push(code),
     );
-    for (const { databaseIndex, key, deadlineMs, value } of keys) {
+    for (const { databaseIndex, key, deadlineMs, value, version } of keys) {
       if (hasRead) {
         // Signals and timers would wait for the end of the file otherwise.
         hasRead = false;
         await nextTurn();
       }
-      yield { databaseIndex, key, deadlineMs, dumped: () => value && dumpOf(value, dumpVersion) };
+      yield { databaseIndex, key, deadlineMs, dumped: () => value && dumpOf(value, version) };
     }
   } catch (error) {
     throw error instanceof RdbFormatError

@@ -1,12 +1,6 @@
 // DUMP and RESTORE: a value as bytes that other Redis servers understand.
 
-import {
-  type Database,
-  ListElements,
-  ScoredMembers,
-  SetMembers,
-  type Work,
-} from "../../types/index.ts";
+import { ListElements, ScoredMembers, SetMembers, type Work } from "../../types/index.ts";
 import { ByteReader, RdbFormatError } from "../rdb/byte-reader.ts";
 import {
   contentOfDump,
@@ -14,6 +8,7 @@ import {
   type RdbValue,
   rdbValueBytes,
   readRdbValue,
+  versionOfDump,
   versions,
 } from "../rdb/value.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
@@ -78,7 +73,7 @@ function dump(context: CommandContext, args: Args): Reply {
   return dumpOf(bytes, versionOf(value));
 }
 
-/** The version does not matter: forms that are not known are refused. */
+/** No version is too new: forms that are not known are refused. */
 function parseDump(dumped: Uint8Array, work: Work): RdbValue {
   const content = contentOfDump(dumped);
   if (content === undefined) {
@@ -86,7 +81,7 @@ function parseDump(dumped: Uint8Array, work: Work): RdbValue {
   }
   try {
     const reader = new ByteReader(content, work);
-    const value = readRdbValue(reader);
+    const value = readRdbValue(reader, versionOfDump(dumped));
     if (reader.left === 0) {
       return value;
     }
@@ -98,7 +93,7 @@ function parseDump(dumped: Uint8Array, work: Work): RdbValue {
   throw new ErrorReply("ERR Bad data format");
 }
 
-function store(database: Database, key: Uint8Array, value: RdbValue): void {
+function store({ database, work, nowMs }: CommandContext, key: Uint8Array, value: RdbValue): void {
   switch (value.type) {
     case "string":
       database.setString(key, value.text);
@@ -121,7 +116,7 @@ function store(database: Database, key: Uint8Array, value: RdbValue): void {
       return;
     }
     case "stream":
-      storeStream(streamOf(database, key), value);
+      storeStream(streamOf(database, key), value, work.areLaterDumpsRead ? nowMs : Infinity);
       return;
     default: {
       const members = new ScoredMembers(database.collection(key, "zset"));
@@ -186,7 +181,7 @@ function restore(context: CommandContext, args: Args): Reply {
     }
     return "OK";
   }
-  store(database, key, value);
+  store(context, key, value);
   database.setDeadline(key, Math.min(deadlineMs, Number.MAX_SAFE_INTEGER));
   notify("g", "restore", key);
   return "OK";

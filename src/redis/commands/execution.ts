@@ -55,6 +55,7 @@ interface Limits {
   readonly isUsageMeasured?: boolean;
   readonly isUnpackingCounted?: boolean;
   readonly areLengthsChecked?: boolean;
+  readonly areLaterDumpsRead?: boolean;
   readonly rights?: KeyRights | undefined;
   /** Given by a read that goes on with what its commands defer. */
   readonly elementsAtOnceMax?: number | undefined;
@@ -110,6 +111,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       isUsageMeasured = true,
       isUnpackingCounted = true,
       areLengthsChecked = true,
+      areLaterDumpsRead = true,
       rights,
       elementsAtOnceMax,
     }: Limits = {
@@ -124,6 +126,7 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.keySpace = keySpace;
     keySpace.work.isUnpackingCounted = isUnpackingCounted;
     keySpace.work.areLengthsChecked = areLengthsChecked;
+    keySpace.work.areLaterDumpsRead = areLaterDumpsRead;
     this.nowMs = nowMs;
     this.areScriptsExact = areScriptsExact;
     this.isUsageMeasured = isUsageMeasured;

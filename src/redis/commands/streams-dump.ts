@@ -92,8 +92,15 @@ export function dumpLongStream(
   });
 }
 
-/** The stream does not exist. */
-export function storeStream({ entries, groups }: Stream, value: RdbStream): void {
+/**
+ * The stream does not exist. No delivery counts as later than `deliveredMsMax`: the dump may come
+ * from a server whose clock is ahead, and an entry with a negative idle time would not be found.
+ */
+export function storeStream(
+  { entries, groups }: Stream,
+  value: RdbStream,
+  deliveredMsMax: number,
+): void {
   for (const entry of value.entries) {
     entries.add(entry);
   }
@@ -111,8 +118,9 @@ export function storeStream({ entries, groups }: Stream, value: RdbStream): void
       const consumer = group.addConsumer(consumerName, seenMs);
       group.updateConsumer({ ...consumer, activeMs });
       for (const id of ids) {
-        const { deliveredMs, deliveries } = entryOf.get(formatStreamId(id)) as RdbPending;
-        group.setPending({ id, consumer: consumer.number, deliveredMs, deliveries }, undefined);
+        const entry = entryOf.get(formatStreamId(id)) as RdbPending;
+        const deliveredMs = Math.min(entry.deliveredMs, deliveredMsMax);
+        group.setPending({ ...entry, consumer: consumer.number, deliveredMs }, undefined);
       }
     }
   }

@@ -9,6 +9,8 @@ export class RdbFormatError extends Error {
 export interface UnpackingMeter {
   /** False below feature level 10: then `unpack` is called for impossible lengths too. */
   readonly areLengthsChecked: boolean;
+  /** False below feature level 11. */
+  readonly areLaterDumpsRead: boolean;
   unpack(elements: number, bytes: number): void;
 }
 

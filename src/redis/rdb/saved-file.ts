@@ -2,8 +2,8 @@
 // size can be read. quoratectl loads this file on demand.
 //
 // A value is not taken apart here: its bytes are those that RESTORE takes. Only its end is found,
-// which is possible for everything that Redis 2.6 to 8.0 save, but for values of modules from
-// before 4.0.
+// which is possible for everything that Redis 2.6 to 8.8 and Valkey up to 9.1 save, but for values
+// of modules from before 4.0, metadata that modules add to keys, and migrations of slots.
 
 import { emptyBytes, equalBytes } from "../../base/index.ts";
 import { requestBytesMax } from "../protocol/request-parser.ts";
@@ -12,12 +12,19 @@ import { Checksum } from "./checksum.ts";
 import { libraryMark } from "./libraries.ts";
 import { streamKinds } from "./stream.ts";
 import { readAnyLength, readString } from "./strings.ts";
-import { kinds } from "./value.ts";
+import { isKindOfVersion, kinds } from "./value.ts";
 
 export { ByteReader, RdbFormatError } from "./byte-reader.ts";
 export { SavedFileWriter } from "./file-writer.ts";
 export { readLibraries } from "./libraries.ts";
-export { contentOfDump, dumpOf, type RdbValue, rdbValueBytes, readRdbValue } from "./value.ts";
+export {
+  contentOfDump,
+  dumpOf,
+  type RdbValue,
+  rdbValueBytes,
+  readRdbValue,
+  versionOfDump,
+} from "./value.ts";
 
 /** Fills `into` from its start; gives how many bytes there were, 0 at the end. */
 export type ReadPiece = (into: Uint8Array) => number;
@@ -29,12 +36,14 @@ export interface SavedKey {
   readonly deadlineMs: number;
   /** For `dumpOf`; undefined beyond `keptBytesMax`. */
   readonly value: Uint8Array | undefined;
+  /** Of the format. */
+  readonly version: number;
 }
 
 const pieceBytes = 256 * 1024;
 /** Of one value as it is saved, which is held in memory. */
 const keptBytesMax = 2_000_000_000;
-const magic = "REDIS";
+const headBytes = 9;
 /** Before version 5 there was no checksum. */
 const firstVersionWithChecksum = 5;
 
@@ -53,10 +62,14 @@ const marks = {
   end: 255,
 } as const;
 
+/** New marks count down from these, new kinds of values up from 0. */
+const kindMax = 127;
+
 /** Kinds of values that value.ts does not read. */
 const otherKinds = {
   moduleValue: 7,
   hashAsZipmap: 9,
+  array: 28,
 } as const;
 
 /** The bytes of a file one after the other. */
@@ -155,6 +168,7 @@ export type TakeLibrary = (code: Uint8Array | undefined) => void;
 class SavedFile {
   readonly #reader: PieceReader;
   readonly #takeLibrary: TakeLibrary;
+  #version = 0;
   #databaseIndex = 0;
   #deadlineMs = 0;
 
@@ -164,16 +178,16 @@ class SavedFile {
   }
 
   *keys(): Generator<SavedKey, void> {
-    const version = this.#head();
+    this.#version = this.#head();
     for (let kind = this.#reader.byte(); kind !== marks.end; kind = this.#reader.byte()) {
-      if (kind < marks.slot) {
+      if (kind <= kindMax) {
         yield this.#key(kind);
         this.#deadlineMs = 0;
       } else {
         this.#mark(kind);
       }
     }
-    if (version >= firstVersionWithChecksum) {
+    if (this.#version >= firstVersionWithChecksum) {
       const expected = this.#reader.checksum();
       const written = this.#reader.bytes(expected.length);
       // Zeros mean that Redis was told to write none.
@@ -189,11 +203,11 @@ class SavedFile {
 
   /** The version of the format. */
   #head(): number {
-    const head = String.fromCharCode(...this.#reader.bytes(magic.length + 4));
-    if (!/^REDIS\d{4}$/.test(head)) {
+    const head = String.fromCharCode(...this.#reader.bytes(headBytes));
+    if (!/^(?:REDIS\d|VALKEY)\d{3}$/.test(head)) {
       throw new RdbFormatError("it is not a file that Redis saved");
     }
-    return Number(head.slice(magic.length));
+    return Number(head.slice(-3));
   }
 
   #key(kind: number): SavedKey {
@@ -211,6 +225,7 @@ class SavedFile {
       key,
       deadlineMs: this.#deadlineMs,
       value,
+      version: this.#version,
     };
   }
 
@@ -256,7 +271,7 @@ class SavedFile {
 
   #skipValue(kind: number, key: Uint8Array): void {
     const reader = this.#reader;
-    switch (kind) {
+    switch (isKindOfVersion(kind, this.#version) ? kind : undefined) {
       case kinds.string:
       case kinds.listAsZiplist:
       case kinds.setOfIntegers:
@@ -290,6 +305,11 @@ class SavedFile {
           // The others stand for what is no number, and for the infinities.
           reader.skip(length < 253 ? length : 0);
         });
+      case kinds.valkeyHashWithDeadlines:
+        return this.#repeat(() => {
+          this.#skipStrings(2);
+          reader.skip(8);
+        });
       case kinds.hashWithDeadlines:
         reader.skip(8);
         return this.#repeat(() => {
@@ -302,7 +322,11 @@ class SavedFile {
       case streamKinds.first:
       case streamKinds.withCounters:
       case streamKinds.withActiveTimes:
+      case streamKinds.withProducers:
+      case streamKinds.withReleased:
         return this.#skipStream(kind);
+      case otherKinds.array:
+        return this.#skipArray();
       case otherKinds.moduleValue:
         return this.#skipModuleData();
       default: {
@@ -327,10 +351,43 @@ class SavedFile {
       });
       this.#repeat(() => {
         this.#skipStrings(1);
-        reader.skip(kind === streamKinds.withActiveTimes ? 16 : 8);
+        reader.skip(kind >= streamKinds.withActiveTimes ? 16 : 8);
         this.#repeat(() => reader.skip(16));
       });
+      if (kind >= streamKinds.withReleased) {
+        this.#repeat(() => reader.skip(16));
+      }
     });
+    if (kind >= streamKinds.withProducers) {
+      this.#skipProducers();
+    }
+  }
+
+  #skipProducers(): void {
+    this.#skipLengths(2);
+    this.#repeat(() => {
+      this.#skipStrings(1);
+      this.#repeat(() => {
+        this.#skipStrings(1);
+        this.#skipLengths(2);
+      });
+    });
+    this.#skipLengths(2);
+  }
+
+  #skipArray(): void {
+    const count = this.#length();
+    // 1 if the index of the last insertion follows.
+    this.#skipLengths(this.#length());
+    for (let left = count; left > 0; left--) {
+      this.#skipLengths(1);
+      // Behind its index an element tells whether it is an integer (1), a double (2) or a string.
+      if ([1, 2].includes(this.#length())) {
+        this.#reader.skip(8);
+      } else {
+        this.#skipStrings(1);
+      }
+    }
   }
 
   /** The module's id, then parts that begin with their kind. */

@@ -27,8 +27,14 @@ import {
   stringBytes,
 } from "./strings.ts";
 
-/** The first byte of a value: of Redis 5, 7.0 and 7.2. */
-export const streamKinds = { first: 15, withCounters: 19, withActiveTimes: 21 } as const;
+/** The first byte of a value: of Redis 5, 7.0, 7.2, 8.6 and 8.8. */
+export const streamKinds = {
+  first: 15,
+  withCounters: 19,
+  withActiveTimes: 21,
+  withProducers: 26,
+  withReleased: 27,
+} as const;
 
 const idSizeBytes = 16;
 
@@ -73,6 +79,13 @@ function safe(value: bigint): number {
     throw new RdbFormatError("a count or a time is out of range");
   }
   return Number(value);
+}
+
+/** Clients can set a count to 2^63 - 1, and XNACK does so for an entry that cannot be processed. */
+function countOf(value: bigint, { meter }: ByteReader): number {
+  return meter?.areLaterDumpsRead === false
+    ? safe(value)
+    : Math.min(Number(value), Number.MAX_SAFE_INTEGER);
 }
 
 function readId(reader: ByteReader): StreamId {
@@ -134,19 +147,22 @@ function* readNode(reader: ByteReader): Generator<StreamEntry, void> {
   }
 }
 
+function readIds(reader: ByteReader): StreamId[] {
+  return [...readMany(reader, () => idOf(reader.bytes(idSizeBytes)))];
+}
+
 function readConsumer(reader: ByteReader, kind: number): RdbConsumer {
   const name = readString(reader);
   const seenMs = safe(reader.signed(8));
-  const active = kind === streamKinds.withActiveTimes ? reader.signed(8) : BigInt(seenMs);
-  const pending = [...readMany(reader, () => idOf(reader.bytes(idSizeBytes)))];
-  return { name, seenMs, activeMs: active < 0n ? 0 : safe(active), pending };
+  const active = kind >= streamKinds.withActiveTimes ? reader.signed(8) : BigInt(seenMs);
+  return { name, seenMs, activeMs: active < 0n ? 0 : safe(active), pending: readIds(reader) };
 }
 
 function readPending(reader: ByteReader): RdbPending {
   return {
     id: idOf(reader.bytes(idSizeBytes)),
     deliveredMs: safe(reader.signed(8)),
-    deliveries: safe(readLong(reader)),
+    deliveries: countOf(readLong(reader), reader),
   };
 }
 
@@ -156,7 +172,44 @@ function readGroup(reader: ByteReader, kind: number): RdbGroup {
   const read = kind === streamKinds.first ? unknownCount : readLong(reader);
   const pending = [...readMany(reader, readPending)];
   const consumers = [...readMany(reader, () => readConsumer(reader, kind))];
-  return { name, lastId, read: read === unknownCount ? undefined : safe(read), pending, consumers };
+  const released = kind >= streamKinds.withReleased ? readIds(reader) : [];
+  return {
+    name,
+    lastId,
+    read: read === unknownCount ? undefined : countOf(read, reader),
+    pending,
+    consumers: released.length === 0 ? consumers : withReleased(consumers, released),
+  };
+}
+
+/**
+ * Entries that XNACK has released are pending without a consumer, which Redis shows as one with an
+ * empty name. Here that consumer has them. Their time of delivery is 0, so anybody can claim them.
+ */
+function withReleased(consumers: readonly RdbConsumer[], ids: readonly StreamId[]): RdbConsumer[] {
+  const unnamed = consumers.find(({ name }) => name.length === 0);
+  const owner = unnamed ?? { name: emptyBytes, seenMs: 0, activeMs: 0, pending: [] };
+  return [
+    ...consumers.filter((consumer) => consumer !== unnamed),
+    { ...owner, pending: owner.pending.concat(ids) },
+  ];
+}
+
+/** What XADD with IDMP remembers to tell repeated entries. There is no such option here. */
+function skipProducers(reader: ByteReader): void {
+  // For how long and how many.
+  readLong(reader);
+  readLong(reader);
+  const readProducer = (): Iterable<unknown> => {
+    readString(reader);
+    return readMany(reader, () => [readString(reader), readId(reader)]);
+  };
+  for (const _ of readNodes(reader, readProducer)) {
+    // Walking them moves the reader.
+  }
+  // How many were added, and how many repeated.
+  readLong(reader);
+  readLong(reader);
 }
 
 /** Behind the kind. Throws RdbFormatError. */
@@ -179,10 +232,13 @@ export function readRdbStream(reader: ByteReader, kind: number): RdbStream {
   if (hasCounters) {
     readId(reader);
     state.maxDeletedId = readId(reader);
-    state.added = safe(readLong(reader));
+    state.added = countOf(readLong(reader), reader);
   }
   const groups = [...readMany(reader, () => readGroup(reader, kind))];
   checkGroups(groups);
+  if (kind >= streamKinds.withProducers) {
+    skipProducers(reader);
+  }
   return { type: "stream", entries, state, groups, hasCounters };
 }
 

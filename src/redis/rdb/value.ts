@@ -1,6 +1,7 @@
 // Values as DUMP and the files of Redis ("RDB") hold them. All forms are read that Redis writes up
-// to 7.4, but for what modules keep. The plainest ones are written: every Redis since 4.0 reads
-// them, one since 7.0 streams, and one since 7.4 a hash whose fields have deadlines.
+// to 8.8 and Valkey up to 9.1, but for arrays and what modules keep. The plainest ones are written:
+// every Redis since 4.0 reads them, one since 7.0 streams, and one since 7.4 a hash whose fields
+// have deadlines.
 
 import {
   concatBytes,
@@ -13,7 +14,7 @@ import {
 } from "../../base/index.ts";
 import type { HashField, ScoredMember } from "../../types/index.ts";
 import { floatOf } from "../commands/arguments.ts";
-import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
+import { ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { Checksum, checksumOf } from "./checksum.ts";
 import { type Elements, readElements } from "./elements.ts";
 import { readIntegerSet, readListpack, readZiplist } from "./packed-elements.ts";
@@ -52,12 +53,29 @@ export const kinds = {
   zsetAsListpack: 17,
   listOfListpacks: 18,
   setAsListpack: 20,
+  valkeyHashWithDeadlines: 22,
   hashWithDeadlines: 24,
   hashAsListpackWithDeadlines: 25,
 } as const;
 
 /** What Redis 4.0 and later read, what 7.0 and later read, and what 7.4 and later read. */
 export const versions = { plain: 8, withStreamCounters: 10, withFieldDeadlines: 12 } as const;
+
+const firstValkeyVersion = 80;
+/** Beyond it, Redis and Valkey give the same numbers to different kinds. */
+const lastSharedKind = streamKinds.withActiveTimes;
+
+/** Whether the number means in that version of the format what it means here. */
+export function isKindOfVersion(kind: number, version: number): boolean {
+  const isOfValkey = version >= firstValkeyVersion;
+  return kind <= lastSharedKind || isOfValkey === (kind === kinds.valkeyHashWithDeadlines);
+}
+
+function isReadable(kind: number, version: number, { meter }: ByteReader): boolean {
+  return meter?.areLaterDumpsRead === false
+    ? kind !== kinds.valkeyHashWithDeadlines && kind < streamKinds.withProducers
+    : isKindOfVersion(kind, version);
+}
 
 function readTextScore(reader: ByteReader): number {
   const length = reader.byte();
@@ -117,6 +135,13 @@ function readFieldsWithDeadlines(reader: ByteReader): Iterable<HashField> {
   });
 }
 
+/** The deadline follows the value; -1 is none. */
+function readValkeyField(reader: ByteReader): HashField {
+  const { field, value } = readField(reader);
+  const deadlineMs = Math.min(Number(reader.signed(8)), Number.MAX_SAFE_INTEGER);
+  return { field, value, deadlineMs: deadlineMs === -1 ? 0 : deadlineMs };
+}
+
 type Read<T> = (reader: ByteReader) => Iterable<T>;
 
 const strings: Read<Uint8Array> = (reader) => readMany(reader, readString);
@@ -151,9 +176,9 @@ function scoredBy(readScore: (reader: ByteReader) => number): Read<ScoredMember>
     readMany(reader, () => ({ member: readString(reader), score: readScore(reader) }));
 }
 
-function readAll(reader: ByteReader): RdbValue {
+function readAll(reader: ByteReader, version: number): RdbValue {
   const kind = reader.byte();
-  switch (kind) {
+  switch (isReadable(kind, version, reader) ? kind : undefined) {
     case kinds.string:
       return { type: "string", text: readString(reader) };
     case kinds.list:
@@ -179,6 +204,8 @@ function readAll(reader: ByteReader): RdbValue {
       return readHash(reader, (from) => fieldsOf(ziplist(from)));
     case kinds.hashAsListpack:
       return readHash(reader, (from) => fieldsOf(listpack(from)));
+    case kinds.valkeyHashWithDeadlines:
+      return readHash(reader, (from) => readMany(from, readValkeyField));
     case kinds.hashWithDeadlines:
       return readHash(reader, readFieldsWithDeadlines);
     case kinds.hashAsListpackWithDeadlines:
@@ -198,6 +225,8 @@ function readAll(reader: ByteReader): RdbValue {
     case streamKinds.first:
     case streamKinds.withCounters:
     case streamKinds.withActiveTimes:
+    case streamKinds.withProducers:
+    case streamKinds.withReleased:
       return readRdbStream(reader, kind);
     default:
       throw new RdbFormatError(`values of kind ${kind} are not known`);
@@ -218,9 +247,9 @@ function sizeOf(value: RdbValue): number {
   }
 }
 
-/** The kind, then the value. Throws RdbFormatError. */
-export function readRdbValue(reader: ByteReader): RdbValue {
-  const value = readAll(reader);
+/** The kind, then the value. `version` is that of the format. Throws RdbFormatError. */
+export function readRdbValue(reader: ByteReader, version: number): RdbValue {
+  const value = readAll(reader, version);
   if (sizeOf(value) === 0) {
     throw new RdbFormatError("an empty collection has no key");
   }
@@ -320,6 +349,10 @@ const stepBytes = 1024 * 1024;
 const checksumBytes = 8;
 /** The version of the format (2 bytes, little endian) and the checksum of all before it. */
 const footBytes = 2 + checksumBytes;
+
+export function versionOfDump(dumped: Uint8Array): number {
+  return new ByteReader(dumped.subarray(-footBytes)).unsigned(2);
+}
 
 /** What `dumpOf` was given; undefined when the checksum is wrong. */
 export function contentOfDump(dumped: Uint8Array): Uint8Array | undefined {
