@@ -86,6 +86,7 @@ export function buildConfig(
     jsonGateway: read.bool("enable-grpc-gateway"),
     dashboard: read.text("dashboard") as ServerConfig["dashboard"],
     redisOnClientUrls: read.bool("redis"),
+    redisStandalone: read.bool("redis-standalone"),
     memcachedOnClientUrls: read.bool("memcached"),
     grpcServer: read.text("grpc-server") === "grpc-js" ? "grpc-js" : "direct",
     emulatedVersion: readVersion(read),

@@ -144,6 +144,8 @@ export interface ServerConfig extends AuthConfig, SecurityConfig, ClusterConfig 
   readonly redisOnClientUrls: boolean;
   /** And Memcached clients. */
   readonly memcachedOnClientUrls: boolean;
+  /** Redis clients are shown a single master, whichever member they ask. */
+  readonly redisStandalone: boolean;
   readonly grpcServer: "direct" | "grpc-js";
   /** The etcd version that clients are told, bare x.y.z. */
   readonly emulatedVersion: string;

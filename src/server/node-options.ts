@@ -192,6 +192,7 @@ const fixed = {
   jsonGateway: true,
   dashboard: "on",
   redisOnClientUrls: true,
+  redisStandalone: false,
   dataQuotaBytes: dataQuotaBytesDefault,
   evictionPolicy: "noeviction",
   memcachedOnClientUrls: true,

@@ -63,6 +63,7 @@ describe("defaults", () => {
       jsonGateway: true,
       dashboard: "on",
       redisOnClientUrls: true,
+      redisStandalone: false,
       memcachedOnClientUrls: true,
       bcryptCost: 10,
       authTokenTtlMs: 300_000,

@@ -73,6 +73,13 @@ export const ownFlags: readonly Flag[] = [
   ),
   row("redis", "bool", "true", "works", "Serve Redis clients on --listen-client-urls too."),
   row(
+    "redis-standalone",
+    "bool",
+    "false",
+    "works",
+    "Show Redis clients a single master instead of a Redis Cluster with replicas.",
+  ),
+  row(
     "quota-data-bytes",
     "size",
     "8GiB",

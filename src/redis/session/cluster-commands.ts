@@ -5,7 +5,13 @@ import { fromUtf8, utf8 } from "../../base/index.ts";
 import { mustBePositive, notAnInteger, parseCount } from "../commands/arguments.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../reply.ts";
 import { type Answer, container, type SessionCommand } from "./command.ts";
-import { type ClusterMember, type ClusterView, slotCount, viewCluster } from "./cluster-view.ts";
+import {
+  type ClusterMember,
+  type ClusterView,
+  slotCount,
+  viewCluster,
+  viewReplication,
+} from "./cluster-view.ts";
 import type { Session } from "./session.ts";
 import { slotOf } from "./slots.ts";
 
@@ -205,15 +211,27 @@ const modes = ["readonly", "readwrite", "asking"].map(
   }),
 );
 
+/** By this error, clients that probe for a cluster know that there is none. */
+function unlessStandalone(command: SessionCommand): SessionCommand {
+  return {
+    ...command,
+    execute: (session, args) => {
+      if (session.member.isStandalone) {
+        throw new ErrorReply("ERR This instance has cluster support disabled");
+      }
+      return command.execute(session, args);
+    },
+  };
+}
+
 export const clusterCommands: readonly SessionCommand[] = [
-  clusterCommand,
-  ...modes,
+  ...[clusterCommand, ...modes].map(unlessStandalone),
   {
     name: "role",
     arity: 1,
     group: "server",
     flags: ["noscript", "loading", "stale", "fast"],
-    execute: shown(role),
+    execute: async (session) => role(await viewReplication(session)),
   },
   {
     name: "wait",

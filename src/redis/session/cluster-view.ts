@@ -81,6 +81,16 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
   };
 }
 
+/** For ROLE and INFO. Some clients refuse to write to a server that calls itself a replica. */
+export async function viewReplication(session: Session): Promise<ClusterView> {
+  const view = await viewCluster(session);
+  if (!session.member.isStandalone) {
+    return view;
+  }
+  const self = { ...view.self, isLeader: true };
+  return { ...view, self, leader: self, followers: [] };
+}
+
 export function hexIdOf(id: MemberId): string {
   return id.toString(16).padStart(40, "0");
 }

@@ -1,7 +1,7 @@
 // INFO: figures that clients look for when they connect, and that dashboards show.
 
 import { databasesMax, scriptDatabase } from "../../types/index.ts";
-import { viewCluster } from "./cluster-view.ts";
+import { viewReplication } from "./cluster-view.ts";
 import type { Session } from "./session.ts";
 import { redisVersion } from "./version.ts";
 
@@ -109,7 +109,7 @@ const stats: Section = ({ member }) => {
 };
 
 const replication: Section = async (session) => {
-  const { self, leader, followers, hasLeader, offset } = await viewCluster(session);
+  const { self, leader, followers, hasLeader, offset } = await viewReplication(session);
   const rows = followers
     .filter(({ isDown }) => !isDown)
     .map(

@@ -33,6 +33,8 @@ export interface RedisMemberParts {
   readonly clock: Clock;
   readonly registry: MetricsRegistry;
   readonly connections: ConnectionBound;
+  /** Clients are shown a single master instead of the members. */
+  readonly isStandalone?: boolean;
 }
 
 /** What others count since the start. */
@@ -74,6 +76,7 @@ export class RedisMember {
   readonly requests: Requests;
   readonly clock: Clock;
   readonly connections: ConnectionBound;
+  readonly isStandalone: boolean;
   /** Another one after each start. */
   readonly runId: string = randomBytes(20).toString("hex");
   readonly commands: CommandTable;
@@ -100,13 +103,14 @@ export class RedisMember {
   #lastId: number;
 
   constructor(
-    { data, requests, clock, registry, connections }: RedisMemberParts,
+    { data, requests, clock, registry, connections, isStandalone = false }: RedisMemberParts,
     sessionCommands: readonly SessionCommand[],
   ) {
     this.data = data;
     this.requests = requests;
     this.clock = clock;
     this.connections = connections;
+    this.isStandalone = isStandalone;
     this.samples = new Samples(clock, {
       hasClients: () => this.sessions.size > 0,
       commands: () => this.statistics.commands,
