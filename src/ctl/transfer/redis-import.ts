@@ -1,7 +1,8 @@
 // import --redis: brings keys of Redis to the cluster, as a Redis client that sends RESTORE.
 
 import { stat } from "node:fs/promises";
-import { type Arguments, type Context, isSet } from "../command-line/context.ts";
+import type { SavedExtras } from "../../redis/rdb/saved-file.ts";
+import { type Arguments, type Context, isSet, textFlag } from "../command-line/context.ts";
 import { CommandError, exitCodes, failIfInterrupted } from "../command-line/failure.ts";
 import { visible } from "../output/visible.ts";
 import { KeyPrefixes } from "./key-prefixes.ts";
@@ -51,7 +52,7 @@ export async function importRedis(
   using target = isSet(argv, "dry-run") ? undefined : await connectToCluster(context.connection);
   const run = new RedisImport(context, argv, target);
   if (url !== undefined) {
-    await importServer(context, run, url);
+    await importServer(context, run, url, Buffer.from(textFlag(argv, "prefix")));
     return;
   }
   // A file is read twice: damage shows before the first key is written.
@@ -62,25 +63,48 @@ export async function importRedis(
       "save it to a file first",
     );
   }
-  const libraries: RedisLibraryCode[] = [];
-  const total = await run.count(keysOfFile(source, libraries));
-  await run.takeLibraries(libraries);
+  const extras: SavedExtras = { libraries: [] };
+  const total = await run.count(keysOfFile(source, extras));
+  if (extras.isAppendOnlyBase === true) {
+    context.io.errorLine(
+      `Warning: ${source} is the base of an append-only file, and lacks all later writes; ` +
+        "load its folder in Redis, and SAVE there",
+    );
+  }
+  await run.takeLibraries(extras.libraries);
   await run.take(keysOfFile(source), total);
   run.finish();
 }
 
-async function importServer(context: Context, run: RedisImport, url: RedisUrl): Promise<void> {
+async function importServer(
+  context: Context,
+  run: RedisImport,
+  url: RedisUrl,
+  prefix: Uint8Array,
+): Promise<void> {
   using server = await RedisConnection.open(url, timeoutsOf(context.connection));
   const keys = new RedisServerKeys(server, url.name, context.io.interruption());
   if (await keys.isShard()) {
     context.io.errorLine(
-      `Warning: ${url.name} is one node of a Redis Cluster; import from each of its masters`,
+      `Warning: ${url.name} is one node of a Redis Cluster; import from each of its shards`,
+    );
+    // Else a replica refers to its master.
+    await server.run(["READONLY"]);
+  }
+  if (await keys.hasLostMaster()) {
+    context.io.errorLine(
+      `Warning: ${url.name} has no link to its master; keys may be missing or outdated`,
     );
   }
-  await run.takeLibraries(await keys.libraries());
+  if (prefix.length === 0) {
+    const libraries = await keys.libraries((text) =>
+      context.io.errorLine(`Warning: libraries of functions are left out: ${text}`),
+    );
+    await run.takeLibraries(libraries);
+  }
   for (const [index, total] of await keys.databases()) {
     if (url.databaseIndex === undefined || url.databaseIndex === index) {
-      await run.take(keys.keys(index), total);
+      await run.take(keys.keys(index, prefix), prefix.length === 0 ? total : undefined);
     }
   }
   run.finish();
@@ -152,7 +176,7 @@ class RedisImport {
     return seen;
   }
 
-  async take(keys: AsyncIterable<RedisKey>, total: number): Promise<void> {
+  async take(keys: AsyncIterable<RedisKey>, total: number | undefined): Promise<void> {
     using progress = this.#context.progress("importing");
     let batch: Entry[] = [];
     let batchBytes = 0;

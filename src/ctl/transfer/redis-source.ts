@@ -4,6 +4,7 @@ import { closeSync, openSync, readSync } from "node:fs";
 import { unescape } from "node:querystring";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { totalLength } from "../../base/index.ts";
+import type { SavedExtras } from "../../redis/rdb/saved-file.ts";
 import { CommandError, exitCodes, failIfInterrupted } from "../command-line/failure.ts";
 import type { RedisAddress, RedisConnection } from "./redis-connection.ts";
 import { RedisRefusal, type RedisReply } from "./redis-replies.ts";
@@ -21,24 +22,21 @@ export interface RedisKey {
 export type RedisLibraryCode = Uint8Array | undefined;
 
 /**
- * Fails with CommandError for a file that is damaged, behind the keys before the damage. Libraries
- * are added to `libraries` as they come.
+ * Fails with CommandError for a file that is damaged, behind the keys before the damage. `extras`
+ * is filled on the way.
  */
 export async function* keysOfFile(
   path: string,
-  libraries: RedisLibraryCode[] = [],
+  extras?: SavedExtras,
 ): AsyncGenerator<RedisKey, void> {
   const { dumpOf, RdbFormatError, savedKeys } = await import("../../redis/rdb/saved-file.ts");
   const file = openSync(path, "r");
   try {
     let hasRead = false;
-    const keys = savedKeys(
-      (into) => {
-        hasRead = true;
-        return readSync(file, into);
-      },
-      (code) => libraries.push(code),
-    );
+    const keys = savedKeys((into) => {
+      hasRead = true;
+      return readSync(file, into);
+    }, extras);
     for (const { databaseIndex, key, deadlineMs, value, version } of keys) {
       if (hasRead) {
         // Signals and timers would wait for the end of the file otherwise.
@@ -68,7 +66,7 @@ export function parseRedisUrl(text: string): RedisUrl | undefined {
   }
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const [, database] = /^\/?(\d{0,9})$/.exec(url?.pathname ?? "-") ?? [];
-  const isKnown = url?.protocol === "redis:" || url?.protocol === "rediss:";
+  const isKnown = url !== undefined && /^(?:redis|valkey)s?:$/.test(url.protocol);
   if (!isKnown || url.hostname === "" || database === undefined) {
     throw new CommandError(
       exitCodes.badArguments,
@@ -81,7 +79,7 @@ export function parseRedisUrl(text: string): RedisUrl | undefined {
     host: url.hostname.replace(/^\[(.*)\]$/, "$1"),
     port: Number(url.port || 6379),
     // By the authorities that Node.js knows, and those of NODE_EXTRA_CA_CERTS.
-    ...(url.protocol === "rediss:" ? { tls: {} } : {}),
+    ...(["rediss:", "valkeys:"].includes(url.protocol) ? { tls: {} } : {}),
     username: unescape(url.username),
     password: unescape(url.password),
     databaseIndex: database === "" ? undefined : Number(database),
@@ -91,6 +89,14 @@ export function parseRedisUrl(text: string): RedisUrl | undefined {
 /** Asked for at a time; their values are in memory together. */
 const keysAtOnceMax = 64;
 const bytesAtOnceTarget = 8 * 1024 * 1024;
+
+function isDenied(reply: RedisReply): reply is RedisRefusal & { text: `NOPERM${string}` } {
+  return reply instanceof RedisRefusal && reply.text.startsWith("NOPERM");
+}
+
+function has(reply: RedisReply, text: string): boolean {
+  return reply instanceof Uint8Array && Buffer.from(reply).includes(text);
+}
 
 /** Reads a running server. Keys that are written meanwhile may be missing, or come twice. */
 export class RedisServerKeys {
@@ -110,21 +116,51 @@ export class RedisServerKeys {
   async databases(): Promise<Map<number, number>> {
     // INFO hides the keys from who may not list them, as if there were none.
     this.#check(await this.#server.run(["SCAN", "0", "COUNT", "1"]));
-    const text = Buffer.from(this.#bytes(await this.#server.run(["INFO", "keyspace"]))).toString();
+    const reply = await this.#server.run(["INFO", "keyspace"]);
+    if (isDenied(reply)) {
+      return this.#tryDatabases();
+    }
+    const text = Buffer.from(this.#bytes(reply)).toString();
     const lines = text.matchAll(/^db(\d+):keys=(\d+)/gm);
     return new Map(Array.from(lines, ([, index, keys]) => [Number(index), Number(keys)]));
+  }
+
+  async #tryDatabases(): Promise<Map<number, number>> {
+    const sizes = new Map<number, number>();
+    for (let index = 0; ; index++) {
+      failIfInterrupted(this.#interruption);
+      const [selected, size] = await this.#server.runAll([["SELECT", String(index)], ["DBSIZE"]]);
+      if (selected instanceof RedisRefusal && /out of range|cluster mode/.test(selected.text)) {
+        return sizes;
+      }
+      this.#check(selected);
+      if (this.#check(size) !== 0) {
+        sizes.set(index, Number(size));
+      }
+    }
   }
 
   /** Whether it is one node of a Redis Cluster, and so has only some of the keys. */
   async isShard(): Promise<boolean> {
     const reply = await this.#server.run(["INFO", "cluster"]);
-    return reply instanceof Uint8Array && Buffer.from(reply).includes("cluster_enabled:1");
+    return isDenied(reply)
+      ? this.#list(await this.#server.run(["HELLO", "2"])).some((word) => has(word, "cluster"))
+      : has(reply, "cluster_enabled:1");
   }
 
-  /** None of a server from before 7.0. */
-  async libraries(): Promise<readonly RedisLibraryCode[]> {
+  /** False also for a user who may not ask. */
+  async hasLostMaster(): Promise<boolean> {
+    return has(await this.#server.run(["INFO", "replication"]), "master_link_status:down");
+  }
+
+  /** None of a server from before 7.0. Without `onDenied`, lacking the right is a failure. */
+  async libraries(onDenied?: (text: string) => void): Promise<readonly RedisLibraryCode[]> {
     const reply = await this.#server.run(["FUNCTION", "DUMP"]);
     if (reply instanceof RedisRefusal && /^ERR unknown command/i.test(reply.text)) {
+      return [];
+    }
+    if (onDenied !== undefined && isDenied(reply)) {
+      onDenied(reply.text);
       return [];
     }
     const { contentOfDump, readLibraries } = await import("../../redis/rdb/saved-file.ts");
@@ -162,13 +198,10 @@ export class RedisServerKeys {
       ["TIME"],
       ...keys.map((key) => ["DUMP", key]),
     ]);
-    const [seconds, microseconds] = this.#list(replies[keys.length] ?? null).map((part) =>
-      Number(Buffer.from(this.#bytes(part)).toString()),
-    ) as [number, number];
     const bytes = totalLength(replies.filter((reply) => reply instanceof Uint8Array));
     const fitting = Math.ceil((keys.length * bytesAtOnceTarget) / Math.max(1, bytes));
     this.#keysAtOnce = Math.min(keysAtOnceMax, 2 * this.#keysAtOnce, fitting);
-    const nowMs = seconds * 1000 + Math.floor(microseconds / 1000);
+    const nowMs = this.#timeMs(replies[keys.length] ?? null);
     return keys.flatMap((key, at) => {
       const leftMs = Number(this.#check(replies[at]));
       const dumped = this.#check(replies[keys.length + 1 + at]);
@@ -179,6 +212,17 @@ export class RedisServerKeys {
       const deadlineMs = leftMs < 0 ? 0 : Math.min(nowMs + leftMs, Number.MAX_SAFE_INTEGER);
       return [{ databaseIndex, key, deadlineMs, dumped: () => this.#bytes(dumped) }];
     });
+  }
+
+  /** Our own time for a user who may not ask for the server's. */
+  #timeMs(reply: RedisReply): number {
+    if (isDenied(reply)) {
+      return Date.now();
+    }
+    const [seconds, microseconds] = this.#list(reply).map((part) =>
+      Number(Buffer.from(this.#bytes(part)).toString()),
+    ) as [number, number];
+    return seconds * 1000 + Math.floor(microseconds / 1000);
   }
 
   #check(reply: RedisReply | undefined): RedisReply {

@@ -5,7 +5,7 @@
 // which is possible for everything that Redis 2.6 to 8.8 and Valkey up to 9.1 save, but for values
 // of modules from before 4.0, metadata that modules add to keys, and migrations of slots.
 
-import { emptyBytes, equalBytes } from "../../base/index.ts";
+import { emptyBytes, equalBytes, fromUtf8 } from "../../base/index.ts";
 import { requestBytesMax } from "../protocol/request-parser.ts";
 import { ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { Checksum } from "./checksum.ts";
@@ -44,6 +44,7 @@ const pieceBytes = 256 * 1024;
 /** Of one value as it is saved, which is held in memory. */
 const keptBytesMax = 2_000_000_000;
 const headBytes = 9;
+const gzipMark = "\u001f\u008b";
 /** Before version 5 there was no checksum. */
 const firstVersionWithChecksum = 5;
 
@@ -162,19 +163,24 @@ class PieceReader {
   }
 }
 
-/** Gets the code of a library of functions; undefined when it is longer than any command may be. */
-export type TakeLibrary = (code: Uint8Array | undefined) => void;
+/** What a file has beside its keys. */
+export interface SavedExtras {
+  /** The codes of libraries of functions; undefined for one longer than any command may be. */
+  readonly libraries: (Uint8Array | undefined)[];
+  /** Whether the writes that followed it are in other files. */
+  isAppendOnlyBase?: boolean;
+}
 
 class SavedFile {
   readonly #reader: PieceReader;
-  readonly #takeLibrary: TakeLibrary;
+  readonly #extras: SavedExtras;
   #version = 0;
   #databaseIndex = 0;
   #deadlineMs = 0;
 
-  constructor(read: ReadPiece, takeLibrary: TakeLibrary) {
+  constructor(read: ReadPiece, extras: SavedExtras) {
     this.#reader = new PieceReader(read);
-    this.#takeLibrary = takeLibrary;
+    this.#extras = extras;
   }
 
   *keys(): Generator<SavedKey, void> {
@@ -204,6 +210,9 @@ class SavedFile {
   /** The version of the format. */
   #head(): number {
     const head = String.fromCharCode(...this.#reader.bytes(headBytes));
+    if (head.startsWith(gzipMark)) {
+      throw new RdbFormatError("it is compressed: unpack it with gunzip");
+    }
     if (!/^(?:REDIS\d|VALKEY)\d{3}$/.test(head)) {
       throw new RdbFormatError("it is not a file that Redis saved");
     }
@@ -242,9 +251,10 @@ class SavedFile {
         this.#deadlineMs = 1000 * new ByteReader(reader.bytes(4)).unsigned(4);
         return;
       case marks.information:
-        return this.#skipStrings(2);
+        return this.#information();
       case marks.functions:
-        return this.#library();
+        this.#extras.libraries.push(this.#string());
+        return;
       case marks.sizes:
         return this.#skipLengths(2);
       case marks.slot:
@@ -260,13 +270,21 @@ class SavedFile {
     }
   }
 
-  #library(): void {
+  #information(): void {
+    const [name = emptyBytes, value = emptyBytes] = [this.#string(), this.#string()];
+    if (fromUtf8(name) === "aof-base") {
+      this.#extras.isAppendOnlyBase = fromUtf8(value) === "1";
+    }
+  }
+
+  /** Undefined for one that is longer than any command may be. */
+  #string(): Uint8Array | undefined {
     let length = 0;
     const written = this.#reader.keep(() => {
       length = this.#skipString();
     });
     const isWhole = written !== undefined && length <= requestBytesMax;
-    this.#takeLibrary(isWhole ? readString(new ByteReader(written)) : undefined);
+    return isWhole ? readString(new ByteReader(written)) : undefined;
   }
 
   #skipValue(kind: number, key: Uint8Array): void {
@@ -454,12 +472,12 @@ class SavedFile {
 }
 
 /**
- * All keys of a file; the libraries are given to `takeLibrary` as they come. Throws RdbFormatError,
- * for a wrong checksum behind the last key.
+ * All keys of a file; `extras` is filled on the way. Throws RdbFormatError, for a wrong checksum
+ * behind the last key.
  */
 export function savedKeys(
   read: ReadPiece,
-  takeLibrary: TakeLibrary = () => undefined,
+  extras: SavedExtras = { libraries: [] },
 ): Generator<SavedKey, void> {
-  return new SavedFile(read, takeLibrary).keys();
+  return new SavedFile(read, extras).keys();
 }
