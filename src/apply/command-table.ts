@@ -9,16 +9,8 @@ import type { CommandKind } from "./command.ts";
 import { commands } from "./commands.ts";
 import { transactInParts, tryOnData } from "./data-operation.ts";
 import type { CommandDefinition } from "./definition.ts";
-import {
-  boundedWorkLevel,
-  checkedLengthsLevel,
-  countedUnpackingLevel,
-  checkLevelIsKnown,
-  exactRightsLevel,
-  exactScriptsLevel,
-  laterDumpsLevel,
-  measuredUsageLevel,
-} from "./feature-level.ts";
+import { checkLevelIsKnown, exactRightsLevel } from "./feature-level.ts";
+import { contextAt } from "./operation-context.ts";
 import type { AnyOperation, DataOperation, Operation } from "./operation.ts";
 import { tryOut } from "./recording-transaction.ts";
 import { UnknownCommandError } from "./unknown-command.ts";
@@ -93,16 +85,7 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
     isOnData: true,
     touch: (trial, request, part) => tryOut(() => tryOnData(operation, trial, request, part)),
     execute({ data, features }, request, sink, { part = 0, clockAgeMs, rights }) {
-      const context = {
-        clockAgeMs,
-        isWorkBounded: features.value >= boundedWorkLevel,
-        areScriptsExact: features.value >= exactScriptsLevel,
-        isUsageMeasured: features.value >= measuredUsageLevel,
-        isUnpackingCounted: features.value >= countedUnpackingLevel,
-        areLengthsChecked: features.value >= checkedLengthsLevel,
-        areLaterDumpsRead: features.value >= laterDumpsLevel,
-        rights: features.value >= exactRightsLevel ? rights : undefined,
-      };
+      const context = contextAt(features.value, clockAgeMs, rights);
       const { value, next } = transactInParts(
         data,
         (transaction, parts) => operation.execute(transaction, request, parts, context),

@@ -16,7 +16,9 @@ import { MissingRecords } from "../mvcc/index.ts";
 import { TooMuchWork } from "../types/index.ts";
 import type { CommitSink } from "./command.ts";
 import { GuardedTransaction } from "./guarded-transaction.ts";
+import { newestFeatureLevel } from "./feature-level.ts";
 import type { DataOperation, DataTransaction, Failure, OperationParts } from "./operation.ts";
+import { contextAt } from "./operation-context.ts";
 
 /** Parts that may fail. Each costs another execution, so with one more everything fails. */
 const failedPartsMax = 8;
@@ -148,14 +150,5 @@ export function tryOnData(
 ): void {
   const guard = new GuardedTransaction(trial);
   const parts = new Parts(guard, noFailures, first);
-  const context = {
-    clockAgeMs: 0,
-    isWorkBounded: true,
-    areScriptsExact: true,
-    isUsageMeasured: true,
-    isUnpackingCounted: true,
-    areLengthsChecked: true,
-    areLaterDumpsRead: true,
-  };
-  operation.execute(guard, request, parts, context);
+  operation.execute(guard, request, parts, contextAt(newestFeatureLevel));
 }

@@ -105,6 +105,8 @@ export interface OperationContext {
   readonly areLengthsChecked: boolean;
   /** `laterDumpsLevel` is in force. */
   readonly areLaterDumpsRead: boolean;
+  /** `countedLagLevel` is in force. */
+  readonly isLagCounted: boolean;
   /**
    * Of the caller, for keys that the request does not name. Undefined while authentication is off,
    * and below `exactRightsLevel`.

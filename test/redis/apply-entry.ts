@@ -2,6 +2,8 @@
 
 import { expect } from "vitest";
 import { transactInParts } from "../../src/apply/data-operation.ts";
+import { newestFeatureLevel } from "../../src/apply/feature-level.ts";
+import { contextAt } from "../../src/apply/operation-context.ts";
 import type { OperationContext } from "../../src/apply/operation.ts";
 import type { ValueStore } from "../../src/mvcc/contract.ts";
 import { redisTransactionWith } from "../../src/redis/commands/transaction.ts";
@@ -17,16 +19,7 @@ export function apply(
 ): { replies: readonly Reply[]; next: number | undefined } {
   const request = RedisTransaction.create(given);
   const operation = redisTransactionWith(luaEngine);
-  const context = {
-    clockAgeMs: 0,
-    isWorkBounded: true,
-    areScriptsExact: true,
-    isUsageMeasured: true,
-    isUnpackingCounted: true,
-    areLengthsChecked: true,
-    areLaterDumpsRead: true,
-    ...earlier,
-  };
+  const context = { ...contextAt(newestFeatureLevel), ...earlier };
   const { value, next } = transactInParts(
     store,
     (transaction, parts) => operation.execute(transaction, request, parts, context),

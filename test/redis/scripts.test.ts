@@ -1,4 +1,6 @@
 import { expect, it } from "vitest";
+import { newestFeatureLevel } from "../../src/apply/feature-level.ts";
+import { contextAt } from "../../src/apply/operation-context.ts";
 import type { DataTransaction, OperationParts } from "../../src/apply/operation.ts";
 import { RecordingTransaction } from "../../src/apply/recording-transaction.ts";
 import { emptyBytes, utf8 } from "../../src/base/index.ts";
@@ -373,15 +375,8 @@ it("runs a script as it is after a trial run that missed its text", () => {
   const execute = (engine: LuaEngine, on: DataTransaction, name: string, text: string) => {
     const commands = [{ databaseIndex: 0, name, args: [utf8(text), utf8("0")] }];
     const request = RedisTransaction.create({ commands });
-    return redisTransactionWith(engine).execute(on, request, parts, {
-      clockAgeMs: 0,
-      isWorkBounded: true,
-      areScriptsExact: true,
-      isUsageMeasured: true,
-      isUnpackingCounted: true,
-      areLengthsChecked: true,
-      areLaterDumpsRead: true,
-    }).replies;
+    return redisTransactionWith(engine).execute(on, request, parts, contextAt(newestFeatureLevel))
+      .replies;
   };
   const engine = new LuaEngine();
   store.transact((transaction) => execute(engine, transaction, "eval", "return 7"));

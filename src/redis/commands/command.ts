@@ -52,6 +52,8 @@ export interface CommandContext {
   readonly random: () => number;
   /** As streams-trimming.ts takes it. */
   readonly streamNodeEntries: number;
+  /** False in the log below feature level 12. */
+  readonly isLagCounted: boolean;
   /**
    * A key was changed: subscribers of keyspace events hear of it, and clients that wait for the
    * key. To be called once the command has succeeded, for each key and event as Redis does.

@@ -56,6 +56,7 @@ interface Limits {
   readonly isUnpackingCounted?: boolean;
   readonly areLengthsChecked?: boolean;
   readonly areLaterDumpsRead?: boolean;
+  readonly isLagCounted?: boolean;
   readonly rights?: KeyRights | undefined;
   /** Given by a read that goes on with what its commands defer. */
   readonly elementsAtOnceMax?: number | undefined;
@@ -93,6 +94,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   /** Lua's, which it counts by itself. */
   #scriptSteps = 0;
   readonly #isWorkBounded: boolean;
+  readonly #isLagCounted: boolean;
   readonly random: () => number;
 
   /**
@@ -112,6 +114,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       isUnpackingCounted = true,
       areLengthsChecked = true,
       areLaterDumpsRead = true,
+      isLagCounted = true,
       rights,
       elementsAtOnceMax,
     }: Limits = {
@@ -123,6 +126,7 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.rights = rights;
     this.elementsAtOnceMax = elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
     this.#isWorkBounded = isWorkBounded;
+    this.#isLagCounted = isLagCounted;
     this.keySpace = keySpace;
     keySpace.work.isUnpackingCounted = isUnpackingCounted;
     keySpace.work.areLengthsChecked = areLengthsChecked;
@@ -302,6 +306,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       nowMs: this.nowMs,
       random: this.random,
       streamNodeEntries: this.#sender.streamNodeEntries,
+      isLagCounted: this.#isLagCounted,
       notify,
       isInScript,
       deferring: isInScript || !Number.isFinite(this.elementsAtOnceMax) ? undefined : this,

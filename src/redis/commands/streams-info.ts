@@ -15,7 +15,7 @@ import type { Command, CommandContext } from "./command.ts";
 import { filledBy } from "./long-reads.ts";
 import { entryReply, idReply, listEntries, type Stream, streamOf } from "./streams-access.ts";
 import { allPending, GroupPages, type TakePending } from "./streams-group-pages.ts";
-import { ReadCounter } from "./streams-reads.ts";
+import { type LagOf, lagsIn } from "./streams-reads.ts";
 import { parseSubcommand, subcommandSyntaxError } from "./subcommands.ts";
 
 type Args = readonly Uint8Array[];
@@ -68,19 +68,19 @@ function consumersOf(context: CommandContext, key: Uint8Array, group: StreamGrou
 }
 
 /** As all replies on groups begin. */
-function progressOf({ name, position }: StreamGroup, counter: ReadCounter) {
+function progressOf({ name, position }: StreamGroup, lagOf: LagOf) {
   return {
     name,
     "last-delivered-id": idReply(position.lastId),
     "entries-read": position.read ?? null,
-    lag: counter.lag(position) ?? null,
+    lag: lagOf(position) ?? null,
   };
 }
 
-function groupsOf({ entries, groups }: Stream): Reply {
-  const counter = new ReadCounter(entries);
+function groupsOf(context: CommandContext, { entries, groups }: Stream): Reply {
+  const lagOf = lagsIn(entries, context.isLagCounted);
   return groups.all().map((group) => {
-    const { name, ...progress } = progressOf(group, counter);
+    const { name, ...progress } = progressOf(group, lagOf);
     const [consumers, pending] = [group.consumerCount, group.pendingCount()];
     return named({ name, consumers, pending, ...progress });
   });
@@ -135,15 +135,15 @@ function fullConsumer(
   });
 }
 
-function groupFacts(group: StreamGroup, counter: ReadCounter) {
-  return { ...progressOf(group, counter), "pel-count": group.pendingCount() };
+function groupFacts(group: StreamGroup, lagOf: LagOf) {
+  return { ...progressOf(group, lagOf), "pel-count": group.pendingCount() };
 }
 
-function fullGroup(group: StreamGroup, counter: ReadCounter, limit: number): Reply {
+function fullGroup(group: StreamGroup, lagOf: LagOf, limit: number): Reply {
   const consumers = group.consumers();
   const names = new Map(consumers.map(({ name, number }) => [number, name]));
   return named({
-    ...groupFacts(group, counter),
+    ...groupFacts(group, lagOf),
     pending: listPending(group, limit, undefined, names),
     consumers: consumers.map((each) =>
       fullConsumer(each, group.pendingCount(each.number), listPending(group, limit, each.number)),
@@ -216,16 +216,16 @@ function streamFacts(context: CommandContext, { entries, groups }: Stream, args:
       "last-entry": last?.[0] ?? null,
     });
   }
-  const counter = new ReadCounter(entries);
+  const lagOf = lagsIn(entries, context.isLagCounted);
   const { reply, visits } = listEntries(context, entries, 0n, streamIdMax, shown, false);
   const all = groups.all();
   const { deferring } = context;
   const rowCount = deferring === undefined ? 0 : shownRowCount(all, shown);
   if (deferring === undefined || rowCount <= deferring.elementsAtOnceMax) {
-    const full = all.map((group) => fullGroup(group, counter, shown));
+    const full = all.map((group) => fullGroup(group, lagOf, shown));
     return filledBy(context, visits, named({ ...common, entries: reply, groups: full }));
   }
-  const facts = all.map((group) => groupFacts(group, counter));
+  const facts = all.map((group) => groupFacts(group, lagOf));
   return deferring.defer({
     elementCount: visits.reduce((sum, visit) => sum + visit.elementCount, rowCount),
     *steps(moment) {
@@ -267,7 +267,7 @@ function xinfo(context: CommandContext, args: Args): Reply {
     return streamFacts(context, stream, args);
   }
   if (subcommand === "GROUPS") {
-    return groupsOf(stream);
+    return groupsOf(context, stream);
   }
   const group = stream.groups.get(name);
   if (group === undefined) {

@@ -3,6 +3,25 @@
 
 import type { GroupPosition, StreamEntries, StreamId } from "../../types/index.ts";
 
+/** How many entries a group has still to read; undefined where Redis does not know it. */
+export type LagOf = (position: GroupPosition) => number | undefined;
+
+/**
+ * As in Redis 7.0, a group's count of reads misses entries that were removed before it came to
+ * them. A lag that follows from it stays too high for ever, so the entries themselves are counted.
+ */
+export function lagsIn(entries: StreamEntries, isCounted: boolean): LagOf {
+  const counter = new ReadCounter(entries);
+  return (position) => {
+    const lag = counter.lag(position);
+    if (!isCounted || lag === undefined) {
+      return lag;
+    }
+    const { lastId } = entries.state;
+    return position.lastId >= lastId ? 0 : entries.count(position.lastId + 1n, lastId);
+  };
+}
+
 export class ReadCounter {
   readonly #length: number;
   readonly #firstId: StreamId;
@@ -25,7 +44,7 @@ export class ReadCounter {
     return { lastId: id, read: isCounted ? read + 1 : this.countUpTo(id) };
   }
 
-  /** How many entries it has still to read; undefined when that is not known. */
+  /** By the count of reads; undefined when that is not known. */
   lag({ lastId, read }: GroupPosition): number | undefined {
     if (this.#added === 0 || this.#length === 0) {
       return 0;

@@ -1,0 +1,31 @@
+// What a feature level means for operations on the data store.
+
+import {
+  boundedWorkLevel,
+  checkedLengthsLevel,
+  countedLagLevel,
+  countedUnpackingLevel,
+  exactRightsLevel,
+  exactScriptsLevel,
+  laterDumpsLevel,
+  measuredUsageLevel,
+} from "./feature-level.ts";
+import type { OperationContext } from "./operation.ts";
+
+export function contextAt(
+  level: number,
+  clockAgeMs = 0,
+  rights?: OperationContext["rights"],
+): OperationContext {
+  return {
+    clockAgeMs,
+    isWorkBounded: level >= boundedWorkLevel,
+    areScriptsExact: level >= exactScriptsLevel,
+    isUsageMeasured: level >= measuredUsageLevel,
+    isUnpackingCounted: level >= countedUnpackingLevel,
+    areLengthsChecked: level >= checkedLengthsLevel,
+    areLaterDumpsRead: level >= laterDumpsLevel,
+    isLagCounted: level >= countedLagLevel,
+    rights: level >= exactRightsLevel ? rights : undefined,
+  };
+}
