@@ -7,6 +7,8 @@
 //   a list                an array
 //   the classes below     what looks different in RESP2 and RESP3, and errors
 
+import { utf8 } from "../base/index.ts";
+
 import { StacklessError } from "../base/index.ts";
 import type { BulkStrings } from "./bulk-strings.ts";
 
@@ -102,4 +104,8 @@ export class VerbatimReply {
   constructor(text: string) {
     this.text = text;
   }
+}
+
+export function mapReplyOf(fields: Readonly<Record<string, Reply>>): MapReply {
+  return new MapReply(Object.entries(fields).flatMap(([name, value]) => [utf8(name), value]));
 }

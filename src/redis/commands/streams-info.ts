@@ -1,6 +1,6 @@
 // XINFO: what a stream, its groups and their consumers are.
 
-import { fromUtf8, utf8 } from "../../base/index.ts";
+import { fromUtf8 } from "../../base/index.ts";
 import type { ReadSteps } from "../../mvcc/contract.ts";
 import {
   type Consumer,
@@ -9,7 +9,7 @@ import {
   streamIdMax,
 } from "../../types/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
-import { ErrorReply, MapReply, type Reply } from "../reply.ts";
+import { ErrorReply, type MapReply, mapReplyOf, type Reply } from "../reply.ts";
 import { noSuchKey, optionOf, parseCount } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { filledBy } from "./long-reads.ts";
@@ -40,14 +40,10 @@ const shownDefault = 10;
 const nodeEntries = 100;
 const shortListMax = 32;
 
-function named(facts: Readonly<Record<string, Reply>>): MapReply {
-  return new MapReply(Object.entries(facts).flatMap(([name, value]) => [utf8(name), value]));
-}
-
 function consumersOf(context: CommandContext, key: Uint8Array, group: StreamGroup): Reply {
   const { deferring, nowMs } = context;
   const describe = (owner: StreamGroup, { name, number, seenMs, activeMs }: Consumer): Reply =>
-    named({
+    mapReplyOf({
       name,
       pending: owner.pendingCount(number),
       idle: Math.max(0, nowMs - seenMs),
@@ -82,7 +78,7 @@ function groupsOf(context: CommandContext, { entries, groups }: Stream): Reply {
   return groups.all().map((group) => {
     const { name, ...progress } = progressOf(group, lagOf);
     const [consumers, pending] = [group.consumerCount, group.pendingCount()];
-    return named({ name, consumers, pending, ...progress });
+    return mapReplyOf({ name, consumers, pending, ...progress });
   });
 }
 
@@ -126,7 +122,7 @@ function fullConsumer(
   count: number,
   pending: Reply,
 ): MapReply {
-  return named({
+  return mapReplyOf({
     name,
     "seen-time": seenMs,
     "active-time": activeMs === 0 ? -1 : activeMs,
@@ -142,7 +138,7 @@ function groupFacts(group: StreamGroup, lagOf: LagOf) {
 function fullGroup(group: StreamGroup, lagOf: LagOf, limit: number): Reply {
   const consumers = group.consumers();
   const names = new Map(consumers.map(({ name, number }) => [number, name]));
-  return named({
+  return mapReplyOf({
     ...groupFacts(group, lagOf),
     pending: listPending(group, limit, undefined, names),
     consumers: consumers.map((each) =>
@@ -209,7 +205,7 @@ function streamFacts(context: CommandContext, { entries, groups }: Stream, args:
     const [first, last] = [false, true].map((isLast) =>
       entries.list(0n, streamIdMax, 1, isLast).map(entryReply),
     );
-    return named({
+    return mapReplyOf({
       ...common,
       groups: groups.size,
       "first-entry": first?.[0] ?? null,
@@ -223,7 +219,7 @@ function streamFacts(context: CommandContext, { entries, groups }: Stream, args:
   const rowCount = deferring === undefined ? 0 : shownRowCount(all, shown);
   if (deferring === undefined || rowCount <= deferring.elementsAtOnceMax) {
     const full = all.map((group) => fullGroup(group, lagOf, shown));
-    return filledBy(context, visits, named({ ...common, entries: reply, groups: full }));
+    return filledBy(context, visits, mapReplyOf({ ...common, entries: reply, groups: full }));
   }
   const facts = all.map((group) => groupFacts(group, lagOf));
   return deferring.defer({
@@ -237,9 +233,11 @@ function streamFacts(context: CommandContext, { entries, groups }: Stream, args:
         const pages = new GroupPages(deferring, moment, args[1] as Uint8Array, group.name);
         const pending = new BulkStrings("array");
         yield* addInSteps(pending, pages, shown);
-        full.push(named({ ...group, pending, consumers: yield* consumersInSteps(pages, shown) }));
+        full.push(
+          mapReplyOf({ ...group, pending, consumers: yield* consumersInSteps(pages, shown) }),
+        );
       }
-      return named({ ...common, entries: reply, groups: full });
+      return mapReplyOf({ ...common, entries: reply, groups: full });
     },
   });
 }

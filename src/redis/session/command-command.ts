@@ -2,6 +2,7 @@
 
 import { utf8 } from "../../base/index.ts";
 import { latin1, lowerCase, optionOf, syntaxError } from "../commands/arguments.ts";
+import type { Command } from "../commands/command.ts";
 import { checkPatternLength, Glob } from "../glob.ts";
 import { ErrorReply, MapReply, nullArray, type Reply, SetReply } from "../reply.ts";
 import {
@@ -12,7 +13,9 @@ import {
   type Subcommand,
 } from "./command.ts";
 import { type CommandEntry, type CommandTable, keysAmong, noKeys } from "./command-table.ts";
+import { tipsOf } from "./command-tips.ts";
 import { withFlags } from "./key-access.ts";
+import { keySpecificationsOf, shardChannelPositions } from "./key-specifications.ts";
 import type { Session } from "./session.ts";
 
 /** Where the ACL category is not called as the group. */
@@ -52,17 +55,23 @@ export function categoriesOf(entry: CommandEntry): string[] {
 /** `subcommand` is one of `entry.subcommands`; it has the flags of its command. */
 function describe(entry: CommandEntry, subcommand?: string): Reply {
   const { name, arity, onData, onSession, subcommands = {} } = entry;
-  const keys = onData?.keys ?? onSession?.keys ?? noKeys;
+  const keys = onData?.keys ?? onSession?.keys ?? shardChannelPositions.get(name) ?? noKeys;
   const flags = new SetReply([...flagsOf(entry)]);
   const categories = new SetReply(categoriesOf(entry).map((category) => `@${category}`));
   if (subcommand === undefined) {
     const rows = Object.keys(subcommands).map((each) => describe(entry, each));
-    return [utf8(name), arity, flags, ...keys, categories, [], [], rows];
+    const tipsAndKeys = tipsAndKeysOf(name, rows.length === 0 ? keys : noKeys);
+    return [utf8(name), arity, flags, ...keys, categories, ...tipsAndKeys, rows];
   }
   const own = subcommand.toLowerCase();
   const ownKeys = onSession?.subcommands?.find((each) => each.name === own)?.keys ?? keys;
-  const head = [utf8(`${name}|${own}`), subcommands[subcommand] as number, flags];
-  return [...head, ...(own === "help" ? noKeys : ownKeys), categories, [], [], []];
+  const [ownName, positions] = [`${name}|${own}`, own === "help" ? noKeys : ownKeys];
+  const head = [utf8(ownName), subcommands[subcommand] as number, flags];
+  return [...head, ...positions, categories, ...tipsAndKeysOf(ownName, positions), []];
+}
+
+function tipsAndKeysOf(name: string, positions: Command["keys"]): Reply[] {
+  return [tipsOf(name), keySpecificationsOf(name, positions)];
 }
 
 /** Of a command, or of a subcommand such as "client|list". */

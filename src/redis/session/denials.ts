@@ -2,7 +2,7 @@
 
 import { emptyBytes, utf8 } from "../../base/index.ts";
 import { latin1, optionOf } from "../commands/arguments.ts";
-import { DoubleReply, type ErrorReply, MapReply, type Reply } from "../reply.ts";
+import { DoubleReply, type ErrorReply, mapReplyOf, type Reply } from "../reply.ts";
 import type { SentCommand } from "./answered.ts";
 import { describeClient } from "./client-list.ts";
 import { missingRight } from "./missing-right.ts";
@@ -82,7 +82,7 @@ function replyOf(entry: Entry, nowMs: number): Reply {
     "timestamp-created": Math.floor(entry.firstMs),
     "timestamp-last-updated": Math.floor(entry.lastMs),
   };
-  return new MapReply(Object.entries(fields).flatMap(([name, value]) => [utf8(name), value]));
+  return mapReplyOf(fields);
 }
 
 function kept(name: Uint8Array = emptyBytes): string {

@@ -42,6 +42,7 @@ const rows: readonly (readonly [first: string, others: string, names: string])[]
   ["RW access delete", "RW insert", "blmove brpoplpush lmove rpoplpush smove"],
   ["RW access delete", "OW insert", "renamenx"],
   ["RW access delete", "OW update", "rename"],
+  ["not_key", "not_key", "spublish ssubscribe sunsubscribe"],
 ];
 
 const byName: ReadonlyMap<string, KeyAccess> = new Map(
@@ -50,6 +51,15 @@ const byName: ReadonlyMap<string, KeyAccess> = new Map(
   ),
 );
 const onlyReads: KeyAccess = { first: readsValue, others: readsValue };
+
+/** Whatever the arguments. `name` may be that of a subcommand. */
+export function generalAccessOf(name: string): KeyAccess {
+  if (name === "set" || name === "bitfield") {
+    const flags = "RW access update variable_flags";
+    return { first: flags, others: flags };
+  }
+  return byName.get(name) ?? byName.get(name.replace(/\|.*/, "")) ?? onlyReads;
+}
 
 function accessOf(name: string, args: readonly Uint8Array[]): KeyAccess {
   const options = args.slice(1).map(optionOf);

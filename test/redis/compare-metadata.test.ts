@@ -1,0 +1,65 @@
+// Key specifications and tips in COMMAND. Clients route and cache by them.
+
+import { beforeAll, expect, it } from "vitest";
+import type { Answer } from "./compare/answers.ts";
+import { Connection } from "./compare/connection.ts";
+import { isRedisInstalled, RedisServer } from "./compare/redis-server.ts";
+import { DoorWorld } from "./door-world.ts";
+
+interface Metadata {
+  readonly hasKeys: boolean;
+  readonly isUncacheable: boolean;
+  readonly specifications: readonly Answer[];
+}
+
+type Row = readonly (readonly Answer[])[];
+
+/** By the names of commands and subcommands. */
+async function metadataOf(port: number): Promise<Map<string, Metadata>> {
+  using connection = await Connection.open(port);
+  const [rows] = (await connection.run([["COMMAND"]])).answers as [Row[]];
+  return new Map(
+    rows
+      .flatMap((row) => (row[9]?.length === 0 ? [row] : (row[9] as Row[])))
+      .map(([name, , flags = [], firstKey, , , , tips = [], specifications = []]) => [
+        String(name).slice(1),
+        {
+          hasKeys: String(firstKey) !== ":0" || flags.includes("+movablekeys"),
+          isUncacheable: tips.includes("$nondeterministic_output"),
+          // Without the notes that Redis has for some.
+          specifications: specifications.map((each) => each.slice(-6)),
+        },
+      ]),
+  );
+}
+
+let here: Map<string, Metadata>;
+
+beforeAll(async () => {
+  await using world = await DoorWorld.open();
+  here = await metadataOf(world.port);
+  // It is refused, whatever its keys.
+  here.delete("migrate");
+});
+
+it("has specifications for exactly the commands with keys", () => {
+  for (const [name, { hasKeys, specifications }] of here) {
+    expect(specifications.length > 0, name).toBe(hasKeys);
+  }
+});
+
+it("keeps clients from caching the time that a key or field has left", () => {
+  const names = ["get", "ttl", "pttl", "httl", "hpttl"];
+  expect(names.filter((name) => here.get(name)?.isUncacheable === false)).toEqual(["get"]);
+});
+
+it.skipIf(!isRedisInstalled())("tells what redis-server tells", async () => {
+  await using server = await RedisServer.start();
+  const there = await metadataOf(server.port);
+  // PFCOUNT only reads here.
+  const names = [...here.keys()].filter((name) => there.has(name) && name !== "pfcount");
+  expect(names.length).toBeGreaterThan(300);
+  for (const name of names) {
+    expect.soft(here.get(name), name).toEqual(there.get(name));
+  }
+});
