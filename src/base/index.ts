@@ -14,6 +14,7 @@ export * from "./duration.ts";
 export * from "./environment.ts";
 export * from "./errors.ts";
 export * from "./fifo.ts";
+export * from "./file-kind.ts";
 export * from "./ids.ts";
 export * from "./limits.ts";
 export * from "./log-entry.ts";

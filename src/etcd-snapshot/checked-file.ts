@@ -2,7 +2,13 @@
 // further bytes show that a hash is present (etcdctl's rule).
 
 import { createHash } from "node:crypto";
-import { bytesToHex, DecodeError, equalBytes } from "../base/index.ts";
+import {
+  adviceForFile,
+  bytesToHex,
+  DecodeError,
+  equalBytes,
+  fileHeadBytes,
+} from "../base/index.ts";
 import type { ByteSource } from "./bytes.ts";
 
 export const snapshotHashBytes = 32;
@@ -11,12 +17,17 @@ const chunkBytes = 1024 * 1024;
 
 /**
  * Size of the database in a snapshot file, its hash checked unless that is skipped. Throws
- * DecodeError when there is no hash or it does not match.
+ * DecodeError for another kind of file, and when there is no hash or it does not match.
  */
 export async function databaseSize(
   source: ByteSource,
   options: { readonly skipHashCheck: boolean },
 ): Promise<number> {
+  const head = await source.read(0, Math.min(fileHeadBytes, source.sizeBytes));
+  const advice = adviceForFile(head, "backup");
+  if (advice !== undefined) {
+    throw new DecodeError(`the file cannot be read as a snapshot; ${advice}`);
+  }
   const hasHash = source.sizeBytes % alignmentBytes === snapshotHashBytes;
   const sizeBytes = hasHash ? source.sizeBytes - snapshotHashBytes : source.sizeBytes;
   if (options.skipHashCheck) {

@@ -14,7 +14,6 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { gzipSync } from "node:zlib";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { RedisConnection } from "../../src/ctl/transfer/redis-connection.ts";
@@ -318,7 +317,6 @@ describe.skipIf(!isInstalled)("import --redis", () => {
         'the value of "k" is of kind 22, which is not known',
       ],
       [Buffer.from("REDIS0015\u00f2", "latin1"), "parts of kind 242 are not known"],
-      [gzipSync(whole), "it is compressed: unpack it with gunzip"],
       [Buffer.from("PK and no dump"), "it is not a file that Redis saved"],
     ];
     for (const [bytes, fault] of cases) {

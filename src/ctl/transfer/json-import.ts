@@ -13,6 +13,7 @@ import {
 import { type Arguments, type Context, isSet, wholeFlag } from "../command-line/context.ts";
 import { CommandError, exitCodes, orFail, textOf } from "../command-line/failure.ts";
 import type { Io } from "../terminal/io.ts";
+import { checkFileKind } from "./file-check.ts";
 import { KeyPrefixes } from "./key-prefixes.ts";
 import { Destination } from "./mirror-destination.ts";
 import { exportFormat, LineFault, parseLine, type TransferLine } from "./transfer-lines.ts";
@@ -31,6 +32,7 @@ export async function importJson(context: Context, argv: Arguments, path: string
 
 /** Resolves with the number of keys. */
 async function checkFile(path: string, io: Io, prefixes: KeyPrefixes): Promise<number> {
+  await checkFileKind(path, "text");
   let keys = 0;
   for await (const line of linesOf(path, io)) {
     if (line.kind === "pair") {

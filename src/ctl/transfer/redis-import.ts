@@ -5,6 +5,7 @@ import type { SavedExtras } from "../../redis/rdb/saved-file.ts";
 import { type Arguments, type Context, isSet, textFlag } from "../command-line/context.ts";
 import { CommandError, exitCodes, failIfInterrupted } from "../command-line/failure.ts";
 import { visible } from "../output/visible.ts";
+import { checkFileKind } from "./file-check.ts";
 import { KeyPrefixes } from "./key-prefixes.ts";
 import { connectToCluster, RedisConnection, timeoutsOf } from "./redis-connection.ts";
 import { RedisRefusal } from "./redis-replies.ts";
@@ -63,6 +64,7 @@ export async function importRedis(
       "save it to a file first",
     );
   }
+  await checkFileKind(source, "rdb");
   const extras: SavedExtras = { libraries: [] };
   const total = await run.count(keysOfFile(source, extras));
   if (extras.isAppendOnlyBase === true) {

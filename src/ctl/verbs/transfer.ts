@@ -95,6 +95,8 @@ async function importKeys(context: Context, argv: Arguments): Promise<void> {
   try {
     if (isSet(argv, "redis")) {
       await importRedis(context, argv, given);
+    } else if (/^(?:redis|valkey)s?:\/\//i.test(given ?? "")) {
+      throw new CommandError(exitCodes.badArguments, "import takes an address only with --redis");
     } else {
       await importJson(context, argv, given ?? "-");
     }

@@ -44,7 +44,6 @@ const pieceBytes = 256 * 1024;
 /** Of one value as it is saved, which is held in memory. */
 const keptBytesMax = 2_000_000_000;
 const headBytes = 9;
-const gzipMark = "\u001f\u008b";
 /** Before version 5 there was no checksum. */
 const firstVersionWithChecksum = 5;
 
@@ -210,9 +209,6 @@ class SavedFile {
   /** The version of the format. */
   #head(): number {
     const head = String.fromCharCode(...this.#reader.bytes(headBytes));
-    if (head.startsWith(gzipMark)) {
-      throw new RdbFormatError("it is compressed: unpack it with gunzip");
-    }
     if (!/^(?:REDIS\d|VALKEY)\d{3}$/.test(head)) {
       throw new RdbFormatError("it is not a file that Redis saved");
     }
