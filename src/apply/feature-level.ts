@@ -23,6 +23,8 @@
 //  11  RESTORE reads dumps of Redis 8.6 and Valkey 9, and counts of any size (redis/rdb/value.ts),
 //      and leaves no delivery in the future (redis/commands/streams-dump.ts)
 //  12  XINFO counts the entries that a group has still to read (redis/commands/streams-reads.ts)
+//  13  scripts stay within the memory that they have allocated, cannot be bytecode, and write NaN
+//      alike on all processors (redis/scripts/lua-patches.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -46,8 +48,9 @@ export const pacedRemovalLevel = 9;
 export const checkedLengthsLevel = 10;
 export const laterDumpsLevel = 11;
 export const countedLagLevel = 12;
+export const patchedLuaLevel = 13;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 12;
+export const newestFeatureLevel = 13;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

@@ -9,6 +9,7 @@ import {
   exactScriptsLevel,
   laterDumpsLevel,
   measuredUsageLevel,
+  patchedLuaLevel,
 } from "./feature-level.ts";
 import type { OperationContext } from "./operation.ts";
 
@@ -26,6 +27,7 @@ export function contextAt(
     areLengthsChecked: level >= checkedLengthsLevel,
     areLaterDumpsRead: level >= laterDumpsLevel,
     isLagCounted: level >= countedLagLevel,
+    isLuaPatched: level >= patchedLuaLevel,
     rights: level >= exactRightsLevel ? rights : undefined,
   };
 }

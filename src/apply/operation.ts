@@ -107,6 +107,8 @@ export interface OperationContext {
   readonly areLaterDumpsRead: boolean;
   /** `countedLagLevel` is in force. */
   readonly isLagCounted: boolean;
+  /** `patchedLuaLevel` is in force. */
+  readonly isLuaPatched: boolean;
   /**
    * Of the caller, for keys that the request does not name. Undefined while authentication is off,
    * and below `exactRightsLevel`.

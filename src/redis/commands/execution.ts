@@ -57,6 +57,7 @@ interface Limits {
   readonly areLengthsChecked?: boolean;
   readonly areLaterDumpsRead?: boolean;
   readonly isLagCounted?: boolean;
+  readonly isLuaPatched?: boolean;
   readonly rights?: KeyRights | undefined;
   /** Given by a read that goes on with what its commands defer. */
   readonly elementsAtOnceMax?: number | undefined;
@@ -115,6 +116,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       areLengthsChecked = true,
       areLaterDumpsRead = true,
       isLagCounted = true,
+      isLuaPatched = true,
       rights,
       elementsAtOnceMax,
     }: Limits = {
@@ -134,7 +136,7 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.nowMs = nowMs;
     this.areScriptsExact = areScriptsExact;
     this.isUsageMeasured = isUsageMeasured;
-    this.engine = areScriptsExact ? engine : engine.earlier;
+    this.engine = !areScriptsExact ? engine.earlier : isLuaPatched ? engine : engine.unpatched;
     this.#sender = sender;
     this.random = seededRandom(seed);
   }

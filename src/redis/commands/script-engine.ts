@@ -50,6 +50,8 @@ export interface ScriptHost {
 export interface ScriptEngine {
   /** Computes what members do that do not know feature level 3. */
   readonly earlier: ScriptEngine;
+  /** The same for level 13. */
+  readonly unpatched: ScriptEngine;
   sha1Of(text: Uint8Array): string;
   /** Throws ErrorReply for a text that does not compile. */
   check(script: Script): void;

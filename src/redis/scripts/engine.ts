@@ -82,17 +82,25 @@ export class LuaEngine implements ScriptEngine {
   #run: Run | undefined;
   readonly #stepsMax: number;
   readonly #isExact: boolean;
+  readonly #isPatched: boolean;
+  #unpatched: ScriptEngine | undefined;
   #earlier: ScriptEngine | undefined;
 
-  constructor(stepsMax: number = commonStepsMax, isExact = true) {
+  constructor(stepsMax: number = commonStepsMax, isExact = true, isPatched = true) {
     this.#stepsMax = stepsMax;
     this.#isExact = isExact;
+    this.#isPatched = isPatched;
   }
 
   /** An engine of its own, since what a library has computed while it was loaded is kept. */
   get earlier(): ScriptEngine {
-    this.#earlier ??= new LuaEngine(this.#stepsMax, false);
+    this.#earlier ??= new LuaEngine(this.#stepsMax, false, false);
     return this.#earlier;
+  }
+
+  get unpatched(): ScriptEngine {
+    this.#unpatched ??= new LuaEngine(this.#stepsMax, true, false);
+    return this.#unpatched;
   }
 
   sha1Of(text: Uint8Array): string {
@@ -258,6 +266,7 @@ export class LuaEngine implements ScriptEngine {
   #open(): LuaState {
     const lua = new LuaState({
       isExact: this.#isExact,
+      isPatched: this.#isPatched,
       stepsPerCall,
       onSteps: () => this.#count(stepsPerCall),
       onWork: (steps) => this.#count(steps),

@@ -5,6 +5,7 @@ import { latin1 } from "../commands/arguments.ts";
 import type { JsonSettings } from "./json-encoder.ts";
 import { LuaError } from "./lua-error.ts";
 import { type LuaState } from "./lua-state.ts";
+import { mayNest } from "./nesting.ts";
 
 const quote = 0x22;
 const backslash = 0x5c;
@@ -126,7 +127,7 @@ export class JsonDecoder {
   }
 
   #enter(depth: number): void {
-    if (depth >= this.#depthMax || !this.#lua.hasRoomFor(4)) {
+    if (depth >= this.#depthMax || !mayNest(this.#lua, depth + 1)) {
       throw new LuaError(
         `Found too many nested data structures (${depth + 1}) at character ${this.#at}`,
       );

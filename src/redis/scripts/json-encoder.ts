@@ -4,6 +4,7 @@ import { ByteOutput } from "./byte-output.ts";
 import { LuaError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { LuaState } from "./lua-state.ts";
+import { mayNest } from "./nesting.ts";
 import { numberText } from "./number-text.ts";
 
 /** As scripts may set them. */
@@ -111,7 +112,7 @@ export class JsonEncoder {
   }
 
   #table(depth: number): void {
-    if (depth > this.#settings.encodeDepthMax || !this.#lua.hasRoomFor(4)) {
+    if (depth > this.#settings.encodeDepthMax || !mayNest(this.#lua, depth)) {
       throw new LuaError(`Cannot serialise, excessive nesting (${depth})`);
     }
     const length = this.#arrayLength();

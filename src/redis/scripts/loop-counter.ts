@@ -49,7 +49,7 @@ export class LoopCounter {
 const headerBytes = 8;
 const codeSection = 10;
 
-const opcodes = {
+export const opcodes = {
   unreachable: 0x00,
   block: 0x02,
   loop: 0x03,
@@ -60,9 +60,11 @@ const opcodes = {
   branchTable: 0x0e,
   call: 0x10,
   callIndirect: 0x11,
+  drop: 0x1a,
   localGet: 0x20,
   globalSet: 0x24,
   load: 0x28,
+  loadByte: 0x2d,
   store: 0x36,
   lastStore: 0x3e,
   memorySize: 0x3f,
@@ -71,7 +73,9 @@ const opcodes = {
   floatConstant: 0x43,
   doubleConstant: 0x44,
   greaterUnsigned: 0x4b,
+  doubleUnequal: 0x62,
   add: 0x6a,
+  or: 0x72,
   lastNumeric: 0xc4,
 } as const;
 
@@ -142,7 +146,12 @@ class Cursor {
   }
 }
 
-export function withLoopCounter(module: Uint8Array): Uint8Array {
+/** Further instructions, by the position in the module of the one that they precede. */
+export type Insertions = ReadonlyMap<number, Uint8Array>;
+
+export function withLoopCounter(module: Uint8Array, insertions?: Insertions): Uint8Array {
+  const rewrite = (body: Uint8Array): Uint8Array[] =>
+    countedFunction(body, body.byteOffset - module.byteOffset, insertions);
   const cursor = new Cursor(module, headerBytes);
   const pieces = [module.subarray(0, headerBytes)];
   while (!cursor.isAtEnd) {
@@ -150,7 +159,7 @@ export function withLoopCounter(module: Uint8Array): Uint8Array {
     const content = cursor.sized();
     pieces.push(
       Uint8Array.of(section),
-      ...sized(section === codeSection ? countedCode(content) : [content]),
+      ...sized(section === codeSection ? rewrittenCode(content, rewrite) : [content]),
     );
   }
   return concatBytes(pieces);
@@ -160,17 +169,20 @@ function sized(pieces: readonly Uint8Array[]): Uint8Array[] {
   return [Uint8Array.from(unsignedBytes(totalLength(pieces))), ...pieces];
 }
 
-function countedCode(section: Uint8Array): Uint8Array[] {
+function rewrittenCode(
+  section: Uint8Array,
+  rewrite: (body: Uint8Array) => Uint8Array[],
+): Uint8Array[] {
   const cursor = new Cursor(section);
   cursor.skipNumbers(1);
   const pieces = [section.subarray(0, cursor.at)];
   while (!cursor.isAtEnd) {
-    pieces.push(...sized(countedFunction(cursor.sized())));
+    pieces.push(...sized(rewrite(cursor.sized())));
   }
   return pieces;
 }
 
-function countedFunction(body: Uint8Array): Uint8Array[] {
+function countedFunction(body: Uint8Array, start: number, insertions?: Insertions): Uint8Array[] {
   const cursor = new Cursor(body);
   // Local variables: how many, and their type.
   cursor.skipNumbers(2 * cursor.number());
@@ -179,8 +191,9 @@ function countedFunction(body: Uint8Array): Uint8Array[] {
   while (!cursor.isAtEnd) {
     const opcode = cursor.byte();
     skipOperands(cursor, opcode);
-    if (opcode === opcodes.loop) {
-      pieces.push(body.subarray(from, cursor.at), counting);
+    const inserted = opcode === opcodes.loop ? counting : insertions?.get(start + cursor.at);
+    if (inserted !== undefined) {
+      pieces.push(body.subarray(from, cursor.at), inserted);
       from = cursor.at;
     }
   }

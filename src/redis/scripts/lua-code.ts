@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { AssertionError, StorageError } from "../../base/index.ts";
 import { LoopCounter, withLoopCounter } from "./loop-counter.ts";
+import { luaPatches } from "./lua-patches.ts";
 import { wasm, type WasmMemory, type WasmTable } from "./web-assembly.ts";
 
 const file = "wasmoon-lua5.1/dist/liblua5.1.wasm";
@@ -40,7 +41,8 @@ export interface LuaCode extends LuaFunctions {
 }
 
 let fileBytes: Uint8Array | undefined;
-let compiled: object | undefined;
+/** By whether they are patched. */
+const modules = new Map<boolean, object>();
 
 /** Reads it once. Throws StorageError: other members may well have the file. */
 export function readLuaFile(): Uint8Array {
@@ -52,14 +54,16 @@ export function readLuaFile(): Uint8Array {
 }
 
 /** Compiles it when it is first needed: tens of milliseconds. */
-function compile(): object {
+function compile(isPatched: boolean): object {
+  let compiled = modules.get(isPatched);
   if (compiled === undefined) {
     const bytes = readLuaFile();
     const sha256 = createHash("sha256").update(bytes).digest("hex");
     if (sha256 !== fileSha256) {
       throw new StorageError(`${file} is not the file that all members use`);
     }
-    compiled = new wasm.Module(withLoopCounter(bytes));
+    compiled = new wasm.Module(withLoopCounter(bytes, isPatched ? luaPatches : undefined));
+    modules.set(isPatched, compiled);
   }
   return compiled;
 }
@@ -69,10 +73,11 @@ function compile(): object {
  * bytes within its memory.
  */
 export function instantiateLua(
+  isPatched: boolean,
   onError: () => void,
   copy: (to: number, from: number, length: number) => void,
 ): LuaCode {
-  const module = compile();
+  const module = compile(isPatched);
   /** By their places in the table, from which they never go. */
   const called: ((...args: number[]) => number)[] = [];
   const imports: Record<string, Record<string, unknown>> = {};

@@ -18,6 +18,8 @@ export const countMask = 8;
 /** In a thread: the end of its stack, and where the values of the running function begin. */
 export const topAt = 8;
 export const baseAt = 12;
+/** Also there, in 16 bits: `nCcalls`. */
+export const nestedCallsAt = 52;
 /** A value: a number or an address, then its type. */
 export const valueBytes = 16;
 export const typeOffset = 8;

@@ -46,6 +46,7 @@ export interface StateCopy {
 
 export class LuaState {
   readonly isExact: boolean;
+  readonly isPatched: boolean;
   readonly loops: LoopCounter;
   readonly #code: LuaCode;
   readonly #heap: LuaHeap;
@@ -60,9 +61,11 @@ export class LuaState {
   /** The thread that runs: coroutines have their own. */
   #thread: number;
 
-  constructor({ isExact, onSteps, stepsPerCall, onFull, onWork }: StateOptions) {
+  constructor({ isExact, isPatched, onSteps, stepsPerCall, onFull, onWork }: StateOptions) {
     this.isExact = isExact;
+    this.isPatched = isPatched;
     const code = instantiateLua(
+      isPatched,
       () => onWork(stepsPerError),
       (to, from, length) => {
         heap.bytes.copyWithin(to, from, from + length);
@@ -81,6 +84,9 @@ export class LuaState {
     const allocate = this.#place(4, (_, block, oldBytes, newBytes) => {
       if (newBytes > 0) {
         onWork(stepsPerBlock + newBytes / bytesPerStep);
+      } else if (newBytes < 0 && isPatched) {
+        // 2 GiB or more, which arrive as a signed number.
+        onFull();
       }
       return heap.resize(block, oldBytes, newBytes);
     });
@@ -130,6 +136,11 @@ export class LuaState {
     } finally {
       this.#thread = before;
     }
+  }
+
+  /** Calls that C functions such as pcall have made, and that have not returned. */
+  get nestedCalls(): number {
+    return (this.#heap.words[(this.#thread + layout.nestedCallsAt) >> 2] as number) & 0xffff;
   }
 
   get usedBytes(): number {

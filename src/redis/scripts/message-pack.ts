@@ -4,6 +4,7 @@ import { ByteOutput } from "./byte-output.ts";
 import { LuaError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { LuaState } from "./lua-state.ts";
+import { mayNest } from "./nesting.ts";
 
 /** A table deeper than that is packed as nil. */
 const depthMax = 16;
@@ -60,7 +61,7 @@ export function pack(lua: LuaState): number {
   if (count === 0) {
     throw new LuaError("bad argument #0 to 'pack' (MessagePack pack needs input.)");
   }
-  const output = new ByteOutput();
+  const output = new ByteOutput(lua.isPatched);
   for (let at = 1; at <= count; at++) {
     lua.pushCopy(at);
     packTop(lua, output, 0);
@@ -215,7 +216,7 @@ class Unpacker {
   }
 
   #enter(): void {
-    if (++this.#depth > unpackedDepthMax || !this.#lua.hasRoomFor(4)) {
+    if (++this.#depth > unpackedDepthMax || !mayNest(this.#lua, this.#depth)) {
       throw new LuaError("too many nested values in input");
     }
     this.#lua.pushTable(0, 0);

@@ -3,6 +3,8 @@
 export interface StateOptions {
   /** False for the libraries as they are below feature level 3, faults included. */
   readonly isExact: boolean;
+  /** False below feature level 13 (lua-patches.ts). */
+  readonly isPatched: boolean;
   /** Called after each `stepsPerCall` instructions. May throw, as may `onFull`. */
   readonly onSteps: () => void;
   readonly stepsPerCall: number;

@@ -241,7 +241,8 @@ function repeat(lengthMax: number, onSteps: OnSteps): HostFunction {
   return (lua) => {
     const text = stringArgument(lua, 1, "rep");
     const count = Math.max(0, integerArgument(lua, 2, "rep") || 0);
-    const length = text.length * count;
+    // The count may be infinite.
+    const length = text.length === 0 && lua.isPatched ? 0 : text.length * count;
     if (length > lengthMax) {
       throw new LuaError("resulting string too large");
     }

@@ -94,7 +94,7 @@ function bytesOf(lua: LuaState, index: number): Uint8Array {
 }
 
 function pack(lua: LuaState): number {
-  const output = new ByteOutput();
+  const output = new ByteOutput(lua.isPatched);
   let argument = 2;
   for (const item of itemsOf(latin1(bytesOf(lua, 1)))) {
     const { kind, size, isLittleEndian } = item;

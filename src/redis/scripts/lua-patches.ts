@@ -1,0 +1,22 @@
+// Corrections to the code of Lua 5.1.5 (docs/decisions/lua.md). Positions are those in the file,
+// which is always the same (lua-code.ts); `wasm-objdump -d` shows them.
+
+import { type Insertions, opcodes } from "./loop-counter.ts";
+
+const { add, constant, doubleUnequal, drop, loadByte, localGet, or } = opcodes;
+
+/** In a function's prototype. */
+const parameterCountAt = 73;
+
+export const luaPatches: Insertions = new Map([
+  // CVE-2025-46817, in luaB_unpack. It checks that last - first (local 2) is not negative, but the
+  // count, which is one more, may overflow. Now the sign of both is checked.
+  [0x6bd9, Uint8Array.of(localGet, 2, constant, 1, add, or)],
+  // CVE-2014-5461, in luaD_precall. A function with `...` has its parameters on the stack twice.
+  // Their number, from its prototype (local 11), is added to the room that it asks for.
+  [0xadcc, Uint8Array.of(localGet, 11, loadByte, 0, parameterCountAt, add)],
+  // In f_parser, "the first byte is that of bytecode" becomes false.
+  [0xbcfa, Uint8Array.of(drop, constant, 0)],
+  // In printf's fmt_fp, "the number (local 1) has a sign" becomes true for every NaN.
+  [0x28ac5, Uint8Array.of(localGet, 1, localGet, 1, doubleUnequal, or)],
+]);

@@ -1,0 +1,15 @@
+// Nested calls of C functions and nested data both take the stack of Node.js. It has room for the
+// most of either, but for both only on some members. So deep data is refused within deep calls.
+
+import type { LuaState } from "./lua-state.ts";
+
+const shallowDataMax = 100;
+const shallowCallsMax = 20;
+/** Values that an encoder or decoder has on Lua's stack for each level. */
+const valuesPerLevel = 4;
+
+/** Whether a table may be read or made at that depth, which counts from 1. */
+export function mayNest(lua: LuaState, depth: number): boolean {
+  const isTooDeep = depth > shallowDataMax && lua.isPatched && lua.nestedCalls > shallowCallsMax;
+  return !isTooDeep && lua.hasRoomFor(valuesPerLevel);
+}
