@@ -59,6 +59,13 @@ describe.skipIf(!isRedisInstalled())("import --redis", () => {
     });
   });
 
+  it("takes the libraries with an empty prefix, which chooses all keys", async () => {
+    await using server = await RedisServer.start();
+    const library = "#!lua name=l\nredis.register_function('f', function() end)";
+    await server.run([["FUNCTION", "LOAD", library]]);
+    expect((await tryImport("--prefix=", urlOf(server))).out).toContain("and 1 library");
+  });
+
   it("reads a replica in a Redis Cluster", async () => {
     const busPorts = await freePorts(2);
     await using master = await startClusterNode(busPorts[0]);

@@ -2,7 +2,7 @@
 
 import { stat } from "node:fs/promises";
 import type { SavedExtras } from "../../redis/rdb/saved-file.ts";
-import { type Arguments, type Context, isSet, textFlag } from "../command-line/context.ts";
+import { type Arguments, type Context, isSet } from "../command-line/context.ts";
 import { CommandError, exitCodes, failIfInterrupted } from "../command-line/failure.ts";
 import { visible } from "../output/visible.ts";
 import { checkFileKind } from "./file-check.ts";
@@ -53,7 +53,7 @@ export async function importRedis(
   using target = isSet(argv, "dry-run") ? undefined : await connectToCluster(context.connection);
   const run = new RedisImport(context, argv, target);
   if (url !== undefined) {
-    await importServer(context, run, url, Buffer.from(textFlag(argv, "prefix")));
+    await importServer(context, run, url);
     return;
   }
   // A file is read twice: damage shows before the first key is written.
@@ -78,12 +78,7 @@ export async function importRedis(
   run.finish();
 }
 
-async function importServer(
-  context: Context,
-  run: RedisImport,
-  url: RedisUrl,
-  prefix: Uint8Array,
-): Promise<void> {
+async function importServer(context: Context, run: RedisImport, url: RedisUrl): Promise<void> {
   using server = await RedisConnection.open(url, timeoutsOf(context.connection));
   const keys = new RedisServerKeys(server, url.name, context.io.interruption());
   if (await keys.isShard()) {
@@ -98,7 +93,8 @@ async function importServer(
       `Warning: ${url.name} has no link to its master; keys may be missing or outdated`,
     );
   }
-  if (prefix.length === 0) {
+  const { from, takesAll } = run.prefixes;
+  if (takesAll) {
     const libraries = await keys.libraries((text) =>
       context.io.errorLine(`Warning: libraries of functions are left out: ${text}`),
     );
@@ -106,7 +102,7 @@ async function importServer(
   }
   for (const [index, total] of await keys.databases()) {
     if (url.databaseIndex === undefined || url.databaseIndex === index) {
-      await run.take(keys.keys(index, prefix), prefix.length === 0 ? total : undefined);
+      await run.take(keys.keys(index, from), takesAll ? total : undefined);
     }
   }
   run.finish();
@@ -114,10 +110,8 @@ async function importServer(
 
 class RedisImport {
   readonly #context: Context;
-  readonly #prefixes: KeyPrefixes;
+  readonly prefixes: KeyPrefixes;
   readonly #skipsExisting: boolean;
-  /** Who chooses keys by a prefix gets these alone. */
-  readonly #takesLibraries: boolean;
   /** Undefined when nothing is to be written. */
   readonly #target: RedisConnection | undefined;
   readonly #interruption: AbortSignal;
@@ -131,16 +125,15 @@ class RedisImport {
 
   constructor(context: Context, argv: Arguments, target: RedisConnection | undefined) {
     this.#context = context;
-    this.#prefixes = new KeyPrefixes(argv);
+    this.prefixes = new KeyPrefixes(argv);
     this.#skipsExisting = isSet(argv, "skip-existing");
-    this.#takesLibraries = argv["prefix"] === undefined;
     this.#target = target;
     this.#interruption = context.io.interruption();
   }
 
-  /** Libraries of functions. */
+  /** Libraries of functions, unless a prefix chooses keys. */
   async takeLibraries(codes: readonly RedisLibraryCode[]): Promise<void> {
-    for (const code of this.#takesLibraries ? codes : []) {
+    for (const code of this.prefixes.takesAll ? codes : []) {
       const refusal = await this.#loadLibrary(code);
       if (refusal === undefined) {
         this.#importedLibraries++;
@@ -219,7 +212,7 @@ class RedisImport {
 
   /** Undefined for a key that is not brought over. */
   #entryOf({ databaseIndex, deadlineMs, ...found }: RedisKey): Entry | undefined {
-    const key = this.#prefixes.rename(found.key);
+    const key = this.prefixes.rename(found.key);
     if (key === undefined) {
       return undefined;
     }

@@ -59,6 +59,10 @@ export interface RedisUrl extends RedisAddress {
   readonly databaseIndex: number | undefined;
 }
 
+export function hasRedisScheme(text: string): boolean {
+  return /^(?:redis|valkey)s?:\/\//i.test(text);
+}
+
 /** Undefined for what is no URL, but the name of a file. Messages never show the password. */
 export function parseRedisUrl(text: string): RedisUrl | undefined {
   if (!/^[a-z]+:\/\//i.test(text)) {
@@ -66,7 +70,7 @@ export function parseRedisUrl(text: string): RedisUrl | undefined {
   }
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const [, database] = /^\/?(\d{0,9})$/.exec(url?.pathname ?? "-") ?? [];
-  const isKnown = url !== undefined && /^(?:redis|valkey)s?:$/.test(url.protocol);
+  const isKnown = url !== undefined && hasRedisScheme(text);
   if (!isKnown || url.hostname === "" || database === undefined) {
     throw new CommandError(
       exitCodes.badArguments,

@@ -18,6 +18,7 @@ import { exportJson } from "../transfer/json-export.ts";
 import { importJson, txnOpsDefault } from "../transfer/json-import.ts";
 import { exportRedis } from "../transfer/redis-export.ts";
 import { countText, importRedis } from "../transfer/redis-import.ts";
+import { hasRedisScheme } from "../transfer/redis-source.ts";
 
 type Write = (piece: string | Uint8Array) => Promise<void>;
 
@@ -95,7 +96,7 @@ async function importKeys(context: Context, argv: Arguments): Promise<void> {
   try {
     if (isSet(argv, "redis")) {
       await importRedis(context, argv, given);
-    } else if (/^(?:redis|valkey)s?:\/\//i.test(given ?? "")) {
+    } else if (hasRedisScheme(given ?? "")) {
       throw new CommandError(exitCodes.badArguments, "import takes an address only with --redis");
     } else {
       await importJson(context, argv, given ?? "-");
