@@ -216,14 +216,10 @@ class SavedFile {
   }
 
   #key(kind: number): SavedKey {
-    let length = 0;
-    const written = this.#reader.keep(() => {
-      length = this.#skipString();
-    });
-    if (written === undefined || length > requestBytesMax) {
-      throw new RdbFormatError(`a key has ${length} bytes`);
+    const key = this.#string();
+    if (key === undefined) {
+      throw new RdbFormatError(`a key has more than ${requestBytesMax} bytes`);
     }
-    const key = readString(new ByteReader(written));
     const value = this.#reader.keep(() => this.#skipValue(kind, key), Uint8Array.of(kind));
     return {
       databaseIndex: this.#databaseIndex,

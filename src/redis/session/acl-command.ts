@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { concatBytes, fromUtf8, utf8 } from "../../base/index.ts";
 import { optionOf, parseCount } from "../commands/arguments.ts";
 import { parseSubcommand, quoted } from "../commands/subcommands.ts";
-import { ErrorReply, MapReply, nullArray, type Reply, SetReply } from "../reply.ts";
+import { ErrorReply, mapReplyOf, nullArray, type Reply, SetReply } from "../reply.ts";
 import { channelPatterns, keyPatterns } from "./acl-patterns.ts";
 import { type Answer, container, fitsArity, type Subcommand, wrongArity } from "./command.ts";
 import { categoriesOf } from "./command-command.ts";
@@ -75,15 +75,14 @@ function getUser(session: Session, [name = new Uint8Array(0)]: readonly Uint8Arr
     return nullArray;
   }
   const flags = user.hasPassword ? ["on"] : ["on", "nopass"];
-  const fields: readonly (readonly [string, Reply])[] = [
-    ["flags", new SetReply(flags)],
-    ["passwords", []],
-    ["commands", utf8(user.commands)],
-    ["keys", bytesOf(user.keys)],
-    ["channels", bytesOf(user.channels)],
-    ["selectors", []],
-  ];
-  return new MapReply(fields.flatMap(([field, value]) => [utf8(field), value]));
+  return mapReplyOf({
+    flags: new SetReply(flags),
+    passwords: [],
+    commands: utf8(user.commands),
+    keys: bytesOf(user.keys),
+    channels: bytesOf(user.channels),
+    selectors: [],
+  });
 }
 
 function dryRun(session: Session, words: readonly Uint8Array[]): Answer {

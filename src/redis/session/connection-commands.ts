@@ -9,7 +9,7 @@ import {
   syntaxError,
 } from "../commands/arguments.ts";
 import { wrongPassword } from "../errors.ts";
-import { ErrorReply, MapReply, type Reply } from "../reply.ts";
+import { ErrorReply, mapReplyOf } from "../reply.ts";
 import { databasesMax } from "../../types/index.ts";
 import type { Answer, SessionCommand } from "./command.ts";
 import { parseClientName } from "./client-name.ts";
@@ -104,16 +104,15 @@ async function greet(session: Session, args: readonly Uint8Array[]): Promise<Ans
   }
   session.name = clientName ?? session.name;
   session.link.protocolVersion = version ?? session.link.protocolVersion;
-  const fields: readonly (readonly [string, Reply])[] = [
-    ["server", utf8("redis")],
-    ["version", utf8(redisVersion)],
-    ["proto", session.link.protocolVersion],
-    ["id", session.id],
-    ["mode", utf8("standalone")],
-    ["role", utf8("master")],
-    ["modules", []],
-  ];
-  return new MapReply(fields.flatMap(([name, value]) => [utf8(name), value]));
+  return mapReplyOf({
+    server: utf8("redis"),
+    version: utf8(redisVersion),
+    proto: session.link.protocolVersion,
+    id: session.id,
+    mode: utf8("standalone"),
+    role: utf8("master"),
+    modules: [],
+  });
 }
 
 function ping(session: Session, args: readonly Uint8Array[]): Answer {
