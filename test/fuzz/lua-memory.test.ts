@@ -1,4 +1,4 @@
-// Random calls of all that scripts can call, on a heap that shows faults: each block has a guard
+// Random calls of what scripts can call, on a heap that shows faults: each block has a guard
 // behind it, and what is new or free is filled. No guard may change, and no result may depend on
 // the filling.
 
@@ -15,6 +15,8 @@ const rounds = 300;
 const callsPerRound = 40;
 const guardBytes = 32;
 const stepsMax = 5_000_000;
+/** In MessagePack. */
+const packedTrue = 0xc3;
 
 const values = [
   ..."nil true 0 1 -1 3 2^31-1 -2^31 0/0 1/0 cjson.null type variadic collect".split(" "),
@@ -24,7 +26,7 @@ const values = [
   ),
 ];
 
-/** `pick` chooses among all functions that the globals lead to. */
+/** `pick` chooses among the functions that the globals lead to. setfenv would end the script. */
 const prologue = `
 local names, byName, deep, many = {}, {}, {}, {}
 local function find(prefix, front)
@@ -93,7 +95,7 @@ function run(engine: LuaEngine, script: string, filling: number): Reply {
     if (error instanceof ErrorReply) {
       return error.message;
     }
-    throw new Error(script, { cause: error });
+    throw new Error(`${String(error)}\n${script}`, { cause: error });
   }
 }
 
@@ -101,17 +103,24 @@ it("scripts touch only the memory that they have allocated", () => {
   const rng = new SeededRng(chosenSeed());
   const [one, other] = [new LuaEngine(stepsMax), new LuaEngine(stepsMax)];
   let finished = 0;
+  let succeededCalls = 0;
   for (let round = 0; round < rounds; round++) {
     const script = drawScript(rng);
     const reply = run(one, script, 0xa5);
     expect(run(other, script, 0x04), script).toEqual(reply);
     finished += Number(Array.isArray(reply));
+    const results = Array.isArray(reply) ? (reply as Uint8Array[]) : [];
+    succeededCalls += results.filter((packed) => packed[1] === packedTrue).length;
   }
   expect(finished).toBeGreaterThan(rounds / 2);
+  // More than those of `drawLuaCall` alone, which are a quarter of all.
+  expect(succeededCalls).toBeGreaterThan((finished * callsPerRound) / 4);
 });
 
 it("finds what Lua does without its patches", () => {
   const script = `${prologue} for depth = 0, 50 do try(depth, variadic) end collect()`;
-  expect(() => run(new LuaEngine(stepsMax, true, false), script, 0xa5)).toThrow();
+  expect(() => run(new LuaEngine(stepsMax, true, false), script, 0xa5)).toThrow(
+    /^Error: written beyond a block/,
+  );
   expect(run(new LuaEngine(stepsMax), script, 0xa5)).toBe(null);
 });
