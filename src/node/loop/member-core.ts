@@ -225,13 +225,13 @@ export class MemberCore {
     }
   }
 
-  /** Resolves when what is compacted so far takes no more space in this member's state. */
+  /** Of etcd's keys alone: under steady writes, that of the other data never ends. */
   async compactionDone(): Promise<void> {
     do {
       this.compaction.wake();
-      await this.compaction.whenIdle();
+      await this.compaction.whenIdle(() => !this.machine.state.stores.hasMainSteps);
       await this.checkpointer.flush({ sync: false });
-    } while (this.machine.state.stores.compactionPending && !this.#stopped);
+    } while (this.machine.state.store.compactionPending && !this.#stopped);
   }
 
   /** Gives up on those who have waited too long, or in vain; called some times a second. */

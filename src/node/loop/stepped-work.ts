@@ -25,6 +25,11 @@ export interface SteppedWorkOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
+interface Waiter {
+  readonly resolve: () => void;
+  readonly isDone: (() => boolean) | undefined;
+}
+
 export class SteppedWork {
   readonly #options: SteppedWorkOptions;
   readonly #spare: SpareTime;
@@ -33,7 +38,7 @@ export class SteppedWork {
   #active = false;
   #stopped = false;
   #isHurried = false;
-  #idleWaiters: (() => void)[] = [];
+  readonly #waiters = new Set<Waiter>();
 
   constructor(options: SteppedWorkOptions) {
     this.#options = options;
@@ -57,11 +62,13 @@ export class SteppedWork {
     }
   }
 
-  /** Resolves when no step is left; at once when none is under way. */
-  whenIdle(): Promise<void> {
+  /**
+   * Resolves when no step is left, or `isDone` holds after a step; at once when none is under way.
+   */
+  whenIdle(isDone?: () => boolean): Promise<void> {
     return this.#active
       ? new Promise((resolve) => {
-          this.#idleWaiters.push(resolve);
+          this.#waiters.add({ resolve, isDone });
         })
       : Promise.resolve();
   }
@@ -86,7 +93,7 @@ export class SteppedWork {
   }
 
   get #restMsMax(): number {
-    return this.#isHurried ? 0 : this.#idleWaiters.length > 0 ? awaitedRestMsMax : restMsMax;
+    return this.#isHurried ? 0 : this.#waiters.size > 0 ? awaitedRestMsMax : restMsMax;
   }
 
   #step(): void {
@@ -98,6 +105,7 @@ export class SteppedWork {
       const isMoreLeft = this.#options.step();
       this.#noteWork(startedMs);
       if (isMoreLeft) {
+        this.#release();
         this.#next();
       } else {
         this.#becomeIdle();
@@ -121,10 +129,15 @@ export class SteppedWork {
 
   #becomeIdle(): void {
     this.#active = false;
-    const waiters = this.#idleWaiters;
-    this.#idleWaiters = [];
-    for (const resolve of waiters) {
-      resolve();
+    this.#release();
+  }
+
+  #release(): void {
+    for (const waiter of this.#waiters) {
+      if (!this.#active || waiter.isDone?.()) {
+        this.#waiters.delete(waiter);
+        waiter.resolve();
+      }
     }
   }
 }

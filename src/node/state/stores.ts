@@ -13,6 +13,7 @@ export class Stores {
   readonly #memoryBudgetBytes: number;
   /** Whether the checkpoint under way has something of the data store. */
   #hasData = false;
+  #hasMainSteps = false;
 
   constructor(main: Store, data: ValueStore, memoryBudgetBytes: number) {
     this.#main = main;
@@ -81,8 +82,13 @@ export class Stores {
   }
 
   compactStep(): boolean {
-    const isMainLeft = this.#main.compactStep();
-    return this.#data.compactStep() || isMainLeft;
+    this.#hasMainSteps = this.#main.compactStep();
+    return this.#data.compactStep() || this.#hasMainSteps;
+  }
+
+  /** Whether the last `compactStep` has left steps for etcd's keys. */
+  get hasMainSteps(): boolean {
+    return this.#hasMainSteps;
   }
 
   get compactionPending(): boolean {
