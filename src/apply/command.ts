@@ -4,7 +4,7 @@
 // the request as the client sent it and an envelope (quoratepb.Command) that names the proposer.
 // Results belong to no protocol; each front door encodes them in its own way.
 
-import type { ErrorCode, LeaseId, MemberId, Revision } from "../base/index.ts";
+import type { ErrorCode, LeaseId, LogIndex, MemberId, Revision, Term } from "../base/index.ts";
 import type { Commit, RangeResult, StoredKeyValue } from "../mvcc/contract.ts";
 import type { EvictedKey, EvictionPolicy, ExpiredKey } from "../types/index.ts";
 import type { Command } from "../wire/index.ts";
@@ -87,8 +87,13 @@ export interface OperationResult<Value> {
 export interface DataMaintenanceResult {
   readonly kind: "dataMaintenance";
   readonly revision: Revision;
-  /** The clock of the state now. */
+  /** Of the entry, and the time in it. */
+  readonly index: LogIndex;
+  readonly term: Term;
+  readonly toldMs: number;
+  /** The clock of the state now; 0 if the entry was void. */
   readonly clockMs: number;
+  readonly clockOffsetMs: number;
   readonly expired: readonly ExpiredKey[];
   /** Keys that were to be evicted, and those that had not been changed meanwhile. */
   readonly chosen: number;

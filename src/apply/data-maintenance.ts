@@ -6,7 +6,10 @@ import {
   isRemovalDue,
   KeySpace,
   moveClock,
+  readClock,
   removeExpired,
+  resumedClockMs,
+  type StateClock,
   sweep,
   sweepFirst,
 } from "../types/index.ts";
@@ -19,8 +22,29 @@ import type {
 } from "./command.ts";
 import { transactInParts } from "./data-operation.ts";
 import type { Position, ReplicatedParts, TrialTransaction } from "./definition.ts";
-import { pacedRemovalLevel } from "./feature-level.ts";
+import { correctedDateLevel, pacedRemovalLevel } from "./feature-level.ts";
 import { tryOut } from "./recording-transaction.ts";
+
+/** The date may be off by so much. Each correction changes what EXPIRETIME answers. */
+const dateToleranceMs = 100;
+
+export type DateBounds = Pick<DataMaintenance, "earliestMs" | "latestMs">;
+
+/** The same Unix time, unless a majority of the wall clocks contradicts it. */
+export function correctedDateMs(unixMs: number, { earliestMs, latestMs }: DateBounds): number {
+  if (unixMs < earliestMs - dateToleranceMs) {
+    return earliestMs;
+  }
+  return latestMs > 0 && unixMs > latestMs + dateToleranceMs ? latestMs : unixMs;
+}
+
+function nextClock(old: StateClock, request: DataMaintenance, level: number): StateClock {
+  const { isWallTime, clockMs: toldMs } = request;
+  const clockMs = isWallTime ? resumedClockMs(old, toldMs) : Math.max(old.clockMs, toldMs);
+  const unixMs = Math.max(clockMs + old.clockOffsetMs, isWallTime ? toldMs : 0);
+  const dateMs = level >= correctedDateLevel ? correctedDateMs(unixMs, request) : unixMs;
+  return { clockMs, clockOffsetMs: dateMs - clockMs };
+}
 
 export function isOfDataStore(result: CommandResult): result is DataStoreResult {
   const { kind } = result;
@@ -37,10 +61,16 @@ export function maintainData(
   sink: CommitSink,
   position: Position,
 ): DataMaintenanceResult {
-  const { term, clockMs, expiredMax, sweptMax, compact } = request;
-  const chosen = request.evicted.length;
+  const { term, expiredMax, sweptMax, compact } = request;
+  const entry = {
+    index: position.index,
+    term: position.term,
+    toldMs: request.clockMs,
+    chosen: request.evicted.length,
+  };
   const nothing = {
     clockMs: 0,
+    clockOffsetMs: 0,
     expired: [],
     evicted: [],
     swept: 0,
@@ -48,12 +78,13 @@ export function maintainData(
     isComplete: true,
   };
   if (term !== position.term) {
-    return { kind: "dataMaintenance", revision: data.revision, chosen, ...nothing };
+    return { kind: "dataMaintenance", revision: data.revision, ...entry, ...nothing };
   }
   const { value } = transactInParts(
     data,
     (transaction, parts) => {
-      moveClock(transaction, transaction, clockMs);
+      const clock = nextClock(readClock(transaction), request, features.value);
+      moveClock(transaction, transaction, clock.clockMs, clock.clockOffsetMs);
       const keySpace = new KeySpace(transaction, transaction);
       let isComplete = true;
       const part = <T>(run: () => T, otherwise: T): T => {
@@ -73,7 +104,7 @@ export function maintainData(
       const swept = part(() => sweepStep(transaction, transaction, sweptMax), 0);
       parts.end();
       return {
-        clockMs: keySpace.clockMs,
+        ...clock,
         expired,
         evicted,
         swept,
@@ -87,7 +118,7 @@ export function maintainData(
   if (compact && data.revision > data.compactedRevision) {
     data.compact(data.revision as Revision);
   }
-  return { kind: "dataMaintenance", revision: data.revision, chosen, ...value };
+  return { kind: "dataMaintenance", revision: data.revision, ...entry, ...value };
 }
 
 /** Keys that are evicted were not used for long: mostly they are not in memory. */

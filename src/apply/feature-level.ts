@@ -25,6 +25,7 @@
 //  12  XINFO counts the entries that a group has still to read (redis/commands/streams-reads.ts)
 //  13  scripts stay within the memory that they have allocated, cannot be bytecode, and write NaN
 //      alike on all processors (redis/scripts/lua-patches.ts)
+//  14  the date of the data store follows the wall clocks (types/clock.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -49,8 +50,9 @@ export const checkedLengthsLevel = 10;
 export const laterDumpsLevel = 11;
 export const countedLagLevel = 12;
 export const patchedLuaLevel = 13;
+export const correctedDateLevel = 14;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 13;
+export const newestFeatureLevel = 14;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

@@ -35,7 +35,7 @@ export {
 } from "./command-table.ts";
 export { commands } from "./commands.ts";
 export { isOfThisMember } from "./data-operation.ts";
-export { isOfDataStore } from "./data-maintenance.ts";
+export { correctedDateMs, type DateBounds, isOfDataStore } from "./data-maintenance.ts";
 export { encodeSettings, readSettings } from "./data-settings.ts";
 export type { ReplicatedParts } from "./definition.ts";
 export {
@@ -46,6 +46,7 @@ export {
   frequencyEvictionLevel,
   mixedPipelinesLevel,
   scriptReceiversLevel,
+  correctedDateLevel,
   newestFeatureLevel,
   operationsLevel,
   pacedRemovalLevel,

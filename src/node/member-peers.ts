@@ -59,6 +59,8 @@ async function answer(
     case forwardedCall.doorNews:
     case forwardedCall.doorQuestion:
       return data.peers.answer(kind, body);
+    case forwardedCall.time:
+      return data.upkeep.exchange.answer();
     case forwardedCall.appliedIndex:
       return encodeIndex(core.machine.applied);
     default:

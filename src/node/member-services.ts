@@ -167,6 +167,13 @@ export function makeDataService(
   proposer: DataServiceParts["proposer"],
 ): DataService {
   const node: DataUpkeepNode = {
+    self: config.memberId,
+    network: devices.network,
+    logger: devices.logger,
+    voters: () =>
+      core.machine.state.membership
+        .members()
+        .flatMap(({ id, isLearner }) => (isLearner ? [] : [id])),
     leadingTerm: () => {
       const { role, term } = core.driver.raft.status();
       return role === "leader" ? term : undefined;

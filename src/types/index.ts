@@ -16,6 +16,7 @@
 // - Elements and bytes are counted as they are used, so that a command can be bounded (work.ts).
 
 export { ByteRun, compareParts } from "./byte-run.ts";
+export * from "./clock.ts";
 export type { Collection } from "./collection.ts";
 export { Database, type ScannedKeys, WrongTypeError } from "./database.ts";
 export { hashOf, settingsKey } from "./records.ts";

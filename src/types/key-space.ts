@@ -1,14 +1,14 @@
 // The keys of all databases in one transaction, or in one read.
 //
-// The state has a clock that only the log moves (maintenance.ts). So all members agree on what has
+// The state has a clock that only the log moves (clock.ts). So all members agree on what has
 // expired, and a key is gone for everybody at the same entry.
 
 import { AssertionError, emptyBytes, noLease, readU64, writeU64 } from "../base/index.ts";
+import { readClock, type StateClock } from "./clock.ts";
 import type { CollectionStore } from "./collection.ts";
 import type { DataReader, DataWriter } from "./data-store.ts";
 import { Database, type OnUse } from "./database.ts";
 import {
-  clockKey,
   deadlineKey,
   emptiedKey,
   headKey,
@@ -50,10 +50,10 @@ function refuse(): never {
   throw new AssertionError("a read writes nothing");
 }
 
-export class KeySpace {
+export class KeySpace implements StateClock {
   readonly reader: DataReader;
-  /** The state's clock, milliseconds since 1970. */
   readonly clockMs: number;
+  readonly clockOffsetMs: number;
   /** Without a bound until somebody sets one. */
   readonly work: Work;
   readonly #writer: DataWriter;
@@ -71,7 +71,9 @@ export class KeySpace {
     this.reader = reader;
     this.#writer = writer;
     this.work = new Work(writer.onWork);
-    this.clockMs = known?.clockMs ?? readClock(reader);
+    const { clockMs, clockOffsetMs } = known ?? readClock(reader);
+    this.clockMs = clockMs;
+    this.clockOffsetMs = clockOffsetMs;
     const isReadOnly = writer === readOnly;
     this.#store = { reader, writer, isReadOnly, work: this.work, nextId: () => this.takeId() };
   }
@@ -188,9 +190,4 @@ export class KeySpace {
     this.#writer.put(nextIdKey, next, noLease);
     return id;
   }
-}
-
-function readClock(reader: DataReader): number {
-  const record = reader.value(clockKey);
-  return record === undefined ? 0 : readU64(record, 0);
 }

@@ -1,13 +1,12 @@
-// What the leader has done from time to time: the clock moves on, keys whose deadline has passed
-// are removed, and so is what deleted keys left behind. Each call does a bounded piece.
+// What the leader has done from time to time: keys whose deadline has passed are removed, and so is
+// what deleted keys left behind. Each call does a bounded piece.
 
-import { AssertionError, noLease, readU64, writeU64 } from "../base/index.ts";
+import { AssertionError, readU64 } from "../base/index.ts";
 import type { DataReader, DataWriter } from "./data-store.ts";
 import { KeyEntry } from "./key-entry.ts";
 import { roundingMs, type KeySpace } from "./key-space.ts";
 import {
   abandonedRange,
-  clockKey,
   deadlineRange,
   droppedRange,
   elementBound,
@@ -32,16 +31,6 @@ export interface ExpiredKey {
   readonly key: Uint8Array;
   /** What has expired: the key, fields of a hash, or all that it had left. */
   readonly part: "key" | "fields" | "allFields";
-}
-
-/** The clock never goes back. */
-export function moveClock(reader: DataReader, writer: DataWriter, clockMs: number): void {
-  const record = reader.value(clockKey);
-  if (record === undefined || readU64(record, 0) < clockMs) {
-    const moved = new Uint8Array(8);
-    writeU64(moved, 0, clockMs);
-    writer.put(clockKey, moved, noLease);
-  }
 }
 
 /** When the first key or field with a deadline is hidden; undefined when none has one. */

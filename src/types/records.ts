@@ -1,6 +1,6 @@
 // The records of the data types in the data store: their keys.
 //
-//   0x00 0x00                              the clock: milliseconds since 1970
+//   0x00 0x00                              the clock, and the Unix time if that differs (clock.ts)
 //   0x00 0x01                              the next id
 //   0x00 0x02 database(2)                  the space of a database, where it is not its own number,
 //                                          and when it will be emptied, if it will

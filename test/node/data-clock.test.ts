@@ -21,7 +21,7 @@ beforeEach(() => {
 });
 
 it("counts on from the log, whatever happens to wall clocks", () => {
-  time.follow(5_000);
+  time.follow(5_000, 1);
   time.heard(second, { dataClockMs: 9_000, wallClockMs: wallMs });
   wallMs += hourMs;
   time.heard(second, { dataClockMs: 5_000, wallClockMs: rightMs });
@@ -31,7 +31,7 @@ it("counts on from the log, whatever happens to wall clocks", () => {
 });
 
 it("lets others tell it the time after its machine was suspended, unless it leads", () => {
-  time.follow(5_000);
+  time.follow(5_000, 1);
   wallMs += 2_000;
   isLeading = true;
   time.heard(second, { dataClockMs: 7_000, wallClockMs: wallMs });
@@ -41,7 +41,7 @@ it("lets others tell it the time after its machine was suspended, unless it lead
   time.heard(third, { dataClockMs: 7_000, wallClockMs: wallMs });
   monotonicMs += 5;
   expect(time.nowMs).toBe(7_005);
-  time.follow(6_500);
+  time.follow(6_500, 2);
   time.heard(second, { dataClockMs: 7_000, wallClockMs: wallMs });
   expect(time.nowMs).toBe(6_500);
 });

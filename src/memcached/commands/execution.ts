@@ -45,7 +45,7 @@ export function read(keySpace: KeySpace, command: MemcachedCommand, nowMs: numbe
   const isEnding =
     renewedBelowSeconds > 0 &&
     deadlineMs !== 0 &&
-    deadlineMs < deadlineOf(renewedBelowSeconds, nowMs);
+    deadlineMs < deadlineOf(keySpace, renewedBelowSeconds, nowMs);
   return new Item(
     value,
     flags,
@@ -69,7 +69,7 @@ export function execute(keySpace: KeySpace, command: MemcachedCommand, nowMs: nu
 }
 
 function flush(keySpace: KeySpace, { expirySeconds }: MemcachedCommand, nowMs: number): Result {
-  const atMs = deadlineOf(expirySeconds, nowMs);
+  const atMs = deadlineOf(keySpace, expirySeconds, nowMs);
   if (atMs > nowMs) {
     keySpace.clearLater(commonDatabase, atMs);
   } else {
@@ -86,7 +86,7 @@ function fetch(keySpace: KeySpace, command: MemcachedCommand, nowMs: number): Re
     if (!creates) {
       return "notFound";
     }
-    const deadlineMs = deadlineOf(createdExpirySeconds, nowMs);
+    const deadlineMs = deadlineOf(keySpace, createdExpirySeconds, nowMs);
     put(database, key, emptyBytes, 0, deadlineMs, nowMs);
     if (database.has(key)) {
       database.setMarks(key, { ...noMarks, isClaimed: true });
@@ -95,7 +95,7 @@ function fetch(keySpace: KeySpace, command: MemcachedCommand, nowMs: number): Re
   }
   const revision = database.writtenRevisionOf(key);
   if (changesExpiry) {
-    touch(database, key, revision, deadlineOf(expirySeconds, nowMs));
+    touch(database, key, revision, deadlineOf(keySpace, expirySeconds, nowMs));
   }
   const item = read(keySpace, command, nowMs);
   if (item instanceof Item && item.isWon) {
@@ -136,6 +136,7 @@ function put(
 
 /** One command on one key that changes more than its expiry. */
 class Change {
+  readonly #keySpace: KeySpace;
   readonly #database: Database;
   readonly #nowMs: number;
   readonly #command: MemcachedCommand;
@@ -144,9 +145,14 @@ class Change {
 
   constructor(keySpace: KeySpace, command: MemcachedCommand, nowMs: number) {
     this.#database = keySpace.database(commonDatabase);
+    this.#keySpace = keySpace;
     this.#nowMs = nowMs;
     this.#command = command;
     this.#value = this.#database.string(command.key);
+  }
+
+  #deadlineOf(expirySeconds: number): number {
+    return deadlineOf(this.#keySpace, expirySeconds, this.#nowMs);
   }
 
   run(): Result {
@@ -183,7 +189,7 @@ class Change {
 
   #store(): Result {
     const { key, value, flags, expirySeconds } = this.#command;
-    const deadlineMs = deadlineOf(expirySeconds, this.#nowMs);
+    const deadlineMs = this.#deadlineOf(expirySeconds);
     put(this.#database, key, value, flags, deadlineMs, this.#nowMs);
     return this.#stored(value);
   }
@@ -258,7 +264,7 @@ class Change {
     const text = utf8(next.toString());
     this.#rewrite(text);
     if (changesExpiry) {
-      database.setDeadline(key, deadlineOf(expirySeconds, this.#nowMs));
+      database.setDeadline(key, this.#deadlineOf(expirySeconds));
     }
     return this.#counted(text);
   }
@@ -268,7 +274,7 @@ class Change {
     if (!creates) {
       return "notFound";
     }
-    this.#database.setString(key, initial, deadlineOf(createdExpirySeconds, this.#nowMs));
+    this.#database.setString(key, initial, this.#deadlineOf(createdExpirySeconds));
     return this.#counted(initial);
   }
 
@@ -296,7 +302,7 @@ class Change {
     const { flags } = database.marksOf(key);
     database.setMarks(key, { ...noMarks, flags, isStale: true });
     if (changesExpiry) {
-      database.setDeadline(key, deadlineOf(expirySeconds, this.#nowMs));
+      database.setDeadline(key, this.#deadlineOf(expirySeconds));
       removeExpired(database, key, this.#nowMs);
     }
     return "done";

@@ -1,17 +1,20 @@
 // How long keys live, as Memcached clients tell it.
 
+import { type ClockOffset, fromUnixMs } from "../../types/index.ts";
+
 /** More seconds than 30 days are a time since 1970. */
 const relativeSecondsMax = 2_592_000;
 
-/** Milliseconds since 1970; 0 for never. What is not after `nowMs` has expired already. */
-export function deadlineOf(expirySeconds: number, nowMs: number): number {
+/** By the clock of the state; 0 for never. What is not after `nowMs` has expired already. */
+export function deadlineOf(clock: ClockOffset, expirySeconds: number, nowMs: number): number {
   if (expirySeconds === 0) {
     return 0;
   }
   if (expirySeconds < 0) {
     return 1;
   }
-  return expirySeconds * 1_000 + (expirySeconds > relativeSecondsMax ? 0 : nowMs);
+  const timeMs = expirySeconds * 1_000;
+  return expirySeconds > relativeSecondsMax ? fromUnixMs(clock, timeMs) : nowMs + timeMs;
 }
 
 /** Whole seconds, -1 for a key that never expires. */

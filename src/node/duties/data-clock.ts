@@ -1,7 +1,7 @@
 // What time it is for the data store, as far as this member knows.
 //
 // Only the log moves the clock of the state (data-upkeep.ts). Each member counts on from there with
-// its monotonic clock, so setting a wall clock changes nothing.
+// its monotonic clock, so setting a wall clock changes no time to live.
 //
 // A member that has just started does not know the time yet. The others tell it when they introduce
 // themselves (peers/introductions.ts). If none of them knows it either, because the whole cluster
@@ -13,8 +13,8 @@
 // has the right one. So it lets the others tell it the time again.
 
 import type { Clock, MemberId } from "../../base/index.ts";
+import { resumedClockMs, type StateClock } from "../../types/index.ts";
 
-/** Milliseconds since 1970. */
 export interface ToldTime {
   /** The time of the data store; 0 when the member does not know it. */
   readonly dataClockMs: number;
@@ -32,10 +32,15 @@ interface KnownTime {
 }
 
 export class DataClock {
+  /** As far as the log is applied here. */
+  stored: StateClock = { clockMs: 0, clockOffsetMs: 0 };
   readonly #clock: Pick<Clock, "monotonicMs" | "wallMs">;
   readonly #isLeading: () => boolean;
   #known: KnownTime | undefined;
   #isFromLog = false;
+  #index = 0;
+  /** A leader's guess, minus its monotonic clock. */
+  #keptGuessMs: number | undefined;
   /** How far the wall clocks of others are ahead of this member's monotonic clock. */
   readonly #wallClocks = new Map<MemberId, number>();
 
@@ -45,26 +50,72 @@ export class DataClock {
     this.#isLeading = isLeading;
   }
 
-  /** With fractions; a guess while nobody has told it. */
+  get isKnown(): boolean {
+    return this.#known !== undefined;
+  }
+
+  /** With fractions; a guess while it is not known. */
   get nowMs(): number {
+    return this.isKnown ? this.entryMs : resumedClockMs(this.stored, this.entryMs);
+  }
+
+  /**
+   * What a leader puts into the log. While it does not know the time, that is Unix time: the offset
+   * may still change by entries that it has not applied.
+   */
+  get entryMs(): number {
     const atMs = this.#clock.monotonicMs();
     if (this.#known !== undefined) {
       return this.#known.clockMs + (atMs - this.#known.atMs);
     }
-    const ahead = [this.#clock.wallMs() - atMs, ...this.#wallClocks.values()];
+    return atMs + (this.#keptGuessMs ?? this.#medianAheadMs());
+  }
+
+  #medianAheadMs(): number {
+    const ahead = [this.#clock.wallMs() - this.#clock.monotonicMs(), ...this.#wallClocks.values()];
     ahead.sort((a, b) => a - b);
-    return atMs + (ahead[(ahead.length - 1) >> 1] as number);
+    return ahead[(ahead.length - 1) >> 1] as number;
   }
 
-  /** Whether this member has the time from the log, not from what others told it. */
-  get isFromLog(): boolean {
-    return this.#isFromLog;
+  /** The last entry of the log that the time takes into account. */
+  get index(): number {
+    return this.#index;
   }
 
-  /** The log has the time `clockMs`, or gets it now: this member counts on from there. */
-  follow(clockMs: number): void {
-    this.#know(clockMs);
-    this.#isFromLog = true;
+  /** This leader counts on from here, whatever happens to wall clocks. */
+  keep(): void {
+    if (!this.isKnown) {
+      this.#keptGuessMs = this.#medianAheadMs();
+    } else if (!this.#isFromLog) {
+      this.#know(this.nowMs);
+      this.#isFromLog = true;
+    }
+  }
+
+  /**
+   * The entry at `index` has the time `clockMs`: this member counts on from there. Its clock may be
+   * faster than the leader's, so it goes back, too, unless it knows that the entry is merely late.
+   */
+  follow(clockMs: number, index: number): void {
+    const isLate = this.isKnown && (this.#isLeading() || index <= this.#index);
+    if (!isLate || clockMs > this.nowMs) {
+      this.#know(clockMs);
+      this.#isFromLog = true;
+    }
+    this.#index = Math.max(this.#index, index);
+  }
+
+  /** Another member has counted up to `clockMs` since the entry at `index`. */
+  catchUp(clockMs: number, index: number): void {
+    if (index >= this.#index && this.#isBetter(clockMs) && !this.#isLeading()) {
+      this.#know(clockMs);
+      this.#index = index;
+    }
+  }
+
+  /** What is told arrives late, so the latest time that anybody tells is the best one. */
+  #isBetter(clockMs: number): boolean {
+    return clockMs > (this.isKnown ? this.nowMs : 0);
   }
 
   #know(clockMs: number): void {
@@ -81,12 +132,11 @@ export class DataClock {
   /** For the other members. */
   get told(): ToldTime {
     return {
-      dataClockMs: this.#known !== undefined ? Math.floor(this.nowMs) : 0,
+      dataClockMs: this.isKnown ? Math.floor(this.nowMs) : 0,
       wallClockMs: Math.floor(this.#clock.wallMs()),
     };
   }
 
-  /** What is told arrives late, so the latest time that anybody tells is the best one. */
   heard(from: MemberId, { dataClockMs, wallClockMs }: ToldTime): void {
     const atMs = this.#clock.monotonicMs();
     if (wallClockMs > 0) {
@@ -95,8 +145,8 @@ export class DataClock {
     if (this.#isFromLog && !this.#isLeading() && this.#wasSuspended) {
       this.#isFromLog = false;
     }
-    const isBetter = this.#known === undefined || dataClockMs > this.nowMs;
-    if (dataClockMs > 0 && !this.#isFromLog && isBetter) {
+    const isKept = this.#isFromLog || (this.#keptGuessMs !== undefined && this.#isLeading());
+    if (!isKept && this.#isBetter(dataClockMs)) {
       this.#know(dataClockMs);
     }
   }

@@ -10,10 +10,13 @@
 // - No client asks for old revisions of this store. They are compacted once they may take a third
 //   as much space as what is current, and some time after the last change.
 
-import { type Clock, StorageError, type Term, type Timer } from "../../base/index.ts";
+import { type Clock, type Logger, StorageError, type Term, type Timer } from "../../base/index.ts";
 import {
   clockAgeMsMax,
   type CommandResult,
+  correctedDateLevel,
+  correctedDateMs,
+  type DataMaintenanceResult,
   isOperation,
   readTogether,
   setClockAge,
@@ -23,6 +26,7 @@ import {
   findEvictable,
   hasLeftovers,
   nextExpiryMs,
+  toUnixMs,
 } from "../../types/index.ts";
 import { DataMaintenance } from "../../wire/index.ts";
 import type { ReplicatedState } from "../state/replicated-state.ts";
@@ -31,6 +35,7 @@ import type { RemovalDebt } from "../state/removal-debt.ts";
 import { DataClock } from "./data-clock.ts";
 import type { Eviction } from "./eviction.ts";
 import { RemovalSteps } from "./removal-steps.ts";
+import { TimeExchange, type TimeExchangeNode } from "./time-exchange.ts";
 
 /**
  * Before a command the time is put into the log again after this, milliseconds; at most
@@ -59,8 +64,13 @@ const compactAfterMs = 30_000;
 const againMs = 1_000;
 /** In this time members begin to hash a revision that must still be there, milliseconds. */
 const holdMs = 5_000;
+/** How often members compare their clocks, milliseconds. */
+const compareEveryMs = 1_000;
+/** With a negative offset a restart loses the time since the last entry: so much at most. */
+const untoldMsMax = 60_000;
 
-export interface DataUpkeepNode {
+export interface DataUpkeepNode extends TimeExchangeNode {
+  readonly logger: Logger;
   /** The term that this member leads; undefined when it does not. As of now. */
   leadingTerm(): Term | undefined;
   /** Resolves when everything is applied that the leader has committed by now. */
@@ -91,15 +101,16 @@ export class DataUpkeep {
   readonly #debt: RemovalDebt;
   #steps = new RemovalSteps();
   readonly time: DataClock;
+  readonly exchange: TimeExchange;
+  #comparedAtMs = Number.NEGATIVE_INFINITY;
   /** The time in an entry is that of its arrival, not of an entry that this member had missed. */
   #isInTouch = false;
   #isGettingInTouch = false;
   #roleChanges = 0;
   #toldTerm: Term | undefined;
-  /** What the clock in the log is. */
+  /** The last `entryMs` in the log. */
   #toldMs = 0;
-  /** The last time that was applied here, and the latest at which a command was executed. */
-  #appliedMs = 0;
+  /** The latest time at which a command was executed. */
   #executedMs = 0;
   /** When the next key expires, as of the last look; a command behind that finds it gone. */
   #expiryMs = Number.POSITIVE_INFINITY;
@@ -122,6 +133,7 @@ export class DataUpkeep {
     this.#eviction = eviction;
     this.#clock = clock;
     this.time = new DataClock(clock, () => node.leadingTerm() !== undefined);
+    this.exchange = new TimeExchange(node, this.time, clock);
   }
 
   /** What the clock of the state would be now. It is never ahead of it on the leader. */
@@ -144,18 +156,49 @@ export class DataUpkeep {
     if (term === undefined) {
       return;
     }
-    const nextMs = Math.min(this.#expiryMs, this.#toldMs + tellAgainMs);
-    if (term !== this.#toldTerm || this.nowMs >= nextMs) {
+    if (term !== this.#toldTerm || this.#untoldMs >= tellAgainMs || this.nowMs >= this.#expiryMs) {
       this.#tell(term, {});
     }
-    const clockAgeMs = Math.max(0, Math.min(clockAgeMsMax, this.nowMs - this.#toldMs));
+    const clockAgeMs = Math.max(0, Math.min(clockAgeMsMax, this.#untoldMs));
     operations.forEach((operation) => setClockAge(operation, clockAgeMs));
+  }
+
+  get #untoldMs(): number {
+    return Math.floor(this.time.entryMs) - this.#toldMs;
+  }
+
+  /** Some times a second. */
+  tick(atMs: number): void {
+    if (atMs < this.#comparedAtMs + compareEveryMs || !this.#comparesClocks) {
+      return;
+    }
+    this.#comparedAtMs = atMs;
+    this.exchange.ask();
+    const term = this.#node.leadingTerm();
+    if (term === undefined) {
+      return;
+    }
+    const { stored } = this.time;
+    const unixMs = toUnixMs(stored, this.nowMs);
+    const bounds = this.exchange.boundsSince(atMs);
+    const isDateWrong = bounds !== undefined && correctedDateMs(unixMs, bounds) !== unixMs;
+    const mayLoseTime = stored.clockOffsetMs < 0 && this.nowMs > stored.clockMs + untoldMsMax;
+    if (isDateWrong || mayLoseTime) {
+      this.#tell(term, {});
+    }
+  }
+
+  /** Not in a cluster that only etcd's clients use. */
+  get #comparesClocks(): boolean {
+    const isUsed = this.time.stored.clockMs > 0 && !this.#isStopped;
+    return isUsed && this.#node.state().features.value >= correctedDateLevel;
   }
 
   /** Looks at every result that concerns the data store, in the order of the log. */
   applied(result: CommandResult): void {
     if (result.kind === "operation") {
-      this.#executedMs = Math.max(this.#executedMs, this.#appliedMs + (result.clockAgeMs ?? 0));
+      const executedMs = this.time.stored.clockMs + (result.clockAgeMs ?? 0);
+      this.#executedMs = Math.max(this.#executedMs, executedMs);
     }
     if (result.kind !== "dataMaintenance") {
       this.#lookAfter(lookAfterMs);
@@ -163,9 +206,9 @@ export class DataUpkeep {
     }
     const { clockMs, expired, chosen, swept, isComplete } = result;
     if (clockMs > 0) {
-      this.#appliedMs = clockMs;
-      this.#steps.applied(clockMs);
-      this.#followTime(clockMs);
+      this.#steps.applied(result.toldMs);
+      this.#followDate(result);
+      this.#followTime(result);
     }
     if (chosen > 0) {
       this.#evictsUntilMs = 0;
@@ -177,14 +220,33 @@ export class DataUpkeep {
     this.#lookAfter(isMoreLikely ? 0 : lookAfterMs);
   }
 
-  #followTime(clockMs: number): void {
-    if (this.#node.leadingTerm() !== undefined) {
-      // Mostly the leader's own time, which comes back later than it was told.
-      if (clockMs > this.time.nowMs) {
-        this.time.follow(clockMs);
+  #followDate({ clockMs, clockOffsetMs, term }: DataMaintenanceResult): void {
+    const stepMs = clockOffsetMs - this.time.stored.clockOffsetMs;
+    if (stepMs !== 0 && term === this.#toldTerm) {
+      this.#node.logger.info(
+        { "step-ms": stepMs },
+        "set the date of Redis and Memcached data to that of the members; times to live stay",
+      );
+    }
+    this.time.stored = { clockMs, clockOffsetMs };
+  }
+
+  #followTime({ clockMs, toldMs, index, term }: DataMaintenanceResult): void {
+    const { time } = this;
+    if (!time.isKnown && term === this.#toldTerm) {
+      // The state has made a time of this member's guess.
+      time.follow(time.entryMs + clockMs - toldMs, index);
+      if (clockMs !== toldMs) {
+        this.#toldMs = Number.NEGATIVE_INFINITY;
+        this.#steps = new RemovalSteps();
+      }
+    } else if (this.#node.leadingTerm() !== undefined) {
+      // Entries of earlier leaders may be of any age.
+      if (time.isKnown) {
+        time.follow(clockMs, index);
       }
     } else if (this.#isInTouch) {
-      this.time.follow(clockMs);
+      time.follow(clockMs, index);
     } else if (!this.#isGettingInTouch) {
       this.#getInTouch();
     }
@@ -211,6 +273,10 @@ export class DataUpkeep {
     this.#isInTouch = false;
     this.#evictsUntilMs = 0;
     this.#lookAfter(lookAfterMs);
+    // A candidate has the answers before the votes, which wait for disks.
+    if (this.#comparesClocks) {
+      this.exchange.ask();
+    }
   }
 
   /** Nothing is compacted for some seconds, as long as this member leads. */
@@ -307,12 +373,13 @@ export class DataUpkeep {
   }
 
   #tell(term: Term, work: Partial<DataMaintenance>): boolean {
-    // From now on this leader counts from here, whatever happens to its wall clock.
-    if (!this.time.isFromLog) {
-      this.time.follow(this.time.nowMs);
+    if (term !== this.#toldTerm) {
+      this.time.keep();
     }
-    const clockMs = this.nowMs;
-    const command = DataMaintenance.encode({ ...DataMaintenance.create(), ...work, term, clockMs });
+    const sinceMs = this.#clock.monotonicMs();
+    const clockMs = Math.floor(this.time.entryMs);
+    const time = { clockMs, isWallTime: !this.time.isKnown, ...this.exchange.boundsSince(sinceMs) };
+    const command = DataMaintenance.encode(DataMaintenance.create({ ...work, ...time, term }));
     const isAppended = this.#node.append("dataMaintenance", command);
     if (isAppended) {
       this.#toldTerm = term;

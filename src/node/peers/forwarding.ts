@@ -16,6 +16,7 @@ export const forwardedCall = {
   doorNews: 7,
   doorQuestion: 8,
   appliedIndex: 9,
+  time: 10,
 } as const;
 
 export function encodeIndex(index: LogIndex): Uint8Array {

@@ -33,6 +33,7 @@ import {
   type DataReader,
   evictsByFrequency,
   hasLeftovers,
+  readClock,
 } from "../../types/index.ts";
 import { reserveBytesOf } from "../duties/eviction.ts";
 import { FallingLimit } from "./falling-limit.ts";
@@ -122,7 +123,10 @@ export class DataService implements DataHandle {
 
   /** Of a store that was just opened. */
   #readSettings(): void {
-    const found = this.#core.machine.read(({ data }) => this.#follow(readSettings(data)));
+    const found = this.#core.machine.read(({ data }) => {
+      this.upkeep.time.stored = readClock(data);
+      this.#follow(readSettings(data));
+    });
     // A failure to read stops the member by itself.
     Promise.resolve(found).catch(() => undefined);
   }
@@ -320,6 +324,7 @@ export class DataService implements DataHandle {
   }
 
   tick(nowMs: number): void {
+    this.upkeep.tick(nowMs);
     this.#idleTimes.tick(nowMs);
     this.#parts.reads.frequencies?.tick(nowMs);
     this.#tellReads();

@@ -46,7 +46,7 @@ export interface CommandContext {
    * Has the keys, elements and bytes that were used. A command that does more with them adds that.
    */
   readonly work: Work;
-  /** Milliseconds since 1970. Deadlines are counted from it, and stored as absolute times. */
+  /** By the clock of the state, as all stored times. Clients use Unix time (types/clock.ts). */
   readonly nowMs: number;
   /** From 0 to below 1; the same on every member. */
   readonly random: () => number;

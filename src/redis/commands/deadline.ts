@@ -1,7 +1,9 @@
 // Options that give a key a deadline: EX, PX, EXAT, PXAT.
 
+import { fromUnixMs } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
 import { parseInteger } from "./arguments.ts";
+import type { CommandContext } from "./command.ts";
 
 /** What an option counts in, and from when. */
 export interface TimeUnit {
@@ -24,30 +26,31 @@ export function invalidExpireTime(command: string): string {
   return `ERR invalid expire time in '${command}' command`;
 }
 
-/** Milliseconds since 1970; below 1 for a time before then. Throws ErrorReply. */
+/** By the clock of the state; below 1 for a time before 1970. Throws ErrorReply. */
 export function deadlineOf(
   arg: Uint8Array,
   { milliseconds, isAbsolute }: TimeUnit,
-  nowMs: number,
+  context: CommandContext,
   command: string,
 ): number {
   const time = parseInteger(arg) * milliseconds;
-  const deadline = isAbsolute ? time : time + BigInt(nowMs);
+  const deadline = isAbsolute ? time : time + BigInt(context.nowMs);
   if (time > integerMax || time < -integerMax || deadline > integerMax) {
     throw new ErrorReply(invalidExpireTime(command));
   }
-  return Number(deadline > deadlineMsMax ? deadlineMsMax : deadline);
+  const deadlineMs = Number(deadline > deadlineMsMax ? deadlineMsMax : deadline);
+  return isAbsolute ? fromUnixMs(context.keySpace, deadlineMs) : deadlineMs;
 }
 
 /** As `deadlineOf`, for commands that refuse times that are not positive. */
 export function positiveDeadlineOf(
   arg: Uint8Array,
   unit: TimeUnit,
-  nowMs: number,
+  context: CommandContext,
   command: string,
 ): number {
   if (parseInteger(arg) <= 0n) {
     throw new ErrorReply(invalidExpireTime(command));
   }
-  return deadlineOf(arg, unit, nowMs, command);
+  return deadlineOf(arg, unit, context, command);
 }

@@ -7,6 +7,7 @@ import {
   ListElements,
   ScoredMembers,
   SetMembers,
+  toUnixMs,
   type Visit,
 } from "../../types/index.ts";
 import { ByteWriter } from "../byte-writer.ts";
@@ -20,7 +21,7 @@ const all = Number.MAX_SAFE_INTEGER;
 
 /** For who only reads. Undefined for other values, whose elements must be listed. */
 export function dumpLarge(context: CommandContext, key: Uint8Array): Reply | undefined {
-  const { database, work } = context;
+  const { database, keySpace, work } = context;
   const type = database.typeOf(key);
   if (type === undefined || type === "string" || type === "stream") {
     return undefined;
@@ -54,9 +55,9 @@ export function dumpLarge(context: CommandContext, key: Uint8Array): Reply | und
     visit = new ScoredMembers(collection).visitOf(allScores, 0, all, false, addScored);
   } else if (database.hash(key).isVisitable) {
     const hash = database.hash(key);
-    const firstMs = hash.firstDeadlineMs;
+    const firstMs = toUnixMs(keySpace, hash.firstDeadlineMs);
     visit = hash.visitOf(add, write, (deadlineMs) =>
-      elements.bytes(deadlineBytes(deadlineMs, firstMs)),
+      elements.bytes(deadlineBytes(toUnixMs(keySpace, deadlineMs), firstMs)),
     );
     head = hashHeadBytes(firstMs);
     version = firstMs === 0 ? versions.plain : versions.withFieldDeadlines;

@@ -1,6 +1,13 @@
 // DUMP and RESTORE: a value as bytes that other Redis servers understand.
 
-import { ListElements, ScoredMembers, SetMembers, type Work } from "../../types/index.ts";
+import {
+  fromUnixMs,
+  ListElements,
+  ScoredMembers,
+  SetMembers,
+  toUnixMs,
+  type Work,
+} from "../../types/index.ts";
 import { ByteReader, RdbFormatError } from "../rdb/byte-reader.ts";
 import {
   contentOfDump,
@@ -20,15 +27,21 @@ import { dumpLongStream, storeStream, streamValue } from "./streams-dump.ts";
 
 type Args = readonly Uint8Array[];
 
-function valueOf({ database }: CommandContext, key: Uint8Array): RdbValue | undefined {
+function valueOf({ database, keySpace }: CommandContext, key: Uint8Array): RdbValue | undefined {
   const type = database.typeOf(key);
   switch (type) {
     case undefined:
       return undefined;
     case "string":
       return { type, text: database.string(key) as Uint8Array };
-    case "hash":
-      return { type, fields: database.hash(key).all() };
+    case "hash": {
+      const stored = database.hash(key).all();
+      const fields = stored.map((each) => ({
+        ...each,
+        deadlineMs: toUnixMs(keySpace, each.deadlineMs),
+      }));
+      return { type, fields };
+    }
     case "list": {
       const rows = new ListElements(database.collection(key, type)).rows(false);
       return { type, elements: Array.from(rows, ({ value }) => value) };
@@ -38,7 +51,7 @@ function valueOf({ database }: CommandContext, key: Uint8Array): RdbValue | unde
     case "zset":
       return { type, members: [...new ScoredMembers(database.collection(key, type)).walk()] };
     case "stream":
-      return streamValue(streamOf(database, key));
+      return streamValue(keySpace, streamOf(database, key));
   }
 }
 
@@ -93,7 +106,8 @@ function parseDump(dumped: Uint8Array, work: Work): RdbValue {
   throw new ErrorReply("ERR Bad data format");
 }
 
-function store({ database, work, nowMs }: CommandContext, key: Uint8Array, value: RdbValue): void {
+function store(context: CommandContext, key: Uint8Array, value: RdbValue): void {
+  const { database, keySpace, work, nowMs } = context;
   switch (value.type) {
     case "string":
       database.setString(key, value.text);
@@ -111,12 +125,17 @@ function store({ database, work, nowMs }: CommandContext, key: Uint8Array, value
     case "hash": {
       const hash = database.hash(key);
       for (const { field, value: text, deadlineMs } of value.fields) {
-        hash.set(field, text, deadlineMs);
+        hash.set(field, text, fromUnixMs(keySpace, deadlineMs));
       }
       return;
     }
     case "stream":
-      storeStream(streamOf(database, key), value, work.areLaterDumpsRead ? nowMs : Infinity);
+      storeStream(
+        keySpace,
+        streamOf(database, key),
+        value,
+        work.areLaterDumpsRead ? nowMs : Infinity,
+      );
       return;
     default: {
       const members = new ScoredMembers(database.collection(key, "zset"));
@@ -163,7 +182,7 @@ function restore(context: CommandContext, args: Args): Reply {
     Uint8Array,
     ...Uint8Array[],
   ];
-  const { database, nowMs, notify } = context;
+  const { database, keySpace, nowMs, notify } = context;
   const { mayReplace, isAbsolute } = parseOptions(rest);
   if (!mayReplace && database.has(key)) {
     throw new ErrorReply("BUSYKEY Target key name already exists.");
@@ -173,7 +192,7 @@ function restore(context: CommandContext, args: Args): Reply {
     throw new ErrorReply("ERR Invalid TTL value, must be >= 0");
   }
   const value = parseDump(dumped, context.work);
-  const deadlineMs = timeMs === 0 || isAbsolute ? timeMs : timeMs + nowMs;
+  const deadlineMs = timeMs === 0 || isAbsolute ? fromUnixMs(keySpace, timeMs) : timeMs + nowMs;
   const existed = database.delete(key);
   if (deadlineMs !== 0 && deadlineMs <= nowMs) {
     if (existed) {

@@ -2,8 +2,10 @@
 // FIELDS with a number and as many fields.
 
 import { fromUtf8 } from "../../base/index.ts";
+import { fromUnixMs } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
 import { integerOf, optionOf, parseInteger } from "./arguments.ts";
+import type { CommandContext } from "./command.ts";
 import { invalidExpireTime, type TimeUnit, timeOptions } from "./deadline.ts";
 
 type Args = readonly Uint8Array[];
@@ -14,22 +16,23 @@ const deadlineMsMax = 2n ** 46n - 1n;
 const misplacedFields = "ERR Mandatory argument FIELDS is missing or not at the right position";
 const miscounted = "ERR The `numfields` parameter must match the number of arguments";
 
-/** Milliseconds since 1970, and at least 1: 0 is for no deadline. Throws ErrorReply. */
+/** By the clock of the state, and at least 1: 0 is for no deadline. Throws ErrorReply. */
 export function fieldDeadlineOf(
   arg: Uint8Array,
   { milliseconds, isAbsolute }: TimeUnit,
-  nowMs: number,
+  context: CommandContext,
   command: string,
 ): number {
   const time = parseInteger(arg) * milliseconds;
   if (time < 0n) {
     throw new ErrorReply("ERR invalid expire time, must be >= 0");
   }
-  const deadline = isAbsolute ? time : time + BigInt(nowMs);
+  const deadline = isAbsolute ? time : time + BigInt(context.nowMs);
   if (deadline > deadlineMsMax) {
     throw new ErrorReply(invalidExpireTime(command));
   }
-  return Math.max(1, Number(deadline));
+  const deadlineMs = Number(deadline);
+  return Math.max(1, isAbsolute ? fromUnixMs(context.keySpace, deadlineMs) : deadlineMs);
 }
 
 /** FIELDS, the number of fields, and nothing but them. */
@@ -76,7 +79,11 @@ export interface FieldOptions {
 }
 
 /** Throws ErrorReply. */
-export function parseFieldOptions(args: Args, syntax: FieldSyntax, nowMs: number): FieldOptions {
+export function parseFieldOptions(
+  args: Args,
+  syntax: FieldSyntax,
+  context: CommandContext,
+): FieldOptions {
   const chosen: (string | undefined)[] = syntax.choices.map(() => undefined);
   let deadlineMs: number | undefined;
   let fields: Args | undefined;
@@ -106,7 +113,7 @@ export function parseFieldOptions(args: Args, syntax: FieldSyntax, nowMs: number
       if (time === undefined) {
         throw new ErrorReply("ERR missing expire time");
       }
-      deadlineMs = fieldDeadlineOf(time, unit, nowMs, syntax.command);
+      deadlineMs = fieldDeadlineOf(time, unit, context, syntax.command);
     }
   }
   if (fields === undefined) {

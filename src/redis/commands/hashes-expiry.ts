@@ -1,6 +1,6 @@
 // Deadlines of the fields of a hash: HEXPIRE and its kin, and reads and writes that set them.
 
-import type { HashField, HashFields } from "../../types/index.ts";
+import { type HashField, type HashFields, toUnixMs } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { type TimeUnit, timeOptions } from "./deadline.ts";
@@ -93,8 +93,8 @@ function expire(name: string, unit: TimeUnit): Command {
     badCount: "ERR Parameter `numFields` should be greater than 0",
   };
   const execute = (context: CommandContext, [key, time, ...rest]: Args): Reply => {
-    const deadlineMs = fieldDeadlineOf(time as Uint8Array, unit, context.nowMs, name);
-    const { chosen, fields } = parseFieldOptions(rest, syntax, context.nowMs);
+    const deadlineMs = fieldDeadlineOf(time as Uint8Array, unit, context, name);
+    const { chosen, fields } = parseFieldOptions(rest, syntax, context);
     const hash = changedHash(context, key as Uint8Array);
     const changes = new FieldChanges(context, key as Uint8Array, hash);
     const replies = fields.map((name) => {
@@ -121,7 +121,9 @@ function timeToLive(name: string, { milliseconds, isAbsolute }: TimeUnit): Comma
       if (deadlineMs === undefined || deadlineMs === 0) {
         return deadlineMs === undefined ? noSuchField : noDeadline;
       }
-      const time = isAbsolute ? deadlineMs : Math.max(0, deadlineMs - context.nowMs);
+      const time = isAbsolute
+        ? toUnixMs(context.keySpace, deadlineMs)
+        : Math.max(0, deadlineMs - context.nowMs);
       return Math.ceil(time / Number(milliseconds));
     });
   });
@@ -156,7 +158,7 @@ const hgetexSyntax: FieldSyntax = {
 };
 
 function hgetex(context: CommandContext, [key, ...rest]: Args): Reply {
-  const { chosen, deadlineMs = 0, fields } = parseFieldOptions(rest, hgetexSyntax, context.nowMs);
+  const { chosen, deadlineMs = 0, fields } = parseFieldOptions(rest, hgetexSyntax, context);
   const hash = changedHash(context, key as Uint8Array);
   const changes = new FieldChanges(context, key as Uint8Array, hash);
   const values = fields.map((name) => {
@@ -190,7 +192,7 @@ const hsetexSyntax: FieldSyntax = {
 };
 
 function hsetex(context: CommandContext, [key, ...rest]: Args): Reply {
-  const { chosen, deadlineMs, fields } = parseFieldOptions(rest, hsetexSyntax, context.nowMs);
+  const { chosen, deadlineMs, fields } = parseFieldOptions(rest, hsetexSyntax, context);
   const [time, condition, keyCondition] = chosen;
   const hash = changedHash(context, key as Uint8Array);
   const names = fields.filter((_, at) => at % 2 === 0);

@@ -1,6 +1,7 @@
 // When keys expire: EXPIRE, TTL and their relatives.
 
 import { fromUtf8 } from "../../base/index.ts";
+import { toUnixMs } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
@@ -49,10 +50,11 @@ function expire(name: string, unit: TimeUnit): Command {
     group: "generic",
     flags: ["write", "fast"],
     keys: [1, 1, 1],
-    execute({ database, nowMs, notify }: CommandContext, args: Args): Reply {
+    execute(context: CommandContext, args: Args): Reply {
+      const { database, nowMs, notify } = context;
       const [key, time] = args as [Uint8Array, Uint8Array];
       const conditions = parseConditions(args.slice(2));
-      const deadlineMs = deadlineOf(time, unit, nowMs, name);
+      const deadlineMs = deadlineOf(time, unit, context, name);
       if (!database.has(key) || !areMet(conditions, database.deadlineOf(key), deadlineMs)) {
         return 0;
       }
@@ -69,26 +71,23 @@ function expire(name: string, unit: TimeUnit): Command {
 }
 
 /** -2 when there is no such key, -1 when it has no deadline. */
-function deadline(name: string, format: (deadlineMs: number, nowMs: number) => number): Command {
+function deadline(name: string, { milliseconds, isAbsolute }: TimeUnit): Command {
   return {
     name,
     arity: 2,
     group: "generic",
     flags: ["readonly", "fast"],
     keys: [1, 1, 1],
-    execute({ database, nowMs }, [key]) {
+    execute({ database, keySpace, nowMs }, [key]) {
       if (database.typeAlone(key as Uint8Array) === undefined) {
         return -2;
       }
       const deadlineMs = database.deadlineOf(key as Uint8Array);
-      return deadlineMs === 0 ? -1 : format(deadlineMs, nowMs);
+      // A key is there for some milliseconds after its deadline.
+      const timeMs = isAbsolute ? toUnixMs(keySpace, deadlineMs) : Math.max(0, deadlineMs - nowMs);
+      return deadlineMs === 0 ? -1 : Math.round(timeMs / Number(milliseconds));
     },
   };
-}
-
-/** A key is there for some milliseconds after its deadline. */
-function remainingMs(deadlineMs: number, nowMs: number): number {
-  return Math.max(0, deadlineMs - nowMs);
 }
 
 function persist({ database, notify }: CommandContext, args: Args): Reply {
@@ -108,10 +107,10 @@ export const expiryCommands: readonly Command[] = [
   expire("pexpire", units.PX),
   expire("expireat", units.EXAT),
   expire("pexpireat", units.PXAT),
-  deadline("ttl", (deadlineMs, nowMs) => Math.round(remainingMs(deadlineMs, nowMs) / 1000)),
-  deadline("pttl", remainingMs),
-  deadline("expiretime", (deadlineMs) => Math.round(deadlineMs / 1000)),
-  deadline("pexpiretime", (deadlineMs) => deadlineMs),
+  deadline("ttl", units.EX),
+  deadline("pttl", units.PX),
+  deadline("expiretime", units.EXAT),
+  deadline("pexpiretime", units.PXAT),
   {
     name: "persist",
     arity: 2,

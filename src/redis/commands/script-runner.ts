@@ -1,7 +1,7 @@
 // Runs scripts inside of an execution: what they call are commands of the same transaction.
 
 import { emptyBytes, totalLength, utf8 } from "../../base/index.ts";
-import type { Database, KeySpace, Work } from "../../types/index.ts";
+import { type Database, type KeySpace, toUnixMs, type Work } from "../../types/index.ts";
 import type { RedisMessage } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import {
@@ -373,10 +373,10 @@ const ownCommands: ReadonlyMap<string, OwnEntry> = new Map<string, OwnEntry>([
     "time",
     {
       parameters: 0,
-      execute: ({ surroundings: { nowMs } }) => [
-        utf8(String(Math.floor(nowMs / 1000))),
-        utf8(String((nowMs % 1000) * 1000)),
-      ],
+      execute: ({ surroundings: { keySpace, nowMs } }) => {
+        const unixMs = toUnixMs(keySpace, nowMs);
+        return [utf8(String(Math.floor(unixMs / 1000))), utf8(String((unixMs % 1000) * 1000))];
+      },
     },
   ],
 ]);

@@ -1,7 +1,17 @@
 // Streams from and to the form of DUMP.
 
 import { totalLength } from "../../base/index.ts";
-import { formatStreamId, type StreamGroup, type StreamId, streamIdMax } from "../../types/index.ts";
+import {
+  type ClockOffset,
+  type Consumer,
+  formatStreamId,
+  fromUnixMs,
+  type PendingEntry,
+  type StreamGroup,
+  type StreamId,
+  streamIdMax,
+  toUnixMs,
+} from "../../types/index.ts";
 import {
   type RdbGroup,
   RdbGroupWriter,
@@ -16,8 +26,17 @@ import { type Stream, streamOf } from "./streams-access.ts";
 import { allPending, GroupPages } from "./streams-group-pages.ts";
 import { ReadCounter } from "./streams-reads.ts";
 
-function groupValue(group: StreamGroup): RdbGroup {
-  const pending = [...group.walkPending(0n)];
+function pendingValue(clock: ClockOffset, entry: PendingEntry): PendingEntry {
+  return { ...entry, deliveredMs: toUnixMs(clock, entry.deliveredMs) };
+}
+
+function consumerValue(clock: ClockOffset, consumer: Consumer): Consumer {
+  const { seenMs, activeMs } = consumer;
+  return { ...consumer, seenMs: toUnixMs(clock, seenMs), activeMs: toUnixMs(clock, activeMs) };
+}
+
+function groupValue(clock: ClockOffset, group: StreamGroup): RdbGroup {
+  const pending = Array.from(group.walkPending(0n), (entry) => pendingValue(clock, entry));
   const idsOf = new Map<number, StreamId[]>();
   for (const { id, consumer } of pending) {
     const ids = idsOf.get(consumer) ?? [];
@@ -29,25 +48,25 @@ function groupValue(group: StreamGroup): RdbGroup {
     name: group.name,
     pending,
     consumers: group.consumers().map((consumer) => ({
-      ...consumer,
+      ...consumerValue(clock, consumer),
       pending: idsOf.get(consumer.number) ?? [],
     })),
   };
 }
 
-export function streamValue({ entries, groups }: Stream): RdbStream {
+export function streamValue(clock: ClockOffset, { entries, groups }: Stream): RdbStream {
   return {
     type: "stream",
     entries: entries.list(0n, streamIdMax, Number.MAX_SAFE_INTEGER),
     state: entries.state,
-    groups: groups.all().map(groupValue),
+    groups: groups.all().map((group) => groupValue(clock, group)),
     hasCounters: true,
   };
 }
 
 /** DUMP for who only reads. Undefined for a stream that is written in one step. */
 export function dumpLongStream(
-  { deferring, database }: CommandContext,
+  { deferring, database, keySpace }: CommandContext,
   key: Uint8Array,
 ): Reply | undefined {
   if (deferring === undefined) {
@@ -76,10 +95,13 @@ export function dumpLongStream(
         const group = new RdbGroupWriter();
         const pages = new GroupPages(deferring, moment, key, name);
         yield* pages.byId(allPending, (entry) => {
-          group.addPending(entry);
+          group.addPending(pendingValue(keySpace, entry));
           group.addOwned(entry.consumer, entry.id);
         });
-        yield* pages.consumers((_, consumer) => consumer, group.addConsumer);
+        yield* pages.consumers(
+          (_, consumer) => consumerValue(keySpace, consumer),
+          group.addConsumer,
+        );
         written.push(group.end({ name, ...position }));
       }
       if (visit !== undefined) {
@@ -97,6 +119,7 @@ export function dumpLongStream(
  * from a server whose clock is ahead, and an entry with a negative idle time would not be found.
  */
 export function storeStream(
+  clock: ClockOffset,
   { entries, groups }: Stream,
   value: RdbStream,
   deliveredMsMax: number,
@@ -115,11 +138,11 @@ export function storeStream(
     const group = groups.get(name) as StreamGroup;
     const entryOf = new Map(pending.map((entry) => [formatStreamId(entry.id), entry]));
     for (const { name: consumerName, seenMs, activeMs, pending: ids } of consumers) {
-      const consumer = group.addConsumer(consumerName, seenMs);
-      group.updateConsumer({ ...consumer, activeMs });
+      const consumer = group.addConsumer(consumerName, fromUnixMs(clock, seenMs));
+      group.updateConsumer({ ...consumer, activeMs: fromUnixMs(clock, activeMs) });
       for (const id of ids) {
         const entry = entryOf.get(formatStreamId(id)) as RdbPending;
-        const deliveredMs = Math.min(entry.deliveredMs, deliveredMsMax);
+        const deliveredMs = Math.min(fromUnixMs(clock, entry.deliveredMs), deliveredMsMax);
         group.setPending({ ...entry, consumer: consumer.number, deliveredMs }, undefined);
       }
     }

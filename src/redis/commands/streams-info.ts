@@ -3,10 +3,12 @@
 import { fromUtf8 } from "../../base/index.ts";
 import type { ReadSteps } from "../../mvcc/contract.ts";
 import {
+  type ClockOffset,
   type Consumer,
   type PendingEntry,
   type StreamGroup,
   streamIdMax,
+  toUnixMs,
 } from "../../types/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, type MapReply, mapReplyOf, type Reply } from "../reply.ts";
@@ -82,12 +84,22 @@ function groupsOf(context: CommandContext, { entries, groups }: Stream): Reply {
   });
 }
 
-function pendingRow({ id, deliveredMs, deliveries }: PendingEntry, owner?: Uint8Array): Reply {
-  return [idReply(id), ...(owner === undefined ? [] : [owner]), deliveredMs, deliveries];
+function pendingRow(
+  clock: ClockOffset,
+  { id, deliveredMs, deliveries }: PendingEntry,
+  owner?: Uint8Array,
+): Reply {
+  return [
+    idReply(id),
+    ...(owner === undefined ? [] : [owner]),
+    toUnixMs(clock, deliveredMs),
+    deliveries,
+  ];
 }
 
 /** The first pending entries of the group with the `names` of their owners, or of one consumer. */
 function listPending(
+  clock: ClockOffset,
   group: StreamGroup,
   limit: number,
   consumer: number | undefined,
@@ -95,7 +107,7 @@ function listPending(
 ): Reply {
   const rows: Reply[] = [];
   for (const entry of group.walkPending(0n, consumer)) {
-    if (rows.push(pendingRow(entry, names?.get(entry.consumer))) === limit) {
+    if (rows.push(pendingRow(clock, entry, names?.get(entry.consumer))) === limit) {
       break;
     }
   }
@@ -104,6 +116,7 @@ function listPending(
 
 /** Adds the rows of `listPending` to `rows`. */
 function addInSteps(
+  clock: ClockOffset,
   rows: BulkStrings,
   pages: GroupPages,
   limit: number,
@@ -111,21 +124,22 @@ function addInSteps(
 ): ReadSteps<void> {
   let count = 0;
   const take: TakePending = (entry, owner) => {
-    rows.addReply(pendingRow(entry, consumer === undefined ? owner : undefined));
+    rows.addReply(pendingRow(clock, entry, consumer === undefined ? owner : undefined));
     return ++count === limit;
   };
   return pages.byId({ ...allPending, consumer }, take, limit);
 }
 
 function fullConsumer(
+  clock: ClockOffset,
   { name, seenMs, activeMs }: Consumer,
   count: number,
   pending: Reply,
 ): MapReply {
   return mapReplyOf({
     name,
-    "seen-time": seenMs,
-    "active-time": activeMs === 0 ? -1 : activeMs,
+    "seen-time": toUnixMs(clock, seenMs),
+    "active-time": activeMs === 0 ? -1 : toUnixMs(clock, activeMs),
     "pel-count": count,
     pending,
   });
@@ -135,29 +149,38 @@ function groupFacts(group: StreamGroup, lagOf: LagOf) {
   return { ...progressOf(group, lagOf), "pel-count": group.pendingCount() };
 }
 
-function fullGroup(group: StreamGroup, lagOf: LagOf, limit: number): Reply {
+function fullGroup(clock: ClockOffset, group: StreamGroup, lagOf: LagOf, limit: number): Reply {
   const consumers = group.consumers();
   const names = new Map(consumers.map(({ name, number }) => [number, name]));
   return mapReplyOf({
     ...groupFacts(group, lagOf),
-    pending: listPending(group, limit, undefined, names),
+    pending: listPending(clock, group, limit, undefined, names),
     consumers: consumers.map((each) =>
-      fullConsumer(each, group.pendingCount(each.number), listPending(group, limit, each.number)),
+      fullConsumer(
+        clock,
+        each,
+        group.pendingCount(each.number),
+        listPending(clock, group, limit, each.number),
+      ),
     ),
   });
 }
 
 /** The short lists of many consumers share a step. */
-function* consumersInSteps(pages: GroupPages, limit: number): ReadSteps<Reply> {
+function* consumersInSteps(clock: ClockOffset, pages: GroupPages, limit: number): ReadSteps<Reply> {
   const reply = new BulkStrings("array");
   yield* pages.consumers(
     (group, consumer) => {
       const count = group.pendingCount(consumer.number);
       const isShort = Math.min(count, limit) <= shortListMax;
-      return { consumer, count, rows: isShort ? listPending(group, limit, consumer.number) : null };
+      return {
+        consumer,
+        count,
+        rows: isShort ? listPending(clock, group, limit, consumer.number) : null,
+      };
     },
     ({ consumer, count, rows }) => {
-      const facts = fullConsumer(consumer, count, rows);
+      const facts = fullConsumer(clock, consumer, count, rows);
       if (rows !== null) {
         return reply.addReply(facts);
       }
@@ -165,7 +188,7 @@ function* consumersInSteps(pages: GroupPages, limit: number): ReadSteps<Reply> {
       reply.beginMap(facts.items.length);
       facts.items.slice(0, -1).forEach((item) => reply.addReply(item));
       reply.beginArray(Math.min(count, limit));
-      return addInSteps(reply, pages, limit, consumer.number);
+      return addInSteps(clock, reply, pages, limit, consumer.number);
     },
   );
   return reply;
@@ -215,10 +238,10 @@ function streamFacts(context: CommandContext, { entries, groups }: Stream, args:
   const lagOf = lagsIn(entries, context.isLagCounted);
   const { reply, visits } = listEntries(context, entries, 0n, streamIdMax, shown, false);
   const all = groups.all();
-  const { deferring } = context;
+  const { deferring, keySpace: clock } = context;
   const rowCount = deferring === undefined ? 0 : shownRowCount(all, shown);
   if (deferring === undefined || rowCount <= deferring.elementsAtOnceMax) {
-    const full = all.map((group) => fullGroup(group, lagOf, shown));
+    const full = all.map((group) => fullGroup(clock, group, lagOf, shown));
     return filledBy(context, visits, mapReplyOf({ ...common, entries: reply, groups: full }));
   }
   const facts = all.map((group) => groupFacts(group, lagOf));
@@ -232,9 +255,13 @@ function streamFacts(context: CommandContext, { entries, groups }: Stream, args:
       for (const group of facts) {
         const pages = new GroupPages(deferring, moment, args[1] as Uint8Array, group.name);
         const pending = new BulkStrings("array");
-        yield* addInSteps(pending, pages, shown);
+        yield* addInSteps(clock, pending, pages, shown);
         full.push(
-          mapReplyOf({ ...group, pending, consumers: yield* consumersInSteps(pages, shown) }),
+          mapReplyOf({
+            ...group,
+            pending,
+            consumers: yield* consumersInSteps(clock, pages, shown),
+          }),
         );
       }
       return mapReplyOf({ ...common, entries: reply, groups: full });

@@ -2,12 +2,14 @@
 // XAUTOCLAIM, which give it to another consumer.
 
 import { fromUtf8 } from "../../base/index.ts";
-import type {
-  Consumer,
-  PendingEntry,
-  StreamEntries,
-  StreamGroup,
-  StreamId,
+import {
+  type ClockOffset,
+  type Consumer,
+  fromUnixMs,
+  type PendingEntry,
+  type StreamEntries,
+  type StreamGroup,
+  type StreamId,
 } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, syntaxError } from "./arguments.ts";
@@ -48,7 +50,7 @@ interface ClaimOptions {
   lastId: StreamId;
 }
 
-function parseClaimOptions(args: Args, nowMs: number): ClaimOptions {
+function parseClaimOptions(args: Args, clock: ClockOffset, nowMs: number): ClaimOptions {
   const options: ClaimOptions = {
     deliveredMs: nowMs,
     deliveries: undefined,
@@ -68,7 +70,7 @@ function parseClaimOptions(args: Args, nowMs: number): ClaimOptions {
     } else if (name === "IDLE" && value !== undefined) {
       options.deliveredMs = nowMs - number();
     } else if (name === "TIME" && value !== undefined) {
-      options.deliveredMs = number();
+      options.deliveredMs = fromUnixMs(clock, number());
     } else if (name === "RETRYCOUNT" && value !== undefined) {
       const deliveries = number();
       options.deliveries = deliveries < 0 ? undefined : deliveries;
@@ -150,7 +152,7 @@ function parseIdle(arg: Uint8Array, command: string): number {
   return Math.max(0, parseCount(arg, `ERR Invalid min-idle-time argument for ${command}`));
 }
 
-function xclaim({ database, nowMs, notify }: CommandContext, args: Args): Reply {
+function xclaim({ database, keySpace, nowMs, notify }: CommandContext, args: Args): Reply {
   const [key, name, owner, idle, ...rest] = args as [
     Uint8Array,
     Uint8Array,
@@ -162,7 +164,7 @@ function xclaim({ database, nowMs, notify }: CommandContext, args: Args): Reply 
   const idleMsMin = parseIdle(idle, "XCLAIM");
   const end = rest.findIndex((arg) => !isStreamId(arg));
   const ids = (end < 0 ? rest : rest.slice(0, end)).map((arg) => parseStreamId(arg));
-  const options = parseClaimOptions(end < 0 ? [] : rest.slice(end), nowMs);
+  const options = parseClaimOptions(end < 0 ? [] : rest.slice(end), keySpace, nowMs);
   if (options.lastId > group.position.lastId) {
     group.position = { ...group.position, lastId: options.lastId };
   }

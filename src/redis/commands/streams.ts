@@ -3,10 +3,11 @@
 import { emptyBytes } from "../../base/index.ts";
 import {
   type StreamId,
-  type StreamState,
   streamId,
   streamIdMax,
+  type StreamState,
   timeOfId,
+  toUnixMs,
 } from "../../types/index.ts";
 import { ErrorReply, nullArray, type Reply } from "../reply.ts";
 import { latin1, mayBeOption, noSuchKey, optionOf, parseCount, syntaxError } from "./arguments.ts";
@@ -108,7 +109,7 @@ function xadd(context: CommandContext, args: Args): Reply {
   if (lastId === streamIdMax) {
     throw new ErrorReply(exhausted);
   }
-  const id = idAfter(lastId, newId, nowMs);
+  const id = idAfter(lastId, newId, toUnixMs(context.keySpace, nowMs));
   if (id <= lastId) {
     throw new ErrorReply(idTooLow);
   }

@@ -69,7 +69,7 @@ export function parseSetOptions(context: CommandContext, args: Args, command: st
     } else if (unit !== undefined && mayBeTime && at + 1 < args.length) {
       timeOption = option;
       const arg = args[++at] as Uint8Array;
-      time = () => positiveDeadlineOf(arg, unit, context.nowMs, command);
+      time = () => positiveDeadlineOf(arg, unit, context, command);
     } else {
       throw new ErrorReply(syntaxError);
     }
@@ -129,13 +129,14 @@ function set(context: CommandContext, args: Args): Reply {
 function setWithTime(option: "EX" | "PX", command: string) {
   return (context: CommandContext, [key, time, value]: Args): Reply => {
     const unit = timeOptions[option] as (typeof timeOptions)[string];
-    const deadlineMs = positiveDeadlineOf(time as Uint8Array, unit, context.nowMs, command);
+    const deadlineMs = positiveDeadlineOf(time as Uint8Array, unit, context, command);
     writeString(context, key as Uint8Array, value as Uint8Array, deadlineMs);
     return "OK";
   };
 }
 
-function getex({ database, nowMs, notify }: CommandContext, args: Args): Reply {
+function getex(context: CommandContext, args: Args): Reply {
+  const { database, nowMs, notify } = context;
   const [key] = args as [Uint8Array];
   let option: string | undefined;
   let unit: (typeof timeOptions)[string] | undefined;
@@ -161,7 +162,7 @@ function getex({ database, nowMs, notify }: CommandContext, args: Args): Reply {
     }
     return value;
   }
-  const deadlineMs = positiveDeadlineOf(time as Uint8Array, unit, nowMs, "getex");
+  const deadlineMs = positiveDeadlineOf(time as Uint8Array, unit, context, "getex");
   if (deadlineMs <= nowMs) {
     database.delete(key);
     notify("g", "del", key);

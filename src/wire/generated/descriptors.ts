@@ -865,6 +865,17 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 5, name: "compact", jsonName: "compact", property: "compact", type: "bool", repeated: false },
       { number: 6, name: "evicted", jsonName: "evicted", property: "evicted", type: "bytes", repeated: true },
       { number: 7, name: "evicted_revision", jsonName: "evictedRevision", property: "evictedRevision", type: "uint64", repeated: false, asNumber: true },
+      { number: 8, name: "is_wall_time", jsonName: "isWallTime", property: "isWallTime", type: "bool", repeated: false },
+      { number: 9, name: "earliest_ms", jsonName: "earliestMs", property: "earliestMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 10, name: "latest_ms", jsonName: "latestMs", property: "latestMs", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.TimeAnswer": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "data_clock_microseconds", jsonName: "dataClockMicroseconds", property: "dataClockMicroseconds", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "index", jsonName: "index", property: "index", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "wall_clock_ms", jsonName: "wallClockMs", property: "wallClockMs", type: "uint64", repeated: false, asNumber: true },
     ],
   },
   "quoratepb.DataSettings": {

@@ -486,6 +486,9 @@ export interface DataMaintenance {
   readonly compact: boolean;
   readonly evicted: readonly Uint8Array[];
   readonly evictedRevision: number;
+  readonly isWallTime: boolean;
+  readonly earliestMs: number;
+  readonly latestMs: number;
 }
 
 const dataMaintenanceFields: KnownFields = {
@@ -498,6 +501,9 @@ const dataMaintenanceFields: KnownFields = {
     5: "Compact",
     6: "Evicted",
     7: "EvictedRevision",
+    8: "IsWallTime",
+    9: "EarliestMs",
+    10: "LatestMs",
   },
 };
 
@@ -511,6 +517,9 @@ export const DataMaintenance = {
       compact: partial.compact ?? false,
       evicted: partial.evicted ?? [],
       evictedRevision: partial.evictedRevision ?? 0,
+      isWallTime: partial.isWallTime ?? false,
+      earliestMs: partial.earliestMs ?? 0,
+      latestMs: partial.latestMs ?? 0,
     };
   },
   encode(message: DataMaintenance): Uint8Array {
@@ -519,6 +528,18 @@ export const DataMaintenance = {
     return sharedWriter.finish();
   },
   encodeTo(message: DataMaintenance, writer: Writer): void {
+    if (message.latestMs !== 0) {
+      writer.uint64(message.latestMs);
+      writer.tag(80);
+    }
+    if (message.earliestMs !== 0) {
+      writer.uint64(message.earliestMs);
+      writer.tag(72);
+    }
+    if (message.isWallTime) {
+      writer.bool(message.isWallTime);
+      writer.tag(64);
+    }
     if (message.evictedRevision !== 0) {
       writer.uint64(message.evictedRevision);
       writer.tag(56);
@@ -560,6 +581,9 @@ export const DataMaintenance = {
     let compact: DataMaintenance["compact"] = false;
     const evicted: Uint8Array[] = [];
     let evictedRevision: DataMaintenance["evictedRevision"] = 0;
+    let isWallTime: DataMaintenance["isWallTime"] = false;
+    let earliestMs: DataMaintenance["earliestMs"] = 0;
+    let latestMs: DataMaintenance["latestMs"] = 0;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -584,11 +608,91 @@ export const DataMaintenance = {
         case 56:
           evictedRevision = reader.uint64();
           break;
+        case 64:
+          isWallTime = reader.bool();
+          break;
+        case 72:
+          earliestMs = reader.uint64();
+          break;
+        case 80:
+          latestMs = reader.uint64();
+          break;
         default:
           reader.unknown(tag, dataMaintenanceFields);
       }
     }
-    return { term, clockMs, expiredMax, sweptMax, compact, evicted, evictedRevision };
+    return { term, clockMs, expiredMax, sweptMax, compact, evicted, evictedRevision, isWallTime, earliestMs, latestMs };
+  },
+};
+
+/** quoratepb.TimeAnswer */
+export interface TimeAnswer {
+  readonly dataClockMicroseconds: number;
+  readonly index: number;
+  readonly wallClockMs: number;
+}
+
+const timeAnswerFields: KnownFields = {
+  message: "TimeAnswer",
+  names: {
+    1: "DataClockMicroseconds",
+    2: "Index",
+    3: "WallClockMs",
+  },
+};
+
+export const TimeAnswer = {
+  create(partial: Partial<TimeAnswer> = {}): TimeAnswer {
+    return {
+      dataClockMicroseconds: partial.dataClockMicroseconds ?? 0,
+      index: partial.index ?? 0,
+      wallClockMs: partial.wallClockMs ?? 0,
+    };
+  },
+  encode(message: TimeAnswer): Uint8Array {
+    sharedWriter.begin();
+    TimeAnswer.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: TimeAnswer, writer: Writer): void {
+    if (message.wallClockMs !== 0) {
+      writer.uint64(message.wallClockMs);
+      writer.tag(24);
+    }
+    if (message.index !== 0) {
+      writer.uint64(message.index);
+      writer.tag(16);
+    }
+    if (message.dataClockMicroseconds !== 0) {
+      writer.uint64(message.dataClockMicroseconds);
+      writer.tag(8);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): TimeAnswer {
+    return TimeAnswer.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): TimeAnswer {
+    let dataClockMicroseconds: TimeAnswer["dataClockMicroseconds"] = 0;
+    let index: TimeAnswer["index"] = 0;
+    let wallClockMs: TimeAnswer["wallClockMs"] = 0;
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 8:
+          dataClockMicroseconds = reader.uint64();
+          break;
+        case 16:
+          index = reader.uint64();
+          break;
+        case 24:
+          wallClockMs = reader.uint64();
+          break;
+        default:
+          reader.unknown(tag, timeAnswerFields);
+      }
+    }
+    return { dataClockMicroseconds, index, wallClockMs };
   },
 };
 

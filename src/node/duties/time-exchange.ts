@@ -1,0 +1,84 @@
+// Members ask each other what time it is, each second and when the leader changes.
+//
+// - The time in the log arrives late, by seconds on a member that stood still. If it led next, all
+//   keys would live longer by as much. An answer is late by one way through the network only.
+// - The leader learns between which bounds a majority of the wall clocks is. The log takes these to
+//   the state, which corrects its date by them (apply/data-maintenance.ts).
+
+import type { DateBounds } from "../../apply/index.ts";
+import { type Clock, emptyBytes, type MemberId } from "../../base/index.ts";
+import type { PeerNetwork } from "../../peer/contract.ts";
+import { TimeAnswer } from "../../wire/index.ts";
+import { forwardedCall } from "../peers/forwarding.ts";
+import type { DataClock } from "./data-clock.ts";
+
+/** A wall clock counts for so long after it was asked for. */
+const validMs = 3_000;
+
+export interface TimeExchangeNode {
+  readonly self: MemberId;
+  readonly network: Pick<PeerNetwork, "links" | "request">;
+  voters(): readonly MemberId[];
+}
+
+/** A wall clock was read at some moment between two monotonic times. */
+interface Sample {
+  readonly askedMs: number;
+  readonly wallMs: number;
+  readonly answeredMs: number;
+}
+
+export class TimeExchange {
+  readonly #node: TimeExchangeNode;
+  readonly #time: DataClock;
+  readonly #clock: Clock;
+  readonly #samples = new Map<MemberId, Sample>();
+
+  constructor(node: TimeExchangeNode, time: DataClock, clock: Clock) {
+    this.#node = node;
+    this.#time = time;
+    this.#clock = clock;
+  }
+
+  ask(): void {
+    for (const { id, connected } of this.#node.network.links()) {
+      if (connected) {
+        // It is asked again in a second.
+        this.#askMember(id).catch(() => undefined);
+      }
+    }
+  }
+
+  async #askMember(id: MemberId): Promise<void> {
+    const askedMs = this.#clock.monotonicMs();
+    const body = await this.#node.network.request(id, forwardedCall.time, emptyBytes, validMs);
+    const { dataClockMicroseconds, index, wallClockMs: wallMs } = TimeAnswer.decode(body);
+    this.#samples.set(id, { askedMs, wallMs, answeredMs: this.#clock.monotonicMs() });
+    this.#time.catchUp(dataClockMicroseconds / 1_000, index);
+  }
+
+  answer(): Uint8Array {
+    const { isKnown, nowMs, index, told } = this.#time;
+    const dataClockMicroseconds = isKnown ? Math.floor(nowMs * 1_000) : 0;
+    return TimeAnswer.encode({ dataClockMicroseconds, index, wallClockMs: told.wallClockMs });
+  }
+
+  /** For a moment from the monotonic time `sinceMs` until now. Undefined without a majority. */
+  boundsSince(sinceMs: number): DateBounds | undefined {
+    const wallMs = this.#clock.wallMs();
+    const nowMs = this.#clock.monotonicMs();
+    this.#samples.set(this.#node.self, { askedMs: sinceMs, wallMs, answeredMs: nowMs });
+    const voters = this.#node.voters();
+    const samples = voters
+      .flatMap((id) => this.#samples.get(id) ?? [])
+      .filter(({ askedMs }) => nowMs - askedMs < validMs);
+    const earliest = samples.map((each) => each.wallMs + sinceMs - each.answeredMs);
+    const latest = samples.map((each) => each.wallMs + nowMs - each.askedMs);
+    const deciding = voters.length >> 1;
+    const earliestMs = earliest.sort((a, b) => b - a)[deciding];
+    const latestMs = latest.sort((a, b) => a - b)[deciding];
+    return earliestMs === undefined || latestMs === undefined
+      ? undefined
+      : { earliestMs: Math.max(0, Math.floor(earliestMs)), latestMs: Math.ceil(latestMs) };
+  }
+}
