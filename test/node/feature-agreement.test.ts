@@ -5,7 +5,7 @@ import { silentLogger, toMemberId, toRevision } from "../../src/base/index.ts";
 import { FeatureAgreement } from "../../src/node/duties/feature-agreement.ts";
 
 const other = toMemberId(2n);
-const newest = 2;
+const newest = 3;
 
 /** An agreement whose level rises a turn after it was asked for; `raised` lists what was. */
 function makeAgreement(logger = silentLogger): { agreement: FeatureAgreement; raised: number[] } {
@@ -64,4 +64,11 @@ test("a level that is only wanted holds nobody up, and is used once all know it"
   expect(raised).toEqual([1]);
   agreement.heard(other, 2);
   expect(await agreement.use(1, () => Promise.resolve(agreement.inForce), 2)).toBe(2);
+});
+
+test("members of several versions use the highest level that all of them know", async () => {
+  const { agreement, raised } = makeAgreement();
+  agreement.heard(other, 2);
+  await agreement.use(1, work, newest);
+  expect(raised).toEqual([2]);
 });

@@ -63,26 +63,26 @@ export class FeatureAgreement {
 
   /**
    * Does what needs a level, after the members have agreed on that. Rejects with QuorateError while
-   * one of them does not know the level, or was not heard yet. They agree on `wanted` instead as
-   * soon as all know that.
+   * one of them does not know the level, or was not heard yet. They go on towards `wanted` as far
+   * as all of them know.
    */
   use<T>(needed: number, work: () => Promise<T>, wanted: number = needed): Promise<T> {
-    const level = this.inForce < wanted && this.#isKnownToAll(wanted) ? wanted : needed;
+    const level = Math.max(needed, this.inForce < wanted ? Math.min(wanted, this.#common) : 0);
     return this.inForce >= level ? work() : this.#agree(level).then(work);
   }
 
   /** Some times a second. */
   tick(isLeader: boolean): void {
     const isDue = this.#raisesUnasked && isLeader && this.inForce < this.own;
-    if (isDue && this.#raising === undefined && this.#isKnownToAll(this.own)) {
+    if (isDue && this.#raising === undefined && this.inForce < this.#common) {
       // It is tried again.
-      this.#agree(this.own).catch(() => undefined);
+      this.#agree(this.#common).catch(() => undefined);
     }
   }
 
-  #isKnownToAll(level: number): boolean {
-    const knowsIt = (id: MemberId): boolean => (this.#known.get(id) ?? 0) >= level;
-    return this.own >= level && this.#node.others().every(knowsIt);
+  /** The highest level that all members know. */
+  get #common(): number {
+    return Math.min(this.own, ...this.#node.others().map((id) => this.#known.get(id) ?? 0));
   }
 
   async #agree(level: number): Promise<void> {
@@ -101,7 +101,7 @@ export class FeatureAgreement {
     if (this.inForce >= level) {
       return;
     }
-    if (!this.#isKnownToAll(level)) {
+    if (this.#common < level) {
       throw new QuorateError("clusterUpgrading");
     }
     const result = await this.#node.raise(level);
