@@ -26,6 +26,7 @@
 //  13  scripts stay within the memory that they have allocated, cannot be bytecode, and write NaN
 //      alike on all processors (redis/scripts/lua-patches.ts)
 //  14  the date of the data store follows the wall clocks (types/clock.ts)
+//  15  pcall, pairs, rawget and math.randomseed work as in Redis (redis/scripts/prelude.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -51,8 +52,9 @@ export const laterDumpsLevel = 11;
 export const countedLagLevel = 12;
 export const patchedLuaLevel = 13;
 export const correctedDateLevel = 14;
+export const completeLuaLevel = 15;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 14;
+export const newestFeatureLevel = 15;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

@@ -3,6 +3,7 @@
 import {
   boundedWorkLevel,
   checkedLengthsLevel,
+  completeLuaLevel,
   countedLagLevel,
   countedUnpackingLevel,
   exactRightsLevel,
@@ -28,6 +29,7 @@ export function contextAt(
     areLaterDumpsRead: level >= laterDumpsLevel,
     isLagCounted: level >= countedLagLevel,
     isLuaPatched: level >= patchedLuaLevel,
+    isLuaComplete: level >= completeLuaLevel,
     rights: level >= exactRightsLevel ? rights : undefined,
   };
 }

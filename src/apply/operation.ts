@@ -109,6 +109,8 @@ export interface OperationContext {
   readonly isLagCounted: boolean;
   /** `patchedLuaLevel` is in force. */
   readonly isLuaPatched: boolean;
+  /** `completeLuaLevel` is in force. */
+  readonly isLuaComplete: boolean;
   /**
    * Of the caller, for keys that the request does not name. Undefined while authentication is off,
    * and below `exactRightsLevel`.

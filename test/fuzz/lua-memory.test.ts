@@ -4,6 +4,7 @@
 
 import { expect, it } from "vitest";
 import { SeededRng, utf8 } from "../../src/base/index.ts";
+import { editions } from "../../src/redis/commands/script-engine.ts";
 import { ErrorReply, MapReply, type Reply } from "../../src/redis/reply.ts";
 import { LuaEngine } from "../../src/redis/scripts/engine.ts";
 import { LuaHeap } from "../../src/redis/scripts/lua-heap.ts";
@@ -119,7 +120,7 @@ it("scripts touch only the memory that they have allocated", () => {
 
 it("finds what Lua does without its patches", () => {
   const script = `${prologue} for depth = 0, 50 do try(depth, variadic) end collect()`;
-  expect(() => run(new LuaEngine(stepsMax, true, false), script, 0xa5)).toThrow(
+  expect(() => run(new LuaEngine(stepsMax, editions.exact), script, 0xa5)).toThrow(
     /^Error: written beyond a block/,
   );
   expect(run(new LuaEngine(stepsMax), script, 0xa5)).toBe(null);

@@ -112,7 +112,6 @@ it("is atomic, and keeps what was written before an error", () => {
   expect(world.eval("redis.call('EVAL', '', 0)")).toMatch(/^ERR This Redis command is not allowed/);
   expect(world.eval("redis.call({})")).toMatch(/^ERR Lua redis lib command arguments must be/);
   for (const missing of [
-    "os",
     "io",
     "require",
     "print",
@@ -124,6 +123,8 @@ it("is atomic, and keeps what was written before an error", () => {
   ]) {
     expect(world.eval(`return ${missing}`)).toMatch(/nonexistent global variable/);
   }
+  const names = "local all = {} for name in pairs(os) do all[#all + 1] = name end return all";
+  expect(world.eval(names)).toEqual(["clock"]);
 });
 
 it("shows scripts nothing by which they could escape the count of their steps", () => {

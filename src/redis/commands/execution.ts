@@ -11,7 +11,7 @@ import { readStepsMax, stepsMax, tooLarge } from "./limits.ts";
 import type { Deferring, LongRead } from "./long-reads.ts";
 import { channelKey } from "./publishing.ts";
 import type { KeyRights } from "./rights.ts";
-import type { ScriptEngine } from "./script-engine.ts";
+import { type Edition, editions, type ScriptEngine } from "./script-engine.ts";
 import type { ScriptSurroundings } from "./script-runner.ts";
 import { seededRandom } from "./seeded-random.ts";
 
@@ -58,6 +58,7 @@ interface Limits {
   readonly areLaterDumpsRead?: boolean;
   readonly isLagCounted?: boolean;
   readonly isLuaPatched?: boolean;
+  readonly isLuaComplete?: boolean;
   readonly rights?: KeyRights | undefined;
   /** Given by a read that goes on with what its commands defer. */
   readonly elementsAtOnceMax?: number | undefined;
@@ -70,6 +71,13 @@ export interface DeferredRead {
   readonly databaseIndex: number;
   /** As in `KeyUses`. */
   readonly touches: boolean;
+}
+
+function editionOf(isExact: boolean, isPatched: boolean, isComplete: boolean): Edition {
+  if (!isExact || !isPatched) {
+    return isExact ? editions.exact : editions.first;
+  }
+  return isComplete ? editions.complete : editions.patched;
 }
 
 export class Execution implements ScriptSurroundings, Deferring {
@@ -117,6 +125,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       areLaterDumpsRead = true,
       isLagCounted = true,
       isLuaPatched = true,
+      isLuaComplete = true,
       rights,
       elementsAtOnceMax,
     }: Limits = {
@@ -136,7 +145,7 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.nowMs = nowMs;
     this.areScriptsExact = areScriptsExact;
     this.isUsageMeasured = isUsageMeasured;
-    this.engine = !areScriptsExact ? engine.earlier : isLuaPatched ? engine : engine.unpatched;
+    this.engine = engine.inEdition(editionOf(areScriptsExact, isLuaPatched, isLuaComplete));
     this.#sender = sender;
     this.random = seededRandom(seed);
   }

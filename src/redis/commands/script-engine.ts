@@ -47,11 +47,13 @@ export interface ScriptHost {
   took(steps: number): void;
 }
 
+/** What a script computes must not depend on a member's version. These are their feature levels. */
+export const editions = { first: 1, exact: 3, patched: 13, complete: 15 } as const;
+export type Edition = (typeof editions)[keyof typeof editions];
+
 export interface ScriptEngine {
-  /** Computes what members do that do not know feature level 3. */
-  readonly earlier: ScriptEngine;
-  /** The same for level 13. */
-  readonly unpatched: ScriptEngine;
+  /** Computes what members do that know no later one. */
+  inEdition(edition: Edition): ScriptEngine;
   sha1Of(text: Uint8Array): string;
   /** Throws ErrorReply for a text that does not compile. */
   check(script: Script): void;

@@ -6,13 +6,15 @@
 
 import { AssertionError } from "../../base/index.ts";
 import { Work } from "../../types/index.ts";
-import type {
-  Library,
-  LibraryFunction,
-  LoadedLibrary,
-  Script,
-  ScriptEngine,
-  ScriptHost,
+import {
+  type Edition,
+  editions,
+  type Library,
+  type LibraryFunction,
+  type LoadedLibrary,
+  type Script,
+  type ScriptEngine,
+  type ScriptHost,
 } from "../commands/script-engine.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { pushHost, sha1Of, stepsPerCall } from "./host-libraries.ts";
@@ -20,7 +22,7 @@ import { countLibraries } from "./library-costs.ts";
 import { sizeOfCopy } from "./lua-heap.ts";
 import { luaTypes } from "./lua-layout.ts";
 import { LuaState, type StateCopy } from "./lua-state.ts";
-import { prelude } from "./prelude.ts";
+import { preludeOf } from "./prelude.ts";
 import { Run } from "./redis-library.ts";
 import { popReply } from "./reply-values.ts";
 import { wasm } from "./web-assembly.ts";
@@ -81,26 +83,21 @@ export class LuaEngine implements ScriptEngine {
   #copiesBytes = 0;
   #run: Run | undefined;
   readonly #stepsMax: number;
-  readonly #isExact: boolean;
-  readonly #isPatched: boolean;
-  #unpatched: ScriptEngine | undefined;
-  #earlier: ScriptEngine | undefined;
+  readonly #edition: Edition;
+  #other: LuaEngine | undefined;
 
-  constructor(stepsMax: number = commonStepsMax, isExact = true, isPatched = true) {
+  constructor(stepsMax: number = commonStepsMax, edition: Edition = editions.complete) {
     this.#stepsMax = stepsMax;
-    this.#isExact = isExact;
-    this.#isPatched = isPatched;
+    this.#edition = edition;
   }
 
   /** An engine of its own, since what a library has computed while it was loaded is kept. */
-  get earlier(): ScriptEngine {
-    this.#earlier ??= new LuaEngine(this.#stepsMax, false, false);
-    return this.#earlier;
-  }
-
-  get unpatched(): ScriptEngine {
-    this.#unpatched ??= new LuaEngine(this.#stepsMax, true, false);
-    return this.#unpatched;
+  inEdition(edition: Edition): ScriptEngine {
+    if (edition === this.#edition) {
+      return this;
+    }
+    this.#other ??= new LuaEngine(this.#stepsMax, edition);
+    return this.#other.inEdition(edition);
   }
 
   sha1Of(text: Uint8Array): string {
@@ -265,8 +262,8 @@ export class LuaEngine implements ScriptEngine {
 
   #open(): LuaState {
     const lua = new LuaState({
-      isExact: this.#isExact,
-      isPatched: this.#isPatched,
+      isExact: this.#edition >= editions.exact,
+      isPatched: this.#edition >= editions.patched,
       stepsPerCall,
       onSteps: () => this.#count(stepsPerCall),
       onWork: (steps) => this.#count(steps),
@@ -279,9 +276,11 @@ export class LuaEngine implements ScriptEngine {
       (steps) => this.#count(steps),
       () => this.#run,
     );
-    const isLoaded = lua.load(prelude, "=prelude");
+    const isComplete = this.#edition >= editions.complete;
+    const isLoaded = lua.load(preludeOf(isComplete), "=prelude");
     pushHost(
       lua,
+      isComplete,
       () => this.#run as Run,
       (steps) => this.#count(steps),
     );

@@ -13,7 +13,13 @@ import { LuaError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { HostFunction, LuaState } from "./lua-state.ts";
 import { pack, unpack, unpackSome } from "./message-pack.ts";
-import { mathFunctions, raise, redisLibrary, type Run } from "./redis-library.ts";
+import {
+  completeFunctions,
+  mathFunctions,
+  raise,
+  redisLibrary,
+  type Run,
+} from "./redis-library.ts";
 import { stringLibrary } from "./string-library.ts";
 import { structLibrary } from "./struct-library.ts";
 
@@ -150,7 +156,12 @@ const packLibrary: Readonly<Record<string, HostFunction>> = {
  * Pushes a table with all functions, as the prelude expects it. `runOf` gives the script that runs,
  * and `onSteps` counts work that Lua does not count.
  */
-export function pushHost(lua: LuaState, runOf: () => Run, onSteps: (steps: number) => void): void {
+export function pushHost(
+  lua: LuaState,
+  isComplete: boolean,
+  runOf: () => Run,
+  onSteps: (steps: number) => void,
+): void {
   const functions = (library: Readonly<Record<string, HostFunction>>): void => {
     for (const [name, callee] of Object.entries(library)) {
       lua.pushText(name);
@@ -193,7 +204,7 @@ export function pushHost(lua: LuaState, runOf: () => Run, onSteps: (steps: numbe
   table("cmsgpack", () => functions(charged(packLibrary, onSteps)));
   table("bit", () => functions(bitLibrary));
   table("struct", () => functions(charged(structLibrary, onSteps)));
-  functions(ofRun(mathFunctions));
+  functions(ofRun(isComplete ? completeFunctions : mathFunctions));
   functions(ofRun({ register }));
   table("string", () => functions(stringLibrary(heapBytesMax, onSteps)));
   functions({

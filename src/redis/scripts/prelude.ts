@@ -7,7 +7,12 @@
 
 import { utf8 } from "../../base/index.ts";
 
-export const prelude: Uint8Array = utf8(`
+/** Addresses and error texts depend on every byte of this, so a change needs a feature level. */
+export function preludeOf(isComplete: boolean): Uint8Array {
+  return utf8(beginning + (isComplete ? completion : "") + end);
+}
+
+const beginning = `
 local host = ...
 local getinfo, error, type, tostring = debug.getinfo, error, type, tostring
 local setmetatable, rawset, byte = setmetatable, rawset, string.byte
@@ -153,9 +158,40 @@ local library = {
 local visible = { redis = readonly(setmetatable(library, { __index = missing })) }
 setmetatable(visible, { __index = missing })
 local visibility = getmetatable(globals._G)
+`;
 
+/** From feature level 15 on. */
+const completion = `
+local pcall, pairs, rawget = pcall, pairs, rawget
+
+-- redis.call raises a table, of which scripts expect the text.
+local function outcome(isDone, ...)
+  local text = not isDone and type((...)) == "table" and rawget((...), "err")
+  if type(text) == "string" or type(text) == "number" then
+    return false, text
+  end
+  return isDone, ...
+end
+globals.pcall = function(...) return outcome(pcall(...)) end
+
+local function contentOf(target, callee)
+  if type(target) ~= "table" then
+    error("bad argument #1 to '" .. callee .. "' (table expected, got " .. type(target) .. ")", 3)
+  end
+  return protected[target] and getmetatable(target).__index or target
+end
+globals.pairs = function(target) return pairs(contentOf(target, "pairs")) end
+globals.rawget = function(target, ...) return rawget(contentOf(target, "rawget"), ...) end
+
+string.gfind = string.gmatch
+globals.os = readonly({ clock = host.clock })
+-- Valkey's name.
+globals.server, visible.server = globals.redis, visible.redis
+`;
+
+const end = `
 -- getfenv would give scripts the globals of the functions above, debug among them.
 local all = _G
 for name in pairs(all) do all[name] = nil end
 return describe, globals, callbacks, visibility, visible
-`);
+`;

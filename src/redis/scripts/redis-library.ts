@@ -8,6 +8,7 @@ import { numberArgument } from "./lua-arguments.ts";
 import { LuaError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { HostFunction, LuaState } from "./lua-state.ts";
+import { rand48 } from "./rand48.ts";
 import { pushError, pushReply, type ScriptProtocol } from "./reply-values.ts";
 
 /** The script that runs. */
@@ -211,3 +212,20 @@ function seed(lua: LuaState, run: Run): number {
 }
 
 export const mathFunctions: Readonly<Record<string, RunFunction>> = { random, randomseed: seed };
+
+/** As in library-costs.ts. */
+const stepsPerSecond = 100_000_000;
+
+/** From feature level 15 on. */
+export const completeFunctions: Readonly<Record<string, RunFunction>> = {
+  random,
+  randomseed(lua, run) {
+    run.random = rand48(numberArgument(lua, 1, "randomseed"));
+    return 0;
+  },
+  /** Members must agree on it, so it tells the work done so far. */
+  clock(lua, { steps }) {
+    lua.pushNumber(steps / stepsPerSecond);
+    return 1;
+  },
+};
