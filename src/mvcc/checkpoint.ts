@@ -231,7 +231,7 @@ export class CheckpointBuilder {
     const appended = { events: starts.endEvents - this.#events, bytes: appendedBytes };
     const shareEnd = batch.sizeBytes + redoBytesOf(appended, this.#state) * pace;
     const pacedBytes = appendedBytes < busyBytesMin ? flushBytesMax : appendedBytes * paceMin;
-    const flushEnd = batch.sizeBytes + Math.min(memoryBudgetBytes >> 4, flushBytesMax, pacedBytes);
+    const flushEnd = batch.sizeBytes + Math.min(memoryBudgetBytes / 16, flushBytesMax, pacedBytes);
     return (group) => {
       const redoBytes = redoBytesOf(starts.since(group.dirtySince), this.#state);
       return (

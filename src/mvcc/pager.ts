@@ -96,7 +96,7 @@ export class Pager {
   constructor(limits: PagerLimits) {
     this.limits = limits;
     this.records = limits.records;
-    this.joined = new JoinedPages(limits.memoryBudgetBytes >> 2);
+    this.joined = new JoinedPages(limits.memoryBudgetBytes / 4);
   }
 
   /**

@@ -114,7 +114,7 @@ export async function openState(engine: Engine, options: StateOptions): Promise<
 
 /** What engine and log take is part of the budget; the store has the rest, half of it at least. */
 function storeShare(memoryBudgetBytes: number): number {
-  return Math.max(memoryBudgetBytes >> 1, memoryBudgetBytes - engineMemoryBytes - logMemoryBytes);
+  return Math.max(memoryBudgetBytes / 2, memoryBudgetBytes - engineMemoryBytes - logMemoryBytes);
 }
 
 function decodeApplied(record: Uint8Array): OpenedState["applied"] {
