@@ -42,6 +42,8 @@ export interface ConnectionShared {
 }
 
 const drainPing = Uint8Array.of(0x64, 0x72, 0x61, 0x69, 0x6e, 0, 0, 0);
+/** Eight million calls before the last id. grpc-js stays on a connection that has none left. */
+const drainStreamId = 0x7f00_0000;
 
 export class Connection implements CallOwner {
   readonly shared: ConnectionShared;
@@ -242,6 +244,9 @@ export class Connection implements CallOwner {
       this.closed.skip(this.#lastStreamId + 1, streamId - 1);
     }
     this.#lastStreamId = streamId;
+    if (streamId > drainStreamId) {
+      this.drain();
+    }
   }
 
   /** A request's headers are complete. Undefined when it is refused or malformed. */
