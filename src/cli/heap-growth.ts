@@ -16,6 +16,10 @@ const headroomBytesMax = 64 * mebibyte;
 const heapBytesMax = 112 * mebibyte;
 /** Of a large heap more may come: to collect it costs in proportion to what is live. */
 const percentMin = 25;
+/** From this budget on there is room for a tenth more buffers (node/state/replicated-state.ts). */
+const largeBudgetBytesMin = 2_048 * mebibyte;
+/** Earlier ones cannot bound that growth. */
+const nodeVersionMin = 26;
 
 /** Growth for a heap of which `liveBytes` were left by a collection, in percent of that. */
 export function heapGrowthPercent(liveBytes: number): number {
@@ -37,6 +41,15 @@ export function letHeapGrow(): void {
     }
   });
   observer.observe({ entryTypes: ["gc"] });
+}
+
+/** Otherwise a fixed amount of new buffers starts a full collection, however many are alive. */
+export function letBuffersGrow(memoryBudgetBytes: number): void {
+  const nodeVersion = Number.parseInt(process.versions.node, 10);
+  if (memoryBudgetBytes >= largeBudgetBytesMin && nodeVersion >= nodeVersionMin) {
+    setFlagsFromString("--external-memory-max-growing-factor=1.1");
+    setFlagsFromString("--external-memory-accounted-in-global-limit");
+  }
 }
 
 function isFullCollection(entry: object): boolean {

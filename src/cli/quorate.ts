@@ -5,7 +5,7 @@ import { runCheckData } from "./check-data.ts";
 import type { ServerConfig } from "./config.ts";
 import { ConfigError } from "./config-error.ts";
 import { lookUpFlag } from "./flags/index.ts";
-import { letHeapGrow } from "./heap-growth.ts";
+import { letBuffersGrow, letHeapGrow } from "./heap-growth.ts";
 import { helpText } from "./help.ts";
 import { runServer } from "./lifecycle.ts";
 import { createLogger } from "./logger.ts";
@@ -92,6 +92,7 @@ function main(): void {
     logger[notice.level](notice.fields, notice.message);
   }
   letHeapGrow();
+  letBuffersGrow(config.memoryBudgetBytes);
   runServer(serve, config, logger);
 }
 

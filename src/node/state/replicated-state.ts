@@ -112,9 +112,15 @@ export async function openState(engine: Engine, options: StateOptions): Promise<
   };
 }
 
+/** Beyond this, V8's garbage and the allocator's gaps outgrow what a process is allowed on top. */
+const plainBudgetBytesMax = 2 ** 30;
+const garbageShare = 1 / 5;
+
 /** What engine and log take is part of the budget; the store has the rest, half of it at least. */
 function storeShare(memoryBudgetBytes: number): number {
-  return Math.max(memoryBudgetBytes / 2, memoryBudgetBytes - engineMemoryBytes - logMemoryBytes);
+  const garbageBytes = Math.max(0, memoryBudgetBytes - plainBudgetBytesMax) * garbageShare;
+  const restBytes = memoryBudgetBytes - engineMemoryBytes - logMemoryBytes - garbageBytes;
+  return Math.floor(Math.max(memoryBudgetBytes / 2, restBytes));
 }
 
 function decodeApplied(record: Uint8Array): OpenedState["applied"] {
