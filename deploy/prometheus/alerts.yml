@@ -98,6 +98,14 @@ groups:
           summary: "Redis and Memcached data takes more than 85% of its quota on {{ $labels.instance }}"
           description: At 100% their writes fail. Delete keys, raise --quota-data-bytes, or let keys be evicted.
 
+      - alert: QuorateCertificateExpires
+        expr: (quorate_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The {{ $labels.role }} certificate of {{ $labels.instance }}, or its issuer, expires within 14 days"
+          description: After that, new connections fail. Replace the files; members need no restart.
+
       - alert: QuorateProposalsFail
         expr: rate(etcd_server_proposals_failed_total[5m]) > 0.1
         for: 10m

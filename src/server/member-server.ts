@@ -34,7 +34,7 @@ import { registerGates } from "./feature-gates.ts";
 import { lastWrites, lastWritesMs } from "./last-writes.ts";
 import { registeredOperations } from "./operations.ts";
 import { checkPorts } from "./port-check.ts";
-import { openSecurity, type Security } from "./security.ts";
+import { openSecurity, registerCertificates, type Security } from "./security.ts";
 import { quorateVersion } from "./version.ts";
 
 /** Streams do not end by themselves: they are ended this long after clients are told to go. */
@@ -209,6 +209,7 @@ export class MemberServer {
     };
     const registry = new MetricsRegistry();
     registerGates(registry, config.featureGates);
+    registerCertificates(registry, security);
     let fail = (_error: Error): void => {};
     this.failed = new Promise((resolve) => {
       fail = resolve;

@@ -4,7 +4,7 @@
 import { mkdirSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { type JwtOptions, JwtTokens } from "../requests/index.ts";
-import { ConfigError, type Logger } from "../base/index.ts";
+import { ConfigError, type Logger, type MetricsRegistry } from "../base/index.ts";
 import { type PeerTransport, tcpTransport, tlsTransport, withStaleAnswers } from "../peer/index.ts";
 import type { ClientTls } from "../port/index.ts";
 import type { MemberDisk } from "../storage/index.ts";
@@ -27,6 +27,8 @@ export interface Security {
   /** Of the ports of clients; undefined where there is no TLS. */
   readonly clientTls: ClientTls | undefined;
   readonly peerTransport: PeerTransport;
+  /** By role, without those that the member makes itself. */
+  readonly certificates: Readonly<Record<string, TlsCredentials | undefined>>;
   /** Signs and verifies tokens; undefined for simple ones. */
   readonly jwt: JwtTokens | undefined;
   /** There is no data of this member yet. */
@@ -55,9 +57,24 @@ export async function openSecurity(
       peer === undefined
         ? tcpTransport
         : peerTransport(peer, config.peerTls?.skipAddressCheck ?? false, logger),
+    certificates: { client: given[0], peer: given[1] },
     jwt,
     isFirstStart,
   };
+}
+
+/** Links between members outlive their certificates, so nothing else shows it before a restart. */
+export function registerCertificates(registry: MetricsRegistry, { certificates }: Security): void {
+  const ends = registry.gaugeFamily(
+    "quorate_certificate_expiry_timestamp_seconds",
+    "The Unix time at which a given certificate expires, or one of its issuers; 0 without one.",
+    ["role"],
+  );
+  registry.onCollect(() => {
+    for (const [role, credentials] of Object.entries(certificates)) {
+      ends.with(role).set((credentials?.notAfter().getTime() ?? 0) / 1_000);
+    }
+  });
 }
 
 function openJwt(options: JwtOptions): JwtTokens {

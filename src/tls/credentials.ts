@@ -47,6 +47,12 @@ export class TlsCredentials {
     return this.#serverOptions;
   }
 
+  /** When handshakes begin to fail, unless the files are replaced. */
+  notAfter(): Date {
+    this.#refresh();
+    return this.#material.notAfter;
+  }
+
   /** For connecting to `host`. */
   clientOptions(host: string): ConnectionOptions {
     this.#refresh();

@@ -15,7 +15,7 @@ export interface TlsMaterial {
   /** The same for connecting, ready made. */
   readonly client: SecureContext;
   readonly revoked: RevokedSerials;
-  /** The end of the certificates' validity, the earliest. */
+  /** The end of the certificates' validity, or of that of their issuers; the earliest. */
   readonly notAfter: Date;
   /** Private keys that others on this machine may read. */
   readonly exposedKeys: readonly string[];
@@ -60,7 +60,7 @@ export function loadMaterial(settings: TlsSettings): TlsMaterial {
       server,
       client: createSecureContext({ ...common, cert: own.cert, key: own.key }),
       revoked: crlFile === "" ? new Set() : readRevoked(settings),
-      notAfter: new Date(Math.min(endOf(pair.leaf), endOf(own.leaf))),
+      notAfter: new Date(Math.min(endOfPair(pair, authorities), endOfPair(own, authorities))),
       exposedKeys: keys.filter((path) => (statSync(path).mode & 0o077) !== 0),
     };
   } catch (error) {
@@ -75,6 +75,22 @@ export function loadMaterial(settings: TlsSettings): TlsMaterial {
 /** The end of a certificate's validity, milliseconds since the Unix epoch. */
 export function endOf(certificate: X509Certificate): number {
   return Date.parse(certificate.validTo);
+}
+
+function endOfPair({ cert, leaf }: Pair, authorities: readonly string[] = []): number {
+  const chain = pemBlocks(cert.toString("latin1"), "CERTIFICATE").slice(1);
+  return endOfChain(
+    leaf,
+    [...chain, ...authorities].map((each) => new X509Certificate(each)),
+  );
+}
+
+/** An authority that was renewed may be there twice: the later one counts. */
+function endOfChain(certificate: X509Certificate, others: readonly X509Certificate[]): number {
+  const issuers = others.filter((each) => certificate.checkIssued(each));
+  const rest = others.filter((each) => !issuers.includes(each));
+  const ends = issuers.map((issuer) => endOfChain(issuer, rest));
+  return Math.min(endOf(certificate), ends.length === 0 ? Infinity : Math.max(...ends));
 }
 
 function readPair(

@@ -4,6 +4,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { MetricsText } from "../../src/base/index.ts";
 import { type Authority, CertificateFolder } from "../support/certificates.ts";
 import { KvClient } from "../support/kv-client.ts";
 import { freePorts } from "../support/ports.ts";
@@ -41,6 +42,25 @@ async function prepare(
   members = await makeMembers(folder, size, flagsOf);
   return members;
 }
+
+it("tells when a certificate expires, or its authority if that is earlier", async () => {
+  const flags = [...peerFlags(ca, ca.leaf("peer", { days: 0.25 })), ...clientFlags(ca)];
+  const [member] = (await prepare(1, () => flags)) as [MemberProcess];
+  const url = `https://${member.endpoint}`;
+  addFlags(member, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`);
+  await member.start();
+  const hoursLeft = async (role: string): Promise<number> => {
+    const { text } = await ask(`${url}/metrics`, { ca: ca.cert });
+    const endSeconds = new MetricsText(text).sum(
+      "quorate_certificate_expiry_timestamp_seconds",
+      (labels) => labels["role"] === role,
+    );
+    return Math.round((Number(endSeconds) - Date.now() / 1_000) / 3_600);
+  };
+  expect([await hoursLeft("peer"), await hoursLeft("client")]).toEqual([6, 24]);
+  ca.leaf("peer", { days: 365 });
+  expect(await hoursLeft("peer")).toBe(24);
+});
 
 describe("between members", () => {
   it("TLS carries a cluster, and clients reach it with certificates", async () => {
