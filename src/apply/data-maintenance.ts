@@ -32,10 +32,16 @@ export type DateBounds = Pick<DataMaintenance, "earliestMs" | "latestMs">;
 
 /** The same Unix time, unless a majority of the wall clocks contradicts it. */
 export function correctedDateMs(unixMs: number, { earliestMs, latestMs }: DateBounds): number {
-  if (unixMs < earliestMs - dateToleranceMs) {
-    return earliestMs;
+  const isBehind = unixMs < earliestMs - dateToleranceMs;
+  const isAhead = latestMs > 0 && unixMs > latestMs + dateToleranceMs;
+  if (!isBehind && !isAhead) {
+    return unixMs;
   }
-  return latestMs > 0 && unixMs > latestMs + dateToleranceMs ? latestMs : unixMs;
+  // Wide bounds may come from one wrong clock, so their middle means nothing.
+  if (latestMs - earliestMs > dateToleranceMs) {
+    return isBehind ? earliestMs : latestMs;
+  }
+  return Math.ceil((earliestMs + latestMs) / 2);
 }
 
 function nextClock(old: StateClock, request: DataMaintenance, level: number): StateClock {

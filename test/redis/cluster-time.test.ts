@@ -93,11 +93,8 @@ it.each([
 
     await restart(byMs, 20_000);
     expect(await aheadSeconds()).toBe(byMs / 1_000);
-    const afterMs = await lateMs();
-    // The date was behind by a round trip, which counts as time in which all were down.
-    expect(afterMs).toBeGreaterThan(-5);
     // After clocks were set back, being down cannot be told from their being set right again.
-    expect(afterMs).toBeLessThan(byMs > 0 ? 10 : 26_000);
+    expectOnTime(await lateMs(), byMs > 0 ? 10 : 26_000);
   },
 );
 
@@ -136,6 +133,13 @@ it("expires nothing when a clock that was behind is set right while the member i
   await restart(0);
   expect(await aheadSeconds()).toBe(0);
   expectOnTime(await lateMs(), 70_000);
+});
+
+it("follows the nearer of two clocks that disagree", async () => {
+  const { cluster, world, setClocks, aheadSeconds } = await start(2);
+  cluster.leader.process?.jumpWallClock(hourMs);
+  await setClocks(world.members, hourMs);
+  expect(await aheadSeconds()).toBe(3_600);
 });
 
 it("takes no answer that came late for a clock that is behind", async () => {
