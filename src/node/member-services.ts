@@ -170,10 +170,7 @@ export function makeDataService(
     self: config.memberId,
     network: devices.network,
     logger: devices.logger,
-    voters: () =>
-      core.machine.state.membership
-        .members()
-        .flatMap(({ id, isLearner }) => (isLearner ? [] : [id])),
+    voters: () => core.machine.state.membership.confState.voters,
     leadingTerm: () => {
       const { role, term } = core.driver.raft.status();
       return role === "leader" ? term : undefined;

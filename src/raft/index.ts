@@ -116,5 +116,6 @@ export { bootstrapState, emptyConf, joinState } from "./config.ts";
 export type { RaftConfig, RaftInitialState } from "./config.ts";
 export type * from "./message.ts";
 export { RaftNode } from "./node.ts";
+export { majoritySize } from "./quorum.ts";
 export type { ClockReading } from "./read-lease.ts";
 export type * from "./ready.ts";

@@ -63,7 +63,7 @@ export async function openSecurity(
   };
 }
 
-/** Links between members outlive their certificates, so nothing else shows it before a restart. */
+/** Links between members outlive their certificates, so a cluster seems well until a restart. */
 export function registerCertificates(registry: MetricsRegistry, { certificates }: Security): void {
   const ends = registry.gaugeFamily(
     "quorate_certificate_expiry_timestamp_seconds",

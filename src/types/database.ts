@@ -223,7 +223,7 @@ export class Database {
     return existed;
   }
 
-  /** Milliseconds since 1970; 0 for none, and for a key that does not exist. */
+  /** By the clock of the state; 0 for none, and for a key that does not exist. */
   deadlineOf(key: Uint8Array): number {
     const entry = this.#entry(key);
     return entry.type === undefined ? 0 : entry.deadlineMs;

@@ -35,7 +35,7 @@ const removedMax = 1000;
 export interface HashField {
   readonly field: Uint8Array;
   readonly value: Uint8Array;
-  /** Milliseconds since 1970; 0 for none. */
+  /** By the clock of the state; 0 for none. */
   readonly deadlineMs: number;
 }
 

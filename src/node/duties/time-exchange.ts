@@ -8,6 +8,7 @@
 import type { DateBounds } from "../../apply/index.ts";
 import { type Clock, emptyBytes, type MemberId } from "../../base/index.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
+import { majoritySize } from "../../raft/index.ts";
 import { TimeAnswer } from "../../wire/index.ts";
 import { forwardedCall } from "../peers/forwarding.ts";
 import type { DataClock } from "./data-clock.ts";
@@ -74,7 +75,7 @@ export class TimeExchange {
       .filter(({ askedMs }) => nowMs - askedMs < validMs);
     const earliest = samples.map((each) => each.wallMs + sinceMs - each.answeredMs);
     const latest = samples.map((each) => each.wallMs + nowMs - each.askedMs);
-    const deciding = voters.length >> 1;
+    const deciding = majoritySize(voters.length) - 1;
     const earliestMs = earliest.sort((a, b) => b - a)[deciding];
     const latestMs = latest.sort((a, b) => a - b)[deciding];
     return earliestMs === undefined || latestMs === undefined

@@ -225,7 +225,7 @@ export class MemberCore {
     }
   }
 
-  /** Of etcd's keys alone: under steady writes, that of the other data never ends. */
+  /** Waits for etcd's keys only: under steady writes, the data store is always compacting. */
   async compactionDone(): Promise<void> {
     do {
       this.compaction.wake();

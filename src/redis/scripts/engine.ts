@@ -84,7 +84,7 @@ export class LuaEngine implements ScriptEngine {
   #run: Run | undefined;
   readonly #stepsMax: number;
   readonly #edition: Edition;
-  #other: LuaEngine | undefined;
+  readonly #others: Partial<Record<Edition, LuaEngine>> = {};
 
   constructor(stepsMax: number = commonStepsMax, edition: Edition = editions.complete) {
     this.#stepsMax = stepsMax;
@@ -96,8 +96,8 @@ export class LuaEngine implements ScriptEngine {
     if (edition === this.#edition) {
       return this;
     }
-    this.#other ??= new LuaEngine(this.#stepsMax, edition);
-    return this.#other.inEdition(edition);
+    this.#others[edition] ??= new LuaEngine(this.#stepsMax, edition);
+    return this.#others[edition];
   }
 
   sha1Of(text: Uint8Array): string {
