@@ -217,6 +217,12 @@ export class SimMember {
     }
   }
 
+  /** The same for the data of Redis clients. It must be up. */
+  get isCompactingData(): boolean {
+    const isPending = (data: unknown): boolean => (data as Store).compactionPending;
+    return this.#node?.data.read(system, [], false, isPending, true) !== false;
+  }
+
   /** Whether it would answer a linearizable read now without asking others. */
   get hasReadLease(): boolean {
     return this.#metrics.readAlone("quorate_read_lease") === 1;

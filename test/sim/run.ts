@@ -332,12 +332,16 @@ export class Life {
       this.#readOld(member);
     }
     const untilMs = world.scheduler.nowMs + answerWithinMs;
-    while (hashes.size < asked.length && world.scheduler.nowMs < untilMs && !world.failure) {
+    let compacting = asked;
+    const isAwaited = (): boolean => hashes.size < asked.length || compacting.length > 0;
+    while (isAwaited() && world.scheduler.nowMs < untilMs && !world.failure) {
       await world.run(world.scheduler.nowMs + 500);
+      compacting = compacting.filter((member) => member.isCompactingData);
     }
     this.#guard(() => {
       const told = [...hashes.values()];
       demand(told.length === asked.length, "a healed member gave no hash");
+      demand(compacting.length === 0, "a healed member did not end the compaction of its data");
       this.#compareUsers(asked);
       for (const { name, disk } of asked) {
         checkGarbage(name, disk.stateRows, world.ledger.model);
