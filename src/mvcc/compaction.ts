@@ -27,8 +27,9 @@ import type { PageRef } from "./directory.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import type { Page } from "./page.ts";
 import { PositionSet } from "./position-set.ts";
+import { scanFrom } from "./scan-history.ts";
 import type { StoreState } from "./state.ts";
-import { aheadBlocks, Sweep } from "./sweep.ts";
+import { Sweep } from "./sweep.ts";
 
 /** Blocks walked or swept in one step: some tenths of a millisecond. */
 const stepBlocks = 8;
@@ -184,7 +185,7 @@ export class Compactor {
     const state = this.#state;
     const { history } = state;
     const compacted = this.#target;
-    const block = history.blockFrom(this.#revision, this.#sub, aheadBlocks);
+    const block = scanFrom(state, this.#revision, this.#sub);
     if (block === undefined || block.firstRevision > compacted) {
       this.#walkedAll();
       return true;

@@ -5,6 +5,7 @@
 // block, mostly on disk. This reads the newer history once, in order, for all keys.
 
 import { PositionSet } from "./position-set.ts";
+import { scanFrom } from "./scan-history.ts";
 import type { StoreState } from "./state.ts";
 
 export class ReplacedLater {
@@ -33,9 +34,9 @@ export class ReplacedLater {
   }
 
   /** Reads what is new of the next block, and returns its size. May throw MissingRecords. */
-  readOn(aheadBlocks: number): number {
-    const { history, head } = this.#state;
-    const block = history.blockFrom(this.#revision, this.#sub, aheadBlocks);
+  readOn(): number {
+    const { head } = this.#state;
+    const block = scanFrom(this.#state, this.#revision, this.#sub);
     if (block === undefined) {
       this.#revision = this.#state.revision + 1;
       this.#sub = 0;

@@ -1,20 +1,26 @@
-// Reading all of history in a store with little memory, as backups and hashes of a copy do.
+// Reading through history in a store with little memory, as compaction, backups and hashes do.
 
 import { blockShareMin } from "./cache-share.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import type { StoreState } from "./state.ts";
 
-const aheadBlocks = 128;
+/** So many blocks are read together, but large ones only up to so many bytes. */
+export const aheadBlocks = 128;
+const aheadBytesMax = 4 * 1024 * 1024;
 
 /**
- * `History.blockFrom`. The caller trims after each block, so what is read ahead must fit into the
- * least share of the cache, or it would be evicted before its turn.
+ * The cache is trimmed between the blocks, so what is read ahead must fit into their least share of
+ * it, or it would be evicted before its turn.
  */
+export function aheadBytesOf({ config }: StoreState): number {
+  return Math.min(aheadBytesMax, (config.memoryBudgetBytes * blockShareMin) / 2);
+}
+
+/** As `History.blockFrom`. */
 export function scanFrom(
-  { history, config }: StoreState,
+  state: StoreState,
   revision: number,
   sub: number,
 ): HistoryBlock | undefined {
-  const aheadBytes = (config.memoryBudgetBytes * blockShareMin) / 2;
-  return history.blockFrom(revision, sub, aheadBlocks, aheadBytes);
+  return state.history.blockFrom(revision, sub, aheadBlocks, aheadBytesOf(state));
 }

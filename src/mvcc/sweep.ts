@@ -10,13 +10,13 @@ import { HistoryBlock } from "./history-block.ts";
 import { findHidden } from "./page-walk.ts";
 import type { PositionSet } from "./position-set.ts";
 import { ReplacedLater } from "./replaced-later.ts";
+import { aheadBlocks, aheadBytesOf } from "./scan-history.ts";
 import type { StoreState } from "./state.ts";
 import { seekNewest } from "./versions.ts";
 
 /** Neighbours joined with a swept block on either side. */
 const joinedBlocksMax = 8;
-/** So many blocks are read together, but large ones only up to so many bytes. */
-export const aheadBlocks = 128;
+/** Less than a scan reads ahead, since the neighbours come on top. */
 const aheadBytesMax = 1024 * 1024;
 
 export class Sweep {
@@ -50,7 +50,7 @@ export class Sweep {
   step(): number {
     const { history } = this.#state;
     if (this.#later?.isCurrent === false) {
-      return this.#later.readOn(aheadBlocks);
+      return this.#later.readOn();
     }
     const key = findHidden(history.tree, this.#from ?? new Uint8Array(0));
     if (key === undefined) {
@@ -76,11 +76,11 @@ export class Sweep {
     const { history } = this.#state;
     const needed: BlockEntry[] = [];
     let next: Uint8Array | undefined = positionKey(first.revision, first.sub);
-    let bytes = 0;
+    let leftBytes = Math.min(aheadBytesMax, aheadBytesOf(this.#state));
     for (let ahead = 0; ahead < aheadBlocks && next !== undefined; ahead++) {
       const entry = history.entryAt(next);
-      bytes += entry.sizeBytes;
-      if (ahead > 0 && bytes > aheadBytesMax) {
+      leftBytes -= entry.sizeBytes;
+      if (ahead > 0 && leftBytes < 0) {
         break;
       }
       needed.push(entry, ...this.#neighbours(entry, 0));

@@ -98,6 +98,22 @@ it("reads newer history once where it has forgotten its marks, not for each even
   expect(readAll()).toEqual(pairs);
 });
 
+it.each([
+  [mebibyte / 2, 8_000],
+  [2 * mebibyte, 64_000],
+])("reads no further ahead than %i bytes of memory keep", (memoryBudgetBytes, valueBytes) => {
+  const cold = new ColdStore({ memoryBudgetBytes, blockSizeBytesTarget: 4_096 });
+  const blocks = 600;
+  for (let at = 0; at < blocks; at++) {
+    cold.put(`key ${at % 10}`, new Uint8Array(valueBytes));
+  }
+  cold.checkpoint();
+  cold.compactFully(cold.store.revision);
+  expect(cold.store.compactedVersions).toBe(blocks - 10);
+  // Once for the walk, and once for the sweep.
+  expect(cold.loads.block).toBeLessThan(2.1 * blocks);
+});
+
 describe("behind the writes", () => {
   const compactionDebtBytesMin = 100_000;
 
