@@ -171,6 +171,7 @@ export function makeDataService(
     network: devices.network,
     logger: devices.logger,
     voters: () => core.machine.state.membership.confState.voters,
+    leader: () => core.status.leader,
     leadingTerm: () => {
       const { role, term } = core.driver.raft.status();
       return role === "leader" ? term : undefined;

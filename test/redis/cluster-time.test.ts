@@ -2,6 +2,7 @@
 
 import { expect, it } from "vitest";
 import type { SimMember } from "../sim/member.ts";
+import { healthyLink } from "../sim/network.ts";
 import type { SimOptions } from "../sim/options.ts";
 import { RedisCluster } from "./redis-cluster.ts";
 
@@ -76,6 +77,37 @@ it("loses no time to a member that stood still before it leads", async () => {
   await handOver(follower);
   expectOnTime(await lateMs());
 });
+
+it.each([false, true])(
+  "ends no new lock early under a leader whose clock was fast for long (cut off: %s)",
+  async (isCutOff) => {
+    const { cluster, world, run, handOver } = await start(3);
+    const { follower } = cluster;
+    const setCut = (cut: boolean): void => {
+      for (const { id } of world.members) {
+        world.network.setFault(id, follower.id, { ...healthyLink, cut });
+        world.network.setFault(follower.id, id, { ...healthyLink, cut });
+      }
+    };
+    await cluster.run(40_000);
+    world.kill(follower, false);
+    follower.clockFault = { ...follower.clockFault, rate: 1.000_1 };
+    world.start(follower);
+    await cluster.run(3_000);
+    setCut(isCutOff);
+    await cluster.run(600_000);
+    setCut(true);
+    const setMs = world.scheduler.nowMs;
+    await run("SET lock 1 PX 5000");
+    await cluster.run(50);
+    setCut(false);
+    await cluster.run(300);
+    await handOver(follower);
+    const leftMs = setMs + 5_000 - world.scheduler.nowMs;
+    const [toldMs] = await run("PTTL lock");
+    expectOnTime(Number(toldMs) - leftMs);
+  },
+);
 
 it.each([
   [1, hourMs],

@@ -106,10 +106,17 @@ export class DataClock {
   }
 
   /** Another member has counted up to `clockMs` since the entry at `index`. */
-  catchUp(clockMs: number, index: number): void {
-    if (index >= this.#index && this.#isBetter(clockMs) && !this.#isLeading()) {
+  adopt(clockMs: number, index: number): void {
+    if (clockMs > 0 && index >= this.#index && !this.#isLeading()) {
       this.#know(clockMs);
       this.#index = index;
+    }
+  }
+
+  /** The same, if that is later than this member's time. */
+  catchUp(clockMs: number, index: number): void {
+    if (this.#isBetter(clockMs)) {
+      this.adopt(clockMs, index);
     }
   }
 

@@ -2,11 +2,13 @@
 //
 // - The time in the log arrives late, by seconds on a member that stood still. If it led next, all
 //   keys would live longer by as much. An answer is late by one way through the network only.
+// - While nothing is written, or a member is cut off, a fast clock gains on the leader's. If that
+//   member led next, new keys would expire early by as much. So followers take the leader's answer.
 // - The leader learns between which bounds a majority of the wall clocks is. The log takes these to
 //   the state, which corrects its date by them (apply/data-maintenance.ts).
 
 import type { DateBounds } from "../../apply/index.ts";
-import { type Clock, emptyBytes, type MemberId } from "../../base/index.ts";
+import { type Clock, emptyBytes, type MemberId, noMember } from "../../base/index.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
 import { majoritySize } from "../../raft/index.ts";
 import { TimeAnswer } from "../../wire/index.ts";
@@ -20,6 +22,7 @@ export interface TimeExchangeNode {
   readonly self: MemberId;
   readonly network: Pick<PeerNetwork, "links" | "request">;
   voters(): readonly MemberId[];
+  leader(): MemberId;
 }
 
 /** A wall clock was read at some moment between two monotonic times. */
@@ -55,7 +58,13 @@ export class TimeExchange {
     const body = await this.#node.network.request(id, forwardedCall.time, emptyBytes, validMs);
     const { dataClockMicroseconds, index, wallClockMs: wallMs } = TimeAnswer.decode(body);
     this.#samples.set(id, { askedMs, wallMs, answeredMs: this.#clock.monotonicMs() });
-    this.#time.catchUp(dataClockMicroseconds / 1_000, index);
+    const clockMs = dataClockMicroseconds / 1_000;
+    const leader = this.#node.leader();
+    if (leader === id) {
+      this.#time.adopt(clockMs, index);
+    } else if (leader === noMember) {
+      this.#time.catchUp(clockMs, index);
+    }
   }
 
   answer(): Uint8Array {
