@@ -1,8 +1,9 @@
 // What time a member takes it to be for the data store, by what it was told since its start.
 
 import { beforeEach, expect, it } from "vitest";
-import { toMemberId } from "../../src/base/index.ts";
+import { type MemberId, toMemberId } from "../../src/base/index.ts";
 import { DataClock } from "../../src/node/duties/data-clock.ts";
+import type { TimeSource } from "../../src/wire/index.ts";
 
 const [second, third] = [toMemberId(2n), toMemberId(3n)];
 const hourMs = 3_600_000;
@@ -20,39 +21,50 @@ beforeEach(() => {
   time = new DataClock(clock, () => isLeading);
 });
 
+const at = (index: number, term = 1, clockMs = 5_000): TimeSource => ({ term, index, clockMs });
+
+function hear(
+  from: MemberId,
+  dataClockMs: number,
+  wallClockMs: number,
+  timeSource?: TimeSource,
+): void {
+  time.heard(from, { dataClockMs, timeSource, wallClockMs });
+}
+
 it("counts on from the log, whatever happens to wall clocks", () => {
-  time.follow(5_000, 1);
-  time.heard(second, { dataClockMs: 9_000, wallClockMs: wallMs });
+  time.follow(5_000, at(1));
+  hear(second, 9_000, wallMs);
   wallMs += hourMs;
-  time.heard(second, { dataClockMs: 5_000, wallClockMs: rightMs });
+  hear(second, 5_000, rightMs);
   monotonicMs += 250;
   expect(time.nowMs).toBe(5_250);
-  expect(time.told).toEqual({ dataClockMs: 5_250, wallClockMs: wallMs });
+  expect(time.told).toEqual({ dataClockMs: 5_250, timeSource: at(1), wallClockMs: wallMs });
 });
 
 it("lets others tell it the time after its machine was suspended, unless it leads", () => {
-  time.follow(5_000, 1);
+  time.follow(5_000, at(1));
   wallMs += 2_000;
   isLeading = true;
-  time.heard(second, { dataClockMs: 7_000, wallClockMs: wallMs });
+  hear(second, 7_000, wallMs);
   expect(time.nowMs).toBe(5_000);
   isLeading = false;
-  time.heard(second, { dataClockMs: 6_990, wallClockMs: wallMs });
-  time.heard(third, { dataClockMs: 7_000, wallClockMs: wallMs });
+  hear(second, 6_990, wallMs);
+  hear(third, 7_000, wallMs);
   monotonicMs += 5;
   expect(time.nowMs).toBe(7_005);
-  time.follow(6_500, 2);
-  time.heard(second, { dataClockMs: 7_000, wallClockMs: wallMs });
+  time.follow(6_500, at(2));
+  hear(second, 7_000, wallMs);
   expect(time.nowMs).toBe(6_500);
 });
 
 it("takes the latest time that others tell after its start", () => {
   wallMs += hourMs;
   expect(time.told.dataClockMs).toBe(0);
-  time.heard(second, { dataClockMs: 7_000, wallClockMs: rightMs });
-  time.heard(third, { dataClockMs: 6_000, wallClockMs: rightMs });
+  hear(second, 7_000, rightMs);
+  hear(third, 6_000, rightMs);
   expect(time.nowMs).toBe(7_000);
-  time.heard(third, { dataClockMs: 7_100, wallClockMs: rightMs });
+  hear(third, 7_100, rightMs);
   monotonicMs += 5;
   expect(time.nowMs).toBe(7_105);
 });
@@ -60,9 +72,35 @@ it("takes the latest time that others tell after its start", () => {
 it("takes the median of wall clocks when nobody knows the time, of two the earlier one", () => {
   wallMs += hourMs;
   expect(time.nowMs).toBe(rightMs + hourMs);
-  time.heard(second, { dataClockMs: 0, wallClockMs: rightMs });
+  hear(second, 0, rightMs);
   expect(time.nowMs).toBe(rightMs);
-  time.heard(third, { dataClockMs: 0, wallClockMs: rightMs + 20 });
+  hear(third, 0, rightMs + 20);
   monotonicMs += 5;
   expect(time.nowMs).toBe(rightMs + 25);
+});
+
+it("prefers the time of who has seen more entries, also to a later one", () => {
+  hear(second, 9_000, rightMs, at(10));
+  hear(third, 7_000, rightMs, at(20));
+  hear(second, 9_000, rightMs, at(10));
+  time.catchUp(9_000, at(10));
+  expect(time.nowMs).toBe(7_000);
+  time.catchUp(6_000, at(30));
+  expect(time.nowMs).toBe(6_000);
+});
+
+it("lets no introduction change the time that a leader has answered", () => {
+  time.adopt(7_000, at(20));
+  hear(second, 9_000, rightMs);
+  expect(time.nowMs).toBe(7_000);
+});
+
+it("prefers the time of who has heard a newer leader, or the same one much later", () => {
+  time.adopt(90_020, at(10));
+  time.catchUp(90_010, at(10, 1, 89_000));
+  time.catchUp(90_005, at(10, 1, 90_000));
+  time.catchUp(90_020, at(10));
+  expect(time.nowMs).toBe(90_010);
+  time.catchUp(90_000, at(10, 2));
+  expect(time.nowMs).toBe(90_000);
 });

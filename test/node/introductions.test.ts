@@ -90,6 +90,7 @@ const usual = {
   appliedIndex: 90,
   featureLevel: 1,
   dataClockMs: 0,
+  timeSource: undefined,
   wallClockMs: 0,
   earlierNonces: [10n, 20n],
   promiseMs: 0,

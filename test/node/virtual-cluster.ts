@@ -4,6 +4,7 @@
 import { utf8 } from "../../src/base/index.ts";
 import { PutRequest } from "../../src/wire/index.ts";
 import type { SimMember } from "../sim/member.ts";
+import { healthyLink } from "../sim/network.ts";
 import { chooseOptions } from "../sim/options.ts";
 import type { SimOptions } from "../sim/options.ts";
 import { World } from "../sim/world.ts";
@@ -68,6 +69,14 @@ export class VirtualCluster {
   get follower(): SimMember {
     const { leader } = this;
     return this.world.members.find((member) => member !== leader) as SimMember;
+  }
+
+  /** All links of `member`, both ways. */
+  setCut(member: SimMember, cut: boolean): void {
+    for (const { id } of this.world.members) {
+      this.world.network.setFault(id, member.id, { ...healthyLink, cut });
+      this.world.network.setFault(member.id, id, { ...healthyLink, cut });
+    }
   }
 
   /** Puts a key through `member`; `done` hears the answer's kind, or the error's code. */

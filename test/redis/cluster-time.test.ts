@@ -2,7 +2,6 @@
 
 import { expect, it } from "vitest";
 import type { SimMember } from "../sim/member.ts";
-import { healthyLink } from "../sim/network.ts";
 import type { SimOptions } from "../sim/options.ts";
 import { RedisCluster } from "./redis-cluster.ts";
 
@@ -78,29 +77,42 @@ it("loses no time to a member that stood still before it leads", async () => {
   expectOnTime(await lateMs());
 });
 
+it("takes no time from entries that have waited while it stood still", async () => {
+  const { cluster, world, run, lateMs } = await start(3);
+  const { leader, follower } = cluster;
+  const third = world.members.find((each) => each !== leader && each !== follower) as SimMember;
+  await cluster.run(2_000);
+  await run("SET other 1");
+  await cluster.run(200);
+  follower.process?.pause();
+  await run("SET other 2");
+  await cluster.run(200);
+  world.kill(third, false);
+  world.kill(leader, false);
+  await cluster.run(60_000);
+  follower.process?.resume();
+  world.start(third);
+  await cluster.run(6_000);
+  expectOnTime(await lateMs());
+});
+
 it.each([false, true])(
   "ends no new lock early under a leader whose clock was fast for long (cut off: %s)",
   async (isCutOff) => {
     const { cluster, world, run, handOver } = await start(3);
     const { follower } = cluster;
-    const setCut = (cut: boolean): void => {
-      for (const { id } of world.members) {
-        world.network.setFault(id, follower.id, { ...healthyLink, cut });
-        world.network.setFault(follower.id, id, { ...healthyLink, cut });
-      }
-    };
     await cluster.run(40_000);
     world.kill(follower, false);
     follower.clockFault = { ...follower.clockFault, rate: 1.000_1 };
     world.start(follower);
     await cluster.run(3_000);
-    setCut(isCutOff);
+    cluster.setCut(follower, isCutOff);
     await cluster.run(600_000);
-    setCut(true);
+    cluster.setCut(follower, true);
     const setMs = world.scheduler.nowMs;
     await run("SET lock 1 PX 5000");
     await cluster.run(50);
-    setCut(false);
+    cluster.setCut(follower, false);
     await cluster.run(300);
     await handOver(follower);
     const leftMs = setMs + 5_000 - world.scheduler.nowMs;

@@ -12,17 +12,22 @@
 // leader, keys would get their deadlines from its time, and expire too early once the next leader
 // has the right one. So it lets the others tell it the time again.
 
-import type { Clock, MemberId } from "../../base/index.ts";
+import type { Clock, MemberId, Term } from "../../base/index.ts";
 import { resumedClockMs, type StateClock } from "../../types/index.ts";
+import { TimeSource } from "../../wire/index.ts";
 
 export interface ToldTime {
   /** The time of the data store; 0 when the member does not know it. */
   readonly dataClockMs: number;
+  /** Members of earlier versions do not say. */
+  readonly timeSource?: TimeSource | undefined;
   readonly wallClockMs: number;
 }
 
 /** The wall clock has gone so much further than the monotonic one, milliseconds. */
 const suspendedMsMin = 100;
+/** Sources that lie no further apart are equally good, milliseconds. */
+const sameAgeMs = 3_000;
 
 interface KnownTime {
   readonly clockMs: number;
@@ -31,14 +36,21 @@ interface KnownTime {
   readonly wallMs: number;
 }
 
+type Position = Pick<TimeSource, "term" | "index">;
+
+function compare(a: Position, b: Position): number {
+  return a.term - b.term || a.index - b.index;
+}
+
 export class DataClock {
   /** As far as the log is applied here. */
   stored: StateClock = { clockMs: 0, clockOffsetMs: 0 };
   readonly #clock: Pick<Clock, "monotonicMs" | "wallMs">;
   readonly #isLeading: () => boolean;
   #known: KnownTime | undefined;
+  /** Directly or through another member. An introduction may be of any age, and counts for less. */
   #isFromLog = false;
-  #index = 0;
+  #source = TimeSource.create();
   /** A leader's guess, minus its monotonic clock. */
   #keptGuessMs: number | undefined;
   /** How far the wall clocks of others are ahead of this member's monotonic clock. */
@@ -77,11 +89,6 @@ export class DataClock {
     return ahead[(ahead.length - 1) >> 1] as number;
   }
 
-  /** The last entry of the log that the time takes into account. */
-  get index(): number {
-    return this.#index;
-  }
-
   /** This leader counts on from here, whatever happens to wall clocks. */
   keep(): void {
     if (!this.isKnown) {
@@ -92,37 +99,53 @@ export class DataClock {
     }
   }
 
+  /** This member leads, so its own time counts. */
+  lead(term: Term): void {
+    if (this.isKnown) {
+      this.#source = { term, index: this.#source.index, clockMs: Math.floor(this.nowMs) };
+    }
+  }
+
   /**
-   * The entry at `index` has the time `clockMs`: this member counts on from there. Its clock may be
-   * faster than the leader's, so it goes back, too, unless it knows that the entry is merely late.
+   * An entry has the time `clockMs`: this member counts on from there. Its clock may be faster than
+   * the leader's, so it goes back, too, unless it knows that the entry is merely late.
    */
-  follow(clockMs: number, index: number): void {
-    const isLate = this.isKnown && (this.#isLeading() || index <= this.#index);
-    if (!isLate || clockMs > this.nowMs) {
+  follow(clockMs: number, { term, index }: Position): void {
+    const source = { term, index, clockMs: Math.floor(clockMs) };
+    const isNew = compare(source, this.#source) > 0;
+    if (!this.isKnown || (isNew && !this.#isLeading()) || clockMs > this.nowMs) {
       this.#know(clockMs);
       this.#isFromLog = true;
     }
-    this.#index = Math.max(this.#index, index);
+    if (isNew) {
+      this.#source = source;
+    }
   }
 
-  /** Another member has counted up to `clockMs` since the entry at `index`. */
-  adopt(clockMs: number, index: number): void {
-    if (clockMs > 0 && index >= this.#index && !this.#isLeading()) {
+  /** The leader has answered. */
+  adopt(clockMs: number, source: TimeSource): void {
+    if (clockMs > 0 && compare(source, this.#source) >= 0 && !this.#isLeading()) {
       this.#know(clockMs);
-      this.#index = index;
+      this.#isFromLog = true;
+      this.#source = source;
     }
   }
 
-  /** The same, if that is later than this member's time. */
-  catchUp(clockMs: number, index: number): void {
-    if (this.#isBetter(clockMs)) {
-      this.adopt(clockMs, index);
+  /** Another member has answered, and there is no leader. */
+  catchUp(clockMs: number, source: TimeSource): void {
+    if (this.#isBetter(clockMs, source)) {
+      this.adopt(clockMs, source);
     }
   }
 
-  /** What is told arrives late, so the latest time that anybody tells is the best one. */
-  #isBetter(clockMs: number): boolean {
-    return clockMs > (this.isKnown ? this.nowMs : 0);
+  /**
+   * Whoever has not heard the leader for long may be ahead of the time from which deadlines count.
+   * Among equals the latest time is the best one, since what is told arrives late.
+   */
+  #isBetter(clockMs: number, source: TimeSource): boolean {
+    const newer = Math.trunc((source.clockMs - this.#source.clockMs) / sameAgeMs);
+    const laterMs = clockMs - (this.isKnown ? this.nowMs : 0);
+    return (compare(source, this.#source) || newer || laterMs) > 0;
   }
 
   #know(clockMs: number): void {
@@ -137,14 +160,15 @@ export class DataClock {
   }
 
   /** For the other members. */
-  get told(): ToldTime {
+  get told(): ToldTime & { readonly timeSource: TimeSource } {
     return {
       dataClockMs: this.isKnown ? Math.floor(this.nowMs) : 0,
+      timeSource: this.#source,
       wallClockMs: Math.floor(this.#clock.wallMs()),
     };
   }
 
-  heard(from: MemberId, { dataClockMs, wallClockMs }: ToldTime): void {
+  heard(from: MemberId, { dataClockMs, timeSource = this.#source, wallClockMs }: ToldTime): void {
     const atMs = this.#clock.monotonicMs();
     if (wallClockMs > 0) {
       this.#wallClocks.set(from, wallClockMs - atMs);
@@ -153,8 +177,9 @@ export class DataClock {
       this.#isFromLog = false;
     }
     const isKept = this.#isFromLog || (this.#keptGuessMs !== undefined && this.#isLeading());
-    if (!isKept && this.#isBetter(dataClockMs)) {
+    if (!isKept && this.#isBetter(dataClockMs, timeSource)) {
       this.#know(dataClockMs);
+      this.#source = timeSource;
     }
   }
 }

@@ -103,10 +103,12 @@ export class DataUpkeep {
   readonly time: DataClock;
   readonly exchange: TimeExchange;
   #comparedAtMs = Number.NEGATIVE_INFINITY;
+  /** The same by the clock that goes on while a machine is suspended. */
+  #comparedWallMs = Number.POSITIVE_INFINITY;
   /** The time in an entry is that of its arrival, not of an entry that this member had missed. */
   #isInTouch = false;
   #isGettingInTouch = false;
-  #roleChanges = 0;
+  #touchLosses = 0;
   #toldTerm: Term | undefined;
   /** The last `entryMs` in the log. */
   #toldMs = 0;
@@ -172,18 +174,22 @@ export class DataUpkeep {
     if (atMs < this.#comparedAtMs + compareEveryMs || !this.#comparesClocks) {
       return;
     }
+    this.#noteStandstill();
     this.#comparedAtMs = atMs;
+    this.#comparedWallMs = this.#clock.wallMs();
     this.exchange.ask();
     const term = this.#node.leadingTerm();
     if (term === undefined) {
       return;
     }
+    this.time.lead(term);
     const { stored } = this.time;
     const unixMs = toUnixMs(stored, this.nowMs);
     const bounds = this.exchange.boundsSince(atMs);
     const isDateWrong = bounds !== undefined && correctedDateMs(unixMs, bounds) !== unixMs;
     const mayLoseTime = stored.clockOffsetMs < 0 && this.nowMs > stored.clockMs + untoldMsMax;
-    if (isDateWrong || mayLoseTime) {
+    // Until a guess is in the log, each member has its own.
+    if (isDateWrong || mayLoseTime || !this.time.isKnown) {
       this.#tell(term, {});
     }
   }
@@ -231,11 +237,13 @@ export class DataUpkeep {
     this.time.stored = { clockMs, clockOffsetMs };
   }
 
-  #followTime({ clockMs, toldMs, index, term }: DataMaintenanceResult): void {
+  #followTime(result: DataMaintenanceResult): void {
+    const { clockMs, toldMs, term } = result;
     const { time } = this;
+    this.#noteStandstill();
     if (!time.isKnown && term === this.#toldTerm) {
       // The state has made a time of this member's guess.
-      time.follow(time.entryMs + clockMs - toldMs, index);
+      time.follow(time.entryMs + clockMs - toldMs, result);
       if (clockMs !== toldMs) {
         this.#toldMs = Number.NEGATIVE_INFINITY;
         this.#steps = new RemovalSteps();
@@ -243,22 +251,35 @@ export class DataUpkeep {
     } else if (this.#node.leadingTerm() !== undefined) {
       // Entries of earlier leaders may be of any age.
       if (time.isKnown) {
-        time.follow(clockMs, index);
+        time.follow(clockMs, result);
       }
     } else if (this.#isInTouch) {
-      time.follow(clockMs, index);
+      time.follow(clockMs, result);
     } else if (!this.#isGettingInTouch) {
       this.#getInTouch();
     }
   }
 
+  /** Entries that have waited for this process may be of any age. */
+  #noteStandstill(): void {
+    const isOverdue = this.#clock.wallMs() > this.#comparedWallMs + 2 * compareEveryMs;
+    if (isOverdue && this.#comparesClocks) {
+      this.#loseTouch();
+    }
+  }
+
+  #loseTouch(): void {
+    this.#touchLosses++;
+    this.#isInTouch = false;
+  }
+
   /** Waits until this member has all that was in the log when it began to follow its leader. */
   #getInTouch(): void {
-    const changes = this.#roleChanges;
+    const losses = this.#touchLosses;
     this.#isGettingInTouch = true;
     const end = (isInTouch: boolean): void => {
       this.#isGettingInTouch = false;
-      this.#isInTouch = isInTouch && changes === this.#roleChanges;
+      this.#isInTouch = isInTouch && losses === this.#touchLosses;
     };
     this.#node.linearize().then(
       () => end(true),
@@ -268,11 +289,14 @@ export class DataUpkeep {
 
   /** This member follows another leader, or none, or has become the leader. */
   followRole(): void {
-    this.#roleChanges++;
+    this.#loseTouch();
     this.#steps = new RemovalSteps();
-    this.#isInTouch = false;
     this.#evictsUntilMs = 0;
     this.#lookAfter(lookAfterMs);
+    const term = this.#node.leadingTerm();
+    if (term !== undefined) {
+      this.time.lead(term);
+    }
     // A candidate has the answers before the votes, which wait for disks.
     if (this.#comparesClocks) {
       this.exchange.ask();

@@ -15,7 +15,7 @@ import { TimeAnswer } from "../../wire/index.ts";
 import { forwardedCall } from "../peers/forwarding.ts";
 import type { DataClock } from "./data-clock.ts";
 
-/** A wall clock counts for so long after it was asked for. */
+/** An answer counts for so long after it was asked for. */
 const validMs = 3_000;
 
 export interface TimeExchangeNode {
@@ -55,22 +55,33 @@ export class TimeExchange {
 
   async #askMember(id: MemberId): Promise<void> {
     const askedMs = this.#clock.monotonicMs();
+    const askedWallMs = this.#clock.wallMs();
     const body = await this.#node.network.request(id, forwardedCall.time, emptyBytes, validMs);
-    const { dataClockMicroseconds, index, wallClockMs: wallMs } = TimeAnswer.decode(body);
-    this.#samples.set(id, { askedMs, wallMs, answeredMs: this.#clock.monotonicMs() });
+    // This process may have stood still, and its timer with it.
+    if (this.#clock.wallMs() - askedWallMs > validMs) {
+      return;
+    }
+    const { dataClockMicroseconds, index, timeSource, wallClockMs } = TimeAnswer.decode(body);
+    this.#samples.set(id, { askedMs, wallMs: wallClockMs, answeredMs: this.#clock.monotonicMs() });
     const clockMs = dataClockMicroseconds / 1_000;
+    const source = timeSource ?? { ...this.#time.told.timeSource, index };
     const leader = this.#node.leader();
     if (leader === id) {
-      this.#time.adopt(clockMs, index);
+      this.#time.adopt(clockMs, source);
     } else if (leader === noMember) {
-      this.#time.catchUp(clockMs, index);
+      this.#time.catchUp(clockMs, source);
     }
   }
 
   answer(): Uint8Array {
-    const { isKnown, nowMs, index, told } = this.#time;
-    const dataClockMicroseconds = isKnown ? Math.floor(nowMs * 1_000) : 0;
-    return TimeAnswer.encode({ dataClockMicroseconds, index, wallClockMs: told.wallClockMs });
+    const { isKnown, nowMs, told } = this.#time;
+    const { timeSource, wallClockMs } = told;
+    return TimeAnswer.encode({
+      dataClockMicroseconds: isKnown ? Math.floor(nowMs * 1_000) : 0,
+      index: timeSource.index,
+      timeSource,
+      wallClockMs,
+    });
   }
 
   /** For a moment from the monotonic time `sinceMs` until now. Undefined without a majority. */

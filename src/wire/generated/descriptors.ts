@@ -876,6 +876,15 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 1, name: "data_clock_microseconds", jsonName: "dataClockMicroseconds", property: "dataClockMicroseconds", type: "uint64", repeated: false, asNumber: true },
       { number: 2, name: "index", jsonName: "index", property: "index", type: "uint64", repeated: false, asNumber: true },
       { number: 3, name: "wall_clock_ms", jsonName: "wallClockMs", property: "wallClockMs", type: "uint64", repeated: false, asNumber: true },
+      { number: 4, name: "time_source", jsonName: "timeSource", property: "timeSource", type: "quoratepb.TimeSource", repeated: false },
+    ],
+  },
+  "quoratepb.TimeSource": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "term", jsonName: "term", property: "term", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "index", jsonName: "index", property: "index", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "clock_ms", jsonName: "clockMs", property: "clockMs", type: "uint64", repeated: false, asNumber: true },
     ],
   },
   "quoratepb.DataSettings": {
@@ -1164,6 +1173,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 11, name: "promise_ms", jsonName: "promiseMs", property: "promiseMs", type: "uint32", repeated: false },
       { number: 12, name: "follows", jsonName: "follows", property: "follows", type: "bool", repeated: false },
       { number: 13, name: "origin", jsonName: "origin", property: "origin", type: "uint32", repeated: false },
+      { number: 14, name: "time_source", jsonName: "timeSource", property: "timeSource", type: "quoratepb.TimeSource", repeated: false },
     ],
   },
   "v3electionpb.CampaignRequest": {

@@ -630,6 +630,7 @@ export interface TimeAnswer {
   readonly dataClockMicroseconds: number;
   readonly index: number;
   readonly wallClockMs: number;
+  readonly timeSource: TimeSource | undefined;
 }
 
 const timeAnswerFields: KnownFields = {
@@ -638,6 +639,7 @@ const timeAnswerFields: KnownFields = {
     1: "DataClockMicroseconds",
     2: "Index",
     3: "WallClockMs",
+    4: "TimeSource",
   },
 };
 
@@ -647,6 +649,7 @@ export const TimeAnswer = {
       dataClockMicroseconds: partial.dataClockMicroseconds ?? 0,
       index: partial.index ?? 0,
       wallClockMs: partial.wallClockMs ?? 0,
+      timeSource: partial.timeSource ?? undefined,
     };
   },
   encode(message: TimeAnswer): Uint8Array {
@@ -655,6 +658,12 @@ export const TimeAnswer = {
     return sharedWriter.finish();
   },
   encodeTo(message: TimeAnswer, writer: Writer): void {
+    if (message.timeSource !== undefined) {
+      const mark = writer.mark();
+      TimeSource.encodeTo(message.timeSource, writer);
+      writer.lengthSince(mark);
+      writer.tag(34);
+    }
     if (message.wallClockMs !== 0) {
       writer.uint64(message.wallClockMs);
       writer.tag(24);
@@ -676,6 +685,7 @@ export const TimeAnswer = {
     let dataClockMicroseconds: TimeAnswer["dataClockMicroseconds"] = 0;
     let index: TimeAnswer["index"] = 0;
     let wallClockMs: TimeAnswer["wallClockMs"] = 0;
+    let timeSource: TimeAnswer["timeSource"] = undefined;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -688,11 +698,88 @@ export const TimeAnswer = {
         case 24:
           wallClockMs = reader.uint64();
           break;
+        case 34: {
+          const outer = reader.enter();
+          timeSource = TimeSource.decodeFrom(reader);
+          reader.leave(outer);
+          break;
+        }
         default:
           reader.unknown(tag, timeAnswerFields);
       }
     }
-    return { dataClockMicroseconds, index, wallClockMs };
+    return { dataClockMicroseconds, index, wallClockMs, timeSource };
+  },
+};
+
+/** quoratepb.TimeSource */
+export interface TimeSource {
+  readonly term: number;
+  readonly index: number;
+  readonly clockMs: number;
+}
+
+const timeSourceFields: KnownFields = {
+  message: "TimeSource",
+  names: {
+    1: "Term",
+    2: "Index",
+    3: "ClockMs",
+  },
+};
+
+export const TimeSource = {
+  create(partial: Partial<TimeSource> = {}): TimeSource {
+    return {
+      term: partial.term ?? 0,
+      index: partial.index ?? 0,
+      clockMs: partial.clockMs ?? 0,
+    };
+  },
+  encode(message: TimeSource): Uint8Array {
+    sharedWriter.begin();
+    TimeSource.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: TimeSource, writer: Writer): void {
+    if (message.clockMs !== 0) {
+      writer.uint64(message.clockMs);
+      writer.tag(24);
+    }
+    if (message.index !== 0) {
+      writer.uint64(message.index);
+      writer.tag(16);
+    }
+    if (message.term !== 0) {
+      writer.uint64(message.term);
+      writer.tag(8);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): TimeSource {
+    return TimeSource.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): TimeSource {
+    let term: TimeSource["term"] = 0;
+    let index: TimeSource["index"] = 0;
+    let clockMs: TimeSource["clockMs"] = 0;
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 8:
+          term = reader.uint64();
+          break;
+        case 16:
+          index = reader.uint64();
+          break;
+        case 24:
+          clockMs = reader.uint64();
+          break;
+        default:
+          reader.unknown(tag, timeSourceFields);
+      }
+    }
+    return { term, index, clockMs };
   },
 };
 
@@ -3335,6 +3422,7 @@ export interface Introduction {
   readonly promiseMs: number;
   readonly follows: boolean;
   readonly origin: number;
+  readonly timeSource: TimeSource | undefined;
 }
 
 const introductionFields: KnownFields = {
@@ -3353,6 +3441,7 @@ const introductionFields: KnownFields = {
     11: "PromiseMs",
     12: "Follows",
     13: "Origin",
+    14: "TimeSource",
   },
 };
 
@@ -3372,6 +3461,7 @@ export const Introduction = {
       promiseMs: partial.promiseMs ?? 0,
       follows: partial.follows ?? false,
       origin: partial.origin ?? 0,
+      timeSource: partial.timeSource ?? undefined,
     };
   },
   encode(message: Introduction): Uint8Array {
@@ -3380,6 +3470,12 @@ export const Introduction = {
     return sharedWriter.finish();
   },
   encodeTo(message: Introduction, writer: Writer): void {
+    if (message.timeSource !== undefined) {
+      const mark = writer.mark();
+      TimeSource.encodeTo(message.timeSource, writer);
+      writer.lengthSince(mark);
+      writer.tag(114);
+    }
     if (message.origin !== 0) {
       writer.uint64(message.origin);
       writer.tag(104);
@@ -3455,6 +3551,7 @@ export const Introduction = {
     let promiseMs: Introduction["promiseMs"] = 0;
     let follows: Introduction["follows"] = false;
     let origin: Introduction["origin"] = 0;
+    let timeSource: Introduction["timeSource"] = undefined;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -3505,10 +3602,16 @@ export const Introduction = {
         case 104:
           origin = reader.uint32();
           break;
+        case 114: {
+          const outer = reader.enter();
+          timeSource = TimeSource.decodeFrom(reader);
+          reader.leave(outer);
+          break;
+        }
         default:
           reader.unknown(tag, introductionFields);
       }
     }
-    return { directoryId, start, nonce, term, lastIndex, appliedIndex, featureLevel, dataClockMs, wallClockMs, earlierNonces, promiseMs, follows, origin };
+    return { directoryId, start, nonce, term, lastIndex, appliedIndex, featureLevel, dataClockMs, wallClockMs, earlierNonces, promiseMs, follows, origin, timeSource };
   },
 };
