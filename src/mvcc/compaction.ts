@@ -27,7 +27,7 @@ import type { PageRef } from "./directory.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import type { Page } from "./page.ts";
 import { PositionSet } from "./position-set.ts";
-import { scanFrom } from "./scan-history.ts";
+import { aheadBytesMax, aheadBytesOf, scanFrom } from "./scan-history.ts";
 import type { StoreState } from "./state.ts";
 import { Sweep } from "./sweep.ts";
 
@@ -134,13 +134,16 @@ export class Compactor {
 
   /** Some blocks' worth of work. */
   step(): boolean {
-    const blocks = this.isBehind ? hurriedStepBlocks : stepBlocks;
+    const { isBehind } = this;
+    const blocks = isBehind ? hurriedStepBlocks : stepBlocks;
+    // A hurried step uses much of what it reads before the cache is trimmed.
+    const aheadBytes = isBehind ? aheadBytesMax : aheadBytesOf(this.#state);
     this.#awaitsCheckpoint = false;
     const mayEndEarly = !this.#hasEndedEarly;
     this.#hasEndedEarly = false;
     let done = 0;
     try {
-      while (done < blocks && this.#stepBlock()) {
+      while (done < blocks && this.#stepBlock(aheadBytes)) {
         done++;
       }
     } catch (error) {
@@ -160,7 +163,7 @@ export class Compactor {
     return false;
   }
 
-  #stepBlock(): boolean {
+  #stepBlock(aheadBytes: number): boolean {
     const state = this.#state;
     if (!this.pending) {
       return false;
@@ -169,23 +172,23 @@ export class Compactor {
       this.#beginRound();
     }
     if (state.walked < this.#target) {
-      return this.#walk();
+      return this.#walk(aheadBytes);
     }
     const { redoRevision, walked } = state.durable;
     if (walked < this.#target || redoRevision < this.#target) {
       state.flushBefore = this.#target;
       return this.#awaitCheckpoint();
     }
-    this.#pace.worked(this.#sweep.step());
+    this.#pace.worked(this.#sweep.step(aheadBytes));
     return true;
   }
 
   /** Marks what the next block's events replaced. */
-  #walk(): boolean {
+  #walk(aheadBytes: number): boolean {
     const state = this.#state;
     const { history } = state;
     const compacted = this.#target;
-    const block = scanFrom(state, this.#revision, this.#sub);
+    const block = scanFrom(state, this.#revision, this.#sub, aheadBytes);
     if (block === undefined || block.firstRevision > compacted) {
       this.#walkedAll();
       return true;

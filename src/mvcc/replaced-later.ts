@@ -34,9 +34,9 @@ export class ReplacedLater {
   }
 
   /** Reads what is new of the next block, and returns its size. May throw MissingRecords. */
-  readOn(): number {
+  readOn(aheadBytes: number): number {
     const { head } = this.#state;
-    const block = scanFrom(this.#state, this.#revision, this.#sub);
+    const block = scanFrom(this.#state, this.#revision, this.#sub, aheadBytes);
     if (block === undefined) {
       this.#revision = this.#state.revision + 1;
       this.#sub = 0;

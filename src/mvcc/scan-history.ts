@@ -6,7 +6,7 @@ import type { StoreState } from "./state.ts";
 
 /** So many blocks are read together, but large ones only up to so many bytes. */
 export const aheadBlocks = 128;
-const aheadBytesMax = 4 * 1024 * 1024;
+export const aheadBytesMax = 4 * 1024 * 1024;
 
 /**
  * The cache is trimmed between the blocks, so what is read ahead must fit into their least share of
@@ -21,6 +21,7 @@ export function scanFrom(
   state: StoreState,
   revision: number,
   sub: number,
+  aheadBytes = aheadBytesOf(state),
 ): HistoryBlock | undefined {
-  return state.history.blockFrom(revision, sub, aheadBlocks, aheadBytesOf(state));
+  return state.history.blockFrom(revision, sub, aheadBlocks, aheadBytes);
 }

@@ -10,7 +10,7 @@ import { HistoryBlock } from "./history-block.ts";
 import { findHidden } from "./page-walk.ts";
 import type { PositionSet } from "./position-set.ts";
 import { ReplacedLater } from "./replaced-later.ts";
-import { aheadBlocks, aheadBytesOf } from "./scan-history.ts";
+import { aheadBlocks } from "./scan-history.ts";
 import type { StoreState } from "./state.ts";
 import { seekNewest } from "./versions.ts";
 
@@ -47,10 +47,10 @@ export class Sweep {
   }
 
   /** Rewrites the next block that is mostly dead. Returns the size that it has worked through. */
-  step(): number {
+  step(aheadBytes: number): number {
     const { history } = this.#state;
     if (this.#later?.isCurrent === false) {
-      return this.#later.readOn();
+      return this.#later.readOn(aheadBytes);
     }
     const key = findHidden(history.tree, this.#from ?? new Uint8Array(0));
     if (key === undefined) {
@@ -60,7 +60,7 @@ export class Sweep {
     }
     const entry = history.entryAt(key);
     if (history.cached(entry, false) === undefined) {
-      this.#readAhead(entry);
+      this.#readAhead(entry, aheadBytes);
     }
     const [block] = this.#blocksOf([entry]) as [HistoryBlock];
     const sweptBytes = this.#isSettled(block) ? this.#rewrite(entry, block) : 0;
@@ -72,11 +72,11 @@ export class Sweep {
   }
 
   /** Asks for what the sweep needs next, from the block of `first` on. */
-  #readAhead(first: BlockEntry): void {
+  #readAhead(first: BlockEntry, aheadBytes: number): void {
     const { history } = this.#state;
     const needed: BlockEntry[] = [];
     let next: Uint8Array | undefined = positionKey(first.revision, first.sub);
-    let leftBytes = Math.min(aheadBytesMax, aheadBytesOf(this.#state));
+    let leftBytes = Math.min(aheadBytesMax, aheadBytes);
     for (let ahead = 0; ahead < aheadBlocks && next !== undefined; ahead++) {
       const entry = history.entryAt(next);
       leftBytes -= entry.sizeBytes;
