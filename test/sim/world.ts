@@ -5,6 +5,7 @@ import {
   SeededRng,
   StorageError,
   CorruptionError,
+  LaterVersionError,
   compareIds,
   must,
 } from "../../src/base/index.ts";
@@ -344,7 +345,8 @@ export class World {
 
   #onStopped(member: SimMember, error: unknown): void {
     this.trace(`${member.name} stops by itself: ${briefly(error)}`);
-    if (error instanceof RemovedError) {
+    // The level may rise once an older member is removed, and it may hear of that first.
+    if (error instanceof RemovedError || (error instanceof LaterVersionError && member.isOlder)) {
       this.#remove(member);
       return;
     }
