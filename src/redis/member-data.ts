@@ -88,7 +88,7 @@ export class MemberData implements DataAccess {
   constructor(
     handle: NodeHandle,
     rng: Rng,
-    clock: Pick<Clock, "soon" | "monotonicMs">,
+    clock: Pick<Clock, "soon" | "after" | "monotonicMs">,
     requestBytesMax: number = Number.POSITIVE_INFINITY,
     scripts: ScriptEngine = luaEngine,
     large?: LargeReplies,
@@ -99,7 +99,7 @@ export class MemberData implements DataAccess {
     this.#gate = new Gate(handle, this);
     this.#reads = new MemberReads(handle, this, rng, scripts, large);
     this.#clock = clock;
-    this.#left = new LeftPlaces(clock, (left) => this.#tell({ left }));
+    this.#left = new LeftPlaces(clock, (left) => this.#execute(system, { left }));
     const soon = (callback: () => void): void => {
       clock.soon(callback);
       handle.data.expectCommands();
@@ -142,12 +142,8 @@ export class MemberData implements DataAccess {
   }
 
   pass(place: RedisPlace): void {
-    this.#tell({ passed: [place] });
-  }
-
-  /** What the member says by itself. There is nobody who could be told that it failed. */
-  #tell(request: Partial<RedisTransaction>): void {
-    this.#execute(system, request).catch(errorReplyOf);
+    // Whoever watches the line tries again.
+    this.#execute(system, { passed: [place] }).catch(errorReplyOf);
   }
 
   replyAtOnce({ databaseIndex, name, args, touches }: DataCommand): Reply | undefined {

@@ -254,6 +254,19 @@ it("answers each mention of a stream that a waiting reader names twice", async (
   expect(world.served).toEqual(['a ["s",[["1-0",["f","old"]]]]', `b [${added},${added}]`]);
 });
 
+it("serves the next client after its member was cut off during the try of the first", async () => {
+  const { world, cluster, leader, first } = await startThree();
+  await world.wait(first, "a", "BLPOP k 0");
+  await world.wait(first, "b", "BLPOP k 0");
+  const stop = first.node?.data.follow(({ kind }) => cluster.setCut(first, kind === "operation"));
+  await world.run(leader, "RPUSH k 1");
+  await cluster.run(30_000);
+  stop?.();
+  cluster.setCut(first, false);
+  await cluster.run(10_000);
+  expect(world.served).toEqual([expect.stringMatching(/^a "ERR/), 'b ["k","1"]']);
+});
+
 it("waits on a connection as Redis does", async () => {
   const world = await DoorWorld.open();
   onTestFinished(() => world[Symbol.asyncDispose]());

@@ -305,7 +305,7 @@ it("ends reads that take longer than they may, and no writes", async () => {
   const counts = await redis.on(leader, async () => {
     let nowMs = 0;
     const { clock } = leader.process as SimProcess;
-    const slow = { soon: clock.soon.bind(clock), monotonicMs: () => nowMs++ };
+    const slow = { ...clock, monotonicMs: () => nowMs++ };
     const data = new MemberData(leader.node as never, redis.rng, slow);
     const countOf = async (line: string, msMax?: number): Promise<number> => {
       const commands = Array.from({ length: 50 }, () => commandOf(line));

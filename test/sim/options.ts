@@ -101,7 +101,7 @@ export interface SimOptions {
   readonly leaseReads: boolean;
 }
 
-function pick<T>(rng: SeededRng, choices: readonly T[]): T {
+export function pick<T>(rng: SeededRng, choices: readonly T[]): T {
   return choices[rng.below(choices.length)] as T;
 }
 

@@ -1,19 +1,26 @@
 // The places in lines that clients of this member have left. The log is told of them together, in
-// the end of the turn.
+// the end of the turn. That is repeated until it succeeds: a place that stays holds up the line.
 
-import type { Clock } from "../../base/index.ts";
+import { type Clock, QuorateError } from "../../base/index.ts";
 import type { RedisPlace } from "../../wire/index.ts";
+import { nameOf } from "../commands/waiting-lines.ts";
+import { errorReplyOf } from "../errors.ts";
 
 /** In one entry of the log. */
 const placesMax = 2_000;
 const bytesMax = 256 * 1024;
+const againMs = 1_000;
+
+type Tell = (places: RedisPlace[]) => Promise<unknown>;
 
 export class LeftPlaces {
-  readonly #clock: Pick<Clock, "soon">;
-  readonly #tell: (places: RedisPlace[]) => void;
+  readonly #clock: Pick<Clock, "soon" | "after">;
+  readonly #tell: Tell;
   readonly #places: RedisPlace[] = [];
+  /** Each once, however often it is left during an outage. */
+  readonly #failed = new Map<string, RedisPlace>();
 
-  constructor(clock: Pick<Clock, "soon">, tell: (places: RedisPlace[]) => void) {
+  constructor(clock: Pick<Clock, "soon" | "after">, tell: Tell) {
     this.#clock = clock;
     this.#tell = tell;
   }
@@ -29,7 +36,23 @@ export class LeftPlaces {
       let bytes = 0;
       const end = this.#places.findIndex(({ key }) => (bytes += key.length) > bytesMax);
       const count = end < 0 ? placesMax : Math.min(placesMax, Math.max(1, end));
-      this.#tell(this.#places.splice(0, count));
+      const places = this.#places.splice(0, count);
+      this.#tell(places).catch((error: unknown) => {
+        errorReplyOf(error);
+        if (!(error instanceof QuorateError && error.code === "stopped")) {
+          this.#tellLater(places);
+        }
+      });
     }
+  }
+
+  #tellLater(places: readonly RedisPlace[]): void {
+    if (this.#failed.size === 0) {
+      this.#clock.after(againMs, () => {
+        this.#failed.forEach((place) => this.add(place));
+        this.#failed.clear();
+      });
+    }
+    places.forEach((place) => this.#failed.set(`${place.ticket} ${nameOf(place)}`, place));
   }
 }

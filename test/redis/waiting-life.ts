@@ -1,0 +1,113 @@
+// Random clients that wait for elements on a simulated cluster, most of them without a timeout:
+// a timeout would hide that somebody was not woken.
+
+import { fromUtf8, nobody, type SeededRng } from "../../src/base/index.ts";
+import { type BlockedClient, BlockedClients } from "../../src/redis/blocking/blocked-clients.ts";
+import type { Wait } from "../../src/redis/commands/command.ts";
+import { commands } from "../../src/redis/commands/index.ts";
+import { errorReplyOf } from "../../src/redis/errors.ts";
+import { MemberData } from "../../src/redis/index.ts";
+import { ErrorReply } from "../../src/redis/reply.ts";
+import { pick } from "../sim/options.ts";
+import type { SimMember } from "../sim/member.ts";
+import type { SimProcess } from "../sim/process.ts";
+import { plain } from "./command-world.ts";
+import { commandOf } from "./redis-cluster.ts";
+
+/** `K` and `L` stand for the two keys in any order, `T` for a timeout, `E` for a new element. */
+export interface QueueKind {
+  readonly prepare: readonly string[];
+  readonly waits: readonly string[];
+  readonly supplies: readonly string[];
+  /** What nobody has taken. */
+  readonly rest: string;
+}
+
+interface Door {
+  readonly process: SimProcess;
+  readonly data: MemberData;
+  readonly blocked: BlockedClients;
+}
+
+interface Waiter extends BlockedClient {
+  readonly door: Door;
+  readonly keys: readonly string[];
+}
+
+export function elementsIn(reply: unknown): string[] {
+  return JSON.stringify(reply).match(/element\d+/g) ?? [];
+}
+
+export class WaitingLife {
+  readonly waiters = new Set<Waiter>();
+  readonly acknowledged: string[] = [];
+  readonly taken: string[] = [];
+  /** Waits that may have taken something without anybody getting it. */
+  unknown = 0;
+  readonly #doors = new Map<SimProcess, Door>();
+  readonly #rng: SeededRng;
+  readonly #kind: QueueKind;
+  #elements = 0;
+
+  constructor(rng: SeededRng, kind: QueueKind) {
+    this.#rng = rng;
+    this.#kind = kind;
+  }
+
+  #draw(patterns: readonly string[]): string {
+    const [first, second] = pick(this.#rng, ["ab", "ba"]);
+    return pick(this.#rng, patterns)
+      .replace(/\bK\b/g, first as string)
+      .replace(/\bL\b/g, second as string)
+      .replace(/\bT\b/, pick(this.#rng, ["0", "0", "0", "1"]))
+      .replace(/\bE\b/g, () => `element${this.#elements++}`);
+  }
+
+  #on({ process, node }: SimMember, work: (door: Door) => Promise<void>): void {
+    if (process === undefined || node === undefined) {
+      return;
+    }
+    if (!this.#doors.has(process)) {
+      const data = new MemberData(node as never, this.#rng, process.clock);
+      this.#doors.set(process, { process, data, blocked: new BlockedClients(data, process.clock) });
+    }
+    process.run(() => void work(this.#doors.get(process) as Door).catch(errorReplyOf));
+  }
+
+  wait(member: SimMember): void {
+    const line = this.#draw(this.#kind.waits);
+    this.#on(member, async (door) => {
+      const command = commandOf(line);
+      const wait = commands.get(command.name)?.waits?.(command.args) as Wait;
+      const waiter = { caller: nobody, door, keys: wait.keys.map(fromUtf8) };
+      this.waiters.add(waiter);
+      const reply = await door.blocked.run(waiter, command, wait);
+      this.unknown += reply instanceof ErrorReply ? 1 : 0;
+      this.waiters.delete(waiter);
+      if (!line.startsWith("BLMOVE")) {
+        this.taken.push(...elementsIn(plain(reply ?? null)));
+      }
+    });
+  }
+
+  supply(member: SimMember): void {
+    const line = this.#draw(this.#kind.supplies);
+    this.#on(member, async ({ data, blocked }) => {
+      const batch = line.split(";").map(commandOf);
+      const replies = data.run(nobody, batch);
+      blocked.supply(batch);
+      this.unknown += line.includes("POP") ? 1 : 0;
+      this.taken.push(...elementsIn((await replies).map(plain)));
+      this.unknown -= line.includes("POP") ? 1 : 0;
+      this.acknowledged.push(...elementsIn(line));
+    });
+  }
+
+  /** Some client closes its connection, and still reads what is on its way. */
+  leave(): void {
+    if (this.waiters.size > 0) {
+      const waiter = pick(this.#rng, [...this.waiters]);
+      waiter.door.process.run(() => waiter.door.blocked.forget(waiter));
+    }
+  }
+}
