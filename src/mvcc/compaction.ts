@@ -27,7 +27,7 @@ import type { PageRef } from "./directory.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import type { Page } from "./page.ts";
 import { PositionSet } from "./position-set.ts";
-import { aheadBytesMax, aheadBytesOf, scanFrom } from "./scan-history.ts";
+import { aheadBytesOf, scanFrom } from "./scan-history.ts";
 import type { StoreState } from "./state.ts";
 import { Sweep } from "./sweep.ts";
 
@@ -134,10 +134,8 @@ export class Compactor {
 
   /** Some blocks' worth of work. */
   step(): boolean {
-    const { isBehind } = this;
-    const blocks = isBehind ? hurriedStepBlocks : stepBlocks;
-    // A hurried step uses much of what it reads before the cache is trimmed.
-    const aheadBytes = isBehind ? aheadBytesMax : aheadBytesOf(this.#state);
+    const blocks = this.isBehind ? hurriedStepBlocks : stepBlocks;
+    const aheadBytes = aheadBytesOf(this.#state, blocks);
     this.#awaitsCheckpoint = false;
     const mayEndEarly = !this.#hasEndedEarly;
     this.#hasEndedEarly = false;

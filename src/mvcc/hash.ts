@@ -69,7 +69,11 @@ export class KvHash implements HashWalk {
     if (this.#newest?.readOn() === true) {
       return true;
     }
-    const block = scanFrom(this.#state, this.#revision, this.#sub);
+    const { history } = this.#state;
+    const block =
+      this.#newest === undefined
+        ? history.blockFrom(this.#revision, this.#sub)
+        : scanFrom(this.#state, this.#revision, this.#sub);
     if (block === undefined || block.firstRevision > this.#upTo) {
       return false;
     }
@@ -92,7 +96,7 @@ export class KvHash implements HashWalk {
     this.eventCount += included.length;
     this.#revision = block.lastRevision;
     this.#sub = block.lastSub + 1;
-    return to === block.count && block !== this.#state.history.tail;
+    return to === block.count && block !== history.tail;
   }
 
   #beginAnew(): void {

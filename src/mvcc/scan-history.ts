@@ -6,14 +6,16 @@ import type { StoreState } from "./state.ts";
 
 /** So many blocks are read together, but large ones only up to so many bytes. */
 export const aheadBlocks = 128;
-export const aheadBytesMax = 4 * 1024 * 1024;
+const aheadBytesMax = 4 * 1024 * 1024;
 
 /**
- * The cache is trimmed between the blocks, so what is read ahead must fit into their least share of
- * it, or it would be evicted before its turn.
+ * The cache is trimmed after each step of `stepBlocks`. What is read further ahead must fit into
+ * the blocks' least share of it, or it would be evicted before its turn.
  */
-export function aheadBytesOf({ config }: StoreState): number {
-  return Math.min(aheadBytesMax, (config.memoryBudgetBytes * blockShareMin) / 2);
+export function aheadBytesOf(state: StoreState, stepBlocks = 0): number {
+  const keptBytes = (state.config.memoryBudgetBytes * blockShareMin) / 2;
+  const stepBytes = (stepBlocks * state.sizeInUseBytes) / Math.max(1, state.history.tree.total);
+  return Math.min(aheadBytesMax, Math.max(keptBytes, stepBytes));
 }
 
 /** As `History.blockFrom`. */
