@@ -6,6 +6,7 @@ import { type Caller, nobody, QuorateError } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
 import type { Client } from "./client.ts";
 import type { JwtTokens } from "./jwt.ts";
+import { PasswordLogin } from "./password-login.ts";
 import { parseSimpleToken } from "./simple-token.ts";
 
 export class Callers {
@@ -34,6 +35,21 @@ export class Callers {
     }
     const name = this.#certificateUsers ? (client.certificateName ?? "") : "";
     return name === "" ? nobody : { user: name, authRevision: auth.revision };
+  }
+
+  /** As `of`, but a token that was good once counts for as long as the user's password stays. */
+  lasting(client: Client): () => Caller {
+    let { login } = client;
+    return () => {
+      const { auth } = this.#handle;
+      const caller = login !== undefined && auth.enabled ? login.callerNow(auth) : this.of(client);
+      const user = client.token === undefined ? undefined : auth.user(caller.user);
+      // A signed token may be newer than the users that this member knows.
+      if (user?.noPassword === false && caller.authRevision === auth.revision) {
+        login ??= new PasswordLogin(caller, user.passwordHash);
+      }
+      return caller;
+    };
   }
 
   /**

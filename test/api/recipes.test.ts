@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { fromUtf8, noLease, toLeaseId, toRevision, utf8 } from "../../src/base/index.ts";
 import {
   CampaignRequest,
@@ -60,6 +60,14 @@ async function steps(): Promise<void> {
   for (let i = 0; i < 10; i++) {
     await settled();
   }
+}
+
+/** As on a member that stands still. */
+function stallNextWatch({ node }: World): void {
+  const open = node.openWatchStream.bind(node);
+  vi.spyOn(node, "openWatchStream").mockImplementationOnce(() =>
+    open({ writable: true, notify: () => {} }),
+  );
 }
 
 describe("Lock", () => {
@@ -128,6 +136,39 @@ describe("Lock", () => {
     await steps();
     expect(second.outcome).toMatchObject({ status: 2, message: "mutex: session is expired" });
   });
+
+  it("is not had by a waiter whose lease has queued anew behind another", async () => {
+    const w = world();
+    await lock(w, 0xa1n).reply;
+    const second = lock(w, 0xb2n);
+    lock(w, 0xc3n);
+    await steps();
+    await unlock(w, utf8("door/b2"));
+    lock(w, 0xb2n);
+    await steps();
+    await unlock(w, utf8("door/a1"));
+    await steps();
+    expect(second.outcome).toMatchObject({ status: 2, message: "mutex: session is expired" });
+  });
+
+  it.each(["before", "after"])(
+    "stays with who has asked again %s its turn, when the first call is cancelled late",
+    async (when) => {
+      const w = world();
+      await lock(w, 0xa1n).reply;
+      stallNextWatch(w);
+      const given = lock(w, 0xb2n);
+      await steps();
+      const third = lock(w, 0xc3n);
+      const early = when === "before" ? lock(w, 0xb2n) : undefined;
+      await steps();
+      await unlock(w, utf8("door/a1"));
+      await (early ?? lock(w, 0xb2n)).reply;
+      given.call.cancel();
+      await steps();
+      expect(third.outcome).toBeUndefined();
+    },
+  );
 
   it("brings its own lease when the client has none", async () => {
     const w = world();
@@ -234,6 +275,31 @@ describe("Election", () => {
     await steps();
     expect(second.outcome).toMatchObject({ status: 1 });
     expect(w.node.store.latest(utf8("boss/b2"))).toBeUndefined();
+  });
+
+  it("elects no contender whose key went while it waited", async () => {
+    const w = world();
+    const first = await campaign(w, 0xa1n, "one").reply;
+    const second = campaign(w, 0xb2n, "two");
+    await steps();
+    w.node.store.delete({ key: utf8("boss/b2"), rangeEnd: new Uint8Array(0) });
+    w.node.commit();
+    await w.call(election("Resign"), ResignRequest.encode({ leader: first.leader }));
+    await steps();
+    expect(second.outcome).toMatchObject({ status: 2, message: "election: not leader" });
+  });
+
+  it("keeps a leader whose earlier call is cancelled late", async () => {
+    const w = world();
+    const first = await campaign(w, 0xa1n, "one").reply;
+    stallNextWatch(w);
+    const given = campaign(w, 0xb2n, "two");
+    await steps();
+    await w.call(election("Resign"), ResignRequest.encode({ leader: first.leader }));
+    await campaign(w, 0xb2n, "two").reply;
+    given.call.cancel();
+    await steps();
+    expect(value(await leader(w))).toBe("two");
   });
 
   it("wants to know which leader speaks", async () => {

@@ -65,6 +65,24 @@ describe("simple tokens", () => {
     await cluster[Symbol.asyncDispose]();
   });
 
+  test("may run out while a call waits for a lock, but its password must stay", async () => {
+    const [client] = clients as [RawClient];
+    const as = async (user: string) => ({ metadata: { token: await logIn(client, user) } });
+    const lock = async (name: string, user: string) =>
+      client.call("lock", { name: bytes(name) }, { ...(await as(user)), deadlineMs: 60_000 });
+    const [first, second] = [await lock("mine/l", "root"), await lock("mine/m", "root")];
+    const waiting = lock("mine/l", "user");
+    const refused = expectRefused(lock("mine/m", "user"), unknown, badToken);
+    await pause(8_000);
+    const root = await as("root");
+    await client.call("unlock", { key: first.key }, root);
+    await client.call("unlock", { key: (await waiting).key }, root);
+    const change = { name: "user", password: passwordOf("user") };
+    await auth(client, "changePassword", change, root.metadata.token);
+    await client.call("unlock", { key: second.key }, root);
+    await refused;
+  });
+
   test("are good on every member as soon as they are given", async () => {
     for (let i = 0; i < 30; i++) {
       const [first, second, third] = [0, 1, 2].map((n) => clients[(i + n) % 3]) as [

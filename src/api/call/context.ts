@@ -95,6 +95,11 @@ export class ApiContext {
     return this.handle.auth.enabled ? this.requests.callers.of(clientOf(call)) : nobody;
   }
 
+  /** The same for each step of a call that may wait for longer than its token lives. */
+  lastingCallerOf(call: CallContext): () => Caller {
+    return this.requests.callers.lasting(clientOf(call));
+  }
+
   /** Field 1 of a response: the header of this member with `revision` and the current term. */
   headerField(revision: number): Uint8Array {
     return this.header.field(revision, this.handle.standing.term);

@@ -2,7 +2,7 @@
 // under the name is the leader's. Its create revision identifies the leadership in every later
 // step.
 
-import { equalBytes, type Revision, toRevision } from "../../base/index.ts";
+import { type Revision, toRevision } from "../../base/index.ts";
 import type { CallContext, ReplyBytes, Service, StreamCall } from "../../grpc/index.ts";
 import {
   CampaignRequest,
@@ -19,15 +19,13 @@ import {
 } from "../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
 import { toRpcError } from "../call/errors.ts";
+import { Contender } from "./contender.ts";
 import { NewestReplies } from "./newest-replies.ts";
 import { onRequest } from "../call/one-request.ts";
 import {
   cancelSignal,
-  contenderKey,
   createdAt,
   deleteOp,
-  getOp,
-  pairOf,
   prefixOf,
   prefixRange,
   putOp,
@@ -35,6 +33,8 @@ import {
   Recipes,
   unknownError,
 } from "./recipes.ts";
+
+const notLeader = "election: not leader";
 
 export function electionService(api: ApiContext): Service {
   const election = (call: CallContext): Election => new Election(api, call);
@@ -69,42 +69,29 @@ class Election {
     const { name, lease: wanted, value } = CampaignRequest.decode(bytes);
     const signal = cancelSignal(call);
     try {
-      const prefix = prefixOf(name);
       const lease = await this.#recipes.session(wanted);
-      const key = contenderKey(prefix, lease);
-      const result = await this.#recipes.txn({
-        compare: [createdAt(key, 0)],
-        success: [putOp({ key, value, lease })],
-        failure: [getOp({ key })],
-      });
-      const before = result.succeeded ? undefined : pairOf(result.responses[0]);
-      const rev = before?.createRevision ?? result.revision;
+      const contender = new Contender(this.#recipes, name, lease, notLeader);
+      const header = this.#api.headerMessage(await this.#stand(contender, value, signal));
+      const { key, createRevision: rev } = contender;
       const leader = { name, key, rev, lease: BigInt.asIntN(64, lease) };
-      await this.#stand(prefix, leader, before, value, signal);
-      const header = this.#api.headerMessage(result.revision);
       return CampaignResponse.encode({ header, leader });
     } catch (error) {
       throw recipeError(error);
     }
   }
 
-  /** Brings the value up to date where the contender stood already, then waits for its turn. */
-  async #stand(
-    prefix: Uint8Array,
-    leader: LeaderKey,
-    before: KeyValue | undefined,
-    value: Uint8Array,
-    signal: AbortSignal,
-  ): Promise<void> {
+  /** Resolves, once the contender leads, with the revision at which it entered. */
+  async #stand(contender: Contender, value: Uint8Array, signal: AbortSignal): Promise<Revision> {
+    const { revision, isOldest } = await contender.enter(value);
     try {
-      if (before !== undefined && !equalBytes(before.value, value)) {
-        await this.#proclaim(leader, value);
+      if (!isOldest) {
+        await contender.awaitTurn(signal);
       }
-      await this.#recipes.waitForOlder(prefix, leader.rev - 1, signal);
+      return revision;
     } catch (error) {
       // A client that has gone must not come to lead.
       if (signal.aborted) {
-        await this.#resign(leader);
+        await contender.withdraw();
       }
       throw error;
     }
@@ -127,7 +114,7 @@ class Election {
       success: [putOp({ key: leader.key, value, lease })],
     });
     if (!result.succeeded) {
-      throw unknownError("election: not leader");
+      throw unknownError(notLeader);
     }
     return result.revision;
   }

@@ -7,6 +7,7 @@
 // contender.
 
 import {
+  type Caller,
   concatBytes,
   contenderId,
   grpcStatus,
@@ -71,16 +72,16 @@ export interface Found {
 
 export class Recipes {
   readonly #api: ApiContext;
-  readonly #call: CallContext;
+  readonly #caller: () => Caller;
 
   /** `call` is whom all steps are taken for: each needs what it would need by itself. */
   constructor(api: ApiContext, call: CallContext) {
     this.#api = api;
-    this.#call = call;
+    this.#caller = api.lastingCallerOf(call);
   }
 
   #propose(kind: CommandKind, encoded: Uint8Array): Promise<CommandResult> {
-    return this.#api.handle.propose(kind, encoded, this.#api.callerOf(this.#call));
+    return this.#api.handle.propose(kind, encoded, this.#caller());
   }
 
   /** The lease as the client gave it, or a new one. */
@@ -113,7 +114,7 @@ export class Recipes {
   /** The first pair of a range, linearizably. */
   async first(request: Partial<RangeRequest>): Promise<Found> {
     const query = rangeQuery(RangeRequest.create({ ...request, limit: 1 }));
-    const caller = this.#api.callerOf(this.#call);
+    const caller = this.#caller();
     return await this.#api.handle.read(caller, true, ({ store }) => {
       const stored = store.range(query).kvs[0];
       const pair = stored === undefined ? undefined : KeyValue.decode(stored.message);
@@ -124,6 +125,16 @@ export class Recipes {
   /** The oldest key under a prefix: the holder's. */
   oldest(prefix: Uint8Array): Promise<Found> {
     return this.first(oldestOf(prefix));
+  }
+
+  /** Whether the key that was created at a revision never waited, as far as history goes back. */
+  async wasAlwaysOldest(prefix: Uint8Array, createRevision: number): Promise<boolean> {
+    const { handle } = this.#api;
+    return await handle.read(this.#caller(), false, ({ store }) => {
+      const revision = Math.max(createRevision, handle.status().compactedRevision);
+      const older = { ...prefixRange(prefix), maxCreateRevision: createRevision - 1, limit: 1 };
+      return store.range(rangeQuery(RangeRequest.create({ ...older, revision }))).kvs.length === 0;
+    });
   }
 
   /** Waits until no key under the prefix is as old as `createRevisionMax` or older. */
@@ -163,7 +174,7 @@ export class Recipes {
       throw cancelled();
     }
     const options = watchAfter(range, revision);
-    const caller = this.#api.callerOf(this.#call);
+    const caller = this.#caller();
     let stop = (): void => {};
     try {
       return await new Promise<T | undefined>((resolve, reject) => {
