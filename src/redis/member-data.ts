@@ -34,7 +34,7 @@ import type {
   Place,
   WatchedKey,
 } from "./data-access.ts";
-import { abortedBy, errorReplyOf } from "./errors.ts";
+import { abortedBy, errorReplyOf, isOutage } from "./errors.ts";
 import { Gate, noPermission, noRefusals, type Refusals, withTransactions } from "./gate.ts";
 import { GatheredMessages } from "./gathered-messages.ts";
 import { happenedIn } from "./happened.ts";
@@ -409,10 +409,16 @@ export class MemberData implements DataAccess {
     keys: readonly Uint8Array[],
   ): Promise<readonly WatchedKey[]> {
     const ranges = keys.map((key) => rangeOfKey(databaseIndex, key));
-    return this.#handle.data.read(caller, ranges, true, (data) => {
-      const database = new KeySpace(data).database(databaseIndex);
-      return keys.map((key) => ({ databaseIndex, key, revision: database.revisionOf(key) }));
-    });
+    const look = async (linearizable: boolean): Promise<readonly WatchedKey[]> =>
+      this.#handle.data.read(caller, ranges, linearizable, (data) => {
+        const database = new KeySpace(data).database(databaseIndex);
+        return keys.map((key) => ({ databaseIndex, key, revision: database.revisionOf(key) }));
+      });
+    // Clients that do not wait for this reply would go on unguarded. An old revision is safe: it
+    // can only abort the transaction.
+    return look(true).catch((error: unknown) =>
+      isOutage(error) ? look(false) : Promise.reject(error),
+    );
   }
 
   async usage(

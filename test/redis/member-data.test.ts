@@ -120,6 +120,20 @@ it("lets no script write under a limit that has room for nothing", async () => {
   }
 });
 
+it("watches keys although no leader answers, since clients send EXEC all the same", async () => {
+  const redis = await RedisCluster.start(3);
+  const { cluster } = redis;
+  const { leader, follower } = cluster;
+  await redis.run(follower, "SET a 1", "SET b 1");
+  cluster.setCut(follower, true);
+  const watched = await redis.on(follower, (data) => data.watch(nobody, 0, ["a", "b"].map(utf8)));
+  await redis.run(leader, "SET a 2");
+  cluster.setCut(follower, false);
+  const transact = (keys: readonly WatchedKey[]) =>
+    redis.on(follower, (data) => data.transact(nobody, [commandOf("SET c 1")], keys));
+  expect([await transact(watched), await transact(watched.slice(1))]).toEqual([undefined, ["OK"]]);
+});
+
 it("does nothing when a watched key has changed", async () => {
   const redis = await RedisCluster.start(1);
   const { cluster } = redis;
