@@ -1,10 +1,12 @@
 // Writes the operations of a mirror or an import in transactions of limited size, and repeats a
 // transaction until it is answered. Each operation sets a key to a state, so repeating is harmless.
+// But a member that stood still may execute the first attempt after later transactions. So each
+// requires that its keys have not changed since it was made.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { grpcStatus } from "../../base/index.ts";
+import { emptyBytes, grpcStatus } from "../../base/index.ts";
 import { type Client, ClientError } from "../../client/index.ts";
-import type { RequestOp } from "../../wire/index.ts";
+import { Compare, CompareResult, CompareTarget, type RequestOp } from "../../wire/index.ts";
 import { orFail } from "../command-line/failure.ts";
 import { type KeySpan, readPages } from "./pages.ts";
 
@@ -18,6 +20,8 @@ export interface DestinationOptions {
 /** etcd takes requests of 1.5 MiB; a larger single value has a transaction to itself. */
 export const txnBytesMax = 1024 * 1024;
 const atOnce = 8;
+/** Then somebody else keeps writing these keys. */
+const guardedTriesMax = 3;
 const retryMsMin = 100;
 const retryMsMax = 3_000;
 
@@ -27,10 +31,15 @@ const passing: ReadonlySet<number> = new Set([
   grpcStatus.cancelled,
 ]);
 
+function isPassing({ status, code }: ClientError): boolean {
+  return passing.has(status) || code === "tooManyRequests";
+}
+
 export class Destination {
   readonly #client: Client;
   readonly #options: DestinationOptions;
   #isAway = false;
+  #mayCompare = true;
   /** Operations that are there. */
   count = 0;
   /** The highest that the destination is known to have had. */
@@ -123,12 +132,39 @@ export class Destination {
     return pieces;
   }
 
+  async #send(success: RequestOp[], compare: Compare[]): Promise<boolean> {
+    const { header, succeeded } = await this.#client.txn({ compare, success });
+    this.revision = Math.max(this.revision, header?.revision ?? 0);
+    return succeeded;
+  }
+
+  /** False when they can only be written without conditions. */
+  async #sendGuarded(success: RequestOp[]): Promise<boolean> {
+    try {
+      for (let tries = 0; tries < guardedTriesMax && this.#mayCompare; tries++) {
+        const compare = success.map((operation) => unchangedSince(operation, this.revision));
+        if (await this.#send(success, compare)) {
+          return true;
+        }
+      }
+    } catch (error) {
+      const code = error instanceof ClientError ? error.code : undefined;
+      if (code === "permissionDenied") {
+        this.#mayCompare = false;
+      } else if (code !== "requestTooLarge") {
+        throw error;
+      }
+    }
+    return false;
+  }
+
   async #commit(success: RequestOp[]): Promise<void> {
     for (let waitMs = retryMsMin; ; waitMs = Math.min(2 * waitMs, retryMsMax)) {
       this.#options.signal.throwIfAborted();
       try {
-        const { header } = await this.#client.txn({ success });
-        this.revision = Math.max(this.revision, header?.revision ?? 0);
+        if (!(await this.#sendGuarded(success))) {
+          await this.#send(success, []);
+        }
         this.count += success.length;
         if (this.#isAway) {
           this.#isAway = false;
@@ -136,7 +172,7 @@ export class Destination {
         }
         return;
       } catch (error) {
-        if (!(error instanceof ClientError) || !passing.has(error.status)) {
+        if (!(error instanceof ClientError) || !isPassing(error)) {
           await orFail(Promise.reject(error), undefined, (text) => `the destination: ${text}`);
         }
         if (!this.#isAway) {
@@ -150,14 +186,25 @@ export class Destination {
   }
 }
 
-function nameOf({ request }: RequestOp): string {
-  return request !== undefined && "key" in request.value
-    ? Buffer.from(request.value.key).toString("latin1")
-    : "";
+function keyOf({ request }: RequestOp): Uint8Array {
+  return request !== undefined && "key" in request.value ? request.value.key : emptyBytes;
+}
+
+function nameOf(operation: RequestOp): string {
+  return Buffer.from(keyOf(operation)).toString("latin1");
+}
+
+function unchangedSince(operation: RequestOp, revision: number): Compare {
+  return Compare.create({
+    key: keyOf(operation),
+    result: CompareResult.LESS,
+    target: CompareTarget.MOD,
+    targetUnion: { kind: "modRevision", value: revision + 1 },
+  });
 }
 
 function sizeOf({ request }: RequestOp): number {
   return request?.kind === "requestPut"
-    ? request.value.key.length + request.value.value.length + 32
+    ? 2 * request.value.key.length + request.value.value.length + 32
     : 64;
 }
