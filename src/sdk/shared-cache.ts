@@ -11,6 +11,7 @@
 // Costs: a call for each value that is read or written. Values that end at nearly the same time
 // share a lease on the servers, so a million of them need no more memory there than a thousand.
 
+import { must } from "../base/index.ts";
 import {
   abortedBy,
   type CallOptions,
@@ -103,8 +104,9 @@ export class SharedCache<V = unknown> {
   }
 
   /**
-   * The value, or what `load` gives, which is set then. While `load` runs, calls of this process
-   * for the same key wait for it. A signal ends the wait of its caller, and not the load.
+   * The value, or what `load` gives, which is set then unless somebody has set the key meanwhile.
+   * While `load` runs, calls of this process for the same key wait for it. A signal ends the wait
+   * of its caller, and not the load.
    */
   async getOrSet(key: string, load: () => Promise<V> | V, options: SetOptions = {}): Promise<V> {
     const { signal, ...shared } = options;
@@ -137,8 +139,16 @@ export class SharedCache<V = unknown> {
       return found;
     }
     const value = await load();
-    await this.set(key, value, options);
-    return value;
+    checkSetOptions(options);
+    const { ttl = this.#ttl, timeoutMs } = options;
+    const store = this.#store;
+    const done = await store
+      .txn()
+      .if(store.when(key).absent())
+      .do(store.op.put(key, value, { ttl }))
+      .else(store.op.get(key))
+      .commit({ timeoutMs });
+    return done.succeeded ? value : must(done.results[0]).value;
   }
 }
 

@@ -88,6 +88,12 @@ it("a signal ends the wait of one caller of getOrSet, and of no other", async ()
   expect(await calls[1]).toBe("value");
 });
 
+it("getOrSet does not overwrite what was set while it loaded", async () => {
+  const cache = store.cache();
+  const load = (): Promise<string> => cache.set("raced", "new").then(() => "old");
+  expect([await cache.getOrSet("raced", load), await cache.get("raced")]).toEqual(["new", "new"]);
+});
+
 it("the time limit of a call holds while the client logs in", async () => {
   const silent = createServer((socket) => socket.resume());
   await once(silent.listen(0, "127.0.0.1"), "listening");
