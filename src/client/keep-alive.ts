@@ -6,9 +6,12 @@ import type { LeaseKeepAliveResponse } from "../wire/index.ts";
 import type { CallOptions, Channels } from "./channels.ts";
 import { ClientError } from "./client-error.ts";
 import type { Renewals } from "./renewals.ts";
+import { timerMs } from "./timers.ts";
 import { isStaleToken } from "./tokens.ts";
 
 const retryPauseMs = 100;
+/** Until a reply has told how long the lease lives. */
+const firstTimeoutMs = 5_000;
 
 /**
  * Renews once, on whichever endpoint answers: each gets half of the time that is left. A lease that
@@ -45,6 +48,7 @@ function isPassing(error: ClientError): boolean {
     error.status === grpcStatus.deadlineExceeded ||
     error.status === grpcStatus.internal ||
     error.status === grpcStatus.cancelled ||
+    error.code === "tooManyRequests" ||
     isStaleToken(error)
   );
 }
@@ -62,13 +66,16 @@ export async function* keepAlive(
   let expiresAtMs = Number.POSITIVE_INFINITY;
   while (options.signal?.aborted !== true) {
     const sentAtMs = performance.now();
-    const timeoutMs = Math.min(options.timeoutMs ?? 5_000, expiresAtMs - sentAtMs);
+    const leftMs = expiresAtMs - sentAtMs;
+    const patienceMs = Number.isFinite(leftMs) ? leftMs : firstTimeoutMs;
+    const timeoutMs = Math.min(options.timeoutMs ?? patienceMs, leftMs);
     const reply = await keepAliveOnce(channels, renewals, id, { ...options, timeoutMs });
     if (reply.ttl <= 0) {
       return;
     }
     expiresAtMs = sentAtMs + reply.ttl * 1000;
     yield reply;
-    await sleep((reply.ttl * 1000) / 3, undefined, { signal: options.signal }).catch(() => {});
+    const pauseMs = timerMs((reply.ttl * 1000) / 3);
+    await sleep(pauseMs, undefined, { signal: options.signal }).catch(() => {});
   }
 }

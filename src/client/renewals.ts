@@ -3,7 +3,7 @@
 
 import { grpcStatus } from "../base/index.ts";
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../wire/index.ts";
-import type { CallLimits } from "./call-limits.ts";
+import { type CallLimits, inLimits } from "./call-limits.ts";
 import { cancelCall, type ByteStream, type Channel } from "./channel.ts";
 import type { Channels } from "./channels.ts";
 import {
@@ -110,7 +110,7 @@ export class Renewals {
    * does not answer in time is left. Rejects with ClientError.
    */
   async renew(id: bigint, limits: CallLimits): Promise<LeaseKeepAliveResponse> {
-    const stream = await this.#open();
+    const stream = await this.#open(limits);
     if (limits.signal?.aborted === true) {
       throw abortedBy(limits.signal);
     }
@@ -134,14 +134,14 @@ export class Renewals {
     this.#stream?.end(new ClientClosedError());
   }
 
-  async #open(): Promise<RenewalStream> {
+  async #open(limits: CallLimits): Promise<RenewalStream> {
     if (this.#stream !== undefined && !this.#stream.ended) {
       return this.#stream;
     }
     this.#opening ??= this.#openNew().finally(() => {
       this.#opening = undefined;
     });
-    return await this.#opening;
+    return await inLimits(this.#opening, limits, "context deadline exceeded");
   }
 
   async #openNew(): Promise<RenewalStream> {

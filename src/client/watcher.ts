@@ -191,7 +191,7 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
     this.#stream = undefined;
     this.#streamIsOpen = false;
     const stale = this.#channels.renewsToken(error, token) && ++this.#staleTokens < staleTokensMax;
-    if ((!stale && !passing.has(error.status)) || this.#channels.closed) {
+    if ((!stale && !this.#isPassing(error)) || this.#channels.closed) {
       this.#finish(this.#channels.closed ? new ClientClosedError() : error);
       return;
     }
@@ -200,6 +200,11 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
     }
     this.#timer = setTimeout(() => void this.#open(), this.#retryMs * (0.5 + Math.random() / 2));
     this.#retryMs = Math.min(2 * this.#retryMs, retryMsMax);
+  }
+
+  /** The login before a watch is resumed may also be late. */
+  #isPassing({ status }: ClientError): boolean {
+    return passing.has(status) || (this.#isOpen && status === grpcStatus.deadlineExceeded);
   }
 
   #onReply(reply: WatchResponse, channel: Channel, sizeBytes: number): void {

@@ -12,6 +12,7 @@
 // - While the store cannot be reached, the copy stays and `ageMs` grows.
 // - No change is missed. If history was compacted meanwhile, the range is read again and
 //   listeners get the differences.
+// - If a check finds the store at an earlier revision, as after a restore, the copy goes back too.
 //
 // Costs: one read and one watch for the range, a read of one entry every `checkIntervalMs`, and
 // memory for all entries.
@@ -23,7 +24,7 @@ import {
   momentNow,
   optionCheck,
 } from "../client/index.ts";
-import type { Entry, KeyRange, Quorate, ResyncEvent } from "../sdk/index.ts";
+import type { Entry, KeyRange, Quorate, ResyncEvent, Watch } from "../sdk/index.ts";
 import { pause } from "./patience.ts";
 import { tellAll } from "./tell.ts";
 
@@ -77,6 +78,9 @@ export class Cache<V> implements AsyncDisposable {
   #probed: { readonly askedAt: Moment; readonly revision: number } | undefined;
   #heardAt: Moment | undefined;
   #failure: Error | undefined;
+  #watch: Pick<Watch<V>, "close" | "requestProgress"> | undefined;
+  /** The revisions of the copy mean nothing in the store any more. */
+  #isSetBack = false;
 
   private constructor(store: Quorate<V, never>, range: KeyRange, options: CacheOptions) {
     checkOptions(options);
@@ -189,27 +193,10 @@ export class Cache<V> implements AsyncDisposable {
 
   /** Watches the range until the cache is closed. Never rejects. */
   async #follow(): Promise<void> {
-    const { signal } = this.#stop;
-    const watch = this.#store.watch(this.#range, {
-      initial: true,
-      resync: true,
-      progress: true,
-      signal,
-    });
-    const asking = this.#probe(() => watch.requestProgress());
+    const asking = this.#probe();
     try {
-      for await (const { events, revision } of watch.batches()) {
-        const changes: CacheChange<V>[] = [];
-        for (const event of events) {
-          if (event.kind === "resync") {
-            this.#replace(event, changes);
-          } else if (event.kind === "put") {
-            this.#set(event.key, event.entry, changes);
-          } else if (event.kind === "delete") {
-            this.#set(event.key, undefined, changes);
-          }
-        }
-        this.#advance(revision, changes);
+      while (!this.#stop.signal.aborted) {
+        await this.#copy();
       }
     } catch (error) {
       this.#failure = error instanceof Error ? error : new Error(String(error));
@@ -224,22 +211,52 @@ export class Cache<V> implements AsyncDisposable {
     this.#wake();
   }
 
+  /** Reads the range and follows it, until the watch is closed. */
+  async #copy(): Promise<void> {
+    const { signal } = this.#stop;
+    const watch = this.#store.watch(this.#range, {
+      initial: true,
+      resync: true,
+      progress: true,
+      signal,
+    });
+    this.#watch = watch;
+    for await (const { events, revision } of watch.batches()) {
+      const changes: CacheChange<V>[] = [];
+      for (const event of events) {
+        if (event.kind === "resync") {
+          this.#replace(event, changes);
+        } else if (event.kind === "put") {
+          this.#set(event.key, event.entry, changes);
+        } else if (event.kind === "delete") {
+          this.#set(event.key, undefined, changes);
+        }
+      }
+      this.#advance(revision, changes);
+    }
+  }
+
   /**
    * Asks repeatedly for the newest revision by a linearizable read. Once the copy has reached it,
    * the copy was current when the question was sent. The watch alone cannot tell this: members do
    * not report progress while nothing has changed, and a member that is cut off reports only what
    * it knows.
    */
-  async #probe(requestProgress: () => void): Promise<void> {
+  async #probe(): Promise<void> {
     const { signal } = this.#stop;
     while (!signal.aborted) {
       const askedAt = momentNow();
-      const newest = await this.#newestRevision();
-      if (newest !== undefined) {
+      const known = this.#revision;
+      const newest = this.#isSetBack ? undefined : await this.#newestRevision();
+      if (newest !== undefined && newest < known) {
+        this.#isSetBack = true;
+        this.#probed = undefined;
+        this.#watch?.close();
+      } else if (newest !== undefined) {
         this.#probed = { askedAt, revision: newest };
         this.#judgeProbe();
         if (this.#probed !== undefined) {
-          requestProgress();
+          this.#watch?.requestProgress();
         }
       }
       await pause(this.#checkIntervalMs, signal);
@@ -266,7 +283,7 @@ export class Cache<V> implements AsyncDisposable {
     }
   }
 
-  #replace({ entries }: ResyncEvent<V>, changes: CacheChange<V>[]): void {
+  #replace({ entries, revision }: ResyncEvent<V>, changes: CacheChange<V>[]): void {
     const there = new Set(entries.map(({ key }) => key));
     for (const key of this.#entries.keys()) {
       if (!there.has(key)) {
@@ -274,10 +291,12 @@ export class Cache<V> implements AsyncDisposable {
       }
     }
     for (const entry of entries) {
-      if (this.#entries.get(entry.key)?.modRevision !== entry.modRevision) {
+      if (this.#isSetBack || this.#entries.get(entry.key)?.modRevision !== entry.modRevision) {
         this.#set(entry.key, entry, changes);
       }
     }
+    this.#isSetBack = false;
+    this.#revision = revision;
   }
 
   #set(key: string, entry: Entry<V> | undefined, changes: CacheChange<V>[]): void {

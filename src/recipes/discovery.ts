@@ -146,8 +146,12 @@ export class Registration<M = unknown> implements AsyncDisposable {
    * Changes the published data. Calls are executed one after the other. Rejects with ClientError.
    */
   async update(metadata: M | undefined): Promise<void> {
-    const value = valueOf(this.#value.Addr, metadata);
-    this.#value = value;
+    this.#value = valueOf(this.#value.Addr, metadata);
+    await this.#publish();
+  }
+
+  async #publish(): Promise<void> {
+    const value = this.#value;
     const lease = this.#lease;
     // When the lease is lost it registers anew, with the new value.
     while (lease?.alive === true && this.#value === value) {
@@ -228,7 +232,11 @@ export class Registration<M = unknown> implements AsyncDisposable {
       await this.#lease?.lost;
       while (!signal.aborted && this.#lease?.alive !== true) {
         try {
+          const value = this.#value;
           this.#lease = await this.#enter(signal);
+          if (this.#value !== value) {
+            await this.#publish();
+          }
         } catch (error) {
           if (error instanceof ClientClosedError) {
             return;

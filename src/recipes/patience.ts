@@ -47,7 +47,7 @@ function isPassing(error: unknown): boolean {
     error instanceof ClientError &&
     !(error instanceof CallAbortedError) &&
     !(error instanceof ClientClosedError) &&
-    passing.has(error.status) &&
+    (passing.has(error.status) || error.code === "tooManyRequests") &&
     !tooLargeWords.test(error.message)
   );
 }

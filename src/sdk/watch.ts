@@ -268,6 +268,7 @@ export class Watch<V, E = PutEvent<V> | DeleteEvent<V>>
 function isPassing(error: ClientError): boolean {
   return (
     error instanceof CompactedError ||
+    error.code === "tooManyRequests" ||
     error.status === grpcStatus.unavailable ||
     error.status === grpcStatus.deadlineExceeded
   );
