@@ -40,11 +40,17 @@ export function parseDurationMs(text: string): number {
   return durationMs(text);
 }
 
-const sizeUnits: Readonly<Record<string, number>> = { "": 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
+const sizeUnits: Readonly<Record<string, number>> = {
+  "": 1,
+  k: 2 ** 10,
+  m: 2 ** 20,
+  g: 2 ** 30,
+  t: 2 ** 40,
+};
 
-/** A size in bytes: a number, or one with K, M or G (binary; "KiB" and "KB" mean the same). */
+/** A size in bytes: a number, or one with K, M, G or T (binary; "KiB" and "KB" mean the same). */
 export function parseSizeBytes(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)\s*(?:([kmg]?)(?:i?b)?)$/i.exec(text);
+  const match = /^(\d+(?:\.\d+)?)\s*(?:([kmgt]?)(?:i?b)?)$/i.exec(text);
   const value = Number(match?.[1]) * (sizeUnits[(match?.[2] ?? "").toLowerCase()] ?? 0);
   if (match === null || !Number.isSafeInteger(Math.round(value))) {
     throw new ConfigError("expected a size, such as 268435456 or 256MiB");

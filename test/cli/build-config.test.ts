@@ -314,6 +314,7 @@ describe("texts of values", () => {
     expect(parseSizeBytes("1000")).toBe(1000);
     expect(parseSizeBytes("64KiB")).toBe(65_536);
     expect(parseSizeBytes("1.5g")).toBe(1.5 * 1024 ** 3);
+    expect(parseSizeBytes("2TiB")).toBe(2 * 1024 ** 4);
     expect(messageOf(() => parseSizeBytes("big"))).toContain("expected a size");
   });
 
