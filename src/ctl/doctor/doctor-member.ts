@@ -105,7 +105,9 @@ function checkElections(after: MemberReading): Finding[] {
         {
           severity: "warning",
           what: `${titleOf(after.member)} has seen ${changes} changes of leader in ${hours.toFixed(1)} h`,
-          cause: "heartbeats come too late: a slow disk, a busy processor, a bad network",
+          cause:
+            "unless members were restarted or handed over, heartbeats come too late: " +
+            "a slow disk, a busy processor, a bad network",
           mend: ["quoratectl top", "raise --election-timeout, the same on all members"],
         },
       ];
