@@ -199,10 +199,11 @@ export class Watch<V, E = PutEvent<V> | DeleteEvent<V>>
   }
 
   #open(startRevision: number): Watcher {
-    const { previous: prevKv = false, progress: progressNotify = false } = this.#options;
+    const { previous: prevKv = false } = this.#options;
     const range = this.#scope.space.rangeToWire(this.#range);
     return this.#scope.client.watch(
-      { ...range, startRevision, prevKv, progressNotify, fragment: true },
+      // Without progress a quiet watch would resume from a revision that is long compacted.
+      { ...range, startRevision, prevKv, progressNotify: true, fragment: true },
       { signal: this.#signal },
     );
   }

@@ -11,6 +11,7 @@ import {
   keyBytes,
   type Watcher,
 } from "../../src/client/index.ts";
+import { Quorate } from "../../src/sdk/index.ts";
 import { Event, KeyValue, ResponseHeader, type WatchResponse } from "../../src/wire/index.ts";
 import { FakeStore, type FakeWatch } from "./fake-store.ts";
 
@@ -222,4 +223,20 @@ it("ends without an error when it is closed, aborted or left", async () => {
   const aborted = client.watch({ key: keyBytes("k") }, { signal: controller.signal });
   setImmediate(() => controller.abort());
   expect(await errorOf(aborted)).toBeUndefined();
+});
+
+it("resumes a store's quiet watch from a recent revision, which is not compacted", async () => {
+  first.onWatch = (watch) => {
+    watch.reply({ created: true, header: header(4) });
+    if (watch.request.progressNotify) {
+      watch.reply({ header: header(900) });
+    }
+  };
+  await using store = new Quorate({ endpoints: [first.endpoint, second.endpoint] });
+  await using watch = store.watch("k");
+  void watch[Symbol.asyncIterator]().next();
+  await expect.poll(() => watch.revision, patient).toBe(900);
+  first.stop();
+  await expect.poll(() => second.watches.length, patient).toBe(1);
+  expect(second.watches[0]?.request.startRevision).toBe(901);
 });
