@@ -8,6 +8,7 @@ import { acquireLock, Cache, register } from "../../src/recipes/index.ts";
 import { Quorate } from "../../src/sdk/index.ts";
 import { startNode } from "../../src/server/start-node.ts";
 import { CuttingProxy } from "../support/cutting-proxy.ts";
+import { freePorts } from "../support/ports.ts";
 
 const patient = { timeout: 20_000 };
 
@@ -89,8 +90,8 @@ it("publishes what an instance has changed while it registered again", async () 
 });
 
 it("reads a cache anew from a store that was set back", async () => {
-  const first = await startNode({ memory: true });
-  const { clientUrl } = first;
+  const clientUrl = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+  const first = await startNode({ memory: true, clientUrls: [clientUrl] });
   await using store = new Quorate({ endpoints: [clientUrl] });
   for (const key of ["a", "b", "c"]) {
     await store.put(key, "old");
