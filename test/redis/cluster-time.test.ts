@@ -103,7 +103,7 @@ it.each([false, true])(
     const { follower } = cluster;
     await cluster.run(40_000);
     world.kill(follower, false);
-    follower.clockFault = { ...follower.clockFault, rate: 1.000_1 };
+    follower.clockFault = { ...follower.clockFault, rate: 1.000_5 };
     world.start(follower);
     await cluster.run(3_000);
     cluster.setCut(follower, isCutOff);
