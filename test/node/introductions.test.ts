@@ -1,6 +1,6 @@
 // Whom a member refuses for what it says of itself.
 
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { silentLogger, toClusterId, toMemberId } from "../../src/base/index.ts";
 import type { MemberId } from "../../src/base/index.ts";
 import { Membership } from "../../src/membership/index.ts";
@@ -113,6 +113,12 @@ test("who does not know what the cluster uses is refused until it was upgraded",
   expect(introductions.features.isOutdated(started)).toBe(false);
   // The first release does not introduce itself.
   expect(introductions.features.heard(started, 0)).toBe(false);
+});
+
+test("who was removed is not told to upgrade", async () => {
+  levelInUse = 1;
+  vi.spyOn(membership, "isRemoved").mockReturnValue(true);
+  expect(await judge(started, { featureLevel: 0 })).toBeUndefined();
 });
 
 test("origins count only where both members know theirs", async () => {

@@ -5,7 +5,6 @@ import {
   SeededRng,
   StorageError,
   CorruptionError,
-  LaterVersionError,
   compareIds,
   must,
 } from "../../src/base/index.ts";
@@ -345,8 +344,7 @@ export class World {
 
   #onStopped(member: SimMember, error: unknown): void {
     this.trace(`${member.name} stops by itself: ${briefly(error)}`);
-    // The level may rise once an older member is removed, and it may hear of that first.
-    if (error instanceof RemovedError || (error instanceof LaterVersionError && member.isOlder)) {
+    if (error instanceof RemovedError) {
       this.#remove(member);
       return;
     }

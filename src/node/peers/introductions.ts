@@ -150,7 +150,9 @@ export class Introductions {
       return refusal;
     }
     this.#refused.delete(from);
-    if (!this.features.heard(from, told.featureLevel)) {
+    // The level may rise as soon as a member is removed. Upgrading would not help that one.
+    const isRemoved = this.#node.membership().isRemoved(from);
+    if (!isRemoved && !this.features.heard(from, told.featureLevel)) {
       return "featureLevel";
     }
     this.#time.heard(from, told);
