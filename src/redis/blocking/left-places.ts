@@ -1,7 +1,7 @@
 // The places in lines that clients of this member have left. The log is told of them together, in
 // the end of the turn. That is repeated until it succeeds: a place that stays holds up the line.
 
-import { type Clock, QuorateError } from "../../base/index.ts";
+import { type Clock, type ErrorCode, QuorateError } from "../../base/index.ts";
 import type { RedisPlace } from "../../wire/index.ts";
 import { nameOf } from "../commands/waiting-lines.ts";
 import { errorReplyOf } from "../errors.ts";
@@ -10,6 +10,8 @@ import { errorReplyOf } from "../errors.ts";
 const placesMax = 2_000;
 const bytesMax = 256 * 1024;
 const againMs = 1_000;
+/** Repeating cannot help after these. */
+const finalCodes = new Set<ErrorCode>(["stopped", "requestTooLarge"]);
 
 type Tell = (places: RedisPlace[]) => Promise<unknown>;
 
@@ -39,7 +41,7 @@ export class LeftPlaces {
       const places = this.#places.splice(0, count);
       this.#tell(places).catch((error: unknown) => {
         errorReplyOf(error);
-        if (!(error instanceof QuorateError && error.code === "stopped")) {
+        if (!(error instanceof QuorateError && finalCodes.has(error.code))) {
           this.#tellLater(places);
         }
       });
