@@ -204,3 +204,8 @@ export function withAdvice(error: unknown): unknown {
 export class DecodeError extends Error {
   override name = "DecodeError";
 }
+
+/** Whether it failed for now, as without a leader or while the member stops. */
+export function isUnavailable(error: unknown): boolean {
+  return error instanceof QuorateError && error.status === grpcStatus.unavailable;
+}

@@ -1,13 +1,6 @@
 // What Redis clients are told when the member refuses or fails.
 
-import {
-  type ErrorCode,
-  errorTable,
-  grpcStatus,
-  InternalError,
-  QuorateError,
-  StorageError,
-} from "../base/index.ts";
+import { type ErrorCode, InternalError, QuorateError, StorageError } from "../base/index.ts";
 import { ErrorReply } from "./reply.ts";
 
 export const notLoggedIn = "NOAUTH Authentication required.";
@@ -27,11 +20,6 @@ const texts: Partial<Record<ErrorCode, string>> = {
   noLeader: "CLUSTERDOWN The cluster has no leader",
   corrupt: "MISCONF Members of the cluster have different data, so writes are refused",
 };
-
-/** No leader has answered. */
-export function isOutage(error: unknown): boolean {
-  return error instanceof QuorateError && errorTable[error.code].status === grpcStatus.unavailable;
-}
 
 export class AbortedTransaction extends ErrorReply {}
 

@@ -4,6 +4,7 @@ import {
   type Caller,
   type Clock,
   idToHex,
+  isUnavailable,
   QuorateError,
   type Rng,
   system,
@@ -34,7 +35,7 @@ import type {
   Place,
   WatchedKey,
 } from "./data-access.ts";
-import { abortedBy, errorReplyOf, isOutage } from "./errors.ts";
+import { abortedBy, errorReplyOf } from "./errors.ts";
 import { Gate, noPermission, noRefusals, type Refusals, withTransactions } from "./gate.ts";
 import { GatheredMessages } from "./gathered-messages.ts";
 import { happenedIn } from "./happened.ts";
@@ -417,7 +418,7 @@ export class MemberData implements DataAccess {
     // Clients that do not wait for this reply would go on unguarded. An old revision is safe: it
     // can only abort the transaction.
     return look(true).catch((error: unknown) =>
-      isOutage(error) ? look(false) : Promise.reject(error),
+      isUnavailable(error) ? look(false) : Promise.reject(error),
     );
   }
 

@@ -5,7 +5,7 @@
 // The quota limits the space of history and index (Status.dbSizeInUse), not the size of the files.
 // Deleting and compacting reduce it at once, while the files shrink in the background.
 
-import { type Logger, grpcStatus, QuorateError, system } from "../base/index.ts";
+import { type Logger, isUnavailable, QuorateError, system } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
 import { AlarmRequest, AlarmRequestAlarmAction, AlarmType } from "../wire/index.ts";
 
@@ -47,8 +47,7 @@ export class QuotaGate {
       },
       (error: unknown) => {
         this.#raising = false;
-        const expected = error instanceof QuorateError && error.status === grpcStatus.unavailable;
-        if (!expected) {
+        if (!isUnavailable(error)) {
           this.#logger.warn({ err: error }, "could not raise the NOSPACE alarm");
         }
       },

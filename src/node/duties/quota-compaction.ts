@@ -12,7 +12,7 @@
 // - What is left when that is not enough is data, or too recent. Then the quota stops the writes,
 //   and they go on when compaction has made room.
 
-import { grpcStatus, QuorateError } from "../../base/index.ts";
+import { isUnavailable } from "../../base/index.ts";
 import type { Logger } from "../../base/index.ts";
 import { CompactionRequest } from "../../wire/index.ts";
 import type { CommandKind, CommandResult } from "../handle.ts";
@@ -104,7 +104,7 @@ export class QuotaCompaction {
       },
       (error: unknown) => {
         this.#isProposed = false;
-        if (!(error instanceof QuorateError && error.status === grpcStatus.unavailable)) {
+        if (!isUnavailable(error)) {
           this.#logger.warn({ err: error, revision }, "could not compact old revisions");
         }
       },

@@ -16,7 +16,7 @@
 //   time compaction never ends, so it does not wait when there is much to free. Then it does not
 //   leave the disk to others either: they would write faster than it frees.
 
-import { grpcStatus, idToHex, QuorateError } from "../../base/index.ts";
+import { idToHex, isUnavailable } from "../../base/index.ts";
 import type { Clock, Logger } from "../../base/index.ts";
 import { AlarmRequest, AlarmRequestAlarmAction, AlarmType } from "../../wire/index.ts";
 import type { Engine } from "../../storage/engine.ts";
@@ -239,7 +239,7 @@ export class SpaceWatch {
       },
       (error: unknown) => {
         this.#disarming = false;
-        if (!(error instanceof QuorateError && error.status === grpcStatus.unavailable)) {
+        if (!isUnavailable(error)) {
           this.#logger.warn({ err: error }, "could not disarm NOSPACE");
         }
       },
