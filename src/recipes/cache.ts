@@ -6,8 +6,8 @@
 //   await cache.reached(revision)             // after a write of one's own, for example
 //
 // Guarantees:
-// - The copy is always the whole range at one revision. The revision only grows, and a
-//   transaction appears as a whole.
+// - The copy is always the whole range at one revision. The revision grows as the store's does, and
+//   a transaction appears as a whole.
 // - `ageMs` ago, a linearizable read would have returned exactly this copy.
 // - While the store cannot be reached, the copy stays and `ageMs` grows.
 // - No change is missed. If history was compacted meanwhile, the range is read again and
