@@ -232,7 +232,7 @@ it("resumes a store's quiet watch from a recent revision, which is not compacted
       watch.reply({ header: header(900) });
     }
   };
-  await using store = new Quorate({ endpoints: [first.endpoint, second.endpoint] });
+  await using store = new Quorate({ endpoints: client.endpoints, balancing: "first" });
   await using watch = store.watch("k");
   void watch[Symbol.asyncIterator]().next();
   await expect.poll(() => watch.revision, patient).toBe(900);
