@@ -64,6 +64,25 @@ export interface Clock {
   soon(callback: () => void): void;
 }
 
+/** Like `clock.after`, but never early: timers of Node.js fire up to a millisecond before. */
+export function afterAtLeast(
+  clock: Pick<Clock, "monotonicMs" | "after">,
+  delayMs: number,
+  callback: () => void,
+): Timer {
+  const dueMs = clock.monotonicMs() + delayMs;
+  const look = (): void => {
+    const leftMs = dueMs - clock.monotonicMs();
+    if (leftMs > 0) {
+      timer = clock.after(Math.ceil(leftMs), look);
+    } else {
+      callback();
+    }
+  };
+  let timer = clock.after(Math.ceil(delayMs), look);
+  return { cancel: () => timer.cancel() };
+}
+
 /** Structured log in pino's argument order. */
 export interface Logger {
   debug(fields: object, message: string): void;

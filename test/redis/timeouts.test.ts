@@ -23,6 +23,7 @@ it.each([
   [["BLPOP list 0.01"]],
   [["XREAD BLOCK 10 STREAMS stream $"]],
   [["CLIENT PAUSE 10", "GET key"]],
+  [["DEBUG SLEEP 0.01"]],
 ])("%s takes its whole time", async (lines) => {
   const state = { isOver: false };
   // A loop that sleeps wakes late, and would hide it.

@@ -18,7 +18,7 @@
 // A client makes one try at a time, so it never takes two elements. It may go while its try is on
 // the way to the log. What the try takes then goes back to where it was (returned-elements.ts).
 
-import { type Caller, type Clock, system, type Timer } from "../../base/index.ts";
+import { afterAtLeast, type Caller, type Clock, system, type Timer } from "../../base/index.ts";
 import type { Wait } from "../commands/command.ts";
 import { wrongType } from "../commands/execution.ts";
 import { isNothing, type TurnReply } from "../commands/turns.ts";
@@ -145,7 +145,7 @@ export class BlockedClients {
     const lines = wait.keys.map((key) => this.#lines.join(waiter, databaseIndex, key));
     waiter.lines = [...new Set(lines)];
     if (wait.timeoutMs !== Number.POSITIVE_INFINITY) {
-      this.#startTimer(waiter, this.#clock.monotonicMs() + wait.timeoutMs);
+      waiter.timer = afterAtLeast(this.#clock, wait.timeoutMs, () => this.#end(waiter, nullArray));
     }
     void (isReader(waiter) ? this.#beginReading(waiter) : this.#take(waiter));
     return waiter.resolved;
@@ -193,18 +193,6 @@ export class BlockedClients {
       waiter.isLost = true;
       this.#end(waiter, undefined);
     }
-  }
-
-  #startTimer(waiter: Waiter, dueMs: number): void {
-    const leftMs = Math.ceil(dueMs - this.#clock.monotonicMs());
-    waiter.timer = this.#clock.after(leftMs, () => {
-      // Timers may fire a little early.
-      if (this.#clock.monotonicMs() < dueMs) {
-        this.#startTimer(waiter, dueMs);
-      } else {
-        this.#end(waiter, nullArray);
-      }
-    });
   }
 
   /** Now, or when it is known that the try under way has found nothing. */

@@ -1,8 +1,7 @@
 // MEMORY and DEBUG: as much as tools and test suites ask for. Figures of the member are under
 // /metrics.
 
-import { setTimeout as sleep } from "node:timers/promises";
-import { fromUtf8, ownValue, utf8 } from "../../base/index.ts";
+import { afterAtLeast, fromUtf8, ownValue, utf8 } from "../../base/index.ts";
 import { parseDouble } from "../commands/arguments.ts";
 import { parseSamples } from "../commands/memory-usage.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../reply.ts";
@@ -20,9 +19,9 @@ function usage(session: Session, [key, ...options]: readonly Uint8Array[]): Prom
   return member.data.usage(caller, databaseIndex, key as Uint8Array, parseSamples(options));
 }
 
-async function pauseConnection([seconds = new Uint8Array(0)]: readonly Uint8Array[]) {
-  await sleep(Math.max(0, Math.min(60, parseDouble(seconds))) * 1_000);
-  return "OK";
+function pauseConnection({ member }: Session, [seconds]: readonly Uint8Array[]): Promise<Answer> {
+  const delayMs = Math.max(0, Math.min(60, parseDouble(seconds as Uint8Array))) * 1_000;
+  return new Promise((resolve) => void afterAtLeast(member.clock, delayMs, () => resolve("OK")));
 }
 
 const accepted = [
@@ -83,7 +82,7 @@ export const diagnosticCommands: readonly SessionCommand[] = [
         arity: 3,
         usage: "<seconds>",
         doc: "Let this connection wait.",
-        execute: (_session, args) => pauseConnection(args),
+        execute: pauseConnection,
       },
       {
         name: "protocol",
