@@ -27,6 +27,8 @@ export interface DataCommand {
   /** False if keys shall not count as used. Has no effect in an entry of the log. */
   readonly touches?: boolean;
   readonly requester?: Requester;
+  /** It puts back what was just taken. Refused at the quota, it would lose that. */
+  readonly isReturn?: boolean;
   /**
    * For a client that waits if it finds nothing: its ticket, 0 for none yet. The reply is a
    * `TurnReply` then, or an error.

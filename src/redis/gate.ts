@@ -42,7 +42,8 @@ export class Gate {
     return noRefusals;
   }
 
-  refusalOf(caller: Caller, { databaseIndex, name, args }: DataCommand): ErrorReply | undefined {
+  refusalOf(caller: Caller, sent: DataCommand): ErrorReply | undefined {
+    const { databaseIndex, name, args } = sent;
     const command = loggedCommands.get(name) as Command;
     const { auth, data } = this.#handle;
     if (
@@ -59,7 +60,8 @@ export class Gate {
     }
     return flags.includes("denyoom") &&
       isWrite(command, args) &&
-      !data.hasRoomFor(totalLength(args))
+      !data.hasRoomFor(totalLength(args)) &&
+      sent.isReturn !== true
       ? outOfMemory
       : undefined;
   }

@@ -2,6 +2,7 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { nobody } from "../../src/base/index.ts";
+import type { NodeHandle } from "../../src/node/handle.ts";
 import { BlockedClients } from "../../src/redis/blocking/blocked-clients.ts";
 import { LocalLine } from "../../src/redis/blocking/lines.ts";
 import type { Wait } from "../../src/redis/commands/command.ts";
@@ -319,7 +320,7 @@ it("waits on a connection as Redis does", async () => {
   await talk(other, [["RPUSH k 1;LLEN k", ":1;:1;"]]);
 });
 
-it("puts back what was taken for a client that is gone", async () => {
+it.each([true, false])("puts back what was taken for a gone client; room: %s", async (hasRoom) => {
   const world = await WaitingCluster.start(3);
   const { leader, follower } = world.redis.cluster;
   const lines = [
@@ -353,8 +354,11 @@ it("puts back what was taken for a client that is gone", async () => {
     // The command is on its way to the leader.
     await world.redis.cluster.run(0.2);
     expect(taken, taking).toBeUndefined();
+    const room = vi.spyOn((follower.node as NodeHandle).data, "hasRoomFor");
+    room.mockReturnValue(hasRoom);
     processOf(follower).run(() => blocked.lose(client));
     await world.redis.cluster.run(500);
+    room.mockRestore();
     expect(taken, taking).not.toBeNull();
     expect(await world.run(leader, list, "EXISTS l", "DEL k"), taking).toEqual([before, 0, 1]);
   }

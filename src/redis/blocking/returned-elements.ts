@@ -75,13 +75,13 @@ export async function returnElements(
   const [source, target, from, to] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
   if (name === "blmove" || name === "brpoplpush") {
     const ends = name === "blmove" ? [to, from] : [left, right];
-    const move = { databaseIndex, name: "lmove", args: [target, source, ...ends] };
+    const move = { databaseIndex, name: "lmove", args: [target, source, ...ends], isReturn: true };
     await moveBack(data, caller, move, reply as Uint8Array);
     return;
   }
   const returning = commandToReturn(command, reply);
   if (returning !== undefined) {
-    await data.run(caller, [returning]);
+    await data.run(caller, [{ ...returning, isReturn: true }]);
   }
 }
 
