@@ -28,10 +28,13 @@
 // Costs: one read and one watch (cache.ts). An update is one write, of the leaves that differ.
 //
 // Limits: one update changes at most as many leaves as a transaction takes operations (128).
-// Revisions before the store's last compaction cannot be restored.
+// With more than 127 leaves it does not notice that another update has just deleted other leaves.
+// After a lost answer it counts as done if its values are there, whoever wrote them: keep counters
+// elsewhere. Revisions before the store's last compaction cannot be restored.
 
-import { ClientError } from "../client/index.ts";
+import { type CallOptions, ClientError, TooManyOpsError } from "../client/index.ts";
 import {
+  type Condition,
   ConflictError,
   type Entry,
   type Quorate,
@@ -87,6 +90,8 @@ interface Stored {
  */
 const attemptsMax = 500;
 const pauseMsMax = 100;
+/** With the condition on the prefix, as many as a transaction takes by default. */
+const guardedLeavesMax = 127;
 
 /** A schema for configurations. */
 export class ConfigDefinition<Schema extends StandardSchema> {
@@ -365,23 +370,27 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
     options: ChangeConfigOptions,
   ): Promise<{ readonly done: boolean; readonly revision: number }> {
     const store = this.#store;
-    const conditions = keys.map((key) =>
-      store.when(key).modRevision("=", entries.get(key)?.modRevision ?? 0),
-    );
+    const unchanged = (key: string): Condition =>
+      store.when(key).modRevision("=", entries.get(key)?.modRevision ?? 0);
     const operations = keys.map((key) => {
       const leaf = leaves.get(key);
       return leaf === undefined ? store.op.delete(key) : store.op.put(key, leaf);
     });
-    const transaction = store
-      .txn()
-      // Nothing else has changed, either: it was checked as a whole.
-      .if(store.when({ prefix: "" }).modRevision("<", revision + 1), ...conditions)
-      .do(...operations);
+    // It was checked as a whole. The condition on the prefix sees all but deletions.
+    const commit = (guarded: readonly string[], call: CallOptions) =>
+      store
+        .txn()
+        .if(store.when({ prefix: "" }).modRevision("<", revision + 1), ...guarded.map(unchanged))
+        .do(...operations)
+        .commit(call);
+    const guarded = entries.size <= guardedLeavesMax ? [...entries.keys()] : keys;
     /** The last attempt that may have taken place all the same. */
     let unsure: ClientError | undefined;
     const done = await untilAnswered(async (call) => {
       try {
-        return await transaction.commit(call);
+        return await commit(guarded, call).catch((error: unknown) =>
+          error instanceof TooManyOpsError ? commit(keys, call) : Promise.reject(error),
+        );
       } catch (error) {
         unsure = error instanceof ClientError && error.uncertain ? error : unsure;
         throw error;

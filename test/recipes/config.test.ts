@@ -292,6 +292,28 @@ describe("a live configuration", () => {
   });
 });
 
+it("two updates cannot delete what is only valid while one of them stays", async () => {
+  const duty = defineConfig(
+    z.record(z.string(), z.boolean()).refine((regions) => Object.keys(regions).length > 0),
+  );
+  await store.put("duty/east", "true");
+  await store.put("duty/west", "true");
+  await using config = await duty.open(store, "duty/");
+  const updates = ["east", "west"].map((region) =>
+    config.update((draft) => void Reflect.deleteProperty(draft, region)),
+  );
+  const refused = (await Promise.allSettled(updates)).filter((each) => each.status === "rejected");
+  expect(refused.map(({ reason }) => reason)).toEqual([expect.any(InvalidConfigError)]);
+  expect((await store.range({ prefix: "duty/" }).list()).entries).toHaveLength(1);
+});
+
+it("updates a configuration with more leaves than a transaction takes conditions", async () => {
+  await Promise.all(Array.from({ length: 200 }, (_, at) => store.put(`many/${at}`, "1")));
+  await using config = await defineConfig(z.record(z.string(), z.number())).open(store, "many/");
+  await config.update((draft) => ({ ...draft, 7: 2 }));
+  expect(await store.get("many/7")).toMatchObject({ value: "2" });
+});
+
 it("a change that the view has already is made all the same where the view is behind", async () => {
   await using own = new Quorate({ endpoints: cluster.endpoints });
   await store.put("behind/port", "80");
