@@ -34,15 +34,32 @@ export async function findCluster(
 ): Promise<RunningCluster> {
   const others = peerUrls.filter((url) => !ownPeerUrls.includes(url));
   const failures: string[] = [];
+  const own = ownPeerUrls.toSorted().join(",");
+  const started = new Set<MemberId>();
+  let clusterId: ClusterId | undefined;
   for (const url of others) {
     try {
-      return await askMember(url, ownPeerUrls, transport);
-    } catch (error) {
-      if (error instanceof StorageError) {
-        throw error;
+      const cluster = await fetchMembers(url, transport, askTimeoutMs);
+      const self = cluster.members.find((member) => member.peerUrls.toSorted().join(",") === own);
+      clusterId = cluster.clusterId;
+      // One that lags behind does not know this member yet, or knows the one that it replaces.
+      if (self !== undefined && isPublished(self)) {
+        started.add(self.id);
+      } else if (self !== undefined && !started.has(self.id)) {
+        return { ...cluster, self: self.id };
       }
+    } catch (error) {
       failures.push(`${url}: ${reasonOf(error)}`);
     }
+  }
+  if (started.size > 0) {
+    throw new DataLostError("diskLost");
+  }
+  if (clusterId !== undefined) {
+    throw new StorageError(
+      `cluster ${idToHex(clusterId)} has no member with the peer URLs ${own}: add it first ` +
+        "(member add), with exactly these URLs",
+    );
   }
   throw new StorageError(
     `could not fetch cluster information from peer URLs: could not retrieve cluster information ` +
@@ -93,26 +110,6 @@ function checkNeedNotJoin(
         "separate cluster, give it another --initial-cluster-token",
     );
   }
-}
-
-async function askMember(
-  url: string,
-  ownPeerUrls: readonly string[],
-  transport: PeerTransport,
-): Promise<RunningCluster> {
-  const { clusterId, members } = await fetchMembers(url, transport, askTimeoutMs);
-  const own = [...ownPeerUrls].sort().join(",");
-  const self = members.find((member) => [...member.peerUrls].sort().join(",") === own);
-  if (self === undefined) {
-    throw new StorageError(
-      `cluster ${idToHex(clusterId)} has no member with the peer URLs ${own}: add it first ` +
-        "(member add), with exactly these URLs",
-    );
-  }
-  if (isPublished(self)) {
-    throw new DataLostError("diskLost");
-  }
-  return { clusterId, members, self: self.id };
 }
 
 async function fetchMembers(
