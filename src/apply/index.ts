@@ -42,6 +42,7 @@ export {
   FeatureLevel,
   featureLevelKey,
   exactRightsLevel,
+  extendedStreamsLevel,
   leaseReadsLevel,
   frequencyEvictionLevel,
   mixedPipelinesLevel,

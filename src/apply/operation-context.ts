@@ -8,6 +8,7 @@ import {
   countedUnpackingLevel,
   exactRightsLevel,
   exactScriptsLevel,
+  extendedStreamsLevel,
   laterDumpsLevel,
   measuredUsageLevel,
   patchedLuaLevel,
@@ -30,6 +31,7 @@ export function contextAt(
     isLagCounted: level >= countedLagLevel,
     isLuaPatched: level >= patchedLuaLevel,
     isLuaComplete: level >= completeLuaLevel,
+    areStreamsExtended: level >= extendedStreamsLevel,
     rights: level >= exactRightsLevel ? rights : undefined,
   };
 }

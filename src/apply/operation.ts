@@ -111,6 +111,8 @@ export interface OperationContext {
   readonly isLuaPatched: boolean;
   /** `completeLuaLevel` is in force. */
   readonly isLuaComplete: boolean;
+  /** Whether feature level 16 is. */
+  readonly areStreamsExtended: boolean;
   /**
    * Of the caller, for keys that the request does not name. Undefined while authentication is off,
    * and below `exactRightsLevel`.

@@ -211,6 +211,10 @@ export interface DataHandle {
   readonly mixesPipelines: boolean;
   /** Whether members tell a script how many have heard its message. */
   readonly countsScriptReceivers: boolean;
+  /** Whether feature level 16 is in force. */
+  readonly areStreamsExtended: boolean;
+  /** Raises the feature level as far as all members know. Undefined if that is in force. */
+  advanceFeatureLevel(): Promise<void> | undefined;
   /** Of the last change that listeners were told of. */
   readonly revision: Revision;
   /** Whether that much more stays within the limits of this data. */

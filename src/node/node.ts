@@ -304,6 +304,10 @@ export class QuorateNode implements NodeHandle {
     );
   }
 
+  advanceFeatureLevel(): Promise<void> | undefined {
+    return this.#peers.features.advance();
+  }
+
   read<T>(caller: Caller, linearizable: boolean, read: (state: StateReader) => T): T | Promise<T> {
     this.#checkRunning();
     const readHere = (): T | Promise<T> => this.#core.read(caller, read);

@@ -130,7 +130,7 @@ export class BulkStrings {
   addReply(reply: Reply): void {
     if (reply instanceof Uint8Array) {
       this.add(reply, 0, reply.length);
-    } else if (typeof reply === "number") {
+    } else if (typeof reply === "number" || typeof reply === "bigint") {
       this.#addLine(`:${reply}`);
     } else if (reply instanceof DoubleReply) {
       const text = formatDouble(reply.value);

@@ -1,4 +1,5 @@
-// Which commands a member refuses before they are executed: for rights, space and followers.
+// Which commands a member refuses before they are executed: for rights, space, followers and the
+// feature level.
 
 import { type Caller, totalLength } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
@@ -12,6 +13,10 @@ import { ErrorReply } from "./reply.ts";
 
 export const noPermission: ErrorReply = new ErrorReply(
   "NOPERM this user has no permissions to run the command, or for one of the keys it names",
+);
+
+export const stillUpgrading: ErrorReply = new ErrorReply(
+  "ERR this command cannot be used before all members are upgraded",
 );
 
 /** One for each command, undefined for those that are not refused. */
@@ -42,6 +47,26 @@ export class Gate {
     return noRefusals;
   }
 
+  /** Resolves when they should be tried again: there may be room then, or a higher level. */
+  waitFor(commands: readonly DataCommand[], refusals: Refusals): Promise<void> | undefined {
+    const { data } = this.#handle;
+    const advanced = refusals.includes(stillUpgrading) ? data.advanceFeatureLevel() : undefined;
+    if (advanced !== undefined) {
+      return advanced;
+    }
+    const isFull = !data.hasRoomFor(0);
+    if (!isFull && !refusals.includes(outOfMemory)) {
+      return undefined;
+    }
+    const sizesBytes = commands.flatMap((command, at) => {
+      const sizeBytes = totalLength(command.args);
+      // A script is not refused while room is being made, so it must wait however large it is.
+      const ofScript = isFull && isScript(command) ? [sizeBytes, 0] : [];
+      return refusals[at] === outOfMemory ? [sizeBytes] : ofScript;
+    });
+    return data.roomFor(sizesBytes);
+  }
+
   refusalOf(caller: Caller, sent: DataCommand): ErrorReply | undefined {
     const { databaseIndex, name, args } = sent;
     const command = loggedCommands.get(name) as Command;
@@ -52,6 +77,9 @@ export class Gate {
         undefined
     ) {
       return noPermission;
+    }
+    if (command.needsExtendedStreams === true && !data.areStreamsExtended) {
+      return stillUpgrading;
     }
     const { group, flags } = command;
     const isExempt = group === "scripting" || group === "pubsub";
@@ -65,6 +93,11 @@ export class Gate {
       ? outOfMemory
       : undefined;
   }
+}
+
+/** What it writes is refused while there is no room. */
+function isScript({ name }: DataCommand): boolean {
+  return loggedCommands.get(name)?.group === "scripting";
 }
 
 /** A transaction is refused as a whole if one of its commands is. */

@@ -8,7 +8,6 @@ import {
   QuorateError,
   type Rng,
   system,
-  totalLength,
   utf8,
 } from "../base/index.ts";
 import type { ErrorResult, KeyRange, NodeHandle, OperationResult } from "../node/handle.ts";
@@ -23,7 +22,6 @@ import { tooLarge } from "./commands/limits.ts";
 import { usageOf } from "./commands/memory-usage.ts";
 import { isWrite, rangeOfKey, rangesOf, refusalOfMessages, rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
-import { outOfMemory } from "./commands/script-runner.ts";
 import { areUnchanged, type RedisOutcome } from "./commands/transaction.ts";
 import type {
   DataAccess,
@@ -163,9 +161,9 @@ export class MemberData implements DataAccess {
       return this.#read(caller, commands, onExecuted, readsMsMax);
     }
     const refusals = this.#gate.refusalsOf(caller, commands);
-    const room = this.#roomFor(commands, refusals);
-    if (room !== undefined) {
-      return room.then(() => this.run(caller, commands, onExecuted, readsMsMax, onReplies));
+    const wait = this.#gate.waitFor(commands, refusals);
+    if (wait !== undefined) {
+      return wait.then(() => this.run(caller, commands, onExecuted, readsMsMax, onReplies));
     }
     if (refusals !== noRefusals) {
       return this.#runPermitted(caller, commands, withTransactions(commands, refusals), onExecuted);
@@ -177,22 +175,6 @@ export class MemberData implements DataAccess {
     return commands.length === 1 && first.inTransaction === undefined && mayTakeSteps(first)
       ? this.#remove(caller, first, onExecuted)
       : this.#addWrites(caller, commands, onExecuted, onReplies);
-  }
-
-  /** Resolves when it should be tried again, since there may be room then. */
-  #roomFor(commands: readonly DataCommand[], refusals: Refusals): Promise<void> | undefined {
-    const { data } = this.#handle;
-    const isFull = !data.hasRoomFor(0);
-    if (!isFull && !refusals.includes(outOfMemory)) {
-      return undefined;
-    }
-    const sizesBytes = commands.flatMap((command, at) => {
-      const sizeBytes = totalLength(command.args);
-      // A script is not refused while room is being made, so it must wait however large it is.
-      const ofScript = isFull && isScript(command) ? [sizeBytes, 0] : [];
-      return refusals[at] === outOfMemory ? [sizeBytes] : ofScript;
-    });
-    return data.roomFor(sizesBytes);
   }
 
   #addWrites(
@@ -373,9 +355,9 @@ export class MemberData implements DataAccess {
     onExecuted: OnExecuted | undefined,
   ): Promise<readonly Reply[] | undefined> {
     const refusals = commands.map((command) => this.#gate.refusalOf(caller, command));
-    const room = this.#roomFor(commands, refusals);
-    if (room !== undefined) {
-      await room;
+    const wait = this.#gate.waitFor(commands, refusals);
+    if (wait !== undefined) {
+      await wait;
       return this.#transact(caller, commands, rest, onExecuted);
     }
     const { auth } = this.#handle;
@@ -475,11 +457,6 @@ function isOfOneKey(commands: readonly DataCommand[]): boolean {
 
 function changesData({ name, args }: DataCommand): boolean {
   return isWrite(known.get(name) as Command, args);
-}
-
-/** What it writes is refused while there is no room. */
-function isScript({ name }: DataCommand): boolean {
-  return known.get(name)?.group === "scripting";
 }
 
 function outcomeOf(result: OperationResult<RedisOutcome> | ErrorResult): RedisOutcome {

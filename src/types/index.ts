@@ -46,7 +46,12 @@ export {
   MergedMembers,
 } from "./merged-members.ts";
 export { SetMembers, unionOf } from "./set-members.ts";
-export { type StreamEntry, StreamEntries, type StreamState } from "./stream-entries.ts";
+export {
+  encodeFields,
+  type StreamEntry,
+  StreamEntries,
+  type StreamState,
+} from "./stream-entries.ts";
 export * from "./stream-groups.ts";
 export {
   formatStreamId,
@@ -55,6 +60,7 @@ export {
   streamIdMax,
   timeOfId,
 } from "./stream-ids.ts";
+export * from "./stream-producers.ts";
 export type { Visit } from "./visit.ts";
 export { TooMuchWork, Work } from "./work.ts";
 export { noMarks, type StringMarks } from "./string-marks.ts";

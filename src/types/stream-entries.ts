@@ -112,7 +112,7 @@ export class StreamEntries implements CollectionState {
     }
   }
 
-  /** For a group or a consumer: no other one of this stream ever has the same. */
+  /** For a group, a consumer or a release: no other one of this stream ever has the same. */
   takeNumber(): number {
     const { nextNumber } = this.#state;
     this.#change({ ...this.#state, nextNumber: nextNumber + 1 });
@@ -139,8 +139,20 @@ export class StreamEntries implements CollectionState {
 
   /** 0 without entries. */
   get firstId(): StreamId {
-    const key = this.#collection.keyAt(0, this.#startKey(0n), endKey(streamIdMax));
+    return this.idAt(0, 0n);
+  }
+
+  /** Of the entry behind `rank` others from `first` on; 0 if there is none. */
+  idAt(rank: number, first: StreamId): StreamId {
+    const key = this.#collection.keyAt(rank, this.#startKey(first), endKey(streamIdMax));
     return key === undefined ? 0n : readStreamId(key, 1);
+  }
+
+  /** From `first` to `last`, which must not be trimmed. */
+  ids(first: StreamId, last: StreamId): StreamId[] {
+    return this.#collection
+      .keys(Number.MAX_SAFE_INTEGER, this.#startKey(first), endKey(last))
+      .map((key) => readStreamId(key, 1));
   }
 
   /** 0 without entries. */
@@ -176,12 +188,18 @@ export class StreamEntries implements CollectionState {
 
   /** Returns whether it was there. */
   delete(id: StreamId): boolean {
+    const isDeleted = this.remove(id);
+    if (isDeleted && id > this.#state.maxDeletedId) {
+      this.update({ maxDeletedId: id });
+    }
+    return isDeleted;
+  }
+
+  /** The same for trimming, which leaves `maxDeletedId`. */
+  remove(id: StreamId): boolean {
     const isDeleted = id > this.#state.trimmedId && this.#collection.delete(entryKey(id));
     if (isDeleted) {
       this.#addToLength(-1);
-    }
-    if (isDeleted && id > this.#state.maxDeletedId) {
-      this.update({ maxDeletedId: id });
     }
     return isDeleted;
   }
@@ -248,7 +266,7 @@ function endKey(id: StreamId): Uint8Array {
   return id === streamIdMax ? Uint8Array.of(entryTag + 1) : entryKey(id + 1n);
 }
 
-function encodeFields(fields: readonly Uint8Array[]): Uint8Array {
+export function encodeFields(fields: readonly Uint8Array[]): Uint8Array {
   const sizeBytes = fields.reduce((sum, { length }) => sum + varintBytes(length) + length, 0);
   const record = new Uint8Array(sizeBytes);
   let at = 0;

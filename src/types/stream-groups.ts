@@ -11,8 +11,11 @@
 //                               and how often (varints)
 //   o consumer(8) id(16)        nothing: the pending entries of one consumer
 //   t group(8) time(8) id(16)   nothing: the pending entries by the time of their delivery
+//
+// A released entry is pending for `noConsumer`, and has no row under "o". In place of a time it has
+// a small rising number, so released entries stand first under "t", in the order of their release.
 
-import { concatBytes, emptyBytes, successor, writeU64 } from "../base/index.ts";
+import { concatBytes, emptyBytes, readU64, successor, writeU64 } from "../base/index.ts";
 import type { Collection } from "./collection.ts";
 import type { StreamEntries } from "./stream-entries.ts";
 import {
@@ -22,7 +25,7 @@ import {
   streamIdMax,
   writeStreamId,
 } from "./stream-ids.ts";
-import { readVarint, varintBytes, writeVarint } from "./varint.ts";
+import { readVarint, varintBytes, varints } from "./varint.ts";
 
 const groupTag = 0x67;
 const consumerTag = 0x63;
@@ -57,6 +60,22 @@ export interface PendingEntry {
   readonly consumer: number;
   readonly deliveredMs: number;
   readonly deliveries: number;
+}
+
+export type Delivery = Pick<PendingEntry, "id" | "deliveredMs">;
+
+export const noConsumer = 0;
+/** Of an entry that cannot be processed. Adding or taking one does not change so large a number. */
+export const fatalDeliveries: number = 2 ** 63;
+
+/** As clients are told: 0 for a released entry. */
+export function deliveredMsOf({ consumer, deliveredMs }: PendingEntry): number {
+  return consumer === noConsumer ? 0 : deliveredMs;
+}
+
+/** As clients are told: within 64 bits with a sign. */
+export function deliveriesOf({ deliveries }: Pick<PendingEntry, "deliveries">): number | bigint {
+  return deliveries === fatalDeliveries ? BigInt(fatalDeliveries) - 1n : deliveries;
 }
 
 export class StreamGroups {
@@ -185,12 +204,14 @@ export class StreamGroup {
   }
 
   nameOfConsumer(number: number): Uint8Array {
-    return this.#collection.get(numbered(nameTag, number)) as Uint8Array;
+    return number === noConsumer
+      ? emptyBytes
+      : (this.#collection.get(numbered(nameTag, number)) as Uint8Array);
   }
 
   /** Of one consumer, or of all. */
-  pendingCount(consumer?: number): number {
-    return this.#collection.count(...this.#pendingRange(0n, streamIdMax, consumer));
+  pendingCount(consumer?: number, first = 0n, last: StreamId = streamIdMax): number {
+    return this.#collection.count(...this.#pendingRange(first, last, consumer));
   }
 
   /** `first` and `last` are ids. */
@@ -212,9 +233,9 @@ export class StreamGroup {
     return record && decodePending(id, record);
   }
 
-  /** The lowest or the highest id that is pending. */
-  edgeOfPending(isLast: boolean): StreamId | undefined {
-    const range = this.#pendingRange(0n, streamIdMax, undefined);
+  /** The lowest or the highest id that is pending, from `first` on. */
+  edgeOfPending(isLast: boolean, first = 0n): StreamId | undefined {
+    const range = this.#pendingRange(first, streamIdMax, undefined);
     const [key] = this.#collection.keys(1, ...range, isLast);
     return key && readStreamId(key, numberedAt);
   }
@@ -251,11 +272,18 @@ export class StreamGroup {
     limit: number = Number.MAX_SAFE_INTEGER,
     after?: PendingEntry,
   ): PendingEntry[] {
+    return this.idleDeliveries(deliveredMs, limit, after).map(
+      ({ id }) => this.pending(id) as PendingEntry,
+    );
+  }
+
+  /** The same, without reading their records. */
+  idleDeliveries(deliveredMs: number, limit: number, after?: Delivery): Delivery[] {
     const [first, end] = this.#timeRange(deliveredMs);
     const last = after && timedId(this.#number, after.deliveredMs, after.id);
     return this.#collection
       .keys(limit, last === undefined ? first : successor(last), end)
-      .map((key) => this.pending(readStreamId(key, timedIdAt)) as PendingEntry);
+      .map((key) => ({ id: readStreamId(key, timedIdAt), deliveredMs: readU64(key, numberedAt) }));
   }
 
   #timeRange(deliveredMs: number): readonly [Uint8Array, Uint8Array] {
@@ -273,7 +301,9 @@ export class StreamGroup {
       if (old !== undefined) {
         this.#collection.delete(numberedId(ownedTag, old.consumer, id));
       }
-      this.#collection.set(numberedId(ownedTag, consumer, id), emptyBytes);
+      if (consumer !== noConsumer) {
+        this.#collection.set(numberedId(ownedTag, consumer, id), emptyBytes);
+      }
     }
     if (deliveredMs !== old?.deliveredMs) {
       if (old !== undefined) {
@@ -281,6 +311,12 @@ export class StreamGroup {
       }
       this.#collection.set(timedId(this.#number, deliveredMs, id), emptyBytes);
     }
+  }
+
+  /** Makes it pending for whoever claims it first. */
+  release(id: StreamId, deliveries: number): void {
+    const deliveredMs = this.#stream.takeNumber();
+    this.setPending({ id, consumer: noConsumer, deliveredMs, deliveries }, this.pending(id));
   }
 
   /** Returns whether it was pending. */
@@ -322,12 +358,6 @@ function timedId(group: number, timeMs: number, id: StreamId): Uint8Array {
   writeU64(key, numberedAt, timeMs);
   writeStreamId(key, timedIdAt, id);
   return key;
-}
-
-function varints(...values: readonly number[]): Uint8Array {
-  const record = new Uint8Array(values.reduce((sum, value) => sum + varintBytes(value), 0));
-  values.reduce((at, value) => writeVarint(record, at, value), 0);
-  return record;
 }
 
 function readVarints(record: Uint8Array): [number, number, number] {

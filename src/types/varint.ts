@@ -33,3 +33,9 @@ export function readVarint(bytes: Uint8Array, from: number): number {
     }
   }
 }
+
+export function varints(...values: readonly number[]): Uint8Array {
+  const record = new Uint8Array(values.reduce((sum, value) => sum + varintBytes(value), 0));
+  values.reduce((at, value) => writeVarint(record, at, value), 0);
+  return record;
+}

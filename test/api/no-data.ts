@@ -21,6 +21,8 @@ export function noDataOf(memberId: MemberId): DataHandle {
     areRightsExact: true,
     mixesPipelines: true,
     countsScriptReceivers: true,
+    areStreamsExtended: true,
+    advanceFeatureLevel: () => undefined,
     roomFor: () => undefined,
     sizeInUseBytes: 0,
     limits: { evictionPolicy: "noeviction", settings: { maxBytes: 0 }, bytesMax: 0 },

@@ -389,3 +389,39 @@ it("serves very many clients of one key without looking at all of them for each"
   const looked = looks.mock.results.reduce((sum, { value }) => sum + value.length, 0);
   expect(looked).toBeLessThan(10 * numbers.length);
 });
+
+it("hands an entry on to a client with CLAIM once it is idle, also under a new leader", async () => {
+  const { world, cluster, leader, first, second } = await startThree();
+  await world.run(leader, "XGROUP CREATE s g 0 MKSTREAM");
+  await world.wait(first, "a", "XREADGROUP GROUP g a BLOCK 0 STREAMS s >");
+  await world.wait(first, "b", "XREADGROUP GROUP g b BLOCK 0 STREAMS s >");
+  await world.wait(second, "c", "XREADGROUP GROUP g c BLOCK 0 CLAIM 8000 STREAMS s >");
+  await cluster.run(2_000);
+  await world.run(leader, "XADD s 1 f v");
+  cluster.world.kill(leader, false);
+  await cluster.run(7_800);
+  expect(world.served).toHaveLength(1);
+  await cluster.run(200);
+  expect(world.served.slice(1)).toEqual([expect.stringMatching(/^c .*"1-0".*,80\d\d,1\]/)]);
+});
+
+it("hands a released entry to one client with CLAIM at once, and none to one that has left", async () => {
+  const { world, cluster, leader, first, second } = await startThree();
+  await world.run(
+    leader,
+    "XADD s 1 f v",
+    "XGROUP CREATE s g 0",
+    "XREADGROUP GROUP g x STREAMS s >",
+  );
+  await world.wait(first, "a", "XREADGROUP GROUP g a BLOCK 0 STREAMS s >");
+  for (const member of [first, second]) {
+    await world.wait(member, "b", "XREADGROUP GROUP g b BLOCK 1000 CLAIM 5000 STREAMS s >");
+  }
+  await world.run(leader, "XNACK s g FAIL IDS 1 1");
+  expect(world.served).toEqual([expect.stringMatching(/^b .*"1-0"/)]);
+  await cluster.run(12_000);
+  expect(world.served.slice(1)).toEqual(["b null"]);
+  expect(await world.run(leader, "XPENDING s g - + 9")).toEqual([
+    [["1-0", "b", expect.any(Number), 2]],
+  ]);
+});

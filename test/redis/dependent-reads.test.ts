@@ -43,6 +43,10 @@ async function startFilled(options: Partial<SimOptions>): Promise<RedisCluster> 
 
 const follow = "local key = 'link0' for i = 1, 500 do key = redis.call('get', key) end return key";
 
+const claimIdle =
+  "return #redis.call('xreadgroup', 'group', 'group', 'third', 'count', 500, 'claim', 0, " +
+  "'streams', 'stream', '>')[1][2]";
+
 const commands: Readonly<Record<string, Words>> = {
   "random members of a set": ["srandmember", "set", 500],
   "random fields of a hash": ["hrandfield", "hash", 500, "withvalues"],
@@ -57,7 +61,19 @@ const commands: Readonly<Record<string, Words>> = {
   "removing by score": ["zremrangebyscore", "zset", 1_000, 1_500],
   "acknowledging entries": ["xack", "stream", "group", ...some],
   "claiming entries": ["xautoclaim", "stream", "group", "second", 0, 0, "count", 500],
+  "releasing entries": ["xnack", "stream", "group", "fail", "ids", some.length, ...some, "force"],
+  "claiming while reading": ["eval", claimIdle, 0],
+  "acknowledging and deleting": [
+    "xackdel",
+    "stream",
+    "group",
+    "acked",
+    "ids",
+    some.length,
+    ...some,
+  ],
   "removing a consumer": ["xgroup", "delconsumer", "stream", "group", "first"],
+  "trimming what is acknowledged": ["xtrim", "stream", "maxlen", 0, "acked"],
   "a script that pops": ["eval", "for i = 1, 500 do redis.call('zpopmax', 'zset') end", 0],
 };
 
@@ -83,9 +99,13 @@ beforeAll(async () => {
 }, 60_000);
 
 it.each(Object.entries(commands))("loads in few rounds for %s", async (title, words) => {
-  await cold.cluster.run(2_000);
   const trips = vi.spyOn(VirtualEngine.prototype, "getMany");
   onTestFinished(() => trips.mockRestore());
+  // Compaction after the command before loads records too.
+  do {
+    trips.mockClear();
+    await cold.cluster.run(5_000);
+  } while (trips.mock.calls.length > 0);
   const reply = await send(cold, words);
   expect(trips.mock.calls.length).toBeGreaterThan(0);
   expect(trips.mock.calls.length).toBeLessThan(25);

@@ -71,12 +71,17 @@ export class FeatureAgreement {
     return this.inForce >= level ? work() : this.#agree(level).then(work);
   }
 
+  /** Raises the level as far as all members know. Undefined if that is in force. */
+  advance(): Promise<void> | undefined {
+    return this.inForce < this.#common ? this.#agree(this.#common) : undefined;
+  }
+
   /** Some times a second. */
   tick(isLeader: boolean): void {
     const isDue = this.#raisesUnasked && isLeader && this.inForce < this.own;
-    if (isDue && this.#raising === undefined && this.inForce < this.#common) {
+    if (isDue && this.#raising === undefined) {
       // It is tried again.
-      this.#agree(this.#common).catch(() => undefined);
+      this.advance()?.catch(() => undefined);
     }
   }
 

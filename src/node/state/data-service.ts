@@ -6,6 +6,7 @@ import {
   type DataStoreSettings,
   encodeSettings,
   exactRightsLevel,
+  extendedStreamsLevel,
   isOfThisMember,
   frequencyEvictionLevel,
   mixedPipelinesLevel,
@@ -87,6 +88,7 @@ export interface DataServiceParts {
       caller: Caller,
       level: number,
     ): Promise<CommandResult>;
+    advanceFeatureLevel(): Promise<void> | undefined;
   };
 }
 
@@ -233,6 +235,14 @@ export class DataService implements DataHandle {
 
   get countsScriptReceivers(): boolean {
     return this.#core.machine.state.features.value >= scriptReceiversLevel;
+  }
+
+  get areStreamsExtended(): boolean {
+    return this.#core.machine.state.features.value >= extendedStreamsLevel;
+  }
+
+  advanceFeatureLevel(): Promise<void> | undefined {
+    return this.#parts.proposer.advanceFeatureLevel();
   }
 
   get revision(): Revision {

@@ -29,7 +29,7 @@ import { ErrorReply, nullArray, type Reply } from "../reply.ts";
 import type { TrackedClient } from "../tracking/tracked-client.ts";
 import { Lines, type LocalLine } from "./lines.ts";
 import { returnElements } from "./returned-elements.ts";
-import { supplyOf } from "./supplies.ts";
+import { departures, supplyOf, vain } from "./supplies.ts";
 
 /** Whoever waits; one command at a time. */
 export interface BlockedClient {
@@ -50,9 +50,11 @@ class Waiter {
   lines: readonly LocalLine<Waiter>[] = [];
   /** By which it stands in the lines of all members; 0 while it does not. */
   ticket = 0;
-  /** It has lost its places. */
-  isPassed = false;
+  /** It has lost its places, or there may be something to claim. */
+  mustTryAgain = false;
   timer: Timer | undefined;
+  /** Until a pending entry may have been idle for long enough. */
+  claimTimer: Timer | undefined;
   /** Whether its first try is over. */
   isBlocked = false;
   isTrying = false;
@@ -75,31 +77,6 @@ class Waiter {
 
 /** For the first client of a line to take what is there. It has this time twice. */
 const patienceMs = 500;
-
-/** They take a key away, which only clients that read for a consumer group must hear of. */
-const departures = new Set(["del", "expired", "move_from", "rename_from"]);
-
-/** They bring nothing that anybody could wait for. */
-const vain = new Set([
-  "expire",
-  "hexpired",
-  "lpop",
-  "new",
-  "lrem",
-  "ltrim",
-  "persist",
-  "rpop",
-  "xdel",
-  "xgroup-createconsumer",
-  "xgroup-delconsumer",
-  "xtrim",
-  "zpopmax",
-  "zpopmin",
-  "zrem",
-  "zremrangebylex",
-  "zremrangebyrank",
-  "zremrangebyscore",
-]);
 
 export class BlockedClients {
   readonly #data: DataAccess;
@@ -207,6 +184,7 @@ export class BlockedClients {
   #leave(waiter: Waiter, outcome: Outcome): void {
     const { client, timer, lines, ticket } = waiter;
     timer?.cancel();
+    waiter.claimTimer?.cancel();
     this.#waiters.delete(client);
     for (const line of lines) {
       this.#lines.leave(waiter, line);
@@ -240,6 +218,10 @@ export class BlockedClients {
     const touched = new Set<LocalLine<Waiter>>();
     for (const { eventClass, event, databaseIndex, key } of events) {
       if (vain.has(event)) {
+        continue;
+      }
+      if (event === "xnack") {
+        this.#wakeClaimers(databaseIndex, key);
         continue;
       }
       const isDeparture = departures.has(event);
@@ -298,11 +280,26 @@ export class BlockedClients {
   #joinAgain(): void {
     for (const waiter of this.#waiters.values()) {
       if (!isReader(waiter)) {
-        waiter.isPassed = true;
-        if (!waiter.isTrying) {
-          void this.#take(waiter);
+        this.#tryAgain(waiter);
+      }
+    }
+  }
+
+  /** Lines are for new entries. Released ones go to whoever asks first. */
+  #wakeClaimers(databaseIndex: number, key: Uint8Array): void {
+    for (const { waiters } of this.#lines.of(databaseIndex, key)) {
+      for (const waiter of waiters) {
+        if (waiter.wait.idleMsMin !== undefined) {
+          this.#tryAgain(waiter);
         }
       }
+    }
+  }
+
+  #tryAgain(waiter: Waiter): void {
+    waiter.mustTryAgain = true;
+    if (!waiter.isTrying) {
+      void this.#take(waiter);
     }
   }
 
@@ -383,11 +380,15 @@ export class BlockedClients {
   async #take(waiter: Waiter): Promise<void> {
     const { command, ticket } = waiter;
     waiter.isTrying = true;
-    waiter.isPassed = false;
+    waiter.mustTryAgain = false;
+    waiter.claimTimer?.cancel();
     const reply = await this.#run(waiter, { ...command, ticket });
     if (Array.isArray(reply)) {
-      const [answer, nextTicket] = reply as unknown as TurnReply;
+      const [answer, nextTicket, retryMs] = reply as unknown as TurnReply;
       this.#number(waiter, nextTicket);
+      if (retryMs !== undefined) {
+        waiter.claimTimer = afterAtLeast(this.#clock, retryMs, () => this.#tryAgain(waiter));
+      }
       this.#conclude(waiter, answer);
     } else {
       this.#conclude(waiter, reply);
@@ -467,7 +468,7 @@ export class BlockedClients {
     } else {
       waiter.isBlocked = true;
       waiter.client.tracked?.end();
-      if (waiter.isPassed) {
+      if (waiter.mustTryAgain) {
         void this.#take(waiter);
       } else {
         this.#serve(waiter.lines);

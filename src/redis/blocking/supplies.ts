@@ -1,4 +1,4 @@
-// Commands that bring elements somebody may wait for.
+// Commands and events that bring elements somebody may wait for.
 
 import type { DataCommand } from "../data-access.ts";
 
@@ -33,3 +33,33 @@ export function supplyOf({ databaseIndex, name, args }: DataCommand): Supply | u
   const count = name === "lpush" || name === "rpush" ? args.length - 1 : 1;
   return { databaseIndex, key: args[at] as Uint8Array, type, count };
 }
+
+/** Events that take a key away, which only readers of a consumer group must hear of. */
+export const departures: ReadonlySet<string> = new Set([
+  "del",
+  "expired",
+  "move_from",
+  "rename_from",
+]);
+
+/** Events that bring nothing that anybody could wait for. */
+export const vain: ReadonlySet<string> = new Set([
+  "expire",
+  "hexpired",
+  "lpop",
+  "new",
+  "lrem",
+  "ltrim",
+  "persist",
+  "rpop",
+  "xdel",
+  "xgroup-createconsumer",
+  "xgroup-delconsumer",
+  "xtrim",
+  "zpopmax",
+  "zpopmin",
+  "zrem",
+  "zremrangebylex",
+  "zremrangebyrank",
+  "zremrangebyscore",
+]);

@@ -54,6 +54,8 @@ export interface CommandContext {
   readonly streamNodeEntries: number;
   /** False in the log below feature level 12. */
   readonly isLagCounted: boolean;
+  /** False below feature level 16, where the options of Redis 8 must fail as unknown ones. */
+  readonly areStreamsExtended: boolean;
   /**
    * A key was changed: subscribers of keyspace events hear of it, and clients that wait for the
    * key. To be called once the command has succeeded, for each key and event as Redis does.
@@ -91,6 +93,8 @@ export interface Wait {
    * entries of a stream.
    */
   readonly consumerGroup?: string;
+  /** For a consumer that also takes pending entries: for how long they must have been idle. */
+  readonly idleMsMin?: number | undefined;
   /** The arguments for another try on some of the keys. */
   readonly argsFor: (keys: readonly Uint8Array[]) => readonly Uint8Array[];
   /** Where arguments mean "from now on": commands that tell what is now, and the wait by that. */
@@ -114,6 +118,8 @@ export interface Command {
   readonly keys: readonly [first: number, last: number, step: number];
   /** `args` as for `execute`. Must not throw for too few of them. */
   readonly keysOf?: (args: readonly Uint8Array[]) => readonly Uint8Array[];
+  /** Versions below feature level 16 do not know it, and would stop at it in the log. */
+  readonly needsExtendedStreams?: boolean;
   /** Their arities, by their names in upper case. */
   readonly subcommands?: Readonly<Record<string, number>>;
   /**

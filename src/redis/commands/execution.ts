@@ -5,7 +5,7 @@ import type { RedisMessage, RedisTransaction } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { CalledCommands } from "./called-commands.ts";
 import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
-import { commands, loggedCommands } from "./index.ts";
+import { commands, earlierCommands, loggedCommands } from "./index.ts";
 import { KeyUses, type UseKind, useKindOf } from "./key-uses.ts";
 import { readStepsMax, stepsMax, tooLarge } from "./limits.ts";
 import type { Deferring, LongRead } from "./long-reads.ts";
@@ -59,6 +59,7 @@ interface Limits {
   readonly isLagCounted?: boolean;
   readonly isLuaPatched?: boolean;
   readonly isLuaComplete?: boolean;
+  readonly areStreamsExtended?: boolean;
   readonly rights?: KeyRights | undefined;
   /** Given by a read that goes on with what its commands defer. */
   readonly elementsAtOnceMax?: number | undefined;
@@ -83,12 +84,13 @@ function editionOf(isExact: boolean, isPatched: boolean, isComplete: boolean): E
 export class Execution implements ScriptSurroundings, Deferring {
   readonly events: KeyEvent[] = [];
   readonly messages: PlacedMessage[] = [];
-  readonly commands: ReadonlyMap<string, Command> = commands;
+  readonly commands: ReadonlyMap<string, Command>;
   readonly keySpace: KeySpace;
   readonly nowMs: number;
   readonly engine: ScriptEngine;
   readonly areScriptsExact: boolean;
   readonly isUsageMeasured: boolean;
+  readonly areStreamsExtended: boolean;
   readonly rights: KeyRights | undefined;
   /** Is told of keys by the key space, and here of the commands that use them. */
   readonly uses: KeyUses;
@@ -126,6 +128,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       isLagCounted = true,
       isLuaPatched = true,
       isLuaComplete = true,
+      areStreamsExtended = true,
       rights,
       elementsAtOnceMax,
     }: Limits = {
@@ -146,6 +149,8 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.areScriptsExact = areScriptsExact;
     this.isUsageMeasured = isUsageMeasured;
     this.engine = engine.inEdition(editionOf(areScriptsExact, isLuaPatched, isLuaComplete));
+    this.areStreamsExtended = areStreamsExtended;
+    this.commands = areStreamsExtended ? commands : earlierCommands;
     this.#sender = sender;
     this.random = seededRandom(seed);
   }
@@ -318,6 +323,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       random: this.random,
       streamNodeEntries: this.#sender.streamNodeEntries,
       isLagCounted: this.#isLagCounted,
+      areStreamsExtended: this.areStreamsExtended,
       notify,
       isInScript,
       deferring: isInScript || !Number.isFinite(this.elementsAtOnceMax) ? undefined : this,

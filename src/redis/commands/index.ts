@@ -48,6 +48,11 @@ export const commands: ReadonlyMap<string, Command> = new Map(
   families.flat().map((command) => [command.name, command]),
 );
 
+/** What scripts find below feature level 16. */
+export const earlierCommands: ReadonlyMap<string, Command> = new Map(
+  [...commands].filter(([, command]) => command.needsExtendedStreams !== true),
+);
+
 /** With those that are no commands on data, but may stand among them in the log. */
 export const loggedCommands: ReadonlyMap<string, Command> = new Map(
   [...commands.values(), ...publishingCommands].map((command) => [command.name, command]),

@@ -174,7 +174,10 @@ function calleeOf(name: string, command: Command): Callee {
     writes: flags.includes("write"),
     addsData: flags.includes("denyoom"),
   };
-  callees.set(name, callee);
+  // Whether such a one is known depends on the feature level.
+  if (command.needsExtendedStreams !== true) {
+    callees.set(name, callee);
+  }
   return callee;
 }
 

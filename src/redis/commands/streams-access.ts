@@ -2,6 +2,7 @@
 
 import { fromUtf8, utf8 } from "../../base/index.ts";
 import {
+  type Collection,
   type Database,
   formatStreamId,
   type StreamEntry,
@@ -15,7 +16,7 @@ import {
 } from "../../types/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
-import { latin1 } from "./arguments.ts";
+import { latin1, parseCount } from "./arguments.ts";
 import type { CommandContext } from "./command.ts";
 
 const invalidId = "ERR Invalid stream ID specified as stream command argument";
@@ -23,6 +24,7 @@ const idBytesMax = 127;
 const partMax = 2n ** 64n - 1n;
 
 export interface Stream {
+  readonly collection: Collection;
   readonly entries: StreamEntries;
   readonly groups: StreamGroups;
 }
@@ -31,7 +33,7 @@ export interface Stream {
 export function streamOf(database: Database, key: Uint8Array): Stream {
   const collection = database.collection(key, "stream");
   const entries = StreamEntries.of(collection);
-  return { entries, groups: new StreamGroups(collection, entries) };
+  return { collection, entries, groups: new StreamGroups(collection, entries) };
 }
 
 /** Throws ErrorReply. */
@@ -77,6 +79,19 @@ export function parseStreamBound(arg: Uint8Array, isEnd: boolean): StreamId {
     throw new ErrorReply(`ERR invalid ${isEnd ? "end" : "start"} ID for the interval`);
   }
   return isEnd ? id - 1n : id + 1n;
+}
+
+/** A number at `at`, and as many ids behind it, which are not parsed yet. Throws ErrorReply. */
+export function parseIdList(
+  args: readonly Uint8Array[],
+  at: number,
+  faults: { readonly count: string; readonly tooFew: string },
+): readonly Uint8Array[] {
+  const count = parseCount(args[at] as Uint8Array, faults.count);
+  if (count < 1 || at + count >= args.length) {
+    throw new ErrorReply(count < 1 ? faults.count : faults.tooFew);
+  }
+  return args.slice(at + 1, at + 1 + count);
 }
 
 export function idReply(id: StreamId): Uint8Array {

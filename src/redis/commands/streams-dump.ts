@@ -1,11 +1,13 @@
 // Streams from and to the form of DUMP.
 
-import { totalLength } from "../../base/index.ts";
+import { emptyBytes, totalLength } from "../../base/index.ts";
 import {
   type ClockOffset,
   type Consumer,
+  deliveredMsOf,
   formatStreamId,
   fromUnixMs,
+  noConsumer,
   type PendingEntry,
   type StreamGroup,
   type StreamId,
@@ -18,6 +20,7 @@ import {
   type RdbPending,
   type RdbStream,
   RdbStreamWriter,
+  withReleased,
 } from "../rdb/stream.ts";
 import { dumpInSteps, versions } from "../rdb/value.ts";
 import type { Reply } from "../reply.ts";
@@ -27,7 +30,7 @@ import { allPending, GroupPages } from "./streams-group-pages.ts";
 import { ReadCounter } from "./streams-reads.ts";
 
 function pendingValue(clock: ClockOffset, entry: PendingEntry): PendingEntry {
-  return { ...entry, deliveredMs: toUnixMs(clock, entry.deliveredMs) };
+  return { ...entry, deliveredMs: toUnixMs(clock, deliveredMsOf(entry)) };
 }
 
 function consumerValue(clock: ClockOffset, consumer: Consumer): Consumer {
@@ -43,14 +46,16 @@ function groupValue(clock: ClockOffset, group: StreamGroup): RdbGroup {
     ids.push(id);
     idsOf.set(consumer, ids);
   }
+  const consumers = group.consumers().map((consumer) => ({
+    ...consumerValue(clock, consumer),
+    pending: idsOf.get(consumer.number) ?? [],
+  }));
+  const released = idsOf.get(noConsumer);
   return {
     ...group.position,
     name: group.name,
     pending,
-    consumers: group.consumers().map((consumer) => ({
-      ...consumerValue(clock, consumer),
-      pending: idsOf.get(consumer.number) ?? [],
-    })),
+    consumers: released === undefined ? consumers : withReleased(consumers, released),
   };
 }
 
@@ -87,21 +92,28 @@ export function dumpLongStream(
   if (visit === undefined && length > 0) {
     return undefined;
   }
+  const unnamed = groups.map((group) => group.consumer(emptyBytes)?.number ?? noConsumer);
   return deferring.defer({
     elementCount,
     *steps(moment) {
       const written: Uint8Array[][] = [];
-      for (const { name, position } of groups) {
+      for (const [at, { name, position }] of groups.entries()) {
+        let lacksOwner = false;
         const group = new RdbGroupWriter();
         const pages = new GroupPages(deferring, moment, key, name);
         yield* pages.byId(allPending, (entry) => {
           group.addPending(pendingValue(keySpace, entry));
-          group.addOwned(entry.consumer, entry.id);
+          const owner = entry.consumer === noConsumer ? (unnamed[at] as number) : entry.consumer;
+          group.addOwned(owner, entry.id);
+          lacksOwner ||= owner === noConsumer;
         });
         yield* pages.consumers(
           (_, consumer) => consumerValue(keySpace, consumer),
           group.addConsumer,
         );
+        if (lacksOwner) {
+          group.addConsumer({ name: emptyBytes, number: noConsumer, seenMs: 0, activeMs: 0 });
+        }
         written.push(group.end({ name, ...position }));
       }
       if (visit !== undefined) {

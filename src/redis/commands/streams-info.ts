@@ -1,10 +1,13 @@
 // XINFO: what a stream, its groups and their consumers are.
 
-import { fromUtf8 } from "../../base/index.ts";
+import { emptyBytes, fromUtf8 } from "../../base/index.ts";
 import type { ReadSteps } from "../../mvcc/contract.ts";
 import {
   type ClockOffset,
   type Consumer,
+  deliveredMsOf,
+  deliveriesOf,
+  noConsumer,
   type PendingEntry,
   type StreamGroup,
   streamIdMax,
@@ -17,6 +20,7 @@ import type { Command, CommandContext } from "./command.ts";
 import { filledBy } from "./long-reads.ts";
 import { entryReply, idReply, listEntries, type Stream, streamOf } from "./streams-access.ts";
 import { allPending, GroupPages, type TakePending } from "./streams-group-pages.ts";
+import { producerFacts } from "./streams-idempotency.ts";
 import { type LagOf, lagsIn } from "./streams-reads.ts";
 import { parseSubcommand, subcommandSyntaxError } from "./subcommands.ts";
 
@@ -84,16 +88,12 @@ function groupsOf(context: CommandContext, { entries, groups }: Stream): Reply {
   });
 }
 
-function pendingRow(
-  clock: ClockOffset,
-  { id, deliveredMs, deliveries }: PendingEntry,
-  owner?: Uint8Array,
-): Reply {
+function pendingRow(clock: ClockOffset, entry: PendingEntry, owner?: Uint8Array): Reply {
   return [
-    idReply(id),
+    idReply(entry.id),
     ...(owner === undefined ? [] : [owner]),
-    toUnixMs(clock, deliveredMs),
-    deliveries,
+    toUnixMs(clock, deliveredMsOf(entry)),
+    deliveriesOf(entry),
   ];
 }
 
@@ -152,6 +152,7 @@ function groupFacts(group: StreamGroup, lagOf: LagOf) {
 function fullGroup(clock: ClockOffset, group: StreamGroup, lagOf: LagOf, limit: number): Reply {
   const consumers = group.consumers();
   const names = new Map(consumers.map(({ name, number }) => [number, name]));
+  names.set(noConsumer, emptyBytes);
   return mapReplyOf({
     ...groupFacts(group, lagOf),
     pending: listPending(clock, group, limit, undefined, names),
@@ -210,7 +211,8 @@ function parseFull(args: Args): number | undefined {
   return count < 0 ? shownDefault : count === 0 ? Number.MAX_SAFE_INTEGER : count;
 }
 
-function streamFacts(context: CommandContext, { entries, groups }: Stream, args: Args): Reply {
+function streamFacts(context: CommandContext, stream: Stream, args: Args): Reply {
+  const { entries, groups } = stream;
   const shown = parseFull(args);
   const { lastId, maxDeletedId, added } = entries.state;
   const { length } = entries;
@@ -223,6 +225,7 @@ function streamFacts(context: CommandContext, { entries, groups }: Stream, args:
     "max-deleted-entry-id": idReply(maxDeletedId),
     "entries-added": added,
     "recorded-first-entry-id": idReply(entries.firstId),
+    ...producerFacts(context, stream),
   };
   if (shown === undefined) {
     const [first, last] = [false, true].map((isLast) =>
@@ -273,7 +276,9 @@ function streamFacts(context: CommandContext, { entries, groups }: Stream, args:
 function shownRowCount(groups: readonly StreamGroup[], limit: number): number {
   return groups.reduce(
     (sum, group) =>
-      sum + group.consumerCount + Math.min(group.pendingCount(), limit * group.consumerCount),
+      sum +
+      group.consumerCount +
+      Math.min(group.pendingCount(), limit * Math.max(1, group.consumerCount)),
     0,
   );
 }

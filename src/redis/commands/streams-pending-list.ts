@@ -2,7 +2,14 @@
 
 import { utf8 } from "../../base/index.ts";
 import type { ReadSteps } from "../../mvcc/contract.ts";
-import type { Consumer, PendingEntry, StreamGroup, StreamId } from "../../types/index.ts";
+import {
+  type Consumer,
+  deliveriesOf,
+  noConsumer,
+  type PendingEntry,
+  type StreamGroup,
+  type StreamId,
+} from "../../types/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, nullArray, type Reply } from "../reply.ts";
 import { optionOf, parseCount, syntaxError } from "./arguments.ts";
@@ -107,7 +114,8 @@ function byId(a: PendingEntry, b: PendingEntry): number {
 }
 
 function rowOf(entry: PendingEntry, owner: Uint8Array, nowMs: number): Reply {
-  return [idReply(entry.id), owner, Math.max(0, nowMs - entry.deliveredMs), entry.deliveries];
+  const idleMs = entry.consumer === noConsumer ? -1 : Math.max(0, nowMs - entry.deliveredMs);
+  return [idReply(entry.id), owner, idleMs, deliveriesOf(entry)];
 }
 
 /** Undefined if it would look at more than `lookedAtMax` entries. */

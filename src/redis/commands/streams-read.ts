@@ -6,6 +6,7 @@ import {
   type Consumer,
   type Database,
   type StreamEntries,
+  type StreamEntry,
   type StreamGroup,
   type StreamId,
   streamIdMax,
@@ -15,6 +16,7 @@ import { latin1, noSuchKey, optionOf, parseCount, syntaxError } from "./argument
 import type { Command, CommandContext, Wait } from "./command.ts";
 import { entryReply, idReply, listEntries, parseStreamId, streamOf } from "./streams-access.ts";
 import { ReadCounter } from "./streams-reads.ts";
+import { claimIdle } from "./streams-redelivery.ts";
 import { filledBy } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
@@ -42,6 +44,8 @@ interface StreamRead {
   readonly blockMs: number | undefined;
   readonly group: { readonly name: Uint8Array; readonly consumer: Uint8Array } | undefined;
   readonly isAcknowledged: boolean;
+  /** Undefined without CLAIM. */
+  readonly idleMsMin: number | undefined;
 }
 
 function parseTimeout(arg: Uint8Array): number {
@@ -50,6 +54,14 @@ function parseTimeout(arg: Uint8Array): number {
     throw new ErrorReply("ERR timeout is negative");
   }
   return timeoutMs;
+}
+
+function parseIdle(arg: Uint8Array): number {
+  const idleMs = parseCount(arg, "ERR min-idle-time is not an integer or out of range");
+  if (idleMs < 0) {
+    throw new ErrorReply("ERR min-idle-time must be a positive integer");
+  }
+  return idleMs;
 }
 
 function refuseForRead(option: string, isGroupRead: boolean): void {
@@ -61,12 +73,13 @@ function refuseForRead(option: string, isGroupRead: boolean): void {
 }
 
 /** `isGroupRead` for XREADGROUP. Throws ErrorReply. */
-export function parseStreamRead(args: Args, isGroupRead: boolean): StreamRead {
+export function parseStreamRead(args: Args, isGroupRead: boolean, knowsClaim = true): StreamRead {
   let read: Omit<StreamRead, "keys" | "ids"> = {
     count: 0,
     blockMs: undefined,
     group: undefined,
     isAcknowledged: false,
+    idleMsMin: undefined,
   };
   for (let at = 0; at < args.length; at++) {
     const option = optionOf(args[at]);
@@ -91,6 +104,10 @@ export function parseStreamRead(args: Args, isGroupRead: boolean): StreamRead {
       refuseForRead(option, isGroupRead);
       read = { ...read, group: { name: one, consumer: other } };
       at += 2;
+    } else if (option === "CLAIM" && one !== undefined && knowsClaim) {
+      refuseForRead(option, isGroupRead);
+      read = { ...read, idleMsMin: parseIdle(one) };
+      at++;
     } else if (option === "NOACK") {
       refuseForRead(option, isGroupRead);
       read = { ...read, isAcknowledged: true };
@@ -130,7 +147,7 @@ function refuseToWait({ isInScript }: CommandContext, { blockMs }: StreamRead, n
 
 function xread(context: CommandContext, args: Args): Reply {
   const { database } = context;
-  const read = parseStreamRead(args, false);
+  const read = parseStreamRead(args, false, context.areStreamsExtended);
   refuseToWait(context, read, "xread");
   const parts = read.keys.map((key, at) => {
     const { entries } = streamOf(database, key);
@@ -185,7 +202,7 @@ function groupPartOf(
 
 function xreadgroup(context: CommandContext, args: Args): Reply {
   const { database, nowMs, notify } = context;
-  const read = parseStreamRead(args, true);
+  const read = parseStreamRead(args, true, context.areStreamsExtended);
   refuseToWait(context, read, "xreadgroup");
   const { name, consumer } = read.group as NonNullable<StreamRead["group"]>;
   // A stream may be named twice: the second time finds what the first one has left.
@@ -205,7 +222,7 @@ function xreadgroup(context: CommandContext, args: Args): Reply {
       if (part.historyFrom !== undefined) {
         return [part.key, history(part, part.historyFrom, reader, limitOf(read), nowMs)];
       }
-      const found = deliver(part, reader, read, nowMs);
+      const found = claimAndDeliver(part, reader, read, nowMs);
       return found.length === 0 ? [] : [part.key, found];
     }),
   );
@@ -250,13 +267,31 @@ function history(
   return replies;
 }
 
+function claimAndDeliver(
+  part: GroupPart,
+  consumer: Consumer,
+  read: StreamRead,
+  nowMs: number,
+): Reply[] {
+  const { idleMsMin } = read;
+  if (idleMsMin === undefined) {
+    return deliver(part, consumer, read, nowMs).map(entryReply);
+  }
+  const limit = limitOf(read);
+  const claimed = claimIdle(part.entries, part.group, { consumer, idleMsMin, limit, nowMs });
+  const count = limit - claimed.length;
+  const fresh = count === 0 ? [] : deliver(part, consumer, { ...read, count }, nowMs);
+  // They were neither idle nor delivered before.
+  return [...claimed, ...fresh.map(({ id, fields }) => [idReply(id), fields, 0, 0])];
+}
+
 /** Entries that no consumer of the group has got. */
 function deliver(
   { entries, group }: GroupPart,
   consumer: Consumer,
   read: StreamRead,
   nowMs: number,
-): Reply[] {
+): StreamEntry[] {
   const found = entries.list(group.position.lastId + 1n, streamIdMax, limitOf(read));
   if (found.length === 0) {
     return [];
@@ -271,7 +306,7 @@ function deliver(
     }
     group.updateConsumer({ ...consumer, activeMs: nowMs });
   }
-  return found.map(entryReply);
+  return found;
 }
 
 /** How a command with BLOCK waits; not for what a consumer got before. Throws ErrorReply. */
@@ -311,7 +346,7 @@ function waitOf(read: StreamRead, blockMs: number, options: Args): Wait {
     },
   };
   if (reader !== undefined) {
-    return { ...wait, consumerGroup: latin1(reader.name) };
+    return { ...wait, consumerGroup: latin1(reader.name), idleMsMin: read.idleMsMin };
   }
   const relative = keys.filter((_, at) => isRelative(ids[at] as Uint8Array));
   if (relative.length === 0) {

@@ -6,7 +6,13 @@
 import type { StreamEntries, StreamId } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
 import { latin1, optionOf, parseCount } from "./arguments.ts";
-import { parseStreamId } from "./streams-access.ts";
+import { parseStreamId, type Stream } from "./streams-access.ts";
+import {
+  isReferencePolicy,
+  type ReferencePolicy,
+  trimAcknowledged,
+  trimWithReferences,
+} from "./streams-references.ts";
 
 const twoStrategies =
   "ERR syntax error, MAXLEN and MINID options at the same time are not compatible";
@@ -27,15 +33,26 @@ export interface Trimming {
   readonly isApproximate: boolean;
   /** How many are deleted at most; 0 for any number, undefined for as many as is usual. */
   readonly limit: number | undefined;
+  readonly policy: ReferencePolicy;
 }
 
 export class TrimmingParser {
-  #trimming: Omit<Trimming, "limit"> | undefined;
+  readonly #knowsPolicies: boolean;
+  #trimming: Omit<Trimming, "limit" | "policy"> | undefined;
   #limit: number | undefined;
+  #policy: ReferencePolicy | undefined;
+
+  constructor(knowsPolicies: boolean) {
+    this.#knowsPolicies = knowsPolicies;
+  }
 
   /** Takes the option that stands at `at`; returns where the next one does, or `at`. */
   take(args: readonly Uint8Array[], at: number): number {
     const option = optionOf(args[at]);
+    if (this.#knowsPolicies && this.#policy === undefined && isReferencePolicy(option)) {
+      this.#policy = option;
+      return at + 1;
+    }
     const value = args[at + 1];
     if (value === undefined) {
       return at;
@@ -75,7 +92,9 @@ export class TrimmingParser {
     if (limit !== undefined && trimming?.isApproximate !== true) {
       throw new ErrorReply(limitExact);
     }
-    return trimming === undefined ? undefined : { ...trimming, limit };
+    return trimming === undefined
+      ? undefined
+      : { ...trimming, limit, policy: this.#policy ?? "KEEPREF" };
   }
 }
 
@@ -89,10 +108,11 @@ function notNegative(arg: Uint8Array, option: string): number {
 
 /** `nodeEntries` is 0 for the usual number. Returns how many were deleted. */
 export function trimStream(
-  entries: StreamEntries,
-  { bound, isApproximate, limit }: Trimming,
+  stream: Stream,
+  { bound, isApproximate, limit, policy }: Trimming,
   nodeEntries: number,
 ): number {
+  const { entries } = stream;
   const { length } = entries;
   const excess =
     bound.kind === "length"
@@ -100,22 +120,25 @@ export function trimStream(
       : bound.id === 0n
         ? 0
         : entries.count(0n, bound.id - 1n);
-  const count = isApproximate
-    ? wholeNodes(excess, entries, limit, nodeEntries || nodeEntriesDefault)
-    : excess;
+  const perNode = nodeEntries || nodeEntriesDefault;
+  const most = isApproximate ? (limit ?? Math.min(nodesMax * perNode, entriesMax)) : 0;
+  const allowed = most === 0 ? excess : Math.min(excess, most);
+  if (allowed > 0 && policy !== "KEEPREF") {
+    return policy === "DELREF"
+      ? trimWithReferences(stream, allowed)
+      : trimAcknowledged(stream, allowed, bound.kind === "id" ? bound.id - 1n : undefined);
+  }
+  const count = isApproximate ? wholeNodes(allowed, entries, perNode) : allowed;
   entries.trim(count);
   return count;
 }
 
 /** A node ends behind so many entries that were added; the last one may have fewer. */
 function wholeNodes(
-  excess: number,
+  allowed: number,
   { length, state }: StreamEntries,
-  limit: number | undefined,
   nodeEntries: number,
 ): number {
-  const most = limit ?? Math.min(nodesMax * nodeEntries, entriesMax);
-  const allowed = most === 0 ? excess : Math.min(excess, most);
   const gone = state.added - length;
   return allowed === length ? length : Math.max(0, allowed - ((gone + allowed) % nodeEntries));
 }

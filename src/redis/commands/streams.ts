@@ -5,6 +5,7 @@ import {
   type StreamId,
   streamId,
   streamIdMax,
+  StreamProducers,
   type StreamState,
   timeOfId,
   toUnixMs,
@@ -17,12 +18,21 @@ import {
   idReply,
   parseStreamBound,
   parseStreamId,
+  type Stream,
   streamOf,
 } from "./streams-access.ts";
 import { groupCommands } from "./streams-groups.ts";
+import {
+  type Idempotency,
+  messageOf,
+  parseIdempotency,
+  settingsCommand,
+} from "./streams-idempotency.ts";
 import { infoCommand } from "./streams-info.ts";
 import { pendingCommands } from "./streams-pending.ts";
 import { readCommands } from "./streams-read.ts";
+import { releaseCommand } from "./streams-redelivery.ts";
+import { referenceCommands } from "./streams-references.ts";
 import { type Trimming, TrimmingParser, trimStream } from "./streams-trimming.ts";
 import { filledBy } from "./long-reads.ts";
 
@@ -46,6 +56,7 @@ interface Addition {
   readonly fields: Args;
   readonly trimming: Trimming | undefined;
   readonly mayCreate: boolean;
+  readonly idempotency: Idempotency | undefined;
 }
 
 /** "*", an id, or a time with "-*". Throws ErrorReply. */
@@ -71,8 +82,9 @@ function idAfter(lastId: StreamId, newId: NewId | undefined, nowMs: number): Str
   return isNext && timeOfId(lastId + 1n) === time ? lastId + 1n : newId.id;
 }
 
-function parseAddition(args: Args): Addition {
-  const parser = new TrimmingParser();
+function parseAddition(args: Args, isExtended: boolean): Addition {
+  const parser = new TrimmingParser(isExtended);
+  let idempotency: Idempotency | undefined;
   let at = 1;
   let mayCreate = true;
   for (let next = at; mayBeOption(args[at]); at = next) {
@@ -82,10 +94,18 @@ function parseAddition(args: Args): Addition {
       next++;
     }
     if (next === at) {
-      break;
+      const found = isExtended ? parseIdempotency(args, at, idempotency !== undefined) : undefined;
+      if (found === undefined) {
+        break;
+      }
+      idempotency = found;
+      next += found.idempotentId === undefined ? 2 : 3;
     }
   }
   const newId = parseNewId(args[at] ?? emptyBytes);
+  if (idempotency !== undefined && newId !== undefined) {
+    throw new ErrorReply(`${syntaxError}, IDMP/IDMPAUTO can be used only with auto-generated IDs`);
+  }
   const trimming = parser.finish(false);
   const fields = args.slice(at + 1);
   if (fields.length < 2 || fields.length % 2 === 1) {
@@ -94,17 +114,37 @@ function parseAddition(args: Args): Addition {
   if (newId?.id === 0n && !newId.isNumberOpen) {
     throw new ErrorReply(idZero);
   }
-  return { newId, fields, trimming, mayCreate };
+  return { newId, fields, trimming, mayCreate, idempotency };
 }
 
 function xadd(context: CommandContext, args: Args): Reply {
-  const { database, nowMs, streamNodeEntries, notify } = context;
   const key = args[0] as Uint8Array;
-  const { newId, fields, trimming, mayCreate } = parseAddition(args);
-  const { entries } = streamOf(database, key);
-  if (!entries.exists && !mayCreate) {
+  const addition = parseAddition(args, context.areStreamsExtended);
+  const stream = streamOf(context.database, key);
+  if (!stream.entries.exists && !addition.mayCreate) {
     return null;
   }
+  if (addition.idempotency === undefined) {
+    return idReply(addEntry(context, key, stream, addition));
+  }
+  const message = messageOf(context, addition.idempotency, addition.fields);
+  const producers = new StreamProducers(stream.collection, context.nowMs);
+  let id = producers.recognize(message);
+  if (id === undefined) {
+    id = addEntry(context, key, stream, addition);
+    producers.remember(message, id);
+  }
+  return idReply(id);
+}
+
+function addEntry(
+  context: CommandContext,
+  key: Uint8Array,
+  stream: Stream,
+  { newId, fields, trimming }: Addition,
+): StreamId {
+  const { nowMs, streamNodeEntries, notify } = context;
+  const { entries } = stream;
   const { lastId } = entries.state;
   if (lastId === streamIdMax) {
     throw new ErrorReply(exhausted);
@@ -115,15 +155,16 @@ function xadd(context: CommandContext, args: Args): Reply {
   }
   entries.add({ id, fields });
   notify("t", "xadd", key);
-  if (trimming !== undefined && trimStream(entries, trimming, streamNodeEntries) > 0) {
+  if (trimming !== undefined && trimStream(stream, trimming, streamNodeEntries) > 0) {
     notify("t", "xtrim", key);
   }
-  return idReply(id);
+  return id;
 }
 
-function xtrim({ database, streamNodeEntries, notify }: CommandContext, args: Args): Reply {
+function xtrim(context: CommandContext, args: Args): Reply {
+  const { database, streamNodeEntries, notify } = context;
   const key = args[0] as Uint8Array;
-  const parser = new TrimmingParser();
+  const parser = new TrimmingParser(context.areStreamsExtended);
   for (let at = 1; at < args.length; ) {
     const next = parser.take(args, at);
     if (next === at) {
@@ -132,7 +173,7 @@ function xtrim({ database, streamNodeEntries, notify }: CommandContext, args: Ar
     at = next;
   }
   const trimming = parser.finish(true) as Trimming;
-  const deleted = trimStream(streamOf(database, key).entries, trimming, streamNodeEntries);
+  const deleted = trimStream(streamOf(database, key), trimming, streamNodeEntries);
   if (deleted > 0) {
     notify("t", "xtrim", key);
   }
@@ -252,7 +293,10 @@ export const streamCommands: readonly Command[] = [
   ...groupCommands,
   ...pendingCommands,
   ...readCommands,
+  ...referenceCommands,
   infoCommand,
+  releaseCommand,
+  settingsCommand,
   { name: "xadd", arity: -5, group, flags: fastWrite, keys: one, execute: xadd },
   { name: "xtrim", arity: -4, group, flags: ["write"], keys: one, execute: xtrim },
   { name: "xdel", arity: -3, group, flags: ["write", "fast"], keys: one, execute: xdel },

@@ -4,19 +4,26 @@
 import type { KeySpace } from "../../types/index.ts";
 import type { RedisCommand, RedisTransaction, RedisWaiter } from "../../wire/index.ts";
 import { ErrorReply, NullArray, nullArray, type Reply } from "../reply.ts";
-import { latin1 } from "./arguments.ts";
+import { latin1, syntaxError } from "./arguments.ts";
 import type { Wait } from "./command.ts";
 import { type Execution, wrongType } from "./execution.ts";
 import { commands } from "./index.ts";
-import { type Line, type LineNews, purposeOf, WaitingLines } from "./waiting-lines.ts";
+import { groupOf } from "./streams-access.ts";
+import { untilIdleMs } from "./streams-redelivery.ts";
+import { groupNameOf, type Line, type LineNews, purposeOf, WaitingLines } from "./waiting-lines.ts";
 
 const noStream = new ErrorReply("UNBLOCKED the stream key no longer exists");
 const noGroup = new ErrorReply(
   "NOGROUP the consumer group this client was blocked on no longer exists",
 );
 
-/** With the ticket by which the client waits on; 0 when it has its answer. */
-export type TurnReply = readonly [answer: Reply, ticket: number];
+/**
+ * With the ticket by which the client waits on; 0 when it has its answer. After `retryMs` there may
+ * be something for it although nothing has changed.
+ */
+export type TurnReply =
+  | readonly [answer: Reply, ticket: number]
+  | readonly [answer: Reply, ticket: number, retryMs: number];
 
 export function isNothing(reply: Reply): boolean {
   return reply === null || reply instanceof NullArray;
@@ -95,11 +102,15 @@ export class Turns {
       }
       const run = (some: readonly Line[]): Reply =>
         this.#execution.run(databaseIndex, name, wait.argsFor(some.map(({ key }) => key)));
-      const { wanted = 1 } = wait;
+      const { wanted = 1, idleMsMin } = wait;
+      if (idleMsMin !== undefined && !this.#execution.areStreamsExtended) {
+        throw new ErrorReply(syntaxError);
+      }
       const attempt = { lines: this.#lines, own, ticket, wanted, run };
       const answer = wait.type === "stream" ? read(attempt) : pop(attempt);
       if (isNothing(answer)) {
-        return [nullArray, this.#lines.join(member, ticket, own)];
+        const waiting = [nullArray, this.#lines.join(member, ticket, own)] as const;
+        return idleMsMin === undefined ? waiting : [...waiting, this.#retryMs(own, idleMsMin)];
       }
       if (ticket !== 0) {
         this.#lines.leave(member, ticket, own);
@@ -111,6 +122,14 @@ export class Turns {
       }
       throw error;
     }
+  }
+
+  #retryMs(lines: readonly Line[], idleMsMin: number): number {
+    const { keySpace, nowMs } = this.#execution;
+    return lines.reduce((retryMs, line) => {
+      const group = groupOf(keySpace.database(line.databaseIndex), line.key, groupNameOf(line));
+      return Math.min(retryMs, untilIdleMs(group, idleMsMin, nowMs));
+    }, Number.POSITIVE_INFINITY);
   }
 }
 

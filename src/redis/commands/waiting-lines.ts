@@ -68,6 +68,11 @@ function isOfStream({ purpose }: Line): boolean {
   return purpose.startsWith(streamPurpose);
 }
 
+/** Of the line of a consumer group. */
+export function groupNameOf({ purpose }: Line): Uint8Array {
+  return Uint8Array.from(purpose.slice(streamPurpose.length), (char) => char.charCodeAt(0));
+}
+
 /** No other line has it. */
 export function nameOf({ databaseIndex, key, purpose }: Line): string {
   return `${databaseIndex} ${purpose.length} ${purpose} ${latin1(key)}`;
@@ -245,8 +250,7 @@ export class WaitingLines {
       return scoredMembers(database, key).size;
     }
     const { entries, groups } = streamOf(database, key);
-    const name = Uint8Array.from(purpose.slice(streamPurpose.length), (char) => char.charCodeAt(0));
-    const group = groups.get(name);
+    const group = groups.get(groupNameOf(line));
     return group === undefined ? "noGroup" : entries.count(group.position.lastId + 1n, streamIdMax);
   }
 }

@@ -3,6 +3,7 @@
 import { concatBytes, emptyBytes } from "../../base/index.ts";
 import {
   type Consumer,
+  deliveriesOf,
   formatStreamId,
   type GroupPosition,
   type StreamEntry,
@@ -184,9 +185,13 @@ function readGroup(reader: ByteReader, kind: number): RdbGroup {
 
 /**
  * Entries that XNACK has released are pending without a consumer, which Redis shows as one with an
- * empty name. Here that consumer has them. Their time of delivery is 0, so anybody can claim them.
+ * empty name. In our dumps that consumer has them, since Redis before 8.8 demands one. Their time
+ * of delivery is 0, so anybody can claim them.
  */
-function withReleased(consumers: readonly RdbConsumer[], ids: readonly StreamId[]): RdbConsumer[] {
+export function withReleased(
+  consumers: readonly RdbConsumer[],
+  ids: readonly StreamId[],
+): RdbConsumer[] {
   const unnamed = consumers.find(({ name }) => name.length === 0);
   const owner = unnamed ?? { name: emptyBytes, seenMs: 0, activeMs: 0, pending: [] };
   return [
@@ -195,7 +200,7 @@ function withReleased(consumers: readonly RdbConsumer[], ids: readonly StreamId[
   ];
 }
 
-/** What XADD with IDMP remembers to tell repeated entries. There is no such option here. */
+/** What XADD with IDMP remembers to tell repeated entries. Dumps do not bring it over. */
 function skipProducers(reader: ByteReader): void {
   // For how long and how many.
   readLong(reader);
@@ -305,7 +310,8 @@ export class RdbGroupWriter {
     this.#count++;
     this.#pending.bytes(idBytes(id));
     this.#pending.signed(BigInt(deliveredMs));
-    this.#pending.bytes(lengthBytes(deliveries));
+    const count = deliveriesOf({ deliveries });
+    this.#pending.bytes(typeof count === "bigint" ? longBytes(count) : lengthBytes(count));
   }
 
   addOwned(consumer: number, id: StreamId): void {

@@ -1,0 +1,76 @@
+// The queue of docs/redis.md while the leader is killed: producers repeat what they are not sure
+// of, and workers drop some messages or give them back. Each is added once, and none is left.
+
+import { Redis } from "ioredis";
+import { expect, onTestFinished, test } from "vitest";
+import { ClusterProcesses, type MemberProcess } from "../support/processes.ts";
+
+type Delivery = readonly [id: string, fields: readonly string[], idleMs: number, count: number];
+
+const patient = { timeout: 30_000 };
+
+/** Sends a command again until it has an answer. */
+function connectTo({ options }: MemberProcess): (line: string) => Promise<unknown> {
+  const client = new Redis(options.clientPort, "127.0.0.1", { maxRetriesPerRequest: null });
+  client.on("error", () => undefined);
+  onTestFinished(() => client.disconnect());
+  const ask = (line: string): Promise<unknown> => {
+    const [name = "", ...args] = line.split(" ");
+    return client
+      .call(name, ...args)
+      .catch((error: Error) =>
+        /timed out|leader/.test(error.message) ? ask(line) : Promise.reject(error),
+      );
+  };
+  return ask;
+}
+
+test("every message is added once and done, through two kills of the leader", async () => {
+  await using cluster = await ClusterProcesses.start(3);
+  const observers = cluster.members.map(connectTo);
+  const observe = connectTo(cluster.members[0] as MemberProcess);
+  await observe("XGROUP CREATE jobs g 0 MKSTREAM");
+  const state = { isProducing: true, isWorking: true };
+  const [added, done] = [new Map<string, string>(), new Map<string, string>()];
+  const producers = [...cluster.members, ...cluster.members].map(connectTo).map(async (ask, at) => {
+    for (let count = 0; state.isProducing; count++) {
+      added.set(
+        String(await ask(`XADD jobs IDMP ${at} ${count} * job ${at}.${count}`)),
+        `${at}.${count}`,
+      );
+    }
+  });
+  const workers = cluster.members.map(connectTo).map(async (ask, at) => {
+    const work = async ([id, [, job = ""], , count]: Delivery): Promise<void> => {
+      if (count === 0 && job.endsWith("3")) {
+        await ask(`XNACK jobs g FAIL IDS 1 ${id}`);
+      } else if (count > 0 || !job.endsWith("7")) {
+        done.set(id, job);
+        await ask(`XACKDEL jobs g ACKED IDS 1 ${id}`);
+      }
+    };
+    while (state.isWorking) {
+      const reply = await ask(
+        `XREADGROUP GROUP g ${at} COUNT 20 BLOCK 500 CLAIM 300 STREAMS jobs >`,
+      );
+      await Promise.all((reply as [[string, Delivery[]]] | null)?.[0][1].map(work) ?? []);
+    }
+  });
+  const progress = () => expect.poll(() => done.size, patient).toBeGreaterThan(done.size + 200);
+  for (let kill = 1; kill <= 2; kill++) {
+    await progress();
+    const roles = await Promise.all(observers.map((ask) => ask("ROLE")));
+    const at = roles.findIndex((role) => String(role).startsWith("master"));
+    const leader = cluster.members[at] as MemberProcess;
+    await leader.stop("SIGKILL");
+    await progress();
+    await leader.start();
+  }
+  state.isProducing = false;
+  await Promise.all(producers);
+  await expect.poll(() => observe("XLEN jobs"), patient).toBe(0);
+  state.isWorking = false;
+  await Promise.all(workers);
+  expect(Object.fromEntries(done)).toEqual(Object.fromEntries(added));
+  expect(await observe("XPENDING jobs g - + 1")).toEqual([]);
+}, 120_000);

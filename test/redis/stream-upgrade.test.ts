@@ -1,0 +1,57 @@
+// What streams have from feature level 16 on must do nothing that an earlier version would not.
+
+import { expect, it } from "vitest";
+import { nobody } from "../../src/base/index.ts";
+import type { SimMember } from "../sim/member.ts";
+import { apply } from "./apply-entry.ts";
+import { CommandWorld, plain } from "./command-world.ts";
+import { commandOf, RedisCluster } from "./redis-cluster.ts";
+
+const earlier = { areStreamsExtended: false };
+
+it.each([
+  ["XADD s ACKED * a b", "Invalid stream ID"],
+  ["XADD s IDMP p 1 * a b", "Invalid stream ID"],
+  ["XTRIM s MAXLEN 0 DELREF", "syntax error"],
+  ["XREADGROUP GROUP g c CLAIM 1 STREAMS s >", "syntax error"],
+  ["EVAL return(redis.call('XDELEX','s','IDS',1,1)) 0", "Unknown Redis command"],
+  ["EVAL return(redis.acl_check_cmd('XCFGSET','s')) 0", "Invalid command"],
+])("%s fails as before", (line, text) => {
+  const world = new CommandWorld();
+  world.run("XGROUP CREATE s g 0 MKSTREAM");
+  const request = { commands: [commandOf(line)] };
+  expect(String(plain(apply(world, request).replies))).not.toContain("ERR");
+  expect(String(plain(apply(world, request, earlier).replies))).toContain(text);
+});
+
+it("gives a client with CLAIM no place in a line, also where it is not its turn", () => {
+  const world = new CommandWorld();
+  const wait = (options: string) => {
+    const commands = [commandOf(`XREADGROUP GROUP g c ${options} STREAMS s >`)];
+    const waiters = [{ commandIndex: 0, member: "a.1", ticket: 0 }];
+    return plain(apply(world, { commands, waiters }, earlier).replies);
+  };
+  world.run("XGROUP CREATE s g 0 MKSTREAM");
+  wait("BLOCK 0");
+  world.run("XADD s 1 a b");
+  expect(wait("BLOCK 0 CLAIM 5")).toEqual([["ERR syntax error", 0]]);
+});
+
+it("keeps new commands out of the log until the last member is upgraded", async () => {
+  const redis = await RedisCluster.start(3, { olderMembers: 1, olderLevel: 15 });
+  const { cluster } = redis;
+  const [older, newer] = cluster.world.members as [SimMember, SimMember];
+  const lines = ["XDELEX s IDS 1 1", "XACKDEL s g IDS 1 1", "XNACK s g FAIL IDS 1 1", "XCFGSET s"];
+  const refusals = lines.map(() => expect.stringContaining("all members are upgraded"));
+  expect(await redis.run(newer, "XADD s 1 a b", ...lines)).toEqual(["1-0", ...refusals]);
+  const together = redis.on(newer, (data) => data.transact(nobody, lines.map(commandOf), []));
+  await expect(together).rejects.toMatchObject({ message: refusals[0] });
+  // With its third start it is upgraded.
+  for (let start = 2; start <= 3; start++) {
+    cluster.world.kill(older, false);
+    cluster.world.start(older);
+    await cluster.run(5_000);
+  }
+  expect(cluster.leader.featureLevel).toBe(15);
+  expect(await redis.run(cluster.leader, "XDELEX s IDS 1 1")).toEqual([[1]]);
+});
