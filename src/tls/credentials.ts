@@ -2,7 +2,8 @@
 //
 // As in etcd, each handshake first checks whether the files have changed, and reads all of them
 // again if so. New files that do not fit together, for example because only one of two has been
-// written, are logged once. The old certificates then stay in use.
+// written, are logged once. The old certificates then stay in use, and each handshake tries again:
+// a wrong owner, or too many open files, can pass without a change of the contents.
 
 import type { X509Certificate } from "node:crypto";
 import { statSync } from "node:fs";
@@ -24,7 +25,9 @@ export class TlsCredentials {
   readonly #logger: Logger;
   #material: TlsMaterial;
   #serverOptions: TlsOptions;
+  /** Of the files that are in use, and of the last ones that could not be used. */
   #signature: string;
+  #failedSignature: string | undefined;
 
   /** Throws ConfigError when the files are not right. */
   constructor(settings: TlsSettings, logger: Logger) {
@@ -121,11 +124,12 @@ export class TlsCredentials {
     if (signature === this.#signature) {
       return;
     }
-    this.#signature = signature;
     const { role } = this.#settings;
     try {
       this.#material = loadMaterial(this.#settings);
       this.#serverOptions = this.#optionsOf(this.#material);
+      this.#signature = signature;
+      this.#failedSignature = undefined;
       this.#logger.info(
         { role, "not-after": this.#material.notAfter },
         "reloaded TLS certificates",
@@ -133,7 +137,10 @@ export class TlsCredentials {
       this.#warn();
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      this.#logger.warn({ role, reason }, "new TLS files cannot be used; keeping the old ones");
+      if (signature !== this.#failedSignature) {
+        this.#failedSignature = signature;
+        this.#logger.warn({ role, reason }, "new TLS files cannot be used; keeping the old ones");
+      }
     }
   }
 

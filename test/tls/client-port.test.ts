@@ -1,10 +1,11 @@
 // The port of clients with certificates from files: who is let in, who is not and why, and files
 // that change while it serves.
 
-import { chmodSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import fs, { chmodSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
+import { syncBuiltinESMExports } from "node:module";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { fromUtf8 } from "../../src/base/index.ts";
 import { tlsCredentials } from "../../src/client/tls.ts";
 import { toClientTls } from "../../src/server/security.ts";
@@ -237,6 +238,25 @@ describe("files that change", () => {
     expect(fromUtf8(await kept.unary("Unary", "after"))).toBe("after");
     expect(log.with("reloaded TLS certificates")).toHaveLength(1);
     kept.close();
+  });
+
+  it("are used once they can be read, as after chown", () => {
+    const credentials = new TlsCredentials(
+      tlsSettings({ certFile: own.certFile, keyFile: own.keyFile }),
+      log,
+    );
+    const before = credentials.serverOptions();
+    ca.leaf("server");
+    // Modes do not stop root.
+    const read = vi.spyOn(fs, "readFileSync").mockImplementation(() => {
+      throw Object.assign(new Error("permission denied"), { code: "EACCES" });
+    });
+    syncBuiltinESMExports();
+    const meanwhile = credentials.serverOptions();
+    read.mockRestore();
+    syncBuiltinESMExports();
+    expect(meanwhile).toBe(before);
+    expect(credentials.serverOptions().cert).not.toEqual(before.cert);
   });
 
   it("are not used until they fit together; what was in use stays", async () => {
