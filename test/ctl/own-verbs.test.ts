@@ -134,6 +134,25 @@ test("revert brings back large values, and says which keys have lost their lease
   expect(await store.count({ prefix: "large/" })).toBe(2);
 });
 
+test.each([[[]], [["--skip-existing"]]])("import %j goes on when a lease ends", async (flags) => {
+  await using store = new Quorate({ endpoints: cluster.endpoints });
+  const lease = await store.lease({ ttlSeconds: 60 });
+  await store.put("ending/a", "1", { lease });
+  await store.put("ending/b", "2");
+  const exported = await printed([at, "export", "ending/"]);
+  await store.delete({ prefix: "ending/" });
+  async function* input(): AsyncGenerator<Uint8Array> {
+    yield Buffer.from(exported);
+    await lease.revoke();
+  }
+  const io = new MemoryIo();
+  vi.spyOn(io, "stdinStream").mockImplementation(input as never);
+  const line = vi.spyOn(io, "line");
+  expect(await runControl([at, "import", "--leases", ...flags, "-"], {}, io)).toBe(0);
+  expect(line).toHaveBeenCalledWith("1 keys imported, 1 left out: they have expired");
+  expect(await printed([at, "get", "--prefix", "ending/"])).toBe("ending/b\n2\n");
+});
+
 test("import takes the last line of a key, and tells what it does and has done", async () => {
   const lines = (...pairs: object[]): string =>
     pairs.map((each) => JSON.stringify(each)).join("\n");

@@ -3,6 +3,7 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { bytesToHex, TextFault, TextLines } from "../../base/index.ts";
+import { LeaseNotFoundError } from "../../client/index.ts";
 import {
   Compare,
   CompareResult,
@@ -131,6 +132,9 @@ class Import {
   readonly #destination: Destination;
   readonly #leases = new Map<bigint, number>();
   readonly #granted = new Set<bigint>();
+  /** Leases that have run out during the import. */
+  readonly #ended = new Set<bigint>();
+  #expired = 0;
   #written = 0;
   #skipped = 0;
   #chosen = 0;
@@ -162,7 +166,8 @@ class Import {
     }
     const skipped = this.#skipped > 0 ? `, ${this.#skipped} skipped: they exist already` : "";
     const verb = this.#isTrial ? "would be imported" : "imported";
-    io.line(`${this.#chosen - this.#skipped} keys ${verb}${skipped}`);
+    const expired = this.#expired > 0 ? `, ${this.#expired} left out: they have expired` : "";
+    io.line(`${this.#chosen - this.#skipped - this.#expired} keys ${verb}${skipped}${expired}`);
     if (this.#unleased > 0) {
       io.errorLine(
         `Warning: ${this.#unleased} keys will not expire: their leases had ended when they were exported`,
@@ -228,12 +233,50 @@ class Import {
   async #write(puts: readonly PutRequest[]): Promise<void> {
     if (this.#skipsExisting) {
       for (let at = 0; at < puts.length; at += txnOpsDefault) {
-        await Promise.all(puts.slice(at, at + txnOpsDefault).map((one) => this.#putNew(one)));
+        await Promise.all(
+          puts
+            .slice(at, at + txnOpsDefault)
+            .map((one) => this.#whileLeased([one], () => this.#putNew(one))),
+        );
       }
     } else if (!this.#isTrial) {
-      await this.#destination.putAll(puts.map(operationOf));
-      this.#written += puts.length;
+      await this.#whileLeased(puts, async (living) => {
+        await this.#destination.putAll(living.map(operationOf));
+        this.#written += living.length;
+      });
     }
+  }
+
+  /** Leaves out those whose leases have run out, as they would have been deleted by now. */
+  async #whileLeased(
+    puts: readonly PutRequest[],
+    write: (living: readonly PutRequest[]) => Promise<void>,
+  ): Promise<void> {
+    const living = puts.filter(({ lease }) => !this.#ended.has(lease));
+    this.#expired += puts.length - living.length;
+    try {
+      if (living.length > 0) {
+        await write(living);
+      }
+    } catch (error) {
+      const isOfLease = error instanceof CommandError && error.cause instanceof LeaseNotFoundError;
+      if (!isOfLease || !(await this.#findEnded(living))) {
+        throw error;
+      }
+      await this.#whileLeased(living, write);
+    }
+  }
+
+  /** Whether any of their leases is gone. */
+  async #findEnded(puts: readonly PutRequest[]): Promise<boolean> {
+    const ids = [...new Set(puts.map(({ lease }) => lease))].filter((id) => id !== 0n);
+    const look = async (id: bigint): Promise<void> => {
+      if ((await orFail(this.#context.client.leaseTimeToLive({ id }))).ttl < 0) {
+        this.#ended.add(id);
+      }
+    };
+    await Promise.all(ids.map(look));
+    return ids.some((id) => this.#ended.has(id));
   }
 
   async #putNew(put: PutRequest): Promise<void> {
