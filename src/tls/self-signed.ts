@@ -1,7 +1,7 @@
 // Makes the certificates of --auto-tls and --peer-auto-tls. As in etcd they are kept in the data
 // directory and used until they expire. They encrypt connections but do not identify the server.
 
-import { generateKeyPairSync, X509Certificate } from "node:crypto";
+import { createPrivateKey, generateKeyPairSync, X509Certificate } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
@@ -46,12 +46,12 @@ export function withSelfSigned(
 
 function isUsable(certFile: string, keyFile: string, hosts: readonly string[]): boolean {
   try {
-    readFileSync(keyFile);
+    const key = createPrivateKey(readFileSync(keyFile));
     const certificate = new X509Certificate(readFileSync(certFile));
     const named = hosts.every((host) =>
       isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host),
     );
-    return named && endOf(certificate) > Date.now();
+    return named && certificate.checkPrivateKey(key) && endOf(certificate) > Date.now();
   } catch {
     // Absent or broken: a new pair takes its place.
     return false;

@@ -70,6 +70,9 @@ describe("certificates", () => {
     expect(statSync(keyFile).mode & 0o777).toBe(0o600);
     const second = make(["127.0.0.1", "db.example"]);
     expect(second).not.toBe(first);
+    // As a power cut may leave it.
+    writeFileSync(keyFile, "");
+    expect(make(["127.0.0.1"])).not.toBe(second);
     writeFileSync(
       join(dataDir, "fixtures/client/cert.pem"),
       folder.authority("ca").leaf("old", { days: -1, hosts: ["127.0.0.1"] }).cert,
