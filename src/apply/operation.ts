@@ -111,7 +111,7 @@ export interface OperationContext {
   readonly isLuaPatched: boolean;
   /** `completeLuaLevel` is in force. */
   readonly isLuaComplete: boolean;
-  /** Whether feature level 16 is. */
+  /** `extendedStreamsLevel` is in force. */
   readonly areStreamsExtended: boolean;
   /**
    * Of the caller, for keys that the request does not name. Undefined while authentication is off,

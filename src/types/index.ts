@@ -6,7 +6,7 @@
 //
 // Read records.ts first (what is stored), then key-space.ts, database.ts and key-entry.ts (one key
 // in a transaction), then collection.ts, and what the elements of each type are in hash-fields.ts,
-// list-elements.ts, set-members.ts, scored-members.ts, stream-entries.ts and stream-groups.ts.
+// list-elements.ts, set-members.ts, scored-members.ts, and the files named stream-*.ts.
 //
 // - A small collection is one record. Beyond a bound each element is one, under an id. Long strings
 //   that are changed in places lie in such elements as well (long-string.ts).

@@ -8,6 +8,7 @@ import { LocalLine } from "../../src/redis/blocking/lines.ts";
 import type { Wait } from "../../src/redis/commands/command.ts";
 import { wrongType } from "../../src/redis/commands/execution.ts";
 import { commands } from "../../src/redis/commands/index.ts";
+import { Turns } from "../../src/redis/commands/turns.ts";
 import { type DataCommand, MemberData } from "../../src/redis/index.ts";
 import type { Reply } from "../../src/redis/reply.ts";
 import type { SimMember } from "../sim/member.ts";
@@ -424,4 +425,27 @@ it("hands a released entry to one client with CLAIM at once, and none to one tha
   expect(await world.run(leader, "XPENDING s g - + 9")).toEqual([
     [["1-0", "b", expect.any(Number), 2]],
   ]);
+});
+
+it("does not let every client with CLAIM try for each entry", async () => {
+  const world = await WaitingCluster.start(1);
+  const { cluster } = world.redis;
+  const { leader } = cluster;
+  await world.run(leader, "XADD s 1 f v", "XADD s 2 f v", "XGROUP CREATE s g 0");
+  await world.run(leader, "XREADGROUP GROUP g x STREAMS s >");
+  await world.wait(leader, "leaving", "XREADGROUP GROUP g c BLOCK 3000 CLAIM 5000 STREAMS s >");
+  for (let at = 0; at < 50; at++) {
+    await world.wait(
+      leader,
+      `${at}`,
+      "XREADGROUP GROUP g c COUNT 1 BLOCK 0 CLAIM 5000 STREAMS s >",
+    );
+  }
+  const tries = vi.spyOn(Turns.prototype, "take");
+  onTestFinished(() => tries.mockRestore());
+  await cluster.run(4_500);
+  await world.run(leader, "XNACK s g FAIL IDS 2 1 2");
+  await cluster.run(5_000);
+  expect(world.served.map((line) => line.split(" ")[0]).join(" ")).toBe("leaving 0 1 2 3 4 5");
+  expect(tries.mock.calls.length).toBeLessThan(20);
 });

@@ -31,7 +31,11 @@ const kinds: Record<string, QueueKind> = {
   },
   streams: {
     prepare: ["XGROUP CREATE a g 0 MKSTREAM", "XGROUP CREATE b g 0 MKSTREAM"],
-    waits: [`${group} COUNT 2 BLOCK T STREAMS K >`, `${group} COUNT 1 BLOCK T STREAMS K L > >`],
+    waits: [
+      `${group} COUNT 1 BLOCK 0 CLAIM 86400000 STREAMS K L > >`,
+      `${group} COUNT 2 BLOCK T STREAMS K >`,
+      `${group} COUNT 1 BLOCK T STREAMS K L > >`,
+    ],
     supplies: ["XADD K * f E", "XADD K * f E;XADD K * f E", "XADD K * f E;XADD L * f E"],
     rest: `${group} STREAMS K >`,
   },

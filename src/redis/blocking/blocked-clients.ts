@@ -187,8 +187,13 @@ export class BlockedClients {
     waiter.claimTimer?.cancel();
     this.#waiters.delete(client);
     for (const line of lines) {
+      const wasFirst = line.firstClaimerLike(waiter) === waiter;
       this.#lines.leave(waiter, line);
       this.#left.add(line);
+      const next = line.firstClaimerLike(waiter);
+      if (wasFirst && next !== undefined) {
+        this.#tryAgain(next);
+      }
     }
     if (ticket !== 0) {
       this.#number(waiter, 0);
@@ -221,7 +226,9 @@ export class BlockedClients {
         continue;
       }
       if (event === "xnack") {
-        this.#wakeClaimers(databaseIndex, key);
+        for (const line of this.#lines.of(databaseIndex, key)) {
+          line.firstClaimers().forEach((waiter) => this.#tryAgain(waiter));
+        }
         continue;
       }
       const isDeparture = departures.has(event);
@@ -285,14 +292,9 @@ export class BlockedClients {
     }
   }
 
-  /** Lines are for new entries. Released ones go to whoever asks first. */
-  #wakeClaimers(databaseIndex: number, key: Uint8Array): void {
-    for (const { waiters } of this.#lines.of(databaseIndex, key)) {
-      for (const waiter of waiters) {
-        if (waiter.wait.idleMsMin !== undefined) {
-          this.#tryAgain(waiter);
-        }
-      }
+  #onClaimDue(waiter: Waiter): void {
+    if (waiter.lines.some((line) => line.firstClaimerLike(waiter) === waiter)) {
+      this.#tryAgain(waiter);
     }
   }
 
@@ -387,7 +389,7 @@ export class BlockedClients {
       const [answer, nextTicket, retryMs] = reply as unknown as TurnReply;
       this.#number(waiter, nextTicket);
       if (retryMs !== undefined) {
-        waiter.claimTimer = afterAtLeast(this.#clock, retryMs, () => this.#tryAgain(waiter));
+        waiter.claimTimer = afterAtLeast(this.#clock, retryMs, () => this.#onClaimDue(waiter));
       }
       this.#conclude(waiter, answer);
     } else {

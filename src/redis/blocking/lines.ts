@@ -21,11 +21,44 @@ export class LocalLine<Waiter extends Waiting> {
   first: LineState["first"];
   /** The first client is another member's, and it is watched whether it takes what is there. */
   isWatched = false;
+  /**
+   * Those that claim pending entries, by the idle time that they ask for. The first of each set
+   * looks for all of it, since each look is a write.
+   */
+  #claimers: Map<number | undefined, Set<Waiter>> | undefined;
 
   constructor(databaseIndex: number, key: Uint8Array, purpose: string | undefined) {
     this.databaseIndex = databaseIndex;
     this.key = key;
     this.purpose = purpose;
+  }
+
+  add(waiter: Waiter): void {
+    this.waiters.add(waiter);
+    const { idleMsMin } = waiter.wait;
+    if (idleMsMin !== undefined) {
+      this.#claimers ??= new Map();
+      this.#claimers.set(
+        idleMsMin,
+        (this.#claimers.get(idleMsMin) ?? new Set<Waiter>()).add(waiter),
+      );
+    }
+  }
+
+  delete(waiter: Waiter): void {
+    this.waiters.delete(waiter);
+    const alike = this.#claimers?.get(waiter.wait.idleMsMin);
+    if (alike?.delete(waiter) === true && alike.size === 0) {
+      this.#claimers?.delete(waiter.wait.idleMsMin);
+    }
+  }
+
+  firstClaimers(): Waiter[] {
+    return Array.from(this.#claimers?.values() ?? [], ([first]) => first as Waiter);
+  }
+
+  firstClaimerLike({ wait }: Waiter): Waiter | undefined {
+    return this.#claimers?.get(wait.idleMsMin)?.values().next().value;
   }
 
   /** The one that came first to this member. */
@@ -62,12 +95,12 @@ export class Lines<Waiter extends Waiting> {
     const purpose = purposeOf(waiter.wait);
     const line = ofKey.get(purpose ?? waiter) ?? new LocalLine<Waiter>(databaseIndex, key, purpose);
     ofKey.set(purpose ?? waiter, line);
-    line.waiters.add(waiter);
+    line.add(waiter);
     return line;
   }
 
   leave(waiter: Waiter, line: LocalLine<Waiter>): void {
-    line.waiters.delete(waiter);
+    line.delete(waiter);
     this.tidy(line, waiter);
   }
 

@@ -1,7 +1,7 @@
 // MAXLEN and MINID of XADD and XTRIM.
 //
 // With "~" Redis deletes only whole nodes, of 100 entries unless set. Here as many are deleted at
-// once, too: then most calls have nothing to do.
+// once, too: then most calls have nothing to do. With DELREF or ACKED, "~" only limits the number.
 
 import type { StreamEntries, StreamId } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
