@@ -3,7 +3,7 @@
 //
 //   e id(16)   the entry: its fields and values in turn, each behind its length (varint)
 //   s          last id(16), highest deleted id(16), the id(16) up to which entries were trimmed,
-//              how many were ever added, and the next number for a group or a consumer (varints)
+//              how many were ever added, and what `takeNumber` gives next (varints)
 //
 // The second one is there as long as the key is, so that a stream may be without entries.
 
@@ -188,7 +188,7 @@ export class StreamEntries implements CollectionState {
 
   /** Returns whether it was there. */
   delete(id: StreamId): boolean {
-    const isDeleted = this.remove(id);
+    const isDeleted = this.trimEntry(id);
     if (isDeleted && id > this.#state.maxDeletedId) {
       this.update({ maxDeletedId: id });
     }
@@ -196,7 +196,7 @@ export class StreamEntries implements CollectionState {
   }
 
   /** The same for trimming, which leaves `maxDeletedId`. */
-  remove(id: StreamId): boolean {
+  trimEntry(id: StreamId): boolean {
     const isDeleted = id > this.#state.trimmedId && this.#collection.delete(entryKey(id));
     if (isDeleted) {
       this.#addToLength(-1);

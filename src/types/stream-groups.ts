@@ -25,7 +25,7 @@ import {
   streamIdMax,
   writeStreamId,
 } from "./stream-ids.ts";
-import { readVarint, varintBytes, varints } from "./varint.ts";
+import { readVarint, readVarints, varintBytes, varints } from "./varint.ts";
 
 const groupTag = 0x67;
 const consumerTag = 0x63;
@@ -313,10 +313,10 @@ export class StreamGroup {
     }
   }
 
-  /** Makes it pending for whoever claims it first. */
-  release(id: StreamId, deliveries: number): void {
+  /** Makes it pending for whoever claims it first. `old` as for `setPending`. */
+  release(id: StreamId, deliveries: number, old: PendingEntry | undefined): void {
     const deliveredMs = this.#stream.takeNumber();
-    this.setPending({ id, consumer: noConsumer, deliveredMs, deliveries }, this.pending(id));
+    this.setPending({ id, consumer: noConsumer, deliveredMs, deliveries }, old);
   }
 
   /** Returns whether it was pending. */
@@ -360,12 +360,6 @@ function timedId(group: number, timeMs: number, id: StreamId): Uint8Array {
   return key;
 }
 
-function readVarints(record: Uint8Array): [number, number, number] {
-  const first = readVarint(record, 0);
-  const second = readVarint(record, varintBytes(first));
-  return [first, second, readVarint(record, varintBytes(first) + varintBytes(second))];
-}
-
 function encodeGroup(number: number, { lastId, read }: GroupPosition): Uint8Array {
   const id = new Uint8Array(streamIdBytes);
   writeStreamId(id, 0, lastId);
@@ -377,7 +371,7 @@ function encodeConsumer({ number, seenMs, activeMs }: Consumer): Uint8Array {
 }
 
 function decodeConsumer(name: Uint8Array, record: Uint8Array): Consumer {
-  const [number, seenMs, activeMs] = readVarints(record);
+  const [number, seenMs, activeMs] = readVarints(record) as [number, number, number];
   return { name, number, seenMs, activeMs };
 }
 
@@ -386,6 +380,6 @@ function encodePending({ consumer, deliveredMs, deliveries }: PendingEntry): Uin
 }
 
 function decodePending(id: StreamId, record: Uint8Array): PendingEntry {
-  const [consumer, deliveredMs, deliveries] = readVarints(record);
+  const [consumer, deliveredMs, deliveries] = readVarints(record) as [number, number, number];
   return { id, consumer, deliveredMs, deliveries };
 }

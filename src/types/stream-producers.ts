@@ -12,7 +12,7 @@
 import { concatBytes, emptyBytes, readU64, writeU64 } from "../base/index.ts";
 import type { Collection } from "./collection.ts";
 import { readStreamId, type StreamId, streamIdBytes, writeStreamId } from "./stream-ids.ts";
-import { readVarint, varintBytes, varints } from "./varint.ts";
+import { readVarints, varints } from "./varint.ts";
 
 const stateKey = Uint8Array.of(0x69);
 const rowTag = 0x6a;
@@ -195,10 +195,9 @@ function delimited(producer: Uint8Array): Uint8Array {
 
 function decodeState(record: Uint8Array): State {
   const state = { ...initialState };
-  let at = 0;
-  for (const field of stateFields) {
-    state[field] = readVarint(record, at);
-    at += varintBytes(state[field]);
+  const values = readVarints(record);
+  for (const [at, field] of stateFields.entries()) {
+    state[field] = values[at] as number;
   }
   return state;
 }

@@ -39,3 +39,13 @@ export function varints(...values: readonly number[]): Uint8Array {
   values.reduce((at, value) => writeVarint(record, at, value), 0);
   return record;
 }
+
+export function readVarints(record: Uint8Array): number[] {
+  const values: number[] = [];
+  for (let at = 0; at < record.length; ) {
+    const value = readVarint(record, at);
+    values.push(value);
+    at += varintBytes(value);
+  }
+  return values;
+}

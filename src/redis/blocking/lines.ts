@@ -22,8 +22,8 @@ export class LocalLine<Waiter extends Waiting> {
   /** The first client is another member's, and it is watched whether it takes what is there. */
   isWatched = false;
   /**
-   * Those that claim pending entries, by the idle time that they ask for. The first of each set
-   * looks for all of it, since each look is a write.
+   * Those that claim pending entries, by the idle time that they ask for. Each try is a write,
+   * so only the first of each set tries. The next one does when the first has left.
    */
   #claimers: Map<number | undefined, Set<Waiter>> | undefined;
 

@@ -131,7 +131,7 @@ function xnack({ database, notify }: CommandContext, args: Args): Reply {
   for (const id of ids) {
     const old = group.pending(id);
     if (old !== undefined || (isForced && entries.has(id))) {
-      group.release(id, count(old?.deliveries ?? 0));
+      group.release(id, count(old?.deliveries ?? 0), old);
       released++;
     }
   }

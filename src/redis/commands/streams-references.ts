@@ -14,7 +14,10 @@ import { parseIdList, parseStreamId, type Stream, streamOf } from "./streams-acc
 
 type Args = readonly Uint8Array[];
 
-/** Pending entries stay pending; or are forgotten; or are not deleted, nor are unread ones. */
+/**
+ * With KEEPREF a deleted entry stays in the pending lists, and DELREF removes it there. ACKED
+ * deletes only entries that all groups have read and acknowledged.
+ */
 export type ReferencePolicy = "KEEPREF" | "DELREF" | "ACKED";
 
 export function isReferencePolicy(option: string): option is ReferencePolicy {
@@ -63,7 +66,7 @@ export function trimAcknowledged(
   entries.trim(deleted);
   if (deleted < count && firstKept <= last) {
     for (const id of acknowledgedIn(entries, groups, firstKept, last)) {
-      entries.remove(id);
+      entries.trimEntry(id);
       if (++deleted === count) {
         break;
       }
@@ -123,7 +126,7 @@ function parseDeletion(options: Args): { policy: ReferencePolicy; names: Args } 
   return { policy: policy ?? "KEEPREF", names: names as Args };
 }
 
-/** With `groupName`, only entries that this group acknowledges herewith. */
+/** With `groupName`, only entries that are pending in this group, which acknowledges them. */
 function deleteEntries(
   { database, notify }: CommandContext,
   key: Uint8Array,
