@@ -2,7 +2,7 @@
 // of, and workers drop some messages or give them back. Each is added once, and none is left.
 
 import { Redis } from "ioredis";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { ClusterProcesses, type MemberProcess } from "../support/processes.ts";
 
 type Delivery = readonly [id: string, fields: readonly string[], idleMs: number, count: number];
@@ -59,9 +59,13 @@ test("every message is added once and done, through two kills of the leader", as
   const progress = () => expect.poll(() => done.size, patient).toBeGreaterThan(done.size + 200);
   for (let kill = 1; kill <= 2; kill++) {
     await progress();
-    const roles = await Promise.all(observers.map((ask) => ask("ROLE")));
-    const at = roles.findIndex((role) => String(role).startsWith("master"));
-    const leader = cluster.members[at] as MemberProcess;
+    // A member that has just started calls itself master too.
+    const leader = await vi.waitFor(async () => {
+      const roles = await Promise.all(observers.map((ask) => ask("ROLE")));
+      const masters = cluster.members.filter((_, at) => String(roles[at]).startsWith("master"));
+      expect(masters).toHaveLength(1);
+      return masters[0] as MemberProcess;
+    }, patient);
     await leader.stop("SIGKILL");
     await progress();
     await leader.start();

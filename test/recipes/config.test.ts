@@ -2,13 +2,25 @@
 // cut.
 
 import fc from "fast-check";
-import { afterAll, beforeAll, describe, expect, expectTypeOf, it, vi } from "vitest";
+import {
+  afterAll,
+  beforeAll,
+  describe,
+  expect,
+  expectTypeOf,
+  it,
+  onTestFinished,
+  vi,
+} from "vitest";
 import { z } from "zod";
+import { silentLogger } from "../../src/base/index.ts";
 import { readLeaves } from "../../src/recipes/config-reading.ts";
 import { changedKeys, leavesOf, objectOf } from "../../src/recipes/config-tree.ts";
 import { type ConfigChange, defineConfig, InvalidConfigError } from "../../src/recipes/index.ts";
 import { ClientError, CompactedError } from "../../src/client/index.ts";
 import { Quorate } from "../../src/sdk/index.ts";
+import { startServer } from "../../src/server/member-server.ts";
+import { configOf } from "../../src/server/node-options.ts";
 import type { TestCluster } from "../../src/testing/index.ts";
 import { threeMembers, underFaults } from "./chaos.ts";
 
@@ -307,12 +319,21 @@ it("two updates cannot delete what is only valid while one of them stays", async
   expect((await store.range({ prefix: "duty/" }).list()).entries).toHaveLength(1);
 });
 
-it("updates a configuration with more leaves than a transaction takes conditions", async () => {
-  await Promise.all(Array.from({ length: 200 }, (_, at) => store.put(`many/${at}`, "1")));
-  await using config = await defineConfig(z.record(z.string(), z.number())).open(store, "many/");
-  await config.update((draft) => ({ ...draft, 7: 2 }));
-  expect(await store.get("many/7")).toMatchObject({ value: "2" });
-});
+it.each([
+  [200, 128],
+  [20, 8],
+])(
+  "updates one of %i leaves where a transaction takes %i conditions",
+  async (length, txnOpsMax) => {
+    const server = await startServer({ ...configOf({ memory: true }), txnOpsMax }, silentLogger);
+    onTestFinished(() => server.stop());
+    await using own = new Quorate({ endpoints: server.clientUrls });
+    await Promise.all(Array.from({ length }, (_, at) => own.put(`many/${at}`, "1")));
+    await using config = await defineConfig(z.record(z.string(), z.number())).open(own, "many/");
+    await config.update((draft) => ({ ...draft, 7: 2 }));
+    expect(await own.get("many/7")).toMatchObject({ value: "2" });
+  },
+);
 
 it("a change that the view has already is made all the same where the view is behind", async () => {
   await using own = new Quorate({ endpoints: cluster.endpoints });
