@@ -100,7 +100,8 @@ describe("among deleted keys", () => {
         }
       }
       keys = [...keys.filter((key) => !changed.has(key)), ...(isDeletion ? [] : changed)].sort();
-      if (rng.below(60) === 0) {
+      // Deleting keys that are not there makes no revision.
+      if (rng.below(60) === 0 && queue.store.revision > queue.store.compactedRevision) {
         queue.compactFully(queue.store.revision);
       }
       for (let read = 0; read < 10; read++) {
