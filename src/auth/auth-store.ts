@@ -30,6 +30,11 @@ export interface AuthReader {
   role(name: string): Role | undefined;
   userNames(): string[];
   roleNames(): string[];
+  /**
+   * The caller at the present revision, unless its login may be void: then the same object. Members
+   * may answer differently, so it is not for commands that are applied.
+   */
+  renewed(caller: Caller): Caller;
   /** Whether the caller may read the keys that `key` and `rangeEnd` name. */
   checkRead(caller: Caller | undefined, key: Uint8Array, rangeEnd: Uint8Array): Refusal;
   checkWrite(caller: Caller | undefined, key: Uint8Array, rangeEnd: Uint8Array): Refusal;
@@ -69,6 +74,8 @@ export class AuthStore implements AuthReader {
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
   readonly #permissions = new Map<string, Permissions>();
+  /** By user: it has existed with the same password at least since this revision. */
+  readonly #loginRevisions = new Map<string, number>();
   readonly #dirtyUsers = new Set<string>();
   readonly #dirtyRoles = new Set<string>();
   #dirty = false;
@@ -97,6 +104,14 @@ export class AuthStore implements AuthReader {
 
   roleNames(): string[] {
     return sortedNames(this.#roles.keys());
+  }
+
+  renewed(caller: Caller): Caller {
+    const { user, authRevision } = caller;
+    const isRenewed =
+      authRevision < this.#revision &&
+      authRevision >= (this.#loginRevisions.get(user) ?? this.#revision);
+    return isRenewed ? { user, authRevision: this.#revision } : caller;
   }
 
   // Checks.
@@ -247,6 +262,7 @@ export class AuthStore implements AuthReader {
       return "userAlreadyExists";
     }
     this.#putUser({ name, passwordHash: copyBytes(passwordHash), noPassword, roles: [] });
+    this.#loginRevisions.set(name, this.#revision);
     return undefined;
   }
 
@@ -258,6 +274,7 @@ export class AuthStore implements AuthReader {
       return "userNotFound";
     }
     this.#dirtyUsers.add(name);
+    this.#loginRevisions.delete(name);
     this.tokens.dropUser(name);
     this.#changed();
     return undefined;
@@ -272,6 +289,7 @@ export class AuthStore implements AuthReader {
     this.tokens.dropUser(name);
     const kept = user.noPassword ? user.passwordHash : copyBytes(passwordHash);
     this.#putUser({ ...user, passwordHash: kept });
+    this.#loginRevisions.set(name, this.#revision);
     return undefined;
   }
 
@@ -399,10 +417,12 @@ export class AuthStore implements AuthReader {
     }
   }
 
+  /** After `load`. */
   loadUsers(rows: readonly Row[]): void {
     for (const [key, value] of rows) {
       const user = decodeUser(key, value);
       this.#users.set(user.name, user);
+      this.#loginRevisions.set(user.name, this.#revision);
     }
   }
 

@@ -3,7 +3,7 @@
 import { type Caller, type Clock, system } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
 import type { LargeReplies } from "../port/index.ts";
-import { GatheredWrites } from "../requests/index.ts";
+import { GatheredWrites, RenewedWrites } from "../requests/index.ts";
 import { commonDatabase, type DataReader, hashOf, KeySpace, KnownPlaces } from "../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../wire/index.ts";
 import { makeCasSeparation } from "./cas-separation.ts";
@@ -20,6 +20,7 @@ const storing: ReadonlySet<number> = new Set([SET, ADD, REPLACE, APPEND, PREPEND
 export class MemberData implements DataAccess {
   readonly #handle: NodeHandle;
   readonly #writes: GatheredWrites<MemcachedCommand, Answer>;
+  readonly #renewed: RenewedWrites;
   readonly #places = new KnownPlaces();
   readonly #large: LargeReplies | undefined;
 
@@ -32,6 +33,7 @@ export class MemberData implements DataAccess {
   ) {
     this.#large = large;
     this.#handle = handle;
+    this.#renewed = new RenewedWrites(handle);
     this.#writes = new GatheredWrites(
       {
         execute: (caller, commands) => this.#write(caller, commands),
@@ -164,7 +166,9 @@ export class MemberData implements DataAccess {
 
   async #write(caller: Caller, commands: readonly MemcachedCommand[]): Promise<readonly Answer[]> {
     try {
-      const done = await this.#handle.execute(memcachedTransaction, { commands }, caller);
+      const done = await this.#renewed.run(caller, (current) =>
+        this.#handle.execute(memcachedTransaction, { commands }, current),
+      );
       if (done.kind === "error") {
         const refusal = refusalOfCode(done.code);
         return commands.map(() => refusal);
@@ -191,9 +195,10 @@ export class MemberData implements DataAccess {
   #refusalOf(caller: Caller, command: MemcachedCommand): Refusal | undefined {
     const { auth, data } = this.#handle;
     if (auth.enabled) {
+      const renewed = auth.renewed(caller);
       const rights = {
-        read: (key: Uint8Array, end: Uint8Array) => auth.checkRead(caller, key, end),
-        write: (key: Uint8Array, end: Uint8Array) => auth.checkWrite(caller, key, end),
+        read: (key: Uint8Array, end: Uint8Array) => auth.checkRead(renewed, key, end),
+        write: (key: Uint8Array, end: Uint8Array) => auth.checkWrite(renewed, key, end),
       };
       if (missingRight(rights, command) !== undefined) {
         return notPermitted;

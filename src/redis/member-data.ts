@@ -12,7 +12,7 @@ import {
 } from "../base/index.ts";
 import type { ErrorResult, KeyRange, NodeHandle, OperationResult } from "../node/handle.ts";
 import type { LargeReplies } from "../port/index.ts";
-import { GatheredWrites, type OnReplies } from "../requests/index.ts";
+import { GatheredWrites, type OnReplies, RenewedWrites } from "../requests/index.ts";
 import { type ExpiringKeys, expiringKeys, KeySpace } from "../types/index.ts";
 import { type RedisPlace, RedisTransaction, type RedisWaiter } from "../wire/index.ts";
 import { LeftPlaces } from "./blocking/left-places.ts";
@@ -70,6 +70,7 @@ export class MemberData implements DataAccess {
   readonly #rng: Rng;
   readonly #requestBytesMax: number;
   readonly #writes: GatheredWrites<DataCommand, Reply>;
+  readonly #renewed: RenewedWrites;
   readonly #messages: GatheredMessages;
   /** Of the writes under way those of which somebody wants to know when they are executed. */
   readonly #observed = new Map<
@@ -93,6 +94,7 @@ export class MemberData implements DataAccess {
     large?: LargeReplies,
   ) {
     this.#handle = handle;
+    this.#renewed = new RenewedWrites(handle);
     this.#rng = rng;
     this.#requestBytesMax = requestBytesMax;
     this.#gate = new Gate(handle, this);
@@ -331,7 +333,9 @@ export class MemberData implements DataAccess {
       return outcome;
     };
     const tell = onPart && (({ value }: OperationResult<RedisOutcome>) => onPart(noted(value)));
-    const result = await this.#handle.execute(redisTransaction, transaction, caller, tell);
+    const result = await this.#renewed.run(caller, (current) =>
+      this.#handle.execute(redisTransaction, transaction, current, tell),
+    );
     return noted(outcomeOf(result));
   }
 

@@ -34,6 +34,7 @@ export type { LoginAttempt } from "./logins.ts";
 export { passwordBytesMax, readBcryptFile } from "./password-hasher.ts";
 export type { PasswordLogin } from "./password-login.ts";
 export { leaseCostBytes, pairOverheadBytes, type QuotaGate } from "./quota.ts";
+export { RenewedWrites } from "./renewed-writes.ts";
 export { type RequestKind, type RequestMetricNames, RequestMetrics } from "./request-metrics.ts";
 export { Requests, type RequestsOptions } from "./requests.ts";
 export type { SlowRequests } from "./slow-requests.ts";

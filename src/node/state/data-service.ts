@@ -64,7 +64,8 @@ function noCounts(): number[] {
 function permitRanges(auth: AuthReader, caller: Caller, ranges: readonly KeyRange[]): void {
   if (auth.enabled) {
     permit(auth.checkLogin(caller));
-    ranges.forEach(({ key, rangeEnd }) => permit(auth.checkRead(caller, key, rangeEnd)));
+    const renewed = auth.renewed(caller);
+    ranges.forEach(({ key, rangeEnd }) => permit(auth.checkRead(renewed, key, rangeEnd)));
   }
 }
 

@@ -61,10 +61,11 @@ export function rangesOf(
 
 export type KeyRights = Pick<Rights, "read" | "write">;
 
+/** As this member knows them now; not for an entry of the log. */
 export function rightsOf(auth: AuthReader, caller: Caller): KeyRights {
   return {
-    read: (key, rangeEnd) => auth.checkRead(caller, key, rangeEnd),
-    write: (key, rangeEnd) => auth.checkWrite(caller, key, rangeEnd),
+    read: (key, rangeEnd) => auth.checkRead(auth.renewed(caller), key, rangeEnd),
+    write: (key, rangeEnd) => auth.checkWrite(auth.renewed(caller), key, rangeEnd),
   };
 }
 

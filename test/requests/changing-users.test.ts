@@ -1,0 +1,75 @@
+// Commands that are under way while users or roles change. Clients of Redis and Memcached log in
+// once, and do not send a command again as those of etcd do.
+
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { RawClient, talk } from "../redis/door-world.ts";
+import { connectTo, portOf, SecuredCluster } from "./secured-cluster.ts";
+
+let secured: SecuredCluster;
+
+beforeAll(async () => {
+  secured = await SecuredCluster.start();
+});
+
+afterAll(() => secured.cluster.close());
+
+async function whileRolesChange(round: () => Promise<void>): Promise<void> {
+  let isChanging = true;
+  const change = async (): Promise<void> => {
+    for (let count = 0; count < 10; count++) {
+      await secured.change("role/add", { name: "other" });
+      await secured.change("role/delete", { role: "other" });
+    }
+  };
+  const changed = change().finally(() => {
+    isChanging = false;
+  });
+  try {
+    while (isChanging) {
+      await round();
+    }
+  } finally {
+    await changed;
+  }
+}
+
+const places = ["leader", "follower"] as const;
+
+it.each(places)("Redis commands at the %s are executed once, in order", async (place) => {
+  const client = await connectTo(secured[place], "root");
+  let count = 0;
+  await whileRolesChange(async () => {
+    const expected = Array.from({ length: 700 }, () => ++count);
+    expect(await Promise.all(expected.map(() => client.send(`INCR ${place}`)))).toEqual(expected);
+  });
+  await whileRolesChange(async () => {
+    const read = `EVAL_RO return(redis.call('GET',KEYS[1])) 1 ${place}`;
+    expect(await client.send(read)).toBe(String(count));
+  });
+});
+
+it.each(places)("so are Memcached's at the %s", async (place) => {
+  const client = new RawClient(portOf(secured[place]));
+  onTestFinished(() => void client.socket.destroy());
+  await talk(client, [[`set x 0 0 13;root rootpass;set ${place} 0 0 1;0`, "STORED;STORED;"]]);
+  let count = 0;
+  await whileRolesChange(async () => {
+    const expected = Array.from({ length: 700 }, () => `${++count};`);
+    await talk(client, [[expected.map(() => `incr ${place} 1`).join(";"), expected.join("")]]);
+  });
+});
+
+it.each([
+  ["ann", "user/changepw", { password: "other" }, /^NOAUTH/],
+  ["bob", "user/delete", {}, /^NOAUTH/],
+  ["eve", "user/revoke", { role: "root" }, /^NOPERM/],
+])("%s does nothing after %s at a member that lags", async (name, path, body, error) => {
+  await secured.addRoot(name);
+  const writer = await connectTo(secured.follower, name);
+  const reader = await connectTo(secured.follower, name);
+  const replies = await secured.unheard(
+    () => secured.change(path, { name, ...body }),
+    () => Promise.all([writer.send(`SET ${name} 1`), reader.send(`GET ${name}`)]),
+  );
+  expect(replies).toEqual([expect.stringMatching(error), expect.stringMatching(error)]);
+});
