@@ -42,6 +42,15 @@ export class CallerRights implements Rights {
     return this.#auth.checkRoot(this.#caller);
   }
 
+  /** Or a user of ACL SETUSER, whose present rules the Redis door has checked. */
+  rootOrAclUser(): Refusal {
+    const caller = this.#caller;
+    if (caller === undefined || this.#auth.user(caller.user)?.acl === undefined) {
+      return this.root();
+    }
+    return caller.authRevision < this.#auth.revision ? "authOldRevision" : undefined;
+  }
+
   put({ key, lease, prevKv }: PutRequest): Refusal {
     return (
       this.write(key, emptyBytes) ??

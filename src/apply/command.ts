@@ -5,6 +5,7 @@
 // Results belong to no protocol; each front door encodes them in its own way.
 
 import type { ErrorCode, LeaseId, LogIndex, MemberId, Revision, Term } from "../base/index.ts";
+import type { AclFault } from "../auth/index.ts";
 import type { Commit, RangeResult, StoredKeyValue } from "../mvcc/contract.ts";
 import type { EvictedKey, EvictionPolicy, ExpiredKey } from "../types/index.ts";
 import type { Command } from "../wire/index.ts";
@@ -139,5 +140,7 @@ export type CommandResult =
   | { readonly kind: "alarm"; readonly revision: Revision; readonly alarms: readonly Alarm[] }
   | { readonly kind: "token"; readonly revision: Revision; readonly token: string }
   | { readonly kind: "done"; readonly revision: Revision }
+  | ({ readonly kind: "aclFault"; readonly revision: Revision } & AclFault)
+  | { readonly kind: "aclDeletion"; readonly revision: Revision; readonly count: number }
   | DataStoreResult
   | ErrorResult;

@@ -6,6 +6,8 @@
 import { toMemberId } from "../base/index.ts";
 import type { AuthStore, Refusal } from "../auth/index.ts";
 import {
+  AclChange,
+  AclDeletion,
   AlarmRequest,
   AuthDisableRequest,
   AuthEnableRequest,
@@ -48,6 +50,7 @@ const byAnyAlarm = (): boolean => true;
 const byCorruption = (alarm: AlarmKind): boolean => alarm === "corrupt";
 
 const onlyRoot = (caller: CallerRights): Refusal => caller.root();
+const rootOrAclUser = (caller: CallerRights): Refusal => caller.rootOrAclUser();
 const touchNothing = (): void => {};
 
 /** A change of users, roles or authentication itself. */
@@ -209,10 +212,41 @@ export const commands: Definitions = {
     name: "DataSettings",
     message: DataSettings,
     stoppedBy: byCorruption,
-    rights: onlyRoot,
+    rights: rootOrAclUser,
     isOnData: true,
     touch: touchNothing,
     execute: changeSettings,
+  },
+  aclChange: {
+    field: 34,
+    name: "AclSetUser",
+    message: AclChange,
+    stoppedBy: byNoAlarm,
+    rights: rootOrAclUser,
+    touch: touchNothing,
+    execute({ auth, store: { revision } }, change) {
+      const fault = auth.changeAclUser(change);
+      if (typeof fault === "string") {
+        return { kind: "error", code: fault };
+      }
+      return fault === undefined
+        ? { kind: "done", revision }
+        : { kind: "aclFault", revision, ...fault };
+    },
+  },
+  aclDeletion: {
+    field: 35,
+    name: "AclDelUser",
+    message: AclDeletion,
+    stoppedBy: byNoAlarm,
+    rights: rootOrAclUser,
+    touch: touchNothing,
+    execute({ auth, store: { revision } }, { names }) {
+      const outcome = auth.deleteAclUsers(names);
+      return typeof outcome === "string"
+        ? { kind: "error", code: outcome }
+        : { kind: "aclDeletion", revision, count: outcome };
+    },
   },
   authEnable: authChange(18, "AuthEnable", AuthEnableRequest, (auth) => auth.enable()),
   authDisable: authChange(19, "AuthDisable", AuthDisableRequest, (auth) => {

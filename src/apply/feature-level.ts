@@ -28,6 +28,7 @@
 //  14  the date of the data store follows the wall clocks (types/clock.ts)
 //  15  pcall, pairs, rawget and math.randomseed work as in Redis (redis/scripts/prelude.ts)
 //  16  the commands and options that streams have got from Redis 8.2 to 8.8
+//  17  users of Redis' ACL SETUSER (auth/acl-changes.ts), and their rules in scripts
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -55,8 +56,9 @@ export const patchedLuaLevel = 13;
 export const correctedDateLevel = 14;
 export const completeLuaLevel = 15;
 export const extendedStreamsLevel = 16;
+export const aclUsersLevel = 17;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 16;
+export const newestFeatureLevel = 17;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

@@ -42,6 +42,7 @@ export {
   FeatureLevel,
   featureLevelKey,
   exactRightsLevel,
+  aclUsersLevel,
   extendedStreamsLevel,
   leaseReadsLevel,
   frequencyEvictionLevel,

@@ -3,11 +3,11 @@
 //
 //   "e"         whether authentication is on, and the auth revision (quoratepb.AuthRecord)
 //   "r" name    a role (authpb.Role)
-//   "u" name    a user (authpb.User)
+//   "u" name    a user (authpb.User, then quoratepb.UserExtension)
 
-import { CorruptionError, equalBytes, fromUtf8, utf8 } from "../base/index.ts";
-import { AuthRecord, Role as WireRole, User as WireUser } from "../wire/index.ts";
-import type { Permission } from "../wire/index.ts";
+import { concatBytes, CorruptionError, equalBytes, fromUtf8, utf8 } from "../base/index.ts";
+import { AuthRecord, Role as WireRole, User as WireUser, UserExtension } from "../wire/index.ts";
+import type { AclUser, Permission } from "../wire/index.ts";
 
 export interface User {
   readonly name: string;
@@ -16,6 +16,8 @@ export interface User {
   readonly noPassword: boolean;
   /** Ascending by their bytes. */
   readonly roles: readonly string[];
+  /** Of a user for Redis clients alone, which has `noPassword` and no roles. */
+  readonly acl?: AclUser;
 }
 
 export interface Role {
@@ -58,13 +60,14 @@ export function encodeRole({ name, permissions }: Role): Uint8Array {
   return WireRole.encode({ name: utf8(name), keyPermission: permissions });
 }
 
-export function encodeUser({ name, passwordHash, noPassword, roles }: User): Uint8Array {
-  return WireUser.encode({
+export function encodeUser({ name, passwordHash, noPassword, roles, acl }: User): Uint8Array {
+  const user = WireUser.encode({
     name: utf8(name),
     password: passwordHash,
     roles,
     options: { noPassword },
   });
+  return concatBytes([user, UserExtension.encode({ acl })]);
 }
 
 export function encodeAuth(enabled: boolean, revision: number): Uint8Array {
@@ -102,7 +105,8 @@ export function decodeUser(key: Uint8Array, value: Uint8Array): User {
     roles,
   };
   checkKey("a user", userKey(user.name), key);
-  return user;
+  const { acl } = parsed("a user", () => UserExtension.decode(value));
+  return acl === undefined ? user : { ...user, acl };
 }
 
 export function decodeAuth(value: Uint8Array): AuthRecord {

@@ -4,7 +4,9 @@
 import { compareBytes, copyBytes, emptyBytes, equalBytes, isSystem, utf8 } from "../base/index.ts";
 import type { Caller, ErrorCode } from "../base/index.ts";
 import type { BatchOperation, Row } from "../storage/engine.ts";
-import type { Permission } from "../wire/index.ts";
+import type { AclChange, Permission } from "../wire/index.ts";
+import { type AclFault, changedAcl } from "./acl-changes.ts";
+import type { AuthReader, HasKeyIn, Refusal } from "./auth-reader.ts";
 import {
   authKey,
   decodeAuth,
@@ -20,42 +22,6 @@ import type { Role, User } from "./auth-records.ts";
 import { covers, gapsOf, type Interval, intervalOf, isOpenEnd } from "./intervals.ts";
 import { type Permissions, permissionsOf, rootRole, rootUser } from "./permissions.ts";
 import { SimpleTokens } from "./simple-tokens.ts";
-
-/** What front doors see of it. All checks answer undefined for "yes", else why not. */
-export interface AuthReader {
-  readonly enabled: boolean;
-  /** Rises with each change of users, roles or permissions; 1 at first. */
-  readonly revision: number;
-  user(name: string): User | undefined;
-  role(name: string): Role | undefined;
-  userNames(): string[];
-  roleNames(): string[];
-  /**
-   * The caller at the present revision, unless its login may be void: then the same object. Members
-   * may answer differently, so it is not for commands that are applied.
-   */
-  renewed(caller: Caller): Caller;
-  /** Whether the caller may read the keys that `key` and `rangeEnd` name. */
-  checkRead(caller: Caller | undefined, key: Uint8Array, rangeEnd: Uint8Array): Refusal;
-  checkWrite(caller: Caller | undefined, key: Uint8Array, rangeEnd: Uint8Array): Refusal;
-  /**
-   * Whether the caller may write every key of a set of any size: `hasKeyIn` tells whether the set
-   * has one in an interval. It is asked for the gaps between what the caller may write, not for
-   * each key.
-   */
-  checkWriteAll(caller: Caller | undefined, hasKeyIn: HasKeyIn): Refusal;
-  /** Whether the caller is somebody. */
-  checkLogin(caller: Caller | undefined): Refusal;
-  /** Whether the caller holds the root role. */
-  checkRoot(caller: Caller | undefined): Refusal;
-  /** What the caller may read or write, as disjoint intervals in order; nothing for nobody. */
-  permitted(caller: Caller, access: "read" | "write"): readonly Interval[];
-}
-
-export type Refusal = ErrorCode | undefined;
-
-/** Whether a set of keys has one in [begin, end); no `end` means all from `begin` on. */
-export type HasKeyIn = (begin: Uint8Array, end: Uint8Array | undefined) => boolean;
 
 const authRevisionFirst = 1;
 const everyKey: readonly Interval[] = [{ begin: emptyBytes, end: undefined }];
@@ -274,8 +240,8 @@ export class AuthStore implements AuthReader {
       return "userNotFound";
     }
     this.#dirtyUsers.add(name);
-    this.#loginRevisions.delete(name);
     this.tokens.dropUser(name);
+    this.#loginRevisions.delete(name);
     this.#changed();
     return undefined;
   }
@@ -286,6 +252,9 @@ export class AuthStore implements AuthReader {
     if (user === undefined) {
       return "userNotFound";
     }
+    if (user.acl !== undefined) {
+      return "invalidAuthManagement";
+    }
     this.tokens.dropUser(name);
     const kept = user.noPassword ? user.passwordHash : copyBytes(passwordHash);
     this.#putUser({ ...user, passwordHash: kept });
@@ -293,10 +262,39 @@ export class AuthStore implements AuthReader {
     return undefined;
   }
 
+  changeAclUser(change: AclChange): Refusal | AclFault {
+    const { name } = change;
+    if (name === "" || name === rootUser || this.#isEtcdUser(name)) {
+      return "invalidAuthManagement";
+    }
+    const acl = changedAcl(this.#users.get(name)?.acl, change, this.#revision + 1);
+    if ("reason" in acl) {
+      return acl;
+    }
+    this.#putUser({ name, passwordHash: emptyBytes, noPassword: true, roles: [], acl });
+    this.#loginRevisions.set(name, acl.createdRevision);
+    return undefined;
+  }
+
+  /** Returns how many of them there were. */
+  deleteAclUsers(names: readonly string[]): ErrorCode | number {
+    return names.some((name) => this.#isEtcdUser(name))
+      ? "invalidAuthManagement"
+      : names.filter((name) => this.deleteUser(name) === undefined).length;
+  }
+
+  #isEtcdUser(name: string): boolean {
+    return this.#users.has(name) && this.#users.get(name)?.acl === undefined;
+  }
+
   grantRole(userName: string, roleName: string): Refusal {
     const user = this.#users.get(userName);
     if (user === undefined) {
       return "userNotFound";
+    }
+    // Else whoever may run ACL SETUSER could get that role.
+    if (user.acl !== undefined) {
+      return "invalidAuthManagement";
     }
     if (roleName !== rootRole && !this.#roles.has(roleName)) {
       return "roleNotFound";

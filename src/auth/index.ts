@@ -14,7 +14,8 @@
 //   (intervals.ts).
 // - Everything else is denied: to unknown callers, deleted users and roles, and by permissions of
 //   an unknown kind.
-// - Password hashes leave this folder only for comparison and are never printed.
+// - Password hashes leave this folder only for comparison and are never printed. Those of ACL
+//   users are shown by Redis' ACL LIST and GETUSER (docs/decisions/redis-acl.md).
 //
 // Limits: a put with a lease checks the rights to every key of that lease. A member that restarts
 // or receives a whole state has forgotten its simple tokens; clients log in again.
@@ -22,5 +23,6 @@
 export { authKey, roleRange, userRange } from "./auth-records.ts";
 export type { Role, User } from "./auth-records.ts";
 export { AuthStore } from "./auth-store.ts";
-export type { AuthReader, Refusal } from "./auth-store.ts";
+export type { AuthReader, Refusal } from "./auth-reader.ts";
+export type { AclFault } from "./acl-changes.ts";
 export { rootRole, rootUser } from "./permissions.ts";

@@ -2,7 +2,7 @@
 
 import { crc32c, DecodeError } from "../base/index.ts";
 import type { Row } from "../storage/engine.ts";
-import { KeyValue, LeaseRecord, Role, User } from "../wire/index.ts";
+import { KeyValue, LeaseRecord, Role, User, UserExtension } from "../wire/index.ts";
 import { BboltReader } from "./bbolt-reader.ts";
 import type { Bucket, Pair } from "./bbolt-reader.ts";
 import { type ByteSource, readingAhead } from "./bytes.ts";
@@ -30,7 +30,7 @@ export type SnapshotLease = LeaseRecord;
 export interface SnapshotAuth {
   readonly enabled: boolean;
   readonly revision: number;
-  readonly users: readonly User[];
+  readonly users: readonly (User & UserExtension)[];
   readonly roles: readonly Role[];
 }
 
@@ -147,7 +147,10 @@ export class EtcdSnapshot {
     return {
       enabled: values.get(nameOf(authKeys.enabled))?.[0] === 1,
       revision: revision === undefined ? 0 : decodeU64(revision, "authRevision"),
-      users: [...users.values()].map((value) => User.decode(value)),
+      users: [...users.values()].map((value) => ({
+        ...User.decode(value),
+        ...UserExtension.decode(value),
+      })),
       roles: [...roles.values()].map((value) => Role.decode(value)),
     };
   }

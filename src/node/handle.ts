@@ -229,7 +229,13 @@ export interface DataHandle {
   /** Of what exists now. */
   readonly sizeInUseBytes: number;
   readonly limits: DataLimitsReader;
-  /** Changes settings for the whole cluster; only root may. */
+  /** For the users of Redis' ACL; `body` is the encoded request. */
+  changeUsers(
+    caller: Caller,
+    kind: "aclChange" | "aclDeletion",
+    body: Uint8Array,
+  ): Promise<CommandResult>;
+  /** Changes settings for the whole cluster; only root and such users may. */
   changeSettings(
     caller: Caller,
     settings: Partial<DataStoreSettings>,

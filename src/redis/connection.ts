@@ -16,6 +16,7 @@ import {
 import { watchAbandonment } from "./abandonment.ts";
 import { Batch, batchCommandsMax } from "./batch.ts";
 import { BatchAnswers } from "./batch-answers.ts";
+import { changesData } from "./command-kinds.ts";
 import type { DataCommand } from "./data-access.ts";
 import { errorReplyOf } from "./errors.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
@@ -27,7 +28,7 @@ import { recordAnswered, recordTurn, ScriptCalls } from "./session/answered.ts";
 import { Publishing, Turn, Waiting } from "./session/dispatch.ts";
 import type { RedisMember } from "./session/member.ts";
 import { type Link, Session } from "./session/session.ts";
-import { changesData, isPausedWrite, mayWrite } from "./session/writes.ts";
+import { isPausedWrite, mayWrite } from "./session/writes.ts";
 
 /** Others have their turn after so long, milliseconds. */
 const turnMsMax = 10;

@@ -7,7 +7,7 @@ import type { RedisCommand, RedisPlace, RedisReceivers } from "../wire/index.ts"
 import type { CalledCommands } from "./commands/called-commands.ts";
 import type { KeyEvent, PlacedMessage } from "./commands/execution.ts";
 import type { LineNews } from "./commands/waiting-lines.ts";
-import type { Reply } from "./reply.ts";
+import type { ErrorReply, Reply } from "./reply.ts";
 
 /** Who waits for a reply. */
 export interface Requester {
@@ -15,8 +15,14 @@ export interface Requester {
   watchAbandonment(): () => boolean;
 }
 
+/** What a user of ACL SETUSER has sent was checked when it came, but its rules may change. */
+export interface Checked {
+  /** Why they do not permit it any more. */
+  readonly recheck?: () => ErrorReply | undefined;
+}
+
 /** A command of `loggedCommands` whose number of arguments has been checked. */
-export interface DataCommand {
+export interface DataCommand extends Checked {
   readonly databaseIndex: number;
   /** In lower case. */
   readonly name: string;
@@ -52,7 +58,7 @@ export interface WatchedKey {
   readonly revision: number;
 }
 
-export interface Message {
+export interface Message extends Checked {
   readonly channel: Uint8Array;
   readonly text: Uint8Array;
   /** Sent by SPUBLISH, whose channels are others than those of PUBLISH. */

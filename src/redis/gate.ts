@@ -3,11 +3,12 @@
 
 import { type Caller, totalLength } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
+import { isScript } from "./command-kinds.ts";
 import type { Command } from "./commands/command.ts";
 import { loggedCommands } from "./commands/index.ts";
 import { isWrite, refusalOf, rightsOf } from "./commands/rights.ts";
 import { noFollowers, outOfMemory } from "./commands/script-runner.ts";
-import type { DataAccess, DataCommand } from "./data-access.ts";
+import type { Checked, DataAccess, DataCommand } from "./data-access.ts";
 import { abortedBy } from "./errors.ts";
 import { ErrorReply } from "./reply.ts";
 
@@ -71,8 +72,13 @@ export class Gate {
     const { databaseIndex, name, args } = sent;
     const command = loggedCommands.get(name) as Command;
     const { auth, data } = this.#handle;
+    const denial = denialOf(sent);
+    if (denial !== undefined) {
+      return denial;
+    }
     if (
       auth.enabled &&
+      sent.recheck === undefined &&
       refusalOf(rightsOf(auth, caller), command, databaseIndex, args, data.areRightsExact) !==
         undefined
     ) {
@@ -95,9 +101,14 @@ export class Gate {
   }
 }
 
-/** What it writes is refused while there is no room. */
-function isScript({ name }: DataCommand): boolean {
-  return loggedCommands.get(name)?.group === "scripting";
+function denialOf({ recheck, isReturn }: Partial<DataCommand>): ErrorReply | undefined {
+  return isReturn === true ? undefined : recheck?.();
+}
+
+/** If the rules of an ACL user have ceased to permit one of them. */
+export function firstDenialOf(all: readonly Checked[] = []): ErrorReply | undefined {
+  const denied = all.find(denialOf);
+  return denied && denialOf(denied);
 }
 
 /** A transaction is refused as a whole if one of its commands is. */

@@ -85,12 +85,12 @@ export class Glob {
       open < 0 && stars.size === 0 ? Uint8Array.from(this.#places as number[]) : undefined;
   }
 
-  matches(text: Uint8Array): boolean {
+  matches(text: Uint8Array, work: Work | undefined = this.#work): boolean {
     const places = this.#places.length;
     if (text.length < places) {
       return false;
     }
-    this.#work?.spend(Math.floor((text.length * this.#reached.length) / wordsPerStep));
+    work?.spend(Math.floor((text.length * this.#reached.length) / wordsPerStep));
     for (let at = 0; at < this.#prefixLength; at++) {
       if (text[at] !== this.#places[at]) {
         return false;

@@ -3,6 +3,7 @@
 import {
   type Caller,
   type Clock,
+  emptyBytes,
   idToHex,
   isUnavailable,
   QuorateError,
@@ -16,11 +17,13 @@ import { GatheredWrites, type OnReplies, RenewedWrites } from "../requests/index
 import { type ExpiringKeys, expiringKeys, KeySpace } from "../types/index.ts";
 import { type RedisPlace, RedisTransaction, type RedisWaiter } from "../wire/index.ts";
 import { LeftPlaces } from "./blocking/left-places.ts";
+import { changesData, isAlwaysRead, isJoined, isOfOneKey, isScript } from "./command-kinds.ts";
+import { aclOf } from "./commands/acl.ts";
 import type { Command } from "./commands/command.ts";
 import { loggedCommands as known } from "./commands/index.ts";
 import { tooLarge } from "./commands/limits.ts";
 import { usageOf } from "./commands/memory-usage.ts";
-import { isWrite, rangeOfKey, rangesOf, refusalOfMessages, rightsOf } from "./commands/rights.ts";
+import { rangeOfKey, rangesOf, refusalOfMessages, rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
 import { areUnchanged, type RedisOutcome } from "./commands/transaction.ts";
 import type {
@@ -34,7 +37,14 @@ import type {
   WatchedKey,
 } from "./data-access.ts";
 import { abortedBy, errorReplyOf } from "./errors.ts";
-import { Gate, noPermission, noRefusals, type Refusals, withTransactions } from "./gate.ts";
+import {
+  firstDenialOf,
+  Gate,
+  noPermission,
+  noRefusals,
+  type Refusals,
+  withTransactions,
+} from "./gate.ts";
 import { GatheredMessages } from "./gathered-messages.ts";
 import { happenedIn } from "./happened.ts";
 import { MemberReads, type Read, type Replies, runAll } from "./member-reads.ts";
@@ -55,6 +65,11 @@ const removedMax = 4_000;
 const loadedAheadBytesMax = 16 * 1024 * 1024;
 
 const noRanges: readonly KeyRange[] = [];
+
+interface Request extends Partial<RedisTransaction> {
+  readonly commands?: readonly DataCommand[];
+  readonly messages?: readonly Message[];
+}
 
 const noTransaction = RedisTransaction.create({});
 
@@ -309,12 +324,22 @@ export class MemberData implements DataAccess {
     const rangesOfCommand = ({ databaseIndex, name, args }: DataCommand): readonly KeyRange[] =>
       rangesOf(known.get(name) as Command, databaseIndex, args, data.areRightsExact);
     const ranges = auth.enabled ? commands.flatMap(rangesOfCommand) : noRanges;
-    return this.#reads.replies(caller, ranges, read, isOfOneKey(commands), commands[0]?.requester);
+    const checked: Read<T> = (execution) => {
+      const denial = firstDenialOf(commands);
+      return denial === undefined ? read(execution) : (commands.map((): Reply => denial) as T);
+    };
+    return this.#reads.replies(
+      caller,
+      ranges,
+      checked,
+      isOfOneKey(commands),
+      commands[0]?.requester,
+    );
   }
 
   async #execute(
     caller: Caller,
-    request: Partial<RedisTransaction>,
+    request: Request,
     onPart?: (part: RedisOutcome) => void,
   ): Promise<RedisOutcome> {
     if (hasTooManyWords(request.commands ?? [], this.#requestBytesMax)) {
@@ -333,9 +358,18 @@ export class MemberData implements DataAccess {
       return outcome;
     };
     const tell = onPart && (({ value }: OperationResult<RedisOutcome>) => onPart(noted(value)));
-    const result = await this.#renewed.run(caller, (current) =>
-      this.#handle.execute(redisTransaction, transaction, current, tell),
-    );
+    const result = await this.#renewed.run(caller, (current) => {
+      if (current.user !== "") {
+        const denial = firstDenialOf(request.commands) ?? firstDenialOf(request.messages);
+        if (denial !== undefined) {
+          throw denial;
+        }
+        const acl = aclOf(this.#handle.auth, current.user);
+        transaction.aclRules =
+          acl && transaction.commands.some(isScript) ? acl.encoded : emptyBytes;
+      }
+      return this.#handle.execute(redisTransaction, transaction, current, tell);
+    });
     return noted(outcomeOf(result));
   }
 
@@ -437,30 +471,6 @@ export class MemberData implements DataAccess {
       }
     });
   }
-}
-
-function isJoined({ inTransaction }: DataCommand): boolean {
-  return inTransaction === "further";
-}
-
-const reads = new Set(
-  [...known.values()]
-    .filter(({ flags }) => !flags.includes("write") && !flags.includes("denyoom"))
-    .map(({ name }) => name),
-);
-
-/** Where there are no users nothing can refuse it. */
-function isAlwaysRead({ name }: DataCommand): boolean {
-  return reads.has(name);
-}
-
-function isOfOneKey(commands: readonly DataCommand[]): boolean {
-  const keys = commands.length === 1 ? known.get(commands[0]?.name as string)?.keys : undefined;
-  return keys?.[0] === 1 && keys[1] === 1;
-}
-
-function changesData({ name, args }: DataCommand): boolean {
-  return isWrite(known.get(name) as Command, args);
 }
 
 function outcomeOf(result: OperationResult<RedisOutcome> | ErrorResult): RedisOutcome {

@@ -4,6 +4,7 @@ import type { Caller, Rng } from "../base/index.ts";
 import type { KeyRange, NodeHandle } from "../node/handle.ts";
 import { type LargeReplies, noRoomForReply } from "../port/index.ts";
 import { type DataReader, KeySpace, KnownPlaces, notPlain } from "../types/index.ts";
+import { aclOf } from "./commands/acl.ts";
 import { Execution, usualSender } from "./commands/execution.ts";
 import { KeyUses } from "./commands/key-uses.ts";
 import type { Deferring } from "./commands/long-reads.ts";
@@ -175,6 +176,7 @@ export class MemberReads {
     const limits = {
       isWorkBounded: true,
       rights: auth.enabled ? rightsOf(auth, caller) : undefined,
+      acl: aclOf(auth, caller.user),
       elementsAtOnceMax: isLatest ? this.#limits.elementsAtOnceMax : undefined,
     };
     return new Execution(keySpace, clockMs, seed, this.#scripts, usualSender, limits, uses);

@@ -34,7 +34,9 @@ export class Callers {
       return this.#ofToken(client.token, auth.revision);
     }
     const name = this.#certificateUsers ? (client.certificateName ?? "") : "";
-    return name === "" ? nobody : { user: name, authRevision: auth.revision };
+    // Only the Redis door checks the rules of ACL users, and only for those that log in there.
+    const isNobody = name === "" || auth.user(name)?.acl !== undefined;
+    return isNobody ? nobody : { user: name, authRevision: auth.revision };
   }
 
   /** As `of`, but a token that was good once counts for as long as the user's password stays. */

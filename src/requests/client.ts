@@ -1,5 +1,6 @@
 // The client behind a request, as its front door sees it.
 
+import type { AclLogin } from "./acl-login.ts";
 import type { PasswordLogin } from "./password-login.ts";
 
 /** A door fills in what its protocol has. */
@@ -9,7 +10,7 @@ export interface Client {
   /** A token that came with the request. */
   readonly token?: string | undefined;
   /** What `Logins.verify` gave, where a client logs in once for its whole connection. */
-  readonly login?: PasswordLogin | undefined;
+  readonly login?: AclLogin | PasswordLogin | undefined;
   /** Common name of its certificate, verified on the client's own connection. */
   readonly certificateName?: string | undefined;
 }

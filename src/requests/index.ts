@@ -21,6 +21,7 @@
 //
 // Limits: each member counts failed logins, remembered passwords and request rates for itself.
 
+export { AclLogin } from "./acl-login.ts";
 export { Callers } from "./callers.ts";
 export type { Client } from "./client.ts";
 export {

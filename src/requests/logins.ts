@@ -15,7 +15,8 @@
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { type Clock, fromUtf8, type Logger, nobody, QuorateError, utf8 } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
-import { TokenIssue } from "../wire/index.ts";
+import { type AclUser, TokenIssue } from "../wire/index.ts";
+import { AclLogin } from "./acl-login.ts";
 import type { JwtTokens } from "./jwt.ts";
 import { type PasswordHasher, passwordBytesMax } from "./password-hasher.ts";
 import { PasswordLogin } from "./password-login.ts";
@@ -48,6 +49,8 @@ interface Comparison {
 }
 
 interface Seen {
+  readonly isAuthEnabled: boolean;
+  readonly acl: AclUser | undefined;
   readonly revision: number;
   /** Undefined where there is no such user or it has no password. */
   readonly hash: string | undefined;
@@ -94,14 +97,32 @@ export class Logins {
 
   /** For a protocol whose connections log in; rejects with etcd's errors. */
   async logIn(attempt: LoginAttempt): Promise<PasswordLogin> {
-    const { revision, hash } = await this.#verified(attempt);
+    return this.#logInByBcrypt(attempt, await this.#look(attempt.name));
+  }
+
+  /** Also for ACL users, even while authentication is off. `aclHash` is that of the password. */
+  async logInToRedis(attempt: LoginAttempt, aclHash: string): Promise<AclLogin | PasswordLogin> {
+    const seen = await this.#look(attempt.name);
+    const { acl } = seen;
+    if (acl?.isEnabled === true) {
+      const known = acl.passwordHashes.map((hash) => this.#digest(hash));
+      if (acl.takesAnyPassword || this.#isGuessRight(attempt, this.#digest(aclHash), known)) {
+        return new AclLogin(attempt.name, acl);
+      }
+    }
+    // An ACL user fails there as a stranger does, and in the same time.
+    return this.#logInByBcrypt(attempt, seen);
+  }
+
+  async #logInByBcrypt(attempt: LoginAttempt, seen: Seen): Promise<PasswordLogin> {
+    const { revision, hash } = await this.#verified(attempt, seen);
     return new PasswordLogin({ user: attempt.name, authRevision: revision }, utf8(hash));
   }
 
   /** For a protocol whose requests bring a token; rejects with etcd's errors. */
   async issueToken(attempt: LoginAttempt): Promise<string> {
     for (let tries = 1; ; tries++) {
-      const { revision } = await this.#verified(attempt);
+      const { revision } = await this.#verified(attempt, await this.#look(attempt.name));
       try {
         return await this.#issue(attempt.name, revision);
       } catch (error) {
@@ -115,24 +136,27 @@ export class Logins {
 
   async #look(name: string): Promise<Seen> {
     return await this.#parts.handle.read(nobody, true, ({ auth }) => {
-      if (!auth.enabled) {
-        throw new QuorateError("authNotEnabled");
-      }
+      const { enabled: isAuthEnabled, revision } = auth;
       const user = auth.user(name);
-      if (user?.noPassword === true) {
+      if (isAuthEnabled && user?.noPassword === true && user.acl === undefined) {
         throw new QuorateError("noPasswordUser");
       }
       const hash = user === undefined ? "" : fromUtf8(user.passwordHash);
-      return { revision: auth.revision, hash: hash === "" ? undefined : hash };
+      return { isAuthEnabled, revision, acl: user?.acl, hash: hash === "" ? undefined : hash };
     });
   }
 
   /** What the password was found to fit. */
-  async #verified(attempt: LoginAttempt): Promise<Seen & { readonly hash: string }> {
+  async #verified(
+    attempt: LoginAttempt,
+    { isAuthEnabled, revision, hash }: Seen,
+  ): Promise<{ readonly revision: number; readonly hash: string }> {
+    if (!isAuthEnabled) {
+      throw new QuorateError("authNotEnabled");
+    }
     const { name, password } = attempt;
-    const { revision, hash } = await this.#look(name);
     const host = hostOf(attempt.address);
-    if (hash !== undefined && this.#isRemembered(attempt, hash, host)) {
+    if (hash !== undefined && this.#isRemembered(attempt, hash)) {
       return { revision, hash };
     }
     const isRight = await this.#compare(attempt, hash ?? this.#strangersHash, host);
@@ -212,20 +236,30 @@ export class Logins {
     return createHmac("sha256", this.#key).update(password).digest();
   }
 
-  #isRemembered({ name, password }: LoginAttempt, hash: string, host: string): boolean {
+  #isRemembered(attempt: LoginAttempt, hash: string): boolean {
+    const { name, password } = attempt;
     const nowMs = this.#parts.clock.monotonicMs();
     const known = this.#remembered.get(name);
     if (known === undefined || known.untilMs <= nowMs || known.hash !== hash) {
       this.#remembered.delete(name);
       return false;
     }
-    const key = `${host} ${name}`;
+    return this.#isGuessRight(attempt, this.#digest(password), [known.digest]);
+  }
+
+  /** False, too, for an address that has tried too many passwords. */
+  #isGuessRight(
+    { name, address }: LoginAttempt,
+    digest: Buffer,
+    known: readonly Buffer[],
+  ): boolean {
+    const nowMs = this.#parts.clock.monotonicMs();
+    const key = `${hostOf(address)} ${name}`;
     const guesses = (this.#guesses.get(key) ?? []).filter(({ untilMs }) => untilMs > nowMs);
     if (guesses.length >= failuresMax) {
       return false;
     }
-    const digest = this.#digest(password);
-    const isRight = timingSafeEqual(known.digest, digest);
+    const isRight = known.some((each) => timingSafeEqual(each, digest));
     if (!isRight && !guesses.some((guess) => guess.digest.equals(digest))) {
       this.#guesses.delete(key);
       dropOldest(this.#guesses, hostsMax);

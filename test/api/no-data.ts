@@ -26,6 +26,7 @@ export function noDataOf(memberId: MemberId): DataHandle {
     roomFor: () => undefined,
     sizeInUseBytes: 0,
     limits: { evictionPolicy: "noeviction", settings: { maxBytes: 0 }, bytesMax: 0 },
+    changeUsers: () => Promise.reject(new QuorateError("stopped")),
     changeSettings: () => Promise.reject(new QuorateError("stopped")),
     noteRead: () => undefined,
     noteWrite: () => undefined,

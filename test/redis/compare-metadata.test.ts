@@ -1,6 +1,7 @@
-// Key specifications and tips in COMMAND. Clients route and cache by them.
+// Key specifications, categories and tips in COMMAND. Clients route and cache by them.
 
 import { beforeAll, expect, it } from "vitest";
+import { isCategorized } from "../../src/redis/commands/categories.ts";
 import type { Answer } from "./compare/answers.ts";
 import { Connection } from "./compare/connection.ts";
 import { isRedisInstalled, RedisServer } from "./compare/redis-server.ts";
@@ -8,6 +9,7 @@ import { DoorWorld } from "./door-world.ts";
 
 interface Metadata {
   readonly hasKeys: boolean;
+  readonly categories: readonly string[];
   readonly isUncacheable: boolean;
   readonly specifications: readonly Answer[];
 }
@@ -21,15 +23,19 @@ async function metadataOf(port: number): Promise<Map<string, Metadata>> {
   return new Map(
     rows
       .flatMap((row) => (row[9]?.length === 0 ? [row] : (row[9] as Row[])))
-      .map(([name, , flags = [], firstKey, , , , tips = [], specifications = []]) => [
-        String(name).slice(1),
-        {
-          hasKeys: String(firstKey) !== ":0" || flags.includes("+movablekeys"),
-          isUncacheable: tips.includes("$nondeterministic_output"),
-          // Without the notes that Redis has for some.
-          specifications: specifications.map((each) => each.slice(-6)),
-        },
-      ]),
+      .map(
+        ([name, , flags = [], firstKey, , , categories = [], tips = [], specifications = []]) => [
+          String(name).slice(1),
+          {
+            hasKeys: String(firstKey) !== ":0" || flags.includes("+movablekeys"),
+            // WAIT is blocking and slow from Redis 7.2 on.
+            categories: String(name) === "$wait" ? [] : categories.map(String).sort(),
+            isUncacheable: tips.includes("$nondeterministic_output"),
+            // Without the notes that Redis has for some.
+            specifications: specifications.map((each) => each.slice(-6)),
+          },
+        ],
+      ),
   );
 }
 
@@ -46,6 +52,12 @@ it("has specifications for exactly the commands with keys", () => {
   for (const [name, { hasKeys, specifications }] of here) {
     expect(specifications.length > 0, name).toBe(hasKeys);
   }
+});
+
+it("has categories for every command, so that none slips through a rule such as -@admin", () => {
+  // In Redis these two have no subcommands that rules could name.
+  const names = [...here.keys()].map((name) => name.replace(/^(debug|sentinel)\|.*/, "$1"));
+  expect(names.filter((name) => !isCategorized(name))).toEqual([]);
 });
 
 it("keeps clients from caching the time that a key or field has left", () => {

@@ -2,6 +2,7 @@
 
 import { connect, type Socket } from "node:net";
 import { expect } from "vitest";
+import { AuthStore } from "../../src/auth/index.ts";
 import { type Caller, MetricsRegistry, silentLogger } from "../../src/base/index.ts";
 import type { NodeHandle } from "../../src/node/handle.ts";
 import { realClock } from "../../src/node/index.ts";
@@ -17,14 +18,16 @@ import { memberId } from "../api/fake-node.ts";
 import { noDataOf } from "../api/no-data.ts";
 import { MemoryData } from "./memory-data.ts";
 
+const auth = new AuthStore();
+
 /** What the door asks of a member, where nobody needs to log in. */
 const member = {
-  auth: { enabled: false },
+  auth,
   data: noDataOf(memberId),
   standing: { leader: 1n },
   status: () => ({ memberId: 1n, leader: 1n, term: 3, applied: 9, safeFollowerCount: 1 }),
   read: (_caller: Caller, _linearizable: boolean, read: (state: unknown) => unknown) =>
-    read({ members: () => members }),
+    read({ auth, members: () => members }),
 } as unknown as NodeHandle;
 
 const members = [1n, 2n, 3n].map((id) => ({

@@ -5,8 +5,16 @@
 // new cluster, and each of them is restored from the same file. Alarms are dropped, since their
 // causes are checked again.
 
-import { compareBytes, DecodeError, toLeaseId, utf8, writeU32 } from "../../base/index.ts";
+import {
+  compareBytes,
+  concatBytes,
+  DecodeError,
+  toLeaseId,
+  utf8,
+  writeU32,
+} from "../../base/index.ts";
 import type { LeaseId, Rng } from "../../base/index.ts";
+import { aclUsersLevel, featureLevelKey } from "../../apply/index.ts";
 import { authKey, roleRange, userRange } from "../../auth/index.ts";
 import { countingReads, EtcdSnapshot } from "../../etcd-snapshot/index.ts";
 import type { SnapshotEvent, SnapshotLease } from "../../etcd-snapshot/index.ts";
@@ -15,7 +23,14 @@ import { HistoryImport, storeConfigDefault } from "../../mvcc/index.ts";
 import { createDataDirectory, openFile } from "../../storage/index.ts";
 import type { NewDataDirectory } from "../../storage/index.ts";
 import type { BatchOperation, Engine } from "../../storage/engine.ts";
-import { AuthRecord, LeaseRecord, Role, User } from "../../wire/index.ts";
+import {
+  AuthRecord,
+  FeatureLevelRecord,
+  LeaseRecord,
+  Role,
+  User,
+  UserExtension,
+} from "../../wire/index.ts";
 import { foundingState } from "./open-member.ts";
 import { OriginHash } from "./origin-hash.ts";
 import { restoreData } from "./restore-data.ts";
@@ -248,7 +263,13 @@ async function restoreAuth(
   const batch: Put[] = [];
   for (const user of users) {
     const sorted = { ...user, roles: sortedByBytes(user.roles) };
-    batch.push(named(userRange.from, user.name, User.encode(sorted)));
+    const value = concatBytes([User.encode(sorted), UserExtension.encode(user)]);
+    batch.push(named(userRange.from, user.name, value));
+  }
+  if (users.some(({ acl }) => acl !== undefined)) {
+    // A member of an earlier version would execute their commands differently.
+    const value = FeatureLevelRecord.encode({ level: aclUsersLevel });
+    batch.push({ kind: "put", key: featureLevelKey, value });
   }
   for (const role of roles) {
     const keyPermission = [...role.keyPermission].sort(

@@ -6,6 +6,7 @@ import {
   type DataStoreSettings,
   encodeSettings,
   exactRightsLevel,
+  aclUsersLevel,
   extendedStreamsLevel,
   isOfThisMember,
   frequencyEvictionLevel,
@@ -315,6 +316,10 @@ export class DataService implements DataHandle {
       caller,
       level,
     );
+  }
+
+  changeUsers(caller: Caller, kind: CommandKind, body: Uint8Array): Promise<CommandResult> {
+    return this.#parts.proposer.proposeOnData(kind, body, caller, aclUsersLevel);
   }
 
   noteWrite(hash: number): void {

@@ -2,6 +2,7 @@
 // and errors, and the first calls with their arguments.
 
 import { ErrorReply, type Reply } from "../reply.ts";
+import { AclDenial, type MissingRight } from "./acl-denial.ts";
 import type { Command } from "./command.ts";
 
 const linesMax = 100;
@@ -27,6 +28,8 @@ export class CalledCommands {
   /** How many errors scripts have got, by code; without those that they hand on to their client. */
   readonly errors = new Map<string, number>();
   readonly lines: CalledLine[] = [];
+  /** The first ones, for ACL LOG. */
+  readonly denied: MissingRight[] = [];
   /** Whether a command was called that only reads. */
   hasRead = false;
   /** Whether the counts have been added to those of the member. */
@@ -62,6 +65,9 @@ export class CalledCommands {
   reject(name: string | undefined, error: ErrorReply): void {
     if (name !== undefined) {
       this.#countsOf(name).rejected++;
+    }
+    if (error instanceof AclDenial && this.denied.length < linesMax) {
+      this.denied.push(error.missing);
     }
     this.#countError(error);
   }

@@ -61,6 +61,7 @@ interface Limits {
   readonly isLuaComplete?: boolean;
   readonly areStreamsExtended?: boolean;
   readonly rights?: KeyRights | undefined;
+  readonly acl?: ScriptSurroundings["acl"];
   /** Given by a read that goes on with what its commands defer. */
   readonly elementsAtOnceMax?: number | undefined;
 }
@@ -92,6 +93,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   readonly isUsageMeasured: boolean;
   readonly areStreamsExtended: boolean;
   readonly rights: KeyRights | undefined;
+  readonly acl: ScriptSurroundings["acl"];
   /** Is told of keys by the key space, and here of the commands that use them. */
   readonly uses: KeyUses;
   readonly elementsAtOnceMax: number;
@@ -130,6 +132,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       isLuaComplete = true,
       areStreamsExtended = true,
       rights,
+      acl,
       elementsAtOnceMax,
     }: Limits = {
       isWorkBounded: true,
@@ -138,6 +141,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   ) {
     this.uses = uses;
     this.rights = rights;
+    this.acl = acl;
     this.elementsAtOnceMax = elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
     this.#isWorkBounded = isWorkBounded;
     this.#isLagCounted = isLagCounted;

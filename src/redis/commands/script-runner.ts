@@ -59,6 +59,11 @@ const others = new Set(
   ).split(" "),
 );
 
+/** The rules of a user of ACL SETUSER. */
+export interface ScriptAcl {
+  denialInScript(name: string, args: readonly Uint8Array[], work: Work): ErrorReply | undefined;
+}
+
 /** What scripts share with the commands before and after them. */
 export interface ScriptSurroundings {
   readonly engine: ScriptEngine;
@@ -72,6 +77,8 @@ export interface ScriptSurroundings {
   readonly work: Work;
   /** Of the caller; undefined where everything is permitted. */
   readonly rights: KeyRights | undefined;
+  /** Takes the place of `rights`. */
+  readonly acl: ScriptAcl | undefined;
   readonly commands: ReadonlyMap<string, Command>;
   /** The quota is reached: scripts do not add to the data, unless their flags allow it. */
   readonly isFull: boolean;
@@ -189,6 +196,8 @@ class ScriptCalls implements ScriptHost {
   databaseIndex: number;
   /** Once it has written, a script is not stopped half-way. */
   #mayAdd: boolean;
+  /** What MEMORY USAGE calls for its answer needs no rule. */
+  #isInOwnCommand = false;
 
   constructor(surroundings: ScriptSurroundings, databaseIndex: number, mode: ScriptMode) {
     this.surroundings = surroundings;
@@ -233,7 +242,10 @@ class ScriptCalls implements ScriptHost {
   }
 
   #lackingRight(name: string, args: readonly Uint8Array[]): ErrorReply | undefined {
-    const { rights, commands } = this.surroundings;
+    const { acl, rights, commands, work } = this.surroundings;
+    if (acl !== undefined) {
+      return this.#isInOwnCommand ? undefined : acl.denialInScript(name, args, work);
+    }
     if (rights === undefined) {
       return undefined;
     }
@@ -295,7 +307,13 @@ class ScriptCalls implements ScriptHost {
     }
     const { called } = this.surroundings;
     called.add({ name, flags: [] }, this.databaseIndex, args);
-    const reply = own.execute(this, args);
+    let reply: Reply;
+    try {
+      this.#isInOwnCommand = true;
+      reply = own.execute(this, args);
+    } finally {
+      this.#isInOwnCommand = false;
+    }
     if (reply instanceof ErrorReply) {
       called.fail(name, reply);
     }

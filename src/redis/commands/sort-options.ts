@@ -123,7 +123,12 @@ export function listPart(
 
 /** Whether BY or GET may lead to other keys. */
 export function hasPattern(args: Args): boolean {
-  return args.some(
+  return patternOf(args) !== undefined;
+}
+
+/** The first one. */
+export function patternOf(args: Args): Uint8Array | undefined {
+  return args.find(
     (arg, at) => at > 1 && arg.includes(star) && /^(BY|GET)$/.test(optionOf(args[at - 1])),
   );
 }

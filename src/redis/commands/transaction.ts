@@ -14,6 +14,7 @@ import {
   sharedWriter,
 } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
+import { Acl } from "./acl.ts";
 import type { Command } from "./command.ts";
 import type { CalledCommands } from "./called-commands.ts";
 import { Execution, type KeyEvent, type PlacedMessage } from "./execution.ts";
@@ -112,7 +113,9 @@ export const redisTransactionWith = (
       return new RedisOutcome(undefined, [], [], []);
     }
     const nowMs = keySpace.clockMs + context.clockAgeMs;
-    const execution = new Execution(keySpace, nowMs, seed, engine, request, context, uses);
+    const acl = Acl.decode(request.aclRules);
+    const limits = acl === undefined ? context : { ...context, acl };
+    const execution = new Execution(keySpace, nowMs, seed, engine, request, limits, uses);
     const turns = Turns.of(request, keySpace, execution, first);
     const eventEnds: number[] = [];
     const replies: Reply[] = [];
@@ -178,6 +181,7 @@ function encode(request: RedisTransaction): Uint8Array {
 function decode(bytes: Uint8Array): RedisTransaction {
   const request = RedisTransaction.decode(bytes);
   const { commands: sent, watched, left, passed, waiters } = request;
+  Acl.decode(request.aclRules);
   const keys = [...sent, ...watched, ...left, ...passed];
   if (keys.some(({ databaseIndex }) => databaseIndex >= databasesMax)) {
     throw new DecodeError("a database that does not exist");

@@ -157,10 +157,14 @@ export class Subscriptions {
     }
   }
 
-  /** Ends connections that may not hear any more what they have asked for, as Redis does. */
-  #checkRights(): void {
+  /**
+   * Ends connections that may not hear any more what they have asked for, as Redis does. The one
+   * that is `asking` gets its answer first.
+   */
+  checkRights(asking?: Session): void {
     const { enabled, revision } = this.#handle.auth;
-    const current = enabled ? revision : 0;
+    // Turning authentication on does not raise the revision.
+    const current = enabled ? revision : -revision;
     if (current === this.#checkedRevision) {
       return;
     }
@@ -169,7 +173,7 @@ export class Subscriptions {
       for (const { name, sessions } of this.#audiences[kind].values()) {
         for (const session of sessions) {
           if (!session.mayHear(kind, name)) {
-            session.link.drop();
+            session.link[session === asking ? "end" : "drop"]();
           }
         }
       }
@@ -193,7 +197,7 @@ export class Subscriptions {
       this.#disconnectAll();
       return;
     }
-    this.#checkRights();
+    this.checkRights();
     let told = 0;
     for (const message of messages) {
       const before = Math.max(told, message.eventCount ?? events.length);

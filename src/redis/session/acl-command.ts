@@ -1,98 +1,41 @@
-// ACL: who the client is and which users there are. They are Quorate's users, and are changed by
-// its own tools.
+// ACL: who the client is, which users there are and what they may do.
 
 import { randomBytes } from "node:crypto";
-import { concatBytes, fromUtf8, utf8 } from "../../base/index.ts";
+import { concatBytes, fromUtf8, nobody, utf8 } from "../../base/index.ts";
+import type { AuthReader } from "../../node/handle.ts";
+import { aclOf } from "../commands/acl.ts";
 import { optionOf, parseCount } from "../commands/arguments.ts";
+import { allCategories, categoriesOf, namesOf } from "../commands/categories.ts";
 import { parseSubcommand, quoted } from "../commands/subcommands.ts";
-import { ErrorReply, mapReplyOf, nullArray, type Reply, SetReply } from "../reply.ts";
-import { channelPatterns, keyPatterns } from "./acl-patterns.ts";
-import { type Answer, container, fitsArity, type Subcommand, wrongArity } from "./command.ts";
-import { categoriesOf } from "./command-command.ts";
+import { ErrorReply } from "../reply.ts";
+import { deleteUsers, setUser } from "./acl-changes.ts";
+import { describeUser, listUsers, userNames, userOf } from "./acl-users.ts";
+import { type Answer, container, fitsArity, wrongArity } from "./command.ts";
 import { missingRight } from "./missing-right.ts";
-import type { Session } from "./session.ts";
+import { defaultUser, type Session } from "./session.ts";
 
-const rootRole = "root";
 const deniedShownDefault = 10;
 const passwordBitsDefault = 256;
 const passwordBitsMax = 4_096;
 
-interface ShownUser {
-  readonly hasPassword: boolean;
-  /** Rules of Redis' ACL, with a character for each byte. */
-  readonly keys: string;
-  readonly channels: string;
-  readonly commands: string;
+/** With all changes that any member has acknowledged. */
+async function currentUsers({ member }: Session): Promise<AuthReader> {
+  return await member.requests.handle.read(nobody, true, ({ auth }) => auth);
 }
 
-const allRights = { keys: "~*", channels: "&*", commands: "+@all" };
-
-function userOf({ member }: Session, name: string): ShownUser | undefined {
-  const { auth } = member.requests.handle;
-  if (!auth.enabled) {
-    return name === "default" ? { hasPassword: false, ...allRights } : undefined;
-  }
-  const user = auth.user(name);
-  if (user === undefined || user.roles.includes(rootRole)) {
-    return user && { hasPassword: true, ...allRights };
-  }
-  const permissions = user.roles.flatMap((role) => auth.role(role)?.permissions ?? []);
-  return {
-    hasPassword: true,
-    keys: keyPatterns(permissions).join(" "),
-    channels: channelPatterns(permissions).join(" "),
-    commands: "+@all -@admin",
-  };
+async function getUser(session: Session, [name]: readonly Uint8Array[]): Promise<Answer> {
+  const user = userOf(await currentUsers(session), fromUtf8(name as Uint8Array));
+  return user === undefined ? null : describeUser(user);
 }
 
-function bytesOf(rules: string): Uint8Array {
-  return Buffer.from(rules, "latin1");
-}
-
-function userNames({ member }: Session): string[] {
-  const { auth } = member.requests.handle;
-  return auth.enabled ? auth.userNames() : ["default"];
-}
-
-function list(session: Session): Reply {
-  return userNames(session).map((name) => {
-    const { hasPassword, keys, channels, commands } = userOf(session, name) as ShownUser;
-    const rules = [
-      hasPassword ? "" : "nopass",
-      keys,
-      channels === allRights.channels ? "" : "resetchannels",
-      channels,
-      commands,
-    ];
-    const text = rules.filter((rule) => rule !== "").join(" ");
-    return concatBytes([utf8(`user ${name} on `), bytesOf(text)]);
-  });
-}
-
-function getUser(session: Session, [name = new Uint8Array(0)]: readonly Uint8Array[]): Answer {
-  const user = userOf(session, fromUtf8(name));
-  if (user === undefined) {
-    return nullArray;
-  }
-  const flags = user.hasPassword ? ["on"] : ["on", "nopass"];
-  return mapReplyOf({
-    flags: new SetReply(flags),
-    passwords: [],
-    commands: utf8(user.commands),
-    keys: bytesOf(user.keys),
-    channels: bytesOf(user.channels),
-    selectors: [],
-  });
-}
-
-function dryRun(session: Session, words: readonly Uint8Array[]): Answer {
+async function dryRun(session: Session, words: readonly Uint8Array[]): Promise<Answer> {
   const [userName, name, ...args] = words as [Uint8Array, Uint8Array, ...Uint8Array[]];
-  const { commands, requests } = session.member;
+  const auth = await currentUsers(session);
   const user = fromUtf8(userName);
-  if (userOf(session, user) === undefined) {
+  if (userOf(auth, user) === undefined) {
     throw notFound("User", userName);
   }
-  const entry = commands.get(name);
+  const entry = session.member.commands.get(name);
   if (entry === undefined) {
     throw notFound("Command", name);
   }
@@ -102,13 +45,17 @@ function dryRun(session: Session, words: readonly Uint8Array[]): Answer {
   if (entry.subcommands !== undefined && args.length > 0) {
     parseSubcommand(entry.name.toUpperCase(), args, entry.subcommands);
   }
-  const caller = { user, authRevision: requests.handle.auth.revision };
-  const missing = missingRight(session, caller, entry, args);
+  const acl = auth.enabled || user !== defaultUser ? aclOf(auth, user) : undefined;
+  const missing =
+    acl === undefined
+      ? missingRight(session, { user, authRevision: auth.revision }, entry, args)
+      : acl.missingRight(entry.name, args);
   if (missing === undefined) {
     return "OK";
   }
   const verb = missing.reason === "command" ? "run" : "access";
-  const head = utf8(`This user has no permissions to ${verb} the '`);
+  const subject = acl === undefined ? "This user" : `User ${user}`;
+  const head = utf8(`${subject} has no permissions to ${verb} the '`);
   return concatBytes([head, missing.name, utf8(`' ${missing.reason}`)]);
 }
 
@@ -117,16 +64,15 @@ function notFound(kind: string, name: Uint8Array): ErrorReply {
 }
 
 function listCategory({ member }: Session, [category]: readonly Uint8Array[]): Answer {
-  const { entries } = member.commands;
   if (category === undefined) {
-    return [...new Set(entries.flatMap(categoriesOf))].map(utf8);
+    return [...allCategories].map(utf8);
   }
   const asked = optionOf(category).toLowerCase();
-  const found = entries.filter((entry) => categoriesOf(entry).includes(asked));
-  if (found.length === 0) {
+  if (!allCategories.has(asked)) {
     throw new ErrorReply(`ERR Unknown category '${fromUtf8(category)}'`);
   }
-  return found.map(({ name }) => utf8(name));
+  const names = member.commands.entries.flatMap(namesOf);
+  return names.filter((name) => categoriesOf(name).includes(asked)).map(utf8);
 }
 
 function makePassword(_session: Session, [bits]: readonly Uint8Array[]): Answer {
@@ -155,17 +101,6 @@ function log({ member }: Session, args: readonly Uint8Array[]): Answer {
   return member.denials.list(shown, member.clock.wallMs());
 }
 
-function refused(name: string): Subcommand {
-  return {
-    name,
-    arity: -2,
-    doc: "Refused: users are changed with quoratectl or etcd's API.",
-    execute: () => {
-      throw new ErrorReply("ERR users are those of Quorate: change them with quoratectl user");
-    },
-  };
-}
-
 export const aclCommand = container(
   "acl",
   "server",
@@ -182,14 +117,14 @@ export const aclCommand = container(
       isForRoot: true,
       arity: 2,
       doc: "Return the names of all users.",
-      execute: (session) => userNames(session).map(utf8),
+      execute: async (session) => userNames(await currentUsers(session)).map(utf8),
     },
     {
       name: "list",
       isForRoot: true,
       arity: 2,
       doc: "Return all users in the form of Redis' files.",
-      execute: list,
+      execute: async (session) => listUsers(await currentUsers(session)),
     },
     {
       name: "getuser",
@@ -229,7 +164,37 @@ export const aclCommand = container(
       doc: "Return the logins and commands that this member has denied lately.",
       execute: log,
     },
-    refused("setuser"),
-    refused("deluser"),
+    {
+      name: "setuser",
+      isForRoot: true,
+      arity: -3,
+      usage: "<username> [<rule> ...]",
+      doc: "Make or change a user, on all members.",
+      execute: setUser,
+    },
+    {
+      name: "deluser",
+      isForRoot: true,
+      arity: -3,
+      usage: "<username> ...",
+      doc: "Delete users and end their connections.",
+      execute: deleteUsers,
+    },
+    {
+      name: "save",
+      isForRoot: true,
+      arity: 2,
+      doc: "Do nothing: each change of a user is on disk already.",
+      execute: () => "OK",
+    },
+    {
+      name: "load",
+      isForRoot: true,
+      arity: 2,
+      doc: "Refused: there is no ACL file.",
+      execute: () => {
+        throw new ErrorReply("ERR This Redis instance is not configured to use an ACL file.");
+      },
+    },
   ],
 );

@@ -105,8 +105,9 @@ export class ScriptCalls {
     };
   }
 
-  record({ member }: Session): void {
-    const { statistics, monitors } = member;
+  record(session: Session): void {
+    const { member } = session;
+    const { denials, statistics, monitors } = member;
     for (const called of this.#called.values()) {
       // Commands of several clients may have been executed together.
       if (called === undefined || called.isRecorded) {
@@ -119,6 +120,7 @@ export class ScriptCalls {
       for (const [code, count] of called.errors) {
         statistics.erred(code, count);
       }
+      called.denied.forEach((missing) => denials.noteMissing(session, missing, "lua"));
       monitors.tellCalled(called.lines, member);
     }
   }

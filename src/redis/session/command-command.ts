@@ -2,7 +2,9 @@
 
 import { utf8 } from "../../base/index.ts";
 import { latin1, lowerCase, optionOf, syntaxError } from "../commands/arguments.ts";
+import { categoriesOf, namesOf } from "../commands/categories.ts";
 import type { Command } from "../commands/command.ts";
+import { withFlags } from "../commands/key-access.ts";
 import { checkPatternLength, Glob } from "../glob.ts";
 import { ErrorReply, MapReply, nullArray, type Reply, SetReply } from "../reply.ts";
 import {
@@ -14,21 +16,8 @@ import {
 } from "./command.ts";
 import { type CommandEntry, type CommandTable, keysAmong, noKeys } from "./command-table.ts";
 import { tipsOf } from "./command-tips.ts";
-import { withFlags } from "./key-access.ts";
 import { keySpecificationsOf, shardChannelPositions } from "./key-specifications.ts";
 import type { Session } from "./session.ts";
-
-/** Where the ACL category is not called as the group. */
-const categoryOfGroup: Readonly<Record<string, string>> = {
-  generic: "keyspace",
-  server: "admin",
-  transactions: "transaction",
-  cluster: "slow",
-  sentinel: "slow",
-};
-
-/** Beside those for administration. */
-const dangerous = new Set("flushall flushdb info keys restore role sort sort_ro swapdb".split(" "));
 
 const unknownCommand = "ERR Invalid command specified";
 const verticalBar = 0x7c;
@@ -37,27 +26,13 @@ function flagsOf({ onData, onSession }: CommandEntry): readonly string[] {
   return onData?.flags ?? onSession?.flags ?? [];
 }
 
-export function categoriesOf(entry: CommandEntry): string[] {
-  const flags = flagsOf(entry);
-  const group = entry.onData?.group ?? entry.onSession?.group ?? "";
-  const categories = [
-    flags.includes("write") ? "write" : "",
-    flags.includes("readonly") ? "read" : "",
-    flags.includes("admin") ? "admin" : "",
-    flags.includes("admin") || dangerous.has(entry.name) ? "dangerous" : "",
-    categoryOfGroup[group] ?? group,
-    flags.includes("fast") ? "fast" : "slow",
-    flags.includes("blocking") ? "blocking" : "",
-  ];
-  return [...new Set(categories.filter((category) => category !== ""))];
-}
-
 /** `subcommand` is one of `entry.subcommands`; it has the flags of its command. */
 function describe(entry: CommandEntry, subcommand?: string): Reply {
   const { name, arity, onData, onSession, subcommands = {} } = entry;
   const keys = onData?.keys ?? onSession?.keys ?? shardChannelPositions.get(name) ?? noKeys;
   const flags = new SetReply([...flagsOf(entry)]);
-  const categories = new SetReply(categoriesOf(entry).map((category) => `@${category}`));
+  const fullName = subcommand === undefined ? name : `${name}|${subcommand.toLowerCase()}`;
+  const categories = new SetReply(categoriesOf(fullName).map((category) => `@${category}`));
   if (subcommand === undefined) {
     const rows = Object.keys(subcommands).map((each) => describe(entry, each));
     const tipsAndKeys = tipsAndKeysOf(name, rows.length === 0 ? keys : noKeys);
@@ -65,9 +40,9 @@ function describe(entry: CommandEntry, subcommand?: string): Reply {
   }
   const own = subcommand.toLowerCase();
   const ownKeys = onSession?.subcommands?.find((each) => each.name === own)?.keys ?? keys;
-  const [ownName, positions] = [`${name}|${own}`, own === "help" ? noKeys : ownKeys];
-  const head = [utf8(ownName), subcommands[subcommand] as number, flags];
-  return [...head, ...positions, categories, ...tipsAndKeysOf(ownName, positions), []];
+  const positions = own === "help" ? noKeys : ownKeys;
+  const head = [utf8(fullName), subcommands[subcommand] as number, flags];
+  return [...head, ...positions, categories, ...tipsAndKeysOf(fullName, positions), []];
 }
 
 function tipsAndKeysOf(name: string, positions: Command["keys"]): Reply[] {
@@ -81,11 +56,6 @@ function describeNamed(commands: CommandTable, name: Uint8Array): Reply {
   const subcommand = at < 0 ? undefined : optionOf(name.subarray(at + 1));
   const isKnown = subcommand === undefined || Object.hasOwn(entry?.subcommands ?? {}, subcommand);
   return entry !== undefined && isKnown ? describe(entry, subcommand) : nullArray;
-}
-
-/** Of the command and its subcommands, as "client|list". */
-function namesOf({ name, subcommands = {} }: CommandEntry): readonly string[] {
-  return [name, ...Object.keys(subcommands).map((each) => `${name}|${each.toLowerCase()}`)];
 }
 
 /** The keys among the arguments of a command, which begin with its name. Throws ErrorReply. */
@@ -119,25 +89,21 @@ function listNames({ member }: Session, args: readonly Uint8Array[]): Answer {
     }
     isListed = filterOf(optionOf(kind), value);
   }
-  return member.commands.entries.flatMap((entry) =>
-    namesOf(entry)
-      .filter((name) => isListed(entry, name))
-      .map(utf8),
-  );
+  return member.commands.entries.flatMap(namesOf).filter(isListed).map(utf8);
 }
 
 /** `name` is that of the command or of a subcommand. */
-type Filter = (entry: CommandEntry, name: string) => boolean;
+type Filter = (name: string) => boolean;
 
 function filterOf(kind: string, value: Uint8Array): Filter {
   switch (kind) {
     case "PATTERN": {
       checkPatternLength(value);
       const glob = new Glob(lowerCase(value));
-      return (_entry, name) => glob.matches(utf8(name));
+      return (name) => glob.matches(utf8(name));
     }
     case "ACLCAT":
-      return (entry) => categoriesOf(entry).includes(latin1(value).toLowerCase());
+      return (name) => categoriesOf(name).includes(latin1(value).toLowerCase());
     case "MODULE":
       return () => false;
     default:

@@ -114,7 +114,7 @@ export function container(
       if (!fitsArity(subcommand.arity, rest.length + 2)) {
         throw wrongArity(`${name}|${subcommand.name}`);
       }
-      if (subcommand.isForRoot === true && !session.isRoot) {
+      if (subcommand.isForRoot === true && !session.mayAdminister(name, [first])) {
         throw notPermitted(`${name}|${subcommand.name}`);
       }
       session.lastCommand = `${name}|${subcommand.name}`;

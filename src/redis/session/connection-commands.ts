@@ -11,35 +11,32 @@ import {
 import { wrongPassword } from "../errors.ts";
 import { ErrorReply, mapReplyOf } from "../reply.ts";
 import { databasesMax } from "../../types/index.ts";
+import { passwordHashOf } from "./acl-modifiers.ts";
 import type { Answer, SessionCommand } from "./command.ts";
 import { parseClientName } from "./client-name.ts";
-import type { Session } from "./session.ts";
+import { defaultUser, type Session } from "./session.ts";
 import { redisVersion } from "./version.ts";
-
-/** The user that a password without a name is for. */
-const defaultUser = "default";
 
 const noPassword =
   "ERR AUTH <password> called without any password configured for the default user. " +
   "Are you sure your configuration is correct?";
 
 /** Rejects with ErrorReply. */
-async function logIn(session: Session, name: string, password: string): Promise<void> {
+async function logIn(session: Session, name: string, password: Uint8Array): Promise<void> {
   const { handle, logins } = session.member.requests;
-  if (!handle.auth.enabled) {
+  if (!handle.auth.enabled && name === defaultUser) {
     // As Redis where the default user has no password: any one is right.
-    if (name !== defaultUser) {
-      throw new ErrorReply(wrongPassword);
-    }
+    session.logIn(undefined);
     return;
   }
   try {
     const { address } = session.link;
     const isWanted = () => session.member.sessions.has(session.id);
-    session.logIn(await logins.logIn({ name, password, address, isWanted }));
+    const attempt = { name, password: fromUtf8(password), address, isWanted };
+    session.logIn(await logins.logInToRedis(attempt, passwordHashOf(password)));
   } catch (error) {
-    const isWrong = error instanceof QuorateError && error.code === "userEmpty";
-    throw isWrong ? new ErrorReply(wrongPassword) : error;
+    const code = error instanceof QuorateError ? error.code : undefined;
+    throw code === "userEmpty" || code === "authNotEnabled" ? new ErrorReply(wrongPassword) : error;
   }
 }
 
@@ -52,12 +49,12 @@ function authenticate(session: Session, args: readonly Uint8Array[]): Promise<An
     throw new ErrorReply(noPassword);
   }
   const name = second === undefined ? defaultUser : fromUtf8(first);
-  return logIn(session, name, fromUtf8(second ?? first)).then(() => "OK");
+  return logIn(session, name, second ?? first).then(() => "OK");
 }
 
 interface Greeting {
   version: 2 | 3 | undefined;
-  login: readonly [name: string, password: string] | undefined;
+  login: readonly [name: string, password: Uint8Array] | undefined;
   clientName: string | undefined;
 }
 
@@ -77,7 +74,7 @@ function parseGreeting([version, ...options]: readonly Uint8Array[]): Greeting {
     const option = optionOf(options[at]);
     const [first, second] = options.slice(at + 1, at + 3);
     if (option === "AUTH" && first !== undefined && second !== undefined) {
-      greeting.login = [fromUtf8(first), fromUtf8(second)];
+      greeting.login = [fromUtf8(first), second];
       at += 2;
     } else if (option === "SETNAME" && first !== undefined) {
       greeting.clientName = parseClientName(first);

@@ -1,6 +1,7 @@
 // ACL LOG: the logins and commands that this member has denied lately.
 
 import { emptyBytes, utf8 } from "../../base/index.ts";
+import { AclDenial, type MissingRight } from "../commands/acl-denial.ts";
 import { latin1, optionOf } from "../commands/arguments.ts";
 import { DoubleReply, type ErrorReply, mapReplyOf, type Reply } from "../reply.ts";
 import type { SentCommand } from "./answered.ts";
@@ -8,8 +9,7 @@ import { describeClient } from "./client-list.ts";
 import { missingRight } from "./missing-right.ts";
 import type { Session } from "./session.ts";
 
-/** As in Redis: so many are kept, and equal ones that follow within a minute are counted as one. */
-const entriesMax = 128;
+/** As in Redis: equal ones that follow within a minute are counted as one. */
 const joinedMs = 60_000;
 /** Of a name. */
 const keptBytesMax = 128;
@@ -31,16 +31,29 @@ interface Entry extends Denial {
 }
 
 export class Denials {
+  entriesMax = 128;
   /** By what was denied; the latest stands last. */
   readonly #entries = new Map<string, Entry>();
   #nextId = 0;
 
   /** To be told of each error that a client gets. */
   note(session: Session, sent: SentCommand, error: ErrorReply): void {
-    const denial = denialOf(session, sent, error);
-    if (denial === undefined) {
+    if (error instanceof AclDenial) {
+      this.noteMissing(session, error.missing, session.transaction ? "multi" : "toplevel");
       return;
     }
+    const denial = denialOf(session, sent, error);
+    if (denial !== undefined) {
+      this.#add(session, denial);
+    }
+  }
+
+  noteMissing(session: Session, { reason, name }: MissingRight, context: Denial["context"]): void {
+    this.#add(session, { reason, object: kept(name), context, user: kept(utf8(session.user)) });
+  }
+
+  #add(session: Session, denial: Denial): void {
+    session.member.statistics.denied[denial.reason]++;
     const nowMs = session.member.clock.wallMs();
     const name = JSON.stringify(denial);
     const old = this.#entries.get(name);
@@ -50,7 +63,7 @@ export class Denials {
         : { ...denial, id: this.#nextId++, count: 1, firstMs: nowMs };
     this.#entries.delete(name);
     this.#entries.set(name, { ...counted, client: describeClient(session), lastMs: nowMs });
-    if (this.#entries.size > entriesMax) {
+    while (this.#entries.size > this.entriesMax) {
       const [oldest] = this.#entries.keys();
       this.#entries.delete(oldest as string);
     }
@@ -99,7 +112,10 @@ function denialOf(session: Session, sent: SentCommand, error: ErrorReply): Denia
   const isOfScript = message.startsWith("ERR ACL failure in script");
   const isOfTransaction = code === "EXECABORT" && message.includes(": NOPERM ");
   const isDenial = code === "NOPERM" || isOfScript || isOfTransaction;
-  if (!isDenial || !session.member.requests.handle.auth.enabled) {
+  // What else an ACL user is denied has been noted by name.
+  const isNew =
+    session.acl === undefined ? session.member.requests.handle.auth.enabled : isOfTransaction;
+  if (!isDenial || !isNew) {
     return undefined;
   }
   const user = kept(utf8(session.user));

@@ -93,7 +93,7 @@ export function dispatch(session: Session, request: Request): DataCommand | Turn
     return new Queuing(entry.name, () => queue(session, entry, request));
   }
   if (onSession === undefined || (isPublishing(entry.name) && member.data.mixesPipelines)) {
-    const command: DataCommand = {
+    const sent: DataCommand = {
       databaseIndex: session.databaseIndex,
       name: entry.name,
       args: request.args,
@@ -101,6 +101,7 @@ export function dispatch(session: Session, request: Request): DataCommand | Turn
       touches: session.touches,
       requester: session.link,
     };
+    const command = session.checked(sent, entry.name, request.args, session.acl);
     if (asksForUse(command)) {
       return new Turn(entry.name, () => useOfKey(session, command), command);
     }
@@ -143,6 +144,9 @@ function refuse(
   refusal: ErrorReply | undefined,
 ): Turn {
   return new Refusal(known, () => {
+    if (session.hasLostUser) {
+      session.link.end();
+    }
     if (known === "exec" && refusal !== undefined) {
       // Its client takes the transaction for ended, whatever the error.
       session.transaction = undefined;
@@ -177,8 +181,11 @@ function refusalOf(
         : "ERR request is too large",
     );
   }
-  // Outside of a transaction the command itself finds it.
-  if (session.transaction !== undefined && subcommands !== undefined && request.args.length > 0) {
+  // Otherwise the command itself finds it.
+  const isCheckedNow =
+    session.transaction !== undefined ||
+    (session.acl !== undefined && !isScriptDebug(name, request.args));
+  if (isCheckedNow && subcommands !== undefined && request.args.length > 0) {
     try {
       parseSubcommand(name.toUpperCase(), request.args, subcommands);
     } catch (error) {
@@ -188,7 +195,11 @@ function refusalOf(
   if (onSession?.flags.includes("no_auth") !== true && !session.isLoggedIn) {
     return new ErrorReply(notLoggedIn);
   }
-  if (onSession?.flags.includes("admin") === true && !session.isRoot) {
+  const denial = denialOf(session, name, request.args);
+  if (denial !== undefined) {
+    return denial;
+  }
+  if (onSession?.flags.includes("admin") === true && !session.mayAdminister(name, request.args)) {
     return notPermitted(name);
   }
   if (session.transaction !== undefined && onSession?.flags.includes("no_multi") === true) {
@@ -209,6 +220,18 @@ function refusalOf(
     );
   }
   return session.expectsDebugger ? refusalWithoutDebugger(name) : undefined;
+}
+
+/** By the rules of an ACL user. EXEC asks them again for what was queued. */
+function denialOf(session: Session, name: string, args: Request["args"]): ErrorReply | undefined {
+  const { acl, transaction } = session;
+  let denial = acl?.denialOf(name, args);
+  if (acl !== undefined && name === "exec") {
+    for (const queued of transaction?.commands ?? []) {
+      denial ??= acl.denialOf("command" in queued ? queued.command.name : queued.name, queued.args);
+    }
+  }
+  return denial;
 }
 
 function unknown({ name, args }: Request): ErrorReply {

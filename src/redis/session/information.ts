@@ -105,6 +105,10 @@ const stats: Section = ({ member }) => {
     ["tracking_total_items", tracking.items],
     ["tracking_total_prefixes", tracking.prefixes],
     ["total_error_replies", statistics.errors],
+    ["acl_access_denied_auth", statistics.denied.auth],
+    ["acl_access_denied_cmd", statistics.denied.command],
+    ["acl_access_denied_key", statistics.denied.key],
+    ["acl_access_denied_channel", statistics.denied.channel],
   ];
 };
 

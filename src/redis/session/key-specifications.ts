@@ -4,7 +4,7 @@
 import { utf8 } from "../../base/index.ts";
 import type { Command } from "../commands/command.ts";
 import { mapReplyOf, type Reply, SetReply } from "../reply.ts";
-import { generalAccessOf } from "./key-access.ts";
+import { generalAccessOf } from "../commands/key-access.ts";
 
 type Positions = Command["keys"];
 /** Its flags follow from the command, unless it has some. */

@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import type { Clock, MetricsRegistry } from "../../base/index.ts";
 import { type ConnectionBound, Departures, InputQueue, LargeRequests } from "../../port/index.ts";
-import type { Requests } from "../../requests/index.ts";
+import { RenewedWrites, type Requests } from "../../requests/index.ts";
 import { databasesMax } from "../../types/index.ts";
 import { BlockedClients } from "../blocking/blocked-clients.ts";
 import { commands } from "../commands/index.ts";
@@ -56,6 +56,7 @@ export class Statistics {
   errors = 0;
   inputBytes = 0;
   outputBytes = 0;
+  readonly denied = { auth: 0, command: 0, key: 0, channel: 0 };
   readonly byCommand = new CommandStatistics();
   /** When counting began. */
   readonly totalsBefore: Totals;
@@ -79,6 +80,7 @@ export class RedisMember {
   readonly isStandalone: boolean;
   /** Another one after each start. */
   readonly runId: string = randomBytes(20).toString("hex");
+  readonly renewed: RenewedWrites;
   readonly commands: CommandTable;
   readonly metrics: CommandMetrics;
   readonly sinceMs: number;
@@ -108,6 +110,7 @@ export class RedisMember {
   ) {
     this.data = data;
     this.requests = requests;
+    this.renewed = new RenewedWrites(requests.handle);
     this.clock = clock;
     this.connections = connections;
     this.isStandalone = isStandalone;
@@ -147,6 +150,7 @@ export class RedisMember {
     this.slowLog.thresholdMicroseconds = numberOf("slowlog-log-slower-than");
     this.slowLog.entriesMax = numberOf("slowlog-max-len");
     this.latency.thresholdMs = numberOf("latency-monitor-threshold");
+    this.denials.entriesMax = numberOf("acllog-max-len");
     this.tracking.limit();
     this.data.streamNodeEntries = numberOf("stream-node-max-entries");
     this.data.followersMin = numberOf("min-replicas-to-write");

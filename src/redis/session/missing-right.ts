@@ -1,17 +1,13 @@
-// Names what a user lacks for a command, for ACL DRYRUN and ACL LOG. It denies nothing itself:
-// rights are checked where commands are executed.
+// Names what a user with roles lacks for a command, for ACL DRYRUN and ACL LOG. It denies nothing
+// itself: rights are checked where commands are executed.
 
 import { type Caller, utf8 } from "../../base/index.ts";
+import type { MissingRight } from "../commands/acl-denial.ts";
 import { isWrite, rangeOfKey, refusalOf, refusalOfMessages, rightsOf } from "../commands/rights.ts";
 import { rangeOfSubscription } from "../pubsub/channel-rights.ts";
 import type { SubscriptionKind } from "../pubsub/subscription-kinds.ts";
 import { type CommandEntry, keysAmong, subcommandOf } from "./command-table.ts";
 import type { Session } from "./session.ts";
-
-export interface MissingRight {
-  readonly reason: "channel" | "command" | "key";
-  readonly name: Uint8Array;
-}
 
 const subscriptionKinds: ReadonlyMap<string, SubscriptionKind> = new Map([
   ["subscribe", "channels"],

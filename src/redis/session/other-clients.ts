@@ -3,6 +3,7 @@
 import { fromUtf8 } from "../../base/index.ts";
 import { integerOf, optionOf, parseCount, syntaxError } from "../commands/arguments.ts";
 import { ErrorReply, nullArray, VerbatimReply } from "../reply.ts";
+import { userOf } from "./acl-users.ts";
 import { describeClient, isOfType, parseClientType } from "./client-list.ts";
 import type { Answer } from "./command.ts";
 import type { RedisMember } from "./member.ts";
@@ -50,7 +51,7 @@ function parseKillOption(member: RedisMember, option: string, value: Uint8Array)
       return (client) => isOfType(client, type);
     }
     case "USER":
-      if (!isUser(member, text)) {
+      if (userOf(member.requests.handle.auth, text) === undefined) {
         throw new ErrorReply(`ERR No such user '${text}'`);
       }
       return (client) => client.user === text;
@@ -64,11 +65,6 @@ function parseKillOption(member: RedisMember, option: string, value: Uint8Array)
     default:
       throw new ErrorReply(syntaxError);
   }
-}
-
-function isUser({ requests }: RedisMember, name: string): boolean {
-  const { auth } = requests.handle;
-  return auth.enabled ? auth.user(name) !== undefined : name === "default";
 }
 
 /** One argument is the older form: an address. */

@@ -1,6 +1,7 @@
 // SUBSCRIBE, PUBLISH and PUBSUB.
 
 import { utf8 } from "../../base/index.ts";
+import type { Message } from "../data-access.ts";
 import { checkPatternLength } from "../glob.ts";
 import type { SubscriptionKind } from "../pubsub/subscription-kinds.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
@@ -67,8 +68,10 @@ function publish(name: string, isSharded: boolean): SessionCommand {
     arity: 3,
     group: "pubsub",
     flags: ["pubsub", "loading", "stale", "fast"],
-    execute: async ({ caller, member }, [channel = new Uint8Array(0), text = channel]) => {
-      const message = { channel, text, isSharded };
+    execute: async (session, args) => {
+      const { caller, member } = session;
+      const [channel = new Uint8Array(0), text = channel] = args;
+      const message = session.checked<Message>({ channel, text, isSharded }, name, args);
       const receivers = member.subscriptions.receivers(message);
       await member.data.publish(caller, message);
       // By now the others have told of those who subscribed before the message was sent.

@@ -4,6 +4,7 @@ import { fromUtf8, QuorateError, utf8 } from "../../base/index.ts";
 import { optionOf, syntaxError } from "../commands/arguments.ts";
 import type { Lookups } from "../data-access.ts";
 import { ErrorReply, MapReply, VerbatimReply } from "../reply.ts";
+import { administer } from "./administration.ts";
 import { type Answer, container, type SessionCommand } from "./command.ts";
 import { information } from "./information.ts";
 import { Statistics } from "./member.ts";
@@ -11,10 +12,8 @@ import type { Session } from "./session.ts";
 import { SettingError } from "./setting-kinds.ts";
 import { sharedSettings } from "./settings.ts";
 
-async function setSettings(
-  { member, caller }: Session,
-  args: readonly Uint8Array[],
-): Promise<Answer> {
+async function setSettings(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
+  const { member } = session;
   if (args.length % 2 !== 0) {
     throw new ErrorReply(syntaxError);
   }
@@ -27,7 +26,9 @@ async function setSettings(
     const checked = member.settings.check(given);
     const shared = sharedSettings(checked);
     if (shared !== undefined) {
-      const result = await member.requests.handle.data.changeSettings(caller, shared);
+      const result = await administer(session, ["config", "set"], (caller) =>
+        member.requests.handle.data.changeSettings(caller, shared),
+      );
       if (result.kind === "error") {
         throw new QuorateError(result.code);
       }

@@ -1,9 +1,10 @@
 // What a connection remembers between its commands.
 
 import { type Caller, QuorateError } from "../../base/index.ts";
-import type { Client, PasswordLogin } from "../../requests/index.ts";
+import { AclLogin, type Client } from "../../requests/index.ts";
+import { Acl, aclOf } from "../commands/acl.ts";
 import { rangeOfKey } from "../commands/rights.ts";
-import type { Requester } from "../data-access.ts";
+import type { Checked, Requester } from "../data-access.ts";
 import type { ProtocolVersion } from "../protocol/reply-writer.ts";
 import { rangeOfSubscription } from "../pubsub/channel-rights.ts";
 import type { SubscriptionKind } from "../pubsub/subscription-kinds.ts";
@@ -39,6 +40,9 @@ export interface Link extends Requester {
 /** Whether the client wants replies; "skip": not to its next command. */
 export type ReplyMode = "on" | "off" | "skip";
 
+/** The user of a client that has not logged in, and of a password without a name. */
+export const defaultUser = "default";
+
 export class Session {
   readonly id: number;
   readonly member: RedisMember;
@@ -71,6 +75,7 @@ export class Session {
   lastCommand = "";
   lastMs: number = this.sinceMs;
   #client: Client;
+  #aclLogin: AclLogin | undefined;
 
   constructor(id: number, member: RedisMember, link: Link) {
     this.id = id;
@@ -86,16 +91,56 @@ export class Session {
 
   /** Throws QuorateError when the login is void, as after a change of the password. */
   get caller(): Caller {
-    return this.member.requests.callers.of(this.#client);
+    const { callers, handle } = this.member.requests;
+    return this.#aclLogin?.callerNow(handle.auth) ?? callers.of(this.#client);
   }
 
-  /** Always while authentication is off. */
+  /** The rules of its user, if ACL SETUSER has made that. They hold with authentication off too. */
+  get acl(): Acl | undefined {
+    if (this.#aclLogin === undefined) {
+      return undefined;
+    }
+    const { user } = this.#aclLogin;
+    return this.hasLostUser
+      ? new Acl({ user, selectors: [] })
+      : aclOf(this.member.requests.handle.auth, user);
+  }
+
+  /** Such a user was deleted. */
+  get hasLostUser(): boolean {
+    return this.#aclLogin?.isVoid(this.member.requests.handle.auth) === true;
+  }
+
+  /** Makes `sent` follow changes of the rules. Those that were `permitting` are not asked again. */
+  checked<T extends Checked>(
+    sent: T,
+    name: string,
+    args: readonly Uint8Array[],
+    permitting?: Acl,
+  ): T {
+    if (this.#aclLogin === undefined) {
+      return sent;
+    }
+    let last = permitting;
+    const recheck: Checked["recheck"] = () => {
+      const { acl } = this;
+      const denial = acl === last ? undefined : acl?.denialOf(name, args);
+      last = denial === undefined ? acl : last;
+      return denial;
+    };
+    return { ...sent, recheck };
+  }
+
+  /** Nobody needs to while authentication is off. */
   get isLoggedIn(): boolean {
+    if (this.#aclLogin !== undefined) {
+      return !this.hasLostUser;
+    }
     if (!this.member.requests.handle.auth.enabled) {
       return true;
     }
     try {
-      return this.caller.user !== "";
+      return this.caller.user !== "" || this.#logInAsDefault();
     } catch (error) {
       if (error instanceof QuorateError) {
         return false;
@@ -107,19 +152,24 @@ export class Session {
   /** The name that Redis has for it. */
   get user(): string {
     const isKnown = this.member.requests.handle.auth.enabled && this.isLoggedIn;
-    return isKnown ? this.caller.user : "default";
+    return this.#aclLogin?.user ?? (isKnown ? this.caller.user : defaultUser);
   }
 
-  /** Whether it may change the member and see other clients; everybody may without users. */
-  get isRoot(): boolean {
+  /** For a command that changes the member or shows other clients: everybody may without users. */
+  mayAdminister(name: string, args: readonly Uint8Array[]): boolean {
     const { auth } = this.member.requests.handle;
-    return !auth.enabled || (this.isLoggedIn && auth.checkRoot(this.caller) === undefined);
+    const { isLoggedIn, acl } = this;
+    if (acl !== undefined) {
+      return acl.missingRight(name, args) === undefined;
+    }
+    return !auth.enabled || (isLoggedIn && auth.checkRoot(this.caller) === undefined);
   }
 
   mayHear(kind: SubscriptionKind, name: Uint8Array): boolean {
     const { auth } = this.member.requests.handle;
-    if (!auth.enabled || !this.isLoggedIn) {
-      return !auth.enabled;
+    const { isLoggedIn, acl } = this;
+    if (acl !== undefined || !auth.enabled || !isLoggedIn) {
+      return acl?.mayHear(name, kind === "patterns") ?? !auth.enabled;
     }
     const { key, rangeEnd } = rangeOfSubscription(kind, name);
     return auth.checkRead(this.caller, key, rangeEnd) === undefined;
@@ -127,8 +177,9 @@ export class Session {
 
   mayRead(databaseIndex: number, key: Uint8Array): boolean {
     const { auth } = this.member.requests.handle;
-    if (!auth.enabled || !this.isLoggedIn) {
-      return !auth.enabled;
+    const { isLoggedIn, acl } = this;
+    if (acl !== undefined || !auth.enabled || !isLoggedIn) {
+      return acl?.mayRead(key) ?? !auth.enabled;
     }
     const range = rangeOfKey(databaseIndex, key);
     return auth.checkRead(this.caller, range.key, range.rangeEnd) === undefined;
@@ -143,15 +194,27 @@ export class Session {
     return this.subscriptionCount + this.shardChannels.size > 0;
   }
 
-  logIn(login: PasswordLogin): void {
+  /** Undefined ends a login. */
+  logIn(login: Client["login"]): void {
     this.#client = { ...this.#stranger(), login };
+    this.#aclLogin = login instanceof AclLogin ? login : undefined;
+  }
+
+  /** Where that user is on and needs no password. */
+  #logInAsDefault(): boolean {
+    const acl = this.member.requests.handle.auth.user(defaultUser)?.acl;
+    const isOpen = acl !== undefined && acl.isEnabled && acl.takesAnyPassword;
+    if (isOpen) {
+      this.logIn(new AclLogin(defaultUser, acl));
+    }
+    return isOpen;
   }
 
   /** As when it connected. MONITOR has ended before (dispatch.ts). */
   reset(): void {
     this.endTracking();
     this.member.subscriptions.forget(this);
-    this.#client = this.#stranger();
+    this.logIn(undefined);
     this.link.protocolVersion = 2;
     this.databaseIndex = 0;
     this.name = "";

@@ -30,6 +30,7 @@ const size = integer(0, Number.MAX_SAFE_INTEGER);
 const signed = integer(-intMax - 1, intMax);
 
 const rows: readonly (readonly [names: string, defaultText: string, kind: SettingKind])[] = [
+  ["acllog-max-len", "128", size],
   ["acl-pubsub-default", "resetchannels", oneOf("allchannels", "resetchannels")],
   ["active-expire-effort", "1", integer(1, 10)],
   ["activedefrag", "no", yesNo],

@@ -30,13 +30,18 @@ export class QueuedCommands {
 const aborted = "EXECABORT Transaction discarded because of previous errors.";
 
 /** Messages behind a script or a change of subscriptions would overtake it: they follow alone. */
-function messagesOf({ commands: all }: QueuedCommands): ReadonlyMap<SessionCall, Message> {
+function messagesOf(
+  session: Session,
+  { commands: all }: QueuedCommands,
+): ReadonlyMap<SessionCall, Message> {
   const messages = new Map<SessionCall, Message>();
   for (const queued of all) {
     const command = "command" in queued ? queued.command : commands.get(queued.name);
     if ("command" in queued && isPublishing(queued.command.name)) {
       const [channel, text] = queued.args as [Uint8Array, Uint8Array];
-      messages.set(queued, { channel, text, isSharded: queued.command.name === "spublish" });
+      const { name } = queued.command;
+      const message: Message = { channel, text, isSharded: name === "spublish" };
+      messages.set(queued, session.checked(message, name, queued.args));
     } else if (command?.group === "scripting" || command?.group === "pubsub") {
       break;
     }
@@ -66,7 +71,7 @@ export function takeTransaction(session: Session): readonly DataCommand[] | unde
       return undefined;
     }
     session.runsScripts ||= commands.get(name)?.group === "scripting";
-    taken.push(command);
+    taken.push(session.checked(command, name, args, session.acl));
   }
   if (taken.length === 0) {
     return undefined;
@@ -91,14 +96,15 @@ async function execute(session: Session): Promise<Answer> {
   for (const queued of transaction.commands) {
     if (!("command" in queued)) {
       const { databaseIndex, touches, link: requester } = session;
-      onData.push({ ...queued, databaseIndex, touches, requester });
+      const command = { ...queued, databaseIndex, touches, requester };
+      onData.push(session.checked(command, queued.name, queued.args));
     } else if (queued.command.name === "select") {
       chosen.set(queued, await run(session, queued));
     }
   }
   const { all: keys, wasMade } = watched;
   watched.clear();
-  const published = messagesOf(transaction);
+  const published = messagesOf(session, transaction);
   const messages = [...published.values()];
   const isEmpty = onData.length === 0 && keys.length === 0 && messages.length === 0;
   const { blocked, data, subscriptions } = session.member;
@@ -164,7 +170,9 @@ async function run(session: Session, { command, args }: SessionCall): Promise<An
   const sinceMs = performance.now();
   let answer: Answer;
   try {
-    answer = await executeOnSession(session, command, args);
+    // AUTH or ACL SETUSER may stand before it.
+    answer =
+      session.acl?.denialOf(command.name, args) ?? (await executeOnSession(session, command, args));
   } catch (error) {
     answer = errorReplyOf(error);
   }

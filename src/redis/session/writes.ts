@@ -1,16 +1,10 @@
 // Whether what a client has sent may change anything.
 
-import { loggedCommands } from "../commands/index.ts";
+import { changesData } from "../command-kinds.ts";
 import { isPublishing } from "../commands/publishing.ts";
-import { isWrite } from "../commands/rights.ts";
 import type { DataCommand } from "../data-access.ts";
 import { Queuing, type Turn } from "./dispatch.ts";
 import type { Session } from "./session.ts";
-
-export function changesData({ name, args }: DataCommand): boolean {
-  const command = loggedCommands.get(name);
-  return command !== undefined && isWrite(command, args);
-}
 
 /** Whether a pause of writes stops it. As in Redis it also stops PFCOUNT, which may write there. */
 export function isPausedWrite(command: DataCommand): boolean {

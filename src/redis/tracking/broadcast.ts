@@ -46,7 +46,8 @@ export class Broadcast {
   /** Names each key once that the client may read; undefined if there is none. */
   static messageOf(run: readonly Broadcast[], session: Session): Invalidation | undefined {
     const { enabled, revision } = session.member.requests.handle.auth;
-    const rights = enabled ? `${revision} ${session.isLoggedIn} ${session.user}` : "";
+    const isLimited = enabled || session.acl !== undefined;
+    const rights = isLimited ? `${revision} ${session.isLoggedIn} ${session.user}` : "";
     const id = `${run.map((each) => each.#id).join()} ${rights}`;
     const messages = (run.at(-1) as Broadcast).#messages;
     if (!messages.has(id)) {

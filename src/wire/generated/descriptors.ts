@@ -853,6 +853,8 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 31, name: "feature_level", jsonName: "featureLevel", property: "featureLevel", type: "quoratepb.FeatureLevelRecord", repeated: false, oneof: "body" },
       { number: 32, name: "data_maintenance", jsonName: "dataMaintenance", property: "dataMaintenance", type: "quoratepb.DataMaintenance", repeated: false, oneof: "body" },
       { number: 33, name: "data_settings", jsonName: "dataSettings", property: "dataSettings", type: "quoratepb.DataSettings", repeated: false, oneof: "body" },
+      { number: 34, name: "acl_change", jsonName: "aclChange", property: "aclChange", type: "quoratepb.AclChange", repeated: false, oneof: "body" },
+      { number: 35, name: "acl_deletion", jsonName: "aclDeletion", property: "aclDeletion", type: "quoratepb.AclDeletion", repeated: false, oneof: "body" },
     ],
   },
   "quoratepb.DataMaintenance": {
@@ -912,6 +914,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 12, name: "lacks_followers", jsonName: "lacksFollowers", property: "lacksFollowers", type: "bool", repeated: false },
       { number: 13, name: "joined", jsonName: "joined", property: "joined", type: "uint32", repeated: true },
       { number: 14, name: "receivers", jsonName: "receivers", property: "receivers", type: "quoratepb.RedisReceivers", repeated: true },
+      { number: 15, name: "acl_rules", jsonName: "aclRules", property: "aclRules", type: "bytes", repeated: false },
     ],
   },
   "quoratepb.RedisReceivers": {
@@ -1081,6 +1084,52 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
     fields: [
       { number: 1, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
       { number: 2, name: "password_hash", jsonName: "passwordHash", property: "passwordHash", type: "bytes", repeated: false },
+    ],
+  },
+  "quoratepb.AclSelector": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "keys", jsonName: "keys", property: "keys", type: "string", repeated: true },
+      { number: 2, name: "channels", jsonName: "channels", property: "channels", type: "string", repeated: true },
+      { number: 3, name: "commands", jsonName: "commands", property: "commands", type: "string", repeated: true },
+    ],
+  },
+  "quoratepb.AclRules": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "user", jsonName: "user", property: "user", type: "string", repeated: false },
+      { number: 2, name: "selectors", jsonName: "selectors", property: "selectors", type: "quoratepb.AclSelector", repeated: true },
+    ],
+  },
+  "quoratepb.AclUser": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "is_enabled", jsonName: "isEnabled", property: "isEnabled", type: "bool", repeated: false },
+      { number: 2, name: "takes_any_password", jsonName: "takesAnyPassword", property: "takesAnyPassword", type: "bool", repeated: false },
+      { number: 3, name: "skips_sanitizing", jsonName: "skipsSanitizing", property: "skipsSanitizing", type: "bool", repeated: false },
+      { number: 4, name: "password_hashes", jsonName: "passwordHashes", property: "passwordHashes", type: "string", repeated: true },
+      { number: 5, name: "selectors", jsonName: "selectors", property: "selectors", type: "quoratepb.AclSelector", repeated: true },
+      { number: 6, name: "created_revision", jsonName: "createdRevision", property: "createdRevision", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.UserExtension": {
+    module: "storage",
+    fields: [
+      { number: 100, name: "acl", jsonName: "acl", property: "acl", type: "quoratepb.AclUser", repeated: false },
+    ],
+  },
+  "quoratepb.AclChange": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "name", jsonName: "name", property: "name", type: "string", repeated: false },
+      { number: 2, name: "modifiers", jsonName: "modifiers", property: "modifiers", type: "string", repeated: true },
+      { number: 3, name: "opens_channels", jsonName: "opensChannels", property: "opensChannels", type: "bool", repeated: false },
+    ],
+  },
+  "quoratepb.AclDeletion": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "names", jsonName: "names", property: "names", type: "string", repeated: true },
     ],
   },
   "quoratepb.AuthRecord": {

@@ -40,6 +40,8 @@ export interface Command {
     | { readonly kind: "featureLevel"; readonly value: FeatureLevelRecord }
     | { readonly kind: "dataMaintenance"; readonly value: DataMaintenance }
     | { readonly kind: "dataSettings"; readonly value: DataSettings }
+    | { readonly kind: "aclChange"; readonly value: AclChange }
+    | { readonly kind: "aclDeletion"; readonly value: AclDeletion }
     | undefined;
 }
 
@@ -78,6 +80,8 @@ const commandFields: KnownFields = {
     31: "FeatureLevel",
     32: "DataMaintenance",
     33: "DataSettings",
+    34: "AclChange",
+    35: "AclDeletion",
   },
 };
 
@@ -99,6 +103,18 @@ export const Command = {
     return sharedWriter.finish();
   },
   encodeTo(message: Command, writer: Writer): void {
+    if (message.body?.kind === "aclDeletion") {
+      const mark = writer.mark();
+      AclDeletion.encodeTo(message.body.value, writer);
+      writer.lengthSince(mark);
+      writer.tag(282);
+    }
+    if (message.body?.kind === "aclChange") {
+      const mark = writer.mark();
+      AclChange.encodeTo(message.body.value, writer);
+      writer.lengthSince(mark);
+      writer.tag(274);
+    }
     if (message.body?.kind === "dataSettings") {
       const mark = writer.mark();
       DataSettings.encodeTo(message.body.value, writer);
@@ -466,6 +482,18 @@ export const Command = {
         case 266: {
           const outer = reader.enter();
           body = { kind: "dataSettings", value: DataSettings.decodeFrom(reader) };
+          reader.leave(outer);
+          break;
+        }
+        case 274: {
+          const outer = reader.enter();
+          body = { kind: "aclChange", value: AclChange.decodeFrom(reader) };
+          reader.leave(outer);
+          break;
+        }
+        case 282: {
+          const outer = reader.enter();
+          body = { kind: "aclDeletion", value: AclDeletion.decodeFrom(reader) };
           reader.leave(outer);
           break;
         }
@@ -870,6 +898,7 @@ export interface RedisTransaction {
   readonly lacksFollowers: boolean;
   readonly joined: readonly number[];
   readonly receivers: readonly RedisReceivers[];
+  readonly aclRules: Uint8Array;
 }
 
 const redisTransactionFields: KnownFields = {
@@ -889,6 +918,7 @@ const redisTransactionFields: KnownFields = {
     12: "LacksFollowers",
     13: "Joined",
     14: "Receivers",
+    15: "AclRules",
   },
 };
 
@@ -909,6 +939,7 @@ export const RedisTransaction = {
       lacksFollowers: partial.lacksFollowers ?? false,
       joined: partial.joined ?? [],
       receivers: partial.receivers ?? [],
+      aclRules: partial.aclRules ?? emptyBytes,
     };
   },
   encode(message: RedisTransaction): Uint8Array {
@@ -917,6 +948,10 @@ export const RedisTransaction = {
     return sharedWriter.finish();
   },
   encodeTo(message: RedisTransaction, writer: Writer): void {
+    if (message.aclRules.length > 0) {
+      writer.bytes(message.aclRules);
+      writer.tag(122);
+    }
     for (let i = message.receivers.length - 1; i >= 0; i--) {
       const mark = writer.mark();
       RedisReceivers.encodeTo(message.receivers[i] as RedisReceivers, writer);
@@ -1011,6 +1046,7 @@ export const RedisTransaction = {
     let lacksFollowers: RedisTransaction["lacksFollowers"] = false;
     const joined: number[] = [];
     const receivers: RedisReceivers[] = [];
+    let aclRules: RedisTransaction["aclRules"] = emptyBytes;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -1085,11 +1121,14 @@ export const RedisTransaction = {
           reader.leave(outer);
           break;
         }
+        case 122:
+          aclRules = reader.bytes();
+          break;
         default:
           reader.unknown(tag, redisTransactionFields);
       }
     }
-    return { commands, watched, seed, messages, isFull, waiters, left, passed, isPipeline, mayEndEarly, streamNodeEntries, lacksFollowers, joined, receivers };
+    return { commands, watched, seed, messages, isFull, waiters, left, passed, isPipeline, mayEndEarly, streamNodeEntries, lacksFollowers, joined, receivers, aclRules };
   },
 };
 
@@ -2653,6 +2692,425 @@ export const PasswordChange = {
       }
     }
     return { name, passwordHash };
+  },
+};
+
+/** quoratepb.AclSelector */
+export interface AclSelector {
+  readonly keys: readonly string[];
+  readonly channels: readonly string[];
+  readonly commands: readonly string[];
+}
+
+const aclSelectorFields: KnownFields = {
+  message: "AclSelector",
+  names: {
+    1: "Keys",
+    2: "Channels",
+    3: "Commands",
+  },
+};
+
+export const AclSelector = {
+  create(partial: Partial<AclSelector> = {}): AclSelector {
+    return {
+      keys: partial.keys ?? [],
+      channels: partial.channels ?? [],
+      commands: partial.commands ?? [],
+    };
+  },
+  encode(message: AclSelector): Uint8Array {
+    sharedWriter.begin();
+    AclSelector.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: AclSelector, writer: Writer): void {
+    for (let i = message.commands.length - 1; i >= 0; i--) {
+      writer.string(message.commands[i] as string);
+      writer.tag(26);
+    }
+    for (let i = message.channels.length - 1; i >= 0; i--) {
+      writer.string(message.channels[i] as string);
+      writer.tag(18);
+    }
+    for (let i = message.keys.length - 1; i >= 0; i--) {
+      writer.string(message.keys[i] as string);
+      writer.tag(10);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): AclSelector {
+    return AclSelector.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): AclSelector {
+    const keys: string[] = [];
+    const channels: string[] = [];
+    const commands: string[] = [];
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 10:
+          keys.push(reader.string());
+          break;
+        case 18:
+          channels.push(reader.string());
+          break;
+        case 26:
+          commands.push(reader.string());
+          break;
+        default:
+          reader.unknown(tag, aclSelectorFields);
+      }
+    }
+    return { keys, channels, commands };
+  },
+};
+
+/** quoratepb.AclRules */
+export interface AclRules {
+  readonly user: string;
+  readonly selectors: readonly AclSelector[];
+}
+
+const aclRulesFields: KnownFields = {
+  message: "AclRules",
+  names: {
+    1: "User",
+    2: "Selectors",
+  },
+};
+
+export const AclRules = {
+  create(partial: Partial<AclRules> = {}): AclRules {
+    return {
+      user: partial.user ?? "",
+      selectors: partial.selectors ?? [],
+    };
+  },
+  encode(message: AclRules): Uint8Array {
+    sharedWriter.begin();
+    AclRules.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: AclRules, writer: Writer): void {
+    for (let i = message.selectors.length - 1; i >= 0; i--) {
+      const mark = writer.mark();
+      AclSelector.encodeTo(message.selectors[i] as AclSelector, writer);
+      writer.lengthSince(mark);
+      writer.tag(18);
+    }
+    if (message.user.length > 0) {
+      writer.string(message.user);
+      writer.tag(10);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): AclRules {
+    return AclRules.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): AclRules {
+    let user: AclRules["user"] = "";
+    const selectors: AclSelector[] = [];
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 10:
+          user = reader.string();
+          break;
+        case 18: {
+          const outer = reader.enter();
+          selectors.push(AclSelector.decodeFrom(reader));
+          reader.leave(outer);
+          break;
+        }
+        default:
+          reader.unknown(tag, aclRulesFields);
+      }
+    }
+    return { user, selectors };
+  },
+};
+
+/** quoratepb.AclUser */
+export interface AclUser {
+  readonly isEnabled: boolean;
+  readonly takesAnyPassword: boolean;
+  readonly skipsSanitizing: boolean;
+  readonly passwordHashes: readonly string[];
+  readonly selectors: readonly AclSelector[];
+  readonly createdRevision: number;
+}
+
+const aclUserFields: KnownFields = {
+  message: "AclUser",
+  names: {
+    1: "IsEnabled",
+    2: "TakesAnyPassword",
+    3: "SkipsSanitizing",
+    4: "PasswordHashes",
+    5: "Selectors",
+    6: "CreatedRevision",
+  },
+};
+
+export const AclUser = {
+  create(partial: Partial<AclUser> = {}): AclUser {
+    return {
+      isEnabled: partial.isEnabled ?? false,
+      takesAnyPassword: partial.takesAnyPassword ?? false,
+      skipsSanitizing: partial.skipsSanitizing ?? false,
+      passwordHashes: partial.passwordHashes ?? [],
+      selectors: partial.selectors ?? [],
+      createdRevision: partial.createdRevision ?? 0,
+    };
+  },
+  encode(message: AclUser): Uint8Array {
+    sharedWriter.begin();
+    AclUser.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: AclUser, writer: Writer): void {
+    if (message.createdRevision !== 0) {
+      writer.uint64(message.createdRevision);
+      writer.tag(48);
+    }
+    for (let i = message.selectors.length - 1; i >= 0; i--) {
+      const mark = writer.mark();
+      AclSelector.encodeTo(message.selectors[i] as AclSelector, writer);
+      writer.lengthSince(mark);
+      writer.tag(42);
+    }
+    for (let i = message.passwordHashes.length - 1; i >= 0; i--) {
+      writer.string(message.passwordHashes[i] as string);
+      writer.tag(34);
+    }
+    if (message.skipsSanitizing) {
+      writer.bool(message.skipsSanitizing);
+      writer.tag(24);
+    }
+    if (message.takesAnyPassword) {
+      writer.bool(message.takesAnyPassword);
+      writer.tag(16);
+    }
+    if (message.isEnabled) {
+      writer.bool(message.isEnabled);
+      writer.tag(8);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): AclUser {
+    return AclUser.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): AclUser {
+    let isEnabled: AclUser["isEnabled"] = false;
+    let takesAnyPassword: AclUser["takesAnyPassword"] = false;
+    let skipsSanitizing: AclUser["skipsSanitizing"] = false;
+    const passwordHashes: string[] = [];
+    const selectors: AclSelector[] = [];
+    let createdRevision: AclUser["createdRevision"] = 0;
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 8:
+          isEnabled = reader.bool();
+          break;
+        case 16:
+          takesAnyPassword = reader.bool();
+          break;
+        case 24:
+          skipsSanitizing = reader.bool();
+          break;
+        case 34:
+          passwordHashes.push(reader.string());
+          break;
+        case 42: {
+          const outer = reader.enter();
+          selectors.push(AclSelector.decodeFrom(reader));
+          reader.leave(outer);
+          break;
+        }
+        case 48:
+          createdRevision = reader.uint64();
+          break;
+        default:
+          reader.unknown(tag, aclUserFields);
+      }
+    }
+    return { isEnabled, takesAnyPassword, skipsSanitizing, passwordHashes, selectors, createdRevision };
+  },
+};
+
+/** quoratepb.UserExtension */
+export interface UserExtension {
+  readonly acl: AclUser | undefined;
+}
+
+const userExtensionFields: KnownFields = {
+  message: "UserExtension",
+  names: {
+    100: "Acl",
+  },
+};
+
+export const UserExtension = {
+  create(partial: Partial<UserExtension> = {}): UserExtension {
+    return {
+      acl: partial.acl ?? undefined,
+    };
+  },
+  encode(message: UserExtension): Uint8Array {
+    sharedWriter.begin();
+    UserExtension.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: UserExtension, writer: Writer): void {
+    if (message.acl !== undefined) {
+      const mark = writer.mark();
+      AclUser.encodeTo(message.acl, writer);
+      writer.lengthSince(mark);
+      writer.tag(802);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): UserExtension {
+    return UserExtension.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): UserExtension {
+    let acl: UserExtension["acl"] = undefined;
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 802: {
+          const outer = reader.enter();
+          acl = AclUser.decodeFrom(reader);
+          reader.leave(outer);
+          break;
+        }
+        default:
+          reader.unknown(tag, userExtensionFields);
+      }
+    }
+    return { acl };
+  },
+};
+
+/** quoratepb.AclChange */
+export interface AclChange {
+  readonly name: string;
+  readonly modifiers: readonly string[];
+  readonly opensChannels: boolean;
+}
+
+const aclChangeFields: KnownFields = {
+  message: "AclChange",
+  names: {
+    1: "Name",
+    2: "Modifiers",
+    3: "OpensChannels",
+  },
+};
+
+export const AclChange = {
+  create(partial: Partial<AclChange> = {}): AclChange {
+    return {
+      name: partial.name ?? "",
+      modifiers: partial.modifiers ?? [],
+      opensChannels: partial.opensChannels ?? false,
+    };
+  },
+  encode(message: AclChange): Uint8Array {
+    sharedWriter.begin();
+    AclChange.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: AclChange, writer: Writer): void {
+    if (message.opensChannels) {
+      writer.bool(message.opensChannels);
+      writer.tag(24);
+    }
+    for (let i = message.modifiers.length - 1; i >= 0; i--) {
+      writer.string(message.modifiers[i] as string);
+      writer.tag(18);
+    }
+    if (message.name.length > 0) {
+      writer.string(message.name);
+      writer.tag(10);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): AclChange {
+    return AclChange.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): AclChange {
+    let name: AclChange["name"] = "";
+    const modifiers: string[] = [];
+    let opensChannels: AclChange["opensChannels"] = false;
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 10:
+          name = reader.string();
+          break;
+        case 18:
+          modifiers.push(reader.string());
+          break;
+        case 24:
+          opensChannels = reader.bool();
+          break;
+        default:
+          reader.unknown(tag, aclChangeFields);
+      }
+    }
+    return { name, modifiers, opensChannels };
+  },
+};
+
+/** quoratepb.AclDeletion */
+export interface AclDeletion {
+  readonly names: readonly string[];
+}
+
+const aclDeletionFields: KnownFields = {
+  message: "AclDeletion",
+  names: {
+    1: "Names",
+  },
+};
+
+export const AclDeletion = {
+  create(partial: Partial<AclDeletion> = {}): AclDeletion {
+    return {
+      names: partial.names ?? [],
+    };
+  },
+  encode(message: AclDeletion): Uint8Array {
+    sharedWriter.begin();
+    AclDeletion.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: AclDeletion, writer: Writer): void {
+    for (let i = message.names.length - 1; i >= 0; i--) {
+      writer.string(message.names[i] as string);
+      writer.tag(10);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): AclDeletion {
+    return AclDeletion.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): AclDeletion {
+    const names: string[] = [];
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 10:
+          names.push(reader.string());
+          break;
+        default:
+          reader.unknown(tag, aclDeletionFields);
+      }
+    }
+    return { names };
   },
 };
 

@@ -23,7 +23,9 @@ export function usersOf({ auth }: NodeHandle, caller: Caller): Users {
   const isRoot = auth.checkRoot(caller) === undefined;
   const users = (isRoot ? auth.userNames() : [caller.user]).flatMap((name) => {
     const user = auth.user(name);
-    return user === undefined ? [] : [{ name, roles: user.roles }];
+    return user === undefined
+      ? []
+      : [{ name, roles: user.roles, ...(user.acl && { hasAcl: true }) }];
   });
   const roleNames = isRoot ? auth.roleNames() : users.flatMap(({ roles }) => roles);
   return { users, roles: roleNames.map((name) => roleRow(auth, name)) };

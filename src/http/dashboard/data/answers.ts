@@ -102,7 +102,12 @@ export interface RightsRow {
 }
 
 export interface Users {
-  readonly users: readonly { readonly name: string; readonly roles: readonly string[] }[];
+  readonly users: readonly {
+    readonly name: string;
+    readonly roles: readonly string[];
+    /** Made by Redis' ACL SETUSER. */
+    readonly hasAcl?: boolean;
+  }[];
   readonly roles: readonly {
     readonly name: string;
     readonly permissions: readonly {

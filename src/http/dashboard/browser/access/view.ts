@@ -26,7 +26,12 @@ export class UsersView implements View {
     show(found("own-rights"), ...this.#ownRights());
     show(
       found("users-list"),
-      ...users.map((user) => row(user.name, user.roles.join(", ") || "no roles")),
+      ...users.map((user) =>
+        row(
+          user.name,
+          user.hasAcl ? "Redis rules: see ACL GETUSER" : user.roles.join(", ") || "no roles",
+        ),
+      ),
     );
     found("users-card").hidden = users.length === 0;
     found("roles-card").hidden = roles.length === 0;

@@ -1,10 +1,12 @@
-// What commands do with their keys, in Redis' words: proxies and tools ask by GETKEYSANDFLAGS.
+// What commands do with their keys, in Redis' words: proxies and tools ask by GETKEYSANDFLAGS. The
+// rules of ACL users follow it, also in scripts: a change needs a feature level.
 //
 // The first word says how a key is used: RO it is read, RW changed, OW overwritten whatever was
 // there, RM removed. The others are about its value: "access" if the client learns of it, "update",
 // "insert" and "delete" for what changes.
 
-import { latin1, optionOf } from "../commands/arguments.ts";
+import { optionOf } from "./arguments.ts";
+import { fullNameOf } from "./categories.ts";
 
 const readsValue = "RO access";
 
@@ -62,16 +64,18 @@ export function generalAccessOf(name: string): KeyAccess {
   return byName.get(name) ?? byName.get(name.replace(/\|.*/, "")) ?? onlyReads;
 }
 
-function accessOf(name: string, args: readonly Uint8Array[]): KeyAccess {
-  const options = args.slice(1).map(optionOf);
-  if (name === "set" && options.includes("GET", 1)) {
+function hasOption(args: readonly Uint8Array[], from: number, option: string): boolean {
+  return args.some((arg, at) => at >= from && optionOf(arg) === option);
+}
+
+export function accessOf(name: string, fullName: string, args: readonly Uint8Array[]): KeyAccess {
+  if (name === "set" && hasOption(args, 2, "GET")) {
     return byName.get("getset") as KeyAccess;
   }
-  if (name === "bitfield" && !options.includes("SET") && !options.includes("INCRBY")) {
+  if (name === "bitfield" && !hasOption(args, 1, "SET") && !hasOption(args, 1, "INCRBY")) {
     return onlyReads;
   }
-  const subcommand = `${name}|${latin1(args[0] ?? new Uint8Array()).toLowerCase()}`;
-  return byName.get(subcommand) ?? byName.get(name) ?? onlyReads;
+  return byName.get(fullName) ?? byName.get(name) ?? onlyReads;
 }
 
 /** `keys` are those that the command names, in their order. */
@@ -80,6 +84,6 @@ export function withFlags(
   args: readonly Uint8Array[],
   keys: readonly Uint8Array[],
 ): readonly (readonly [key: Uint8Array, flags: string[]])[] {
-  const { first, others } = accessOf(name, args);
+  const { first, others } = accessOf(name, fullNameOf(name, args), args);
   return keys.map((key, at) => [key, (at === 0 ? first : others).split(" ")]);
 }
