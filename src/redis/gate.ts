@@ -72,7 +72,7 @@ export class Gate {
     const { databaseIndex, name, args } = sent;
     const command = loggedCommands.get(name) as Command;
     const { auth, data } = this.#handle;
-    const denial = denialOf(sent);
+    const denial = sent.recheck?.();
     if (denial !== undefined) {
       return denial;
     }
@@ -101,14 +101,15 @@ export class Gate {
   }
 }
 
-function denialOf({ recheck, isReturn }: Partial<DataCommand>): ErrorReply | undefined {
-  return isReturn === true ? undefined : recheck?.();
-}
-
 /** If the rules of an ACL user have ceased to permit one of them. */
 export function firstDenialOf(all: readonly Checked[] = []): ErrorReply | undefined {
-  const denied = all.find(denialOf);
-  return denied && denialOf(denied);
+  for (const { recheck } of all) {
+    const denial = recheck?.();
+    if (denial !== undefined) {
+      return denial;
+    }
+  }
+  return undefined;
 }
 
 /** A transaction is refused as a whole if one of its commands is. */

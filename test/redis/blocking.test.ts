@@ -1,7 +1,7 @@
 // Clients that wait for elements: on several members in simulated time, and through a socket.
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { nobody } from "../../src/base/index.ts";
+import { nobody, QuorateError } from "../../src/base/index.ts";
 import type { NodeHandle } from "../../src/node/handle.ts";
 import { BlockedClients } from "../../src/redis/blocking/blocked-clients.ts";
 import { LocalLine } from "../../src/redis/blocking/lines.ts";
@@ -321,7 +321,9 @@ it("waits on a connection as Redis does", async () => {
   await talk(other, [["RPUSH k 1;LLEN k", ":1;:1;"]]);
 });
 
-it.each([true, false])("puts back what was taken for a gone client; room: %s", async (hasRoom) => {
+const mishaps = ["none", "no room", "its user is deleted"];
+
+it.each(mishaps)("puts back what was taken for a gone client; mishap: %s", async (mishap) => {
   const world = await WaitingCluster.start(3);
   const { leader, follower } = world.redis.cluster;
   const lines = [
@@ -356,7 +358,12 @@ it.each([true, false])("puts back what was taken for a gone client; room: %s", a
     await world.redis.cluster.run(0.2);
     expect(taken, taking).toBeUndefined();
     const room = vi.spyOn((follower.node as NodeHandle).data, "hasRoomFor");
-    room.mockReturnValue(hasRoom);
+    room.mockReturnValue(mishap !== "no room");
+    if (mishap === "its user is deleted") {
+      vi.spyOn(client, "caller", "get").mockImplementation(() => {
+        throw new QuorateError("invalidAuthToken");
+      });
+    }
     processOf(follower).run(() => blocked.lose(client));
     await world.redis.cluster.run(500);
     room.mockRestore();

@@ -449,9 +449,9 @@ export class BlockedClients {
     }
   }
 
-  async #return({ client, command }: Waiter, reply: Reply): Promise<void> {
+  async #return({ command }: Waiter, reply: Reply): Promise<void> {
     try {
-      await returnElements(this.#data, client.caller, command, reply);
+      await returnElements(this.#data, command, reply);
     } catch (error) {
       // There is nobody to be told; what is no answer is not hidden.
       errorReplyOf(error);

@@ -1,7 +1,7 @@
 // Puts back what a command took for a client that had gone when the log had the command: somebody
-// else shall get it.
+// else shall get it. The member does so in its own name, since the client may have lost its rights.
 
-import { type Caller, equalBytes, utf8 } from "../../base/index.ts";
+import { equalBytes, system, utf8 } from "../../base/index.ts";
 import { doubleBytes, latin1 } from "../commands/arguments.ts";
 import { isLeftEnd } from "../commands/lists.ts";
 import type { DataAccess, DataCommand } from "../data-access.ts";
@@ -67,7 +67,6 @@ function commandToReturn(command: DataCommand, reply: unknown): DataCommand | un
  */
 export async function returnElements(
   data: DataAccess,
-  caller: Caller,
   command: DataCommand,
   reply: Reply,
 ): Promise<void> {
@@ -76,29 +75,24 @@ export async function returnElements(
   if (name === "blmove" || name === "brpoplpush") {
     const ends = name === "blmove" ? [to, from] : [left, right];
     const move = { databaseIndex, name: "lmove", args: [target, source, ...ends], isReturn: true };
-    await moveBack(data, caller, move, reply as Uint8Array);
+    await moveBack(data, move, reply as Uint8Array);
     return;
   }
   const returning = commandToReturn(command, reply);
   if (returning !== undefined) {
-    await data.run(caller, [{ ...returning, isReturn: true }]);
+    await data.run(system, [{ ...returning, isReturn: true }]);
   }
 }
 
 /** Only while the element still stands where it was put: else somebody has it. */
-async function moveBack(
-  data: DataAccess,
-  caller: Caller,
-  move: DataCommand,
-  element: Uint8Array,
-): Promise<void> {
+async function moveBack(data: DataAccess, move: DataCommand, element: Uint8Array): Promise<void> {
   const [list, , end] = move.args as [Uint8Array, Uint8Array, Uint8Array];
   const look = { ...move, name: "lindex", args: [list, utf8(isLeftEnd(end) ? "0" : "-1")] };
   for (let moves = 0; moves < movesMax; moves++) {
-    const watched = await data.watch(caller, move.databaseIndex, [list]);
-    const [there] = await data.run(caller, [look]);
+    const watched = await data.watch(system, move.databaseIndex, [list]);
+    const [there] = await data.run(system, [look]);
     const isThere = there instanceof Uint8Array && equalBytes(there, element);
-    if (!isThere || (await data.transact(caller, [move], watched)) !== undefined) {
+    if (!isThere || (await data.transact(system, [move], watched)) !== undefined) {
       return;
     }
   }
