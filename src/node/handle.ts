@@ -195,9 +195,9 @@ export interface DataHandle {
   /**
    * The data as after everything acknowledged so far, for a small read in this turn that shall not
    * cost what `read` does. Whatever it throws, `read` takes care of. Undefined where others must be
-   * asked first, and while authentication is on.
+   * asked first, and where `caller` may not read `range`.
    */
-  current(): DataReader | undefined;
+  current(caller: Caller, range: KeyRange): DataReader | undefined;
   /**
    * Tells `listener` what every command has done, whichever member it came from, in the order of
    * the log. Returns what ends it.

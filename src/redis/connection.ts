@@ -286,8 +286,9 @@ export class Connection implements Link, Holder {
   /** Answers a command that needs no preparations. */
   #readAtOnce(command: DataCommand): boolean {
     const { data, pause } = this.#member;
-    const isPlain = this.#session.tracked === undefined && !pause.isOn;
-    const reply = isPlain ? data.replyAtOnce(command) : undefined;
+    const { tracked, isLoggedIn } = this.#session;
+    const isPlain = isLoggedIn && tracked === undefined && !pause.isOn;
+    const reply = isPlain ? data.replyAtOnce(command, this.#session.caller) : undefined;
     if (reply !== undefined) {
       this.#reply(reply);
     }

@@ -112,10 +112,10 @@ export interface DataAccess {
   /** Whether `run` takes transactions and messages among its commands. */
   readonly mixesPipelines: boolean;
   /**
-   * The reply to the commonest of reads, GET, for a caller without a name. Undefined for another
-   * command, and where something must be looked up elsewhere: `run` tells then.
+   * The reply to the commonest of reads, GET. Undefined for another command, for one that is not
+   * permitted, and where something must be looked up elsewhere: `run` tells then.
    */
-  replyAtOnce(command: DataCommand): Reply | undefined;
+  replyAtOnce(command: DataCommand, caller?: Caller): Reply | undefined;
   /**
    * Executes commands in order and gives a reply for each. They may be many (a pipeline): writes
    * that follow each other become one entry of the log. At once when all are reads of what is in

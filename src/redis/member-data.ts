@@ -6,6 +6,7 @@ import {
   emptyBytes,
   idToHex,
   isUnavailable,
+  nobody,
   QuorateError,
   type Rng,
   system,
@@ -162,9 +163,10 @@ export class MemberData implements DataAccess {
     this.#execute(system, { passed: [place] }).catch(errorReplyOf);
   }
 
-  replyAtOnce({ databaseIndex, name, args, touches }: DataCommand): Reply | undefined {
-    const isPlain = name === "get" && touches !== false;
-    return isPlain ? this.#reads.string(databaseIndex, args[0] as Uint8Array) : undefined;
+  replyAtOnce(command: DataCommand, caller: Caller = nobody): Reply | undefined {
+    const { databaseIndex, name, args, touches, recheck } = command;
+    const isPlain = name === "get" && touches !== false && recheck?.() === undefined;
+    return isPlain ? this.#reads.string(caller, databaseIndex, args[0] as Uint8Array) : undefined;
   }
 
   run(
@@ -204,6 +206,10 @@ export class MemberData implements DataAccess {
       const rest = first === 0 ? commands : commands.slice(first);
       if (onExecuted !== undefined) {
         rest.forEach((command, at) => this.#observed.set(command, { at: first + at, onExecuted }));
+      }
+      if (rest[0]?.ticket !== undefined) {
+        // A client that waits overtakes neither what it waits for nor another one.
+        this.#writes.closeOthers(caller);
       }
       return this.#writes.add(caller, rest, onSome);
     };

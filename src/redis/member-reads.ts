@@ -8,7 +8,7 @@ import { aclOf } from "./commands/acl.ts";
 import { Execution, usualSender } from "./commands/execution.ts";
 import { KeyUses } from "./commands/key-uses.ts";
 import type { Deferring } from "./commands/long-reads.ts";
-import { rightsOf } from "./commands/rights.ts";
+import { everything, rangeOfKey, rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
 import type { DataCommand, Lookups, OnExecuted, Requester } from "./data-access.ts";
 import { completeReplies, deferredElementCount } from "./deferred-reads.ts";
@@ -60,9 +60,9 @@ export class MemberReads {
   }
 
   /** A string, null where there is no key; undefined unless it can be told at once. */
-  string(databaseIndex: number, key: Uint8Array): Uint8Array | null | undefined {
-    const { data } = this.#handle;
-    const reader = data.current();
+  string(caller: Caller, databaseIndex: number, key: Uint8Array): Uint8Array | null | undefined {
+    const { auth, data } = this.#handle;
+    const reader = data.current(caller, auth.enabled ? rangeOfKey(databaseIndex, key) : everything);
     if (reader === undefined) {
       return undefined;
     }

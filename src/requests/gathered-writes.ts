@@ -1,5 +1,5 @@
-// Writes that arrive in one turn of the event loop become one entry of the log, whichever
-// connections they come from. An entry costs far more than a command in it.
+// Writes that arrive in one turn of the event loop become one entry of the log for each user,
+// whichever connections they come from. An entry costs far more than a command in it.
 
 import type { Caller } from "../base/index.ts";
 
@@ -142,7 +142,8 @@ export class GatheredWrites<Command, Reply> {
   readonly #gathering: Gathering<Command, Reply>;
   readonly #soon: (callback: () => void) => void;
   readonly #entryBytesMax: number;
-  #open: Entry<Command, Reply> | undefined;
+  /** By user. A connection waits for its writes before it logs in as another one. */
+  readonly #open = new Map<string, Entry<Command, Reply>>();
 
   /**
    * `soon` calls back when the current events have been handled. Entries stay well below
@@ -167,9 +168,9 @@ export class GatheredWrites<Command, Reply> {
     commands: readonly Command[],
     onReplies?: OnReplies<Reply>,
   ): Promise<readonly Reply[]> {
-    if ((this.#open?.commands.length ?? 0) + commands.length > commandsMax) {
+    if ((this.#open.get(caller.user)?.commands.length ?? 0) + commands.length > commandsMax) {
       // In an entry of their own they mostly stay together.
-      this.#close();
+      this.#close(caller);
     }
     let entry = this.#entryFor(caller);
     let from = entry.commands.length;
@@ -177,7 +178,7 @@ export class GatheredWrites<Command, Reply> {
     const isSplit = from > 0 && to - from < commands.length;
     if (isSplit && (to === from || entry.giveBack(from))) {
       // They may fit into an entry of their own.
-      this.#close();
+      this.#close(caller);
       entry = this.#entryFor(caller);
       from = 0;
       to = entry.takeAll(commands, 0);
@@ -215,7 +216,7 @@ export class GatheredWrites<Command, Reply> {
     wait(first, from, 0);
     first.isContinued = true;
     for (let next = first.commands.length - from; next < commands.length; ) {
-      this.#close();
+      this.#close(caller);
       if (!this.#gathering.isInOrder()) {
         await parts.at(-1);
       }
@@ -232,28 +233,32 @@ export class GatheredWrites<Command, Reply> {
   }
 
   #entryFor(caller: Caller): Entry<Command, Reply> {
-    const open = this.#open;
-    if (open !== undefined && isSame(open.caller, caller)) {
+    const open = this.#open.get(caller.user);
+    if (open?.caller.authRevision === caller.authRevision) {
       return open;
     }
-    // In the order of their arrival, so that each connection sees its own writes.
-    this.#close();
+    this.#close(caller);
     const entry = new Entry(caller, this.#gathering, this.#entryBytesMax);
-    this.#open = entry;
+    this.#open.set(caller.user, entry);
     this.#soon(() => {
-      if (this.#open === entry) {
-        this.#close();
+      if (this.#open.get(caller.user) === entry) {
+        this.#close(caller);
       }
     });
     return entry;
   }
 
-  #close(): void {
-    this.#open?.execute();
-    this.#open = undefined;
+  /** What `caller` adds next comes behind all that other users have added. */
+  closeOthers(caller: Caller): void {
+    for (const [user, entry] of this.#open) {
+      if (user !== caller.user) {
+        this.#close(entry.caller);
+      }
+    }
   }
-}
 
-function isSame(a: Caller, b: Caller): boolean {
-  return a.user === b.user && a.authRevision === b.authRevision;
+  #close({ user }: Caller): void {
+    this.#open.get(user)?.execute();
+    this.#open.delete(user);
+  }
 }

@@ -456,3 +456,14 @@ it("does not let every client with CLAIM try for each entry", async () => {
   expect(world.served.map((line) => line.split(" ")[0]).join(" ")).toBe("leaving 0 1 2 3 4 5");
   expect(tries.mock.calls.length).toBeLessThan(20);
 });
+
+it("lets no client that waits overtake the push of another user", async () => {
+  const { redis } = await WaitingCluster.start(1);
+  const userOf = (user: string) => ({ user, authRevision: 1 });
+  await redis.on(redis.cluster.leader, async (data) => {
+    void data.run(userOf("ann"), [commandOf("SET other 1")]);
+    void data.run(userOf("bob"), [commandOf("RPUSH k 1 2")]);
+    await data.run(userOf("ann"), [{ ...commandOf("BLPOP k 0"), ticket: 0 }]);
+  });
+  expect(await redis.run(redis.cluster.leader, "LRANGE k 0 -1")).toEqual([["2"]]);
+});

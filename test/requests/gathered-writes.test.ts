@@ -42,6 +42,17 @@ it("joins what arrives together, within what a request may have", async () => {
   expect(entries).toEqual(["abx", "c", "d", "e", "f", "g"]);
 });
 
+it("has one entry for each user, unless a command must come behind the others", async () => {
+  const entries: string[] = [];
+  const writes = gather(entries);
+  const add = (name: string, at: number) => writes.add(at % 2 ? other : nobody, [commandOf(name)]);
+  await Promise.all(["a", "B", "c", "D"].map(add));
+  const first = ["e", "F"].map(add);
+  writes.closeOthers(nobody);
+  await Promise.all([...first, ...["g", "H"].map(add)]);
+  expect(entries).toEqual(["ac", "BD", "F", "eg", "H"]);
+});
+
 it("keeps apart what a protocol says", async () => {
   const entries: string[] = [];
   const writes = gather(

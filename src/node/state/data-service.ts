@@ -213,9 +213,10 @@ export class DataService implements DataHandle {
     }
   };
 
-  current(): DataReader | undefined {
+  current(caller: Caller, { key, rangeEnd }: KeyRange): DataReader | undefined {
     const { auth, data } = this.#core.machine.state;
-    return !auth.enabled && this.#core.currentReads.begin() ? data : undefined;
+    const mayRead = auth.checkRead(caller, key, rangeEnd) === undefined;
+    return mayRead && this.#core.currentReads.begin() ? data : undefined;
   }
 
   follow(listener: (result: DataResult) => void): () => void {

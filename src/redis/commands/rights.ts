@@ -9,8 +9,11 @@ import type { Command } from "./command.ts";
 
 export const everything: KeyRange = { key: utf8("redis/"), rangeEnd: utf8("redis0") };
 
+const prefixes: Uint8Array[] = [];
+
 export function rangeOfKey(databaseIndex: number, key: Uint8Array): KeyRange {
-  return { key: concatBytes([utf8(`redis/${databaseIndex}/`), key]), rangeEnd: emptyBytes };
+  prefixes[databaseIndex] ??= utf8(`redis/${databaseIndex}/`);
+  return { key: concatBytes([prefixes[databaseIndex], key]), rangeEnd: emptyBytes };
 }
 
 export function rangeOfChannel(channel: Uint8Array): KeyRange {
