@@ -118,6 +118,29 @@ it.each([
   expect(await sendAll(root, "GET late;ACL GETUSER late")).toEqual([null, null]);
 });
 
+it("follows a change within a transaction, and ends a MONITOR", async () => {
+  const [client, name] = await userWith("+@all");
+  const monitor = await connectTo(secured.follower, name);
+  await monitor.send("MONITOR");
+  const replies = await sendAll(client, `MULTI;ACL SETUSER ${name} -info -monitor;INFO;EXEC`);
+  expect(replies.at(-1)).toEqual(["OK", noCommand("info")]);
+  await client.send("PING");
+  await monitor.closed;
+});
+
+it("checks paused commands again, one by one", async () => {
+  const [client, name] = await userWith("~* +@all");
+  const admin = await connectTo(secured.follower, "root");
+  await admin.send("CLIENT PAUSE 20000 WRITE");
+  let replies: Promise<Value[]> | undefined;
+  client.cork(() => {
+    replies = sendAll(client, "SET paused 5;INCR paused");
+  });
+  await expect.poll(() => admin.send("CLIENT LIST")).toContain(`cmd=incr user=${name}`);
+  await sendAll(admin, `ACL SETUSER ${name} -set;CLIENT UNPAUSE`);
+  expect(await replies).toEqual([noCommand("set"), 1]);
+});
+
 it("gives an element to the next client when the first has lost its right", async () => {
   const [first, name] = await userWith("~jobs +blpop");
   const [second] = await userWith("~jobs +blpop");

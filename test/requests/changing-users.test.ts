@@ -1,7 +1,11 @@
 // Commands that are under way while users or roles change. Clients of Redis and Memcached log in
 // once, and do not send a command again as those of etcd do.
 
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import type { AuthReader } from "../../src/auth/index.ts";
+import type { Caller } from "../../src/base/index.ts";
+import { RenewedWrites } from "../../src/requests/index.ts";
 import { RawClient, talk } from "../redis/door-world.ts";
 import { connectTo, portOf, SecuredCluster } from "./secured-cluster.ts";
 
@@ -57,6 +61,24 @@ it.each(places)("so are Memcached's at the %s", async (place) => {
     const expected = Array.from({ length: 700 }, () => `${++count};`);
     await talk(client, [[expected.map(() => `incr ${place} 1`).join(";"), expected.join("")]]);
   });
+});
+
+it("repeats a write only when the one before it is done", async () => {
+  const auth = { renewed: ({ user }: Caller) => ({ user, authRevision: 2 }) } as AuthReader;
+  const writes = new RenewedWrites({ auth });
+  const steps: string[] = [];
+  const write = (name: string) =>
+    writes.run({ user: "ann", authRevision: 1 }, async ({ authRevision }) => {
+      if (authRevision === 1) {
+        return { kind: "error", code: "authOldRevision" } as const;
+      }
+      steps.push(`${name} sent`);
+      await nextTurn();
+      steps.push(`${name} done`);
+      return { kind: "done" };
+    });
+  await Promise.all(["a", "b"].map(write));
+  expect(steps).toEqual(["a sent", "a done", "b sent", "b done"]);
 });
 
 it.each([
