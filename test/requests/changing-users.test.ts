@@ -1,5 +1,4 @@
-// Commands that are under way while users or roles change. Clients of Redis and Memcached log in
-// once, and do not send a command again as those of etcd do.
+// Commands that are under way while users or roles change.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
@@ -60,6 +59,20 @@ it.each(places)("so are Memcached's at the %s", async (place) => {
   await whileRolesChange(async () => {
     const expected = Array.from({ length: 700 }, () => `${++count};`);
     await talk(client, [[expected.map(() => `incr ${place} 1`).join(";"), expected.join("")]]);
+  });
+});
+
+it.each(places)("the Lock service at the %s serves every client in turn", async (place) => {
+  const call = async (method: string, body: object): Promise<{ readonly key?: string }> => {
+    const reply = await secured.call(`/v3/lock/${method}`, body, secured[place]);
+    const text = await reply.text();
+    expect(reply.status, text).toBe(200);
+    return JSON.parse(text);
+  };
+  const contend = async () =>
+    call("unlock", { key: (await call("lock", { name: btoa(place) })).key });
+  await whileRolesChange(async () => {
+    await Promise.all([contend(), contend(), contend()]);
   });
 });
 

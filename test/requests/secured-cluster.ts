@@ -42,11 +42,11 @@ export class SecuredCluster {
     return secured;
   }
 
-  /** A method of etcd's Auth service, as root. */
-  call(path: string, body: object): Promise<Response> {
+  /** A method of etcd's Auth service, or one of another by its whole path, as root. */
+  call(path: string, body: object, member: Reachable = this.leader): Promise<Response> {
     const headers = { authorization: this.#token };
     const options = { method: "POST", headers, body: JSON.stringify(body) };
-    return fetch(new URL(`/v3/auth/${path}`, this.leader.clientUrl), options);
+    return fetch(new URL(path, new URL("/v3/auth/", member.clientUrl)), options);
   }
 
   async change(path: string, body: object): Promise<void> {

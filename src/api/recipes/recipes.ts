@@ -25,7 +25,7 @@ import type {
   WatchEvent,
   WatchOptions,
 } from "../../node/handle.ts";
-import { expectKind, leaseCostBytes } from "../../requests/index.ts";
+import { expectKind, leaseCostBytes, succeeded } from "../../requests/index.ts";
 import {
   Compare,
   CompareTarget,
@@ -81,7 +81,26 @@ export class Recipes {
   }
 
   #propose(kind: CommandKind, encoded: Uint8Array): Promise<CommandResult> {
-    return this.#api.handle.propose(kind, encoded, this.#caller());
+    return this.#step(async (caller) =>
+      succeeded(await this.#api.handle.propose(kind, encoded, caller)),
+    );
+  }
+
+  /**
+   * Takes it again if users or roles have changed meanwhile. The client cannot: it would lose its
+   * place, or leave a key behind that holds up all others.
+   */
+  async #step<T>(take: (caller: Caller) => T | Promise<T>): Promise<T> {
+    const caller = this.#caller();
+    try {
+      return await take(caller);
+    } catch (error) {
+      const isOld = error instanceof QuorateError && error.code === "authOldRevision";
+      if (isOld && this.#caller().authRevision > caller.authRevision) {
+        return this.#step(take);
+      }
+      throw error;
+    }
   }
 
   /** The lease as the client gave it, or a new one. */
@@ -114,12 +133,13 @@ export class Recipes {
   /** The first pair of a range, linearizably. */
   async first(request: Partial<RangeRequest>): Promise<Found> {
     const query = rangeQuery(RangeRequest.create({ ...request, limit: 1 }));
-    const caller = this.#caller();
-    return await this.#api.handle.read(caller, true, ({ store }) => {
-      const stored = store.range(query).kvs[0];
-      const pair = stored === undefined ? undefined : KeyValue.decode(stored.message);
-      return { pair, revision: store.revision };
-    });
+    return await this.#step((caller) =>
+      this.#api.handle.read(caller, true, ({ store }) => {
+        const stored = store.range(query).kvs[0];
+        const pair = stored === undefined ? undefined : KeyValue.decode(stored.message);
+        return { pair, revision: store.revision };
+      }),
+    );
   }
 
   /** The oldest key under a prefix: the holder's. */
@@ -130,11 +150,15 @@ export class Recipes {
   /** Whether the key that was created at a revision never waited, as far as history goes back. */
   async wasAlwaysOldest(prefix: Uint8Array, createRevision: number): Promise<boolean> {
     const { handle } = this.#api;
-    return await handle.read(this.#caller(), false, ({ store }) => {
-      const revision = Math.max(createRevision, handle.status().compactedRevision);
-      const older = { ...prefixRange(prefix), maxCreateRevision: createRevision - 1, limit: 1 };
-      return store.range(rangeQuery(RangeRequest.create({ ...older, revision }))).kvs.length === 0;
-    });
+    return await this.#step((caller) =>
+      handle.read(caller, false, ({ store }) => {
+        const revision = Math.max(createRevision, handle.status().compactedRevision);
+        const older = { ...prefixRange(prefix), maxCreateRevision: createRevision - 1, limit: 1 };
+        return (
+          store.range(rangeQuery(RangeRequest.create({ ...older, revision }))).kvs.length === 0
+        );
+      }),
+    );
   }
 
   /** Waits until no key under the prefix is as old as `createRevisionMax` or older. */
