@@ -36,6 +36,8 @@ export interface ChannelsOptions extends ChannelOptions {
 const roundPauseMs = 100;
 /** How often in a row a call may be refused for its token. */
 const staleTokensMax = 3;
+/** Or because users or roles have changed meanwhile, of which a script makes many in a row. */
+const authChangesMax = 100;
 
 interface Attempt<Request, Response> {
   readonly method: UnaryMethod<Request, Response>;
@@ -134,6 +136,14 @@ export class Channels {
     return true;
   }
 
+  /** Whether to repeat a call that has now been refused `count` times for who its caller is. */
+  mayAskAgain(error: ClientError, token: string | undefined, count: number): boolean {
+    const isRenewed = this.renewsToken(error, token);
+    return error.code === "authOldRevision"
+      ? count < authChangesMax
+      : isRenewed && count < staleTokensMax;
+  }
+
   /**
    * A call to whichever endpoint answers. A read is repeated on the next endpoint when one is
    * unavailable, and asked of a second one when the first is slow; a write is repeated only when it
@@ -168,7 +178,8 @@ export class Channels {
         if (!(error instanceof ClientError) || this.#closed) {
           throw this.#closed ? new ClientClosedError({ cause: error }) : error;
         }
-        if (this.renewsToken(error, token) && ++staleTokens < staleTokensMax) {
+        if (this.mayAskAgain(error, token, staleTokens + 1)) {
+          staleTokens++;
           continue;
         }
         await this.#failed(channel, error, {
@@ -196,8 +207,7 @@ export class Channels {
         try {
           return await channel.unary(method, request, limits, token);
         } catch (error) {
-          const again = error instanceof ClientError && this.renewsToken(error, token);
-          if (!again || staleTokens >= staleTokensMax) {
+          if (!(error instanceof ClientError && this.mayAskAgain(error, token, staleTokens))) {
             throw error;
           }
         }

@@ -28,8 +28,6 @@ export interface WatchOptions {
 /** Replies taken from the network and not yet read, beyond which the stream is paused. */
 const unreadMax = 128;
 const unreadBytesMax = 8 * 1024 * 1024;
-/** How often in a row a watch may be refused for its token. */
-const staleTokensMax = 3;
 const retryMsMin = 50;
 const retryMsMax = 3_000;
 /** Between two requests for progress while the first is not answered. */
@@ -190,7 +188,8 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
     }
     this.#stream = undefined;
     this.#streamIsOpen = false;
-    const stale = this.#channels.renewsToken(error, token) && ++this.#staleTokens < staleTokensMax;
+    const stale = this.#channels.mayAskAgain(error, token, this.#staleTokens + 1);
+    this.#staleTokens += stale ? 1 : 0;
     if ((!stale && !this.#isPassing(error)) || this.#channels.closed) {
       this.#finish(this.#channels.closed ? new ClientClosedError() : error);
       return;

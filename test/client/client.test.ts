@@ -194,3 +194,21 @@ describe("ranges of a prefix", () => {
     expect(prefix.toString()).toBe("ab");
   });
 });
+
+describe("a write that meets changes of users, even without a token", () => {
+  const details = "etcdserver: revision of auth store is old";
+  const refusal = { code: grpcStatus.invalidArgument, details };
+
+  it("is repeated until they are over", async () => {
+    const { onPut } = first;
+    first.onPut = () => (first.puts.length <= 10 ? refusal : onPut());
+    await client.put({ key: keyBytes("a") });
+    expect(first.puts).toHaveLength(11);
+  });
+
+  it("fails if they do not end", async () => {
+    first.onPut = () => refusal;
+    expect((await errorOf(client.put({ key: keyBytes("a") }))).code).toBe("authOldRevision");
+    expect(first.puts).toHaveLength(100);
+  });
+});
