@@ -147,8 +147,9 @@ export class AuthStore implements AuthReader {
     if (typeof permissions === "string") {
       return permissions;
     }
-    const isPermitted =
-      permissions.isRoot || covers(permissions[access], intervalOf(key, rangeEnd));
+    // An empty interval is covered where its key is, and needs no copy of that.
+    const interval = rangeEnd.length === 0 ? { begin: key, end: key } : intervalOf(key, rangeEnd);
+    const isPermitted = permissions.isRoot || covers(permissions[access], interval);
     return isPermitted ? undefined : "permissionDenied";
   }
 

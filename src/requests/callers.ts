@@ -7,9 +7,13 @@ import type { NodeHandle } from "../node/handle.ts";
 import type { Client } from "./client.ts";
 import type { JwtTokens } from "./jwt.ts";
 import { PasswordLogin } from "./password-login.ts";
-import { parseSimpleToken } from "./simple-token.ts";
+import { parseSimpleToken, type SimpleToken } from "./simple-token.ts";
+
+const parsedMax = 10_000;
 
 export class Callers {
+  /** A digest costs about as much as a read. Whether a token holds is asked each time. */
+  readonly #parsed = new Map<string, SimpleToken>();
   readonly #handle: NodeHandle;
   readonly #jwt: JwtTokens | undefined;
   readonly #certificateUsers: boolean;
@@ -62,12 +66,24 @@ export class Callers {
     if (token === undefined || this.#jwt !== undefined) {
       return false;
     }
-    const simple = parseSimpleToken(token);
+    const simple = this.#parse(token);
     return (
       simple !== undefined &&
       simple.index > this.#handle.status().applied &&
       this.#handle.userOfToken(simple.stored) === undefined
     );
+  }
+
+  #parse(token: string): SimpleToken | undefined {
+    const known = this.#parsed.get(token);
+    const simple = known ?? parseSimpleToken(token);
+    if (known === undefined && simple !== undefined) {
+      if (this.#parsed.size >= parsedMax) {
+        this.#parsed.clear();
+      }
+      this.#parsed.set(token, simple);
+    }
+    return simple;
   }
 
   #ofToken(token: string, revision: number): Caller {
@@ -82,7 +98,7 @@ export class Callers {
       }
       return caller;
     }
-    const simple = parseSimpleToken(token);
+    const simple = this.#parse(token);
     const user = simple === undefined ? undefined : this.#handle.userOfToken(simple.stored);
     if (user === undefined) {
       throw new QuorateError("invalidAuthToken");
