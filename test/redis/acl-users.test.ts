@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { AuthStore } from "../../src/auth/index.ts";
 import { emptyBytes, nobody, SeededRng } from "../../src/base/index.ts";
+import { usersOf } from "../../src/http/dashboard/data/access.ts";
 import type { NodeHandle } from "../../src/node/handle.ts";
 import { restoreSnapshot } from "../../src/node/index.ts";
 import { Callers } from "../../src/requests/index.ts";
@@ -120,6 +121,13 @@ it("takes no certificate for such a user, which would get past its rules", () =>
   const callers = new Callers({ auth } as unknown as NodeHandle, undefined, true);
   expect(callers.of({ address: "", certificateName: "root" }).user).toBe("root");
   expect(callers.of({ address: "", certificateName: "ann" })).toBe(nobody);
+});
+
+it("tells the dashboard that such a user has rights without roles", () => {
+  const auth = new AuthStore();
+  auth.changeAclUser(AclChange.create({ name: "ann" }));
+  const { users } = usersOf({ auth } as unknown as NodeHandle, nobody);
+  expect(users).toEqual([{ name: "ann", roles: [], hasAcl: true }]);
 });
 
 it("counts the patterns that a script's keys are matched with as its work", () => {

@@ -107,6 +107,11 @@ it.each([
   ["MULTI;PING;PUBLISH late 1;EXEC", "resetchannels"],
   ["EVAL return(redis.call('SET','late',1)) 0", "-set"],
   ["ACL SETUSER late on", "-acl"],
+  ["ACL LIST", "-acl|list"],
+  ["ACL USERS", "-acl|users"],
+  ["ACL GETUSER root", "-acl|getuser"],
+  ["ACL DRYRUN root PING", "-acl|dryrun"],
+  ["MEMORY USAGE late", "resetkeys"],
   ["CONFIG SET maxmemory 1", "-config"],
 ])("refuses %s after %s at a member that has not heard of it", async (lines, rule) => {
   const [client, name] = await userWith("~* &* +@all");

@@ -10,7 +10,7 @@ import { parseSubcommand, quoted } from "../commands/subcommands.ts";
 import { ErrorReply } from "../reply.ts";
 import { deleteUsers, setUser } from "./acl-changes.ts";
 import { describeUser, listUsers, userNames, userOf } from "./acl-users.ts";
-import { type Answer, container, fitsArity, wrongArity } from "./command.ts";
+import { type Answer, container, fitsArity, notPermitted, wrongArity } from "./command.ts";
 import { missingRight } from "./missing-right.ts";
 import { defaultUser, type Session } from "./session.ts";
 
@@ -18,19 +18,23 @@ const deniedShownDefault = 10;
 const passwordBitsDefault = 256;
 const passwordBitsMax = 4_096;
 
-/** With all changes that any member has acknowledged. */
-async function currentUsers({ member }: Session): Promise<AuthReader> {
-  return await member.requests.handle.read(nobody, true, ({ auth }) => auth);
+/** With all changes that any member has acknowledged. These may take away the right to ask. */
+async function currentUsers(session: Session, subcommand: string): Promise<AuthReader> {
+  const users = await session.member.requests.handle.read(nobody, true, ({ auth }) => auth);
+  if (!session.mayAdminister("acl", [utf8(subcommand)])) {
+    throw notPermitted(`acl|${subcommand}`);
+  }
+  return users;
 }
 
 async function getUser(session: Session, [name]: readonly Uint8Array[]): Promise<Answer> {
-  const user = userOf(await currentUsers(session), fromUtf8(name as Uint8Array));
+  const user = userOf(await currentUsers(session, "getuser"), fromUtf8(name as Uint8Array));
   return user === undefined ? null : describeUser(user);
 }
 
 async function dryRun(session: Session, words: readonly Uint8Array[]): Promise<Answer> {
   const [userName, name, ...args] = words as [Uint8Array, Uint8Array, ...Uint8Array[]];
-  const auth = await currentUsers(session);
+  const auth = await currentUsers(session, "dryrun");
   const user = fromUtf8(userName);
   if (userOf(auth, user) === undefined) {
     throw notFound("User", userName);
@@ -117,14 +121,14 @@ export const aclCommand = container(
       isForRoot: true,
       arity: 2,
       doc: "Return the names of all users.",
-      execute: async (session) => userNames(await currentUsers(session)).map(utf8),
+      execute: async (session) => userNames(await currentUsers(session, "users")).map(utf8),
     },
     {
       name: "list",
       isForRoot: true,
       arity: 2,
       doc: "Return all users in the form of Redis' files.",
-      execute: async (session) => listUsers(await currentUsers(session)),
+      execute: async (session) => listUsers(await currentUsers(session, "list")),
     },
     {
       name: "getuser",

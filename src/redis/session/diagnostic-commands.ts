@@ -16,7 +16,10 @@ function nothing(name: string, answer: Reply, arity = -2): Subcommand {
 
 function usage(session: Session, [key, ...options]: readonly Uint8Array[]): Promise<Answer> {
   const { databaseIndex, member, caller } = session;
-  return member.data.usage(caller, databaseIndex, key as Uint8Array, parseSamples(options));
+  const usage = member.data.usage(caller, databaseIndex, key as Uint8Array, parseSamples(options));
+  // The read may bring a change of the rules with it.
+  const args = [utf8("usage"), key as Uint8Array];
+  return usage.then((sizeBytes) => session.acl?.denialOf("memory", args) ?? sizeBytes);
 }
 
 function pauseConnection({ member }: Session, [seconds]: readonly Uint8Array[]): Promise<Answer> {
