@@ -80,6 +80,7 @@ export class IncomingRequests {
       this.#early = undefined;
       return early;
     }
+    session.admitStranger();
     this.#parser.isTrusted = session.isLoggedIn;
     try {
       const request = this.#parse();

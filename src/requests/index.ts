@@ -5,7 +5,8 @@
 //
 // A front door parses its protocol, describes the client (client.ts), and asks `Callers` who that
 // is. It turns the request into a command or a read and passes the caller on with it. Rights on
-// keys are then checked by `NodeHandle.read` and by `apply`, so a door cannot forget them.
+// keys are then checked by `NodeHandle.read` and by `apply`, so a door cannot forget them. Only
+// the rules of ACL users (acl-login.ts) are left to the Redis door.
 //
 // - A caller is identified by a token (simple-token.ts, jwt.ts), by a login of the connection with
 //   name and password (logins.ts), or by a certificate.

@@ -234,9 +234,31 @@ it("takes strangers for the default user while that needs no password", async ()
   await setUser("default", "on nopass ~open:* +@read");
   const early = await connectTo(secured.leader);
   expect(await sendAll(early, "EXISTS open:1;GET other")).toEqual([0, noKey]);
-  await setUser("default", ">secret");
-  expect(await early.send("EXISTS open:1")).toBe(0);
+  await catchUp();
+  let stranger = early;
+  const late = await secured.unheard(
+    async () => {
+      await setUser("default", ">secret");
+      stranger = await connectTo(secured.follower);
+    },
+    () => stranger.send("EXISTS open:1"),
+  );
+  expect(late).toMatch(/^NOPERM/);
+  expect(await stranger.send("EXISTS open:1")).toMatch(/^NOAUTH/);
   const replies = await sendAll(early, "RESET;EXISTS open:1;AUTH secret;EXISTS open:1");
   expect(replies).toEqual(["RESET", "NOAUTH Authentication required.", "OK", 0]);
   await secured.change("user/delete", { name: "default" });
+});
+
+it("does not lend the default user to a command from before authentication", async () => {
+  const own = await SecuredCluster.start();
+  await using _cluster = own.cluster;
+  const admin = await connectTo(own.leader, "root");
+  await admin.send("ACL SETUSER default on nopass +ping");
+  await own.change("disable", {});
+  const popped = (await connectTo(own.leader)).send("BLPOP secrets 0");
+  await expect.poll(() => admin.send("INFO clients")).toContain("blocked_clients:1");
+  await own.change("enable", {});
+  await sendAll(admin, "CLIENT LIST;RPUSH secrets 1");
+  expect(String(await popped)).toMatch(/^NOPERM/);
 });

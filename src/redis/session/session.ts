@@ -106,7 +106,7 @@ export class Session {
       : aclOf(this.member.requests.handle.auth, user);
   }
 
-  /** Such a user was deleted. */
+  /** Such a user was deleted, or takes no strangers any more. */
   get hasLostUser(): boolean {
     return this.#aclLogin?.isVoid(this.member.requests.handle.auth) === true;
   }
@@ -140,7 +140,7 @@ export class Session {
       return true;
     }
     try {
-      return this.caller.user !== "" || this.#logInAsDefault();
+      return this.caller.user !== "";
     } catch (error) {
       if (error instanceof QuorateError) {
         return false;
@@ -200,14 +200,12 @@ export class Session {
     this.#aclLogin = login instanceof AclLogin ? login : undefined;
   }
 
-  /** Where that user is on and needs no password. */
-  #logInAsDefault(): boolean {
-    const acl = this.member.requests.handle.auth.user(defaultUser)?.acl;
-    const isOpen = acl !== undefined && acl.isEnabled && acl.takesAnyPassword;
-    if (isOpen) {
-      this.logIn(new AclLogin(defaultUser, acl));
+  /** Logs a stranger in as the default user, if that is open. Only before a request is checked. */
+  admitStranger(): void {
+    const { auth } = this.member.requests.handle;
+    if (auth.enabled && this.#client.login === undefined && !this.isLoggedIn) {
+      this.logIn(AclLogin.whileOpen(auth, defaultUser));
     }
-    return isOpen;
   }
 
   /** As when it connected. MONITOR has ended before (dispatch.ts). */
