@@ -38,8 +38,7 @@ export class Callers {
       return this.#ofToken(client.token, auth.revision);
     }
     const name = this.#certificateUsers ? (client.certificateName ?? "") : "";
-    // Only the Redis door checks the rules of ACL users, and only for those that log in there.
-    const isNobody = name === "" || auth.user(name)?.acl !== undefined;
+    const isNobody = name === "" || this.#isAclUser(name);
     return isNobody ? nobody : { user: name, authRevision: auth.revision };
   }
 
@@ -74,6 +73,11 @@ export class Callers {
     );
   }
 
+  /** Only the Redis door checks the rules of such users, and only for those that log in there. */
+  #isAclUser(name: string): boolean {
+    return this.#handle.auth.user(name)?.acl !== undefined;
+  }
+
   #parse(token: string): SimpleToken | undefined {
     const known = this.#parsed.get(token);
     const simple = known ?? parseSimpleToken(token);
@@ -89,7 +93,7 @@ export class Callers {
   #ofToken(token: string, revision: number): Caller {
     if (this.#jwt !== undefined) {
       const caller = this.#jwt.verify(token);
-      if (caller === undefined) {
+      if (caller === undefined || this.#isAclUser(caller.user)) {
         throw new QuorateError("invalidAuthToken");
       }
       // On keys this is checked again where they are read or written; here it covers the rest.

@@ -9,7 +9,7 @@ import { emptyBytes, nobody, SeededRng } from "../../src/base/index.ts";
 import { usersOf } from "../../src/http/dashboard/data/access.ts";
 import type { NodeHandle } from "../../src/node/handle.ts";
 import { restoreSnapshot } from "../../src/node/index.ts";
-import { Callers } from "../../src/requests/index.ts";
+import { Callers, type JwtTokens } from "../../src/requests/index.ts";
 import { startNode } from "../../src/server/start-node.ts";
 import { startTestNode } from "../../src/testing/index.ts";
 import { AclChange, AclRules } from "../../src/wire/index.ts";
@@ -112,13 +112,17 @@ it("makes none while a member does not know them", async () => {
   await expect(changing).rejects.toMatchObject({ code: "clusterUpgrading" });
 });
 
-it("takes no certificate for such a user, which would get past its rules", () => {
+it("takes no certificate or signed token for such a user: they would get past its rules", () => {
   const auth = new AuthStore();
   auth.addUser("root", emptyBytes, true);
   auth.grantRole("root", "root");
   auth.enable();
   auth.changeAclUser(AclChange.create({ name: "ann", modifiers: ["on", "nopass"] }));
-  const callers = new Callers({ auth } as unknown as NodeHandle, undefined, true);
+  // Tokens may be signed elsewhere, for any name.
+  const jwt = { verify: (user: string) => ({ user, authRevision: auth.revision }) } as JwtTokens;
+  const callers = new Callers({ auth } as unknown as NodeHandle, jwt, true);
+  expect(callers.of({ address: "", token: "root" }).user).toBe("root");
+  expect(() => callers.of({ address: "", token: "ann" })).toThrow(/invalid auth token/);
   expect(callers.of({ address: "", certificateName: "root" }).user).toBe("root");
   expect(callers.of({ address: "", certificateName: "ann" })).toBe(nobody);
 });
