@@ -12,7 +12,8 @@ export const nobody: Caller = { user: "", authRevision: 0 };
 
 /**
  * The cluster itself: commands that no client asked for (leases that ran out, the quota's alarm,
- * automatic compaction). No front door makes it of anything that a client sent.
+ * automatic compaction, an element that goes back into its queue). No front door makes it of
+ * anything that a client sent.
  */
 export const system: Caller = { user: "", authRevision: Number.MAX_SAFE_INTEGER };
 

@@ -7,7 +7,7 @@ import type { Work } from "../../types/index.ts";
 import { AclRules, type AclSelector, type AclUser } from "../../wire/index.ts";
 import { Glob } from "../glob.ts";
 import { AclDenial, type MissingRight } from "./acl-denial.ts";
-import { latin1, optionOf } from "./arguments.ts";
+import { latin1, latin1Bytes, optionOf } from "./arguments.ts";
 import { categoriesOf, fullNameOf } from "./categories.ts";
 import { commands } from "./index.ts";
 import { accessOf } from "./key-access.ts";
@@ -27,7 +27,7 @@ const ranks = { command: 0, key: 1, channel: 2 } as const;
 const decodedMax = 256;
 
 function globOf(pattern: string): Glob {
-  return new Glob(Uint8Array.from(pattern, (character) => character.charCodeAt(0)));
+  return new Glob(latin1Bytes(pattern));
 }
 
 function neededFor(flags: string): number {
@@ -142,16 +142,6 @@ export class Acl implements ScriptAcl {
     this.#selectors = rules.selectors.map((each) => new Selector(each));
   }
 
-  /** The same object for as long as the user is not changed. */
-  static of(user: string, record: AclUser): Acl {
-    let acl = byUser.get(record);
-    if (acl === undefined) {
-      acl = new Acl({ user, selectors: record.selectors });
-      byUser.set(record, acl);
-    }
-    return acl;
-  }
-
   /** Undefined for no bytes. Throws DecodeError. */
   static decode(encoded: Uint8Array): Acl | undefined {
     if (encoded.length === 0) {
@@ -211,8 +201,16 @@ export class Acl implements ScriptAcl {
   }
 }
 
-/** Undefined for a user whom ACL SETUSER has not made. */
+/** Undefined for a user whom ACL SETUSER has not made. The same object until the user changes. */
 export function aclOf(auth: Pick<AuthReader, "user">, user: string): Acl | undefined {
   const record = user === "" ? undefined : auth.user(user)?.acl;
-  return record && Acl.of(user, record);
+  if (record === undefined) {
+    return undefined;
+  }
+  let acl = byUser.get(record);
+  if (acl === undefined) {
+    acl = new Acl({ user, selectors: record.selectors });
+    byUser.set(record, acl);
+  }
+  return acl;
 }

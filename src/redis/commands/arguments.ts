@@ -33,6 +33,11 @@ export function latin1(bytes: Uint8Array): string {
   return text;
 }
 
+/** The inverse of `latin1`. */
+export function latin1Bytes(text: string): Uint8Array {
+  return Uint8Array.from(text, (character) => character.charCodeAt(0));
+}
+
 /** Spreading the bytes instead takes ten times as long. */
 function charactersOf(bytes: Uint8Array): string {
   return String.fromCharCode.apply(null, bytes as unknown as number[]);

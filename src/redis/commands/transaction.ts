@@ -181,6 +181,7 @@ function encode(request: RedisTransaction): Uint8Array {
 function decode(bytes: Uint8Array): RedisTransaction {
   const request = RedisTransaction.decode(bytes);
   const { commands: sent, watched, left, passed, waiters } = request;
+  // Rules that do not parse must be refused here, before they enter the log.
   Acl.decode(request.aclRules);
   const keys = [...sent, ...watched, ...left, ...passed];
   if (keys.some(({ databaseIndex }) => databaseIndex >= databasesMax)) {

@@ -20,7 +20,7 @@ import {
 } from "../../types/index.ts";
 import type { RedisPlace } from "../../wire/index.ts";
 import { ErrorReply } from "../reply.ts";
-import { latin1 } from "./arguments.ts";
+import { latin1, latin1Bytes } from "./arguments.ts";
 import type { Wait } from "./command.ts";
 import { scoredMembers } from "./sorted-sets-access.ts";
 import { streamOf } from "./streams-access.ts";
@@ -70,7 +70,7 @@ function isOfStream({ purpose }: Line): boolean {
 
 /** Of the line of a consumer group. */
 export function groupNameOf({ purpose }: Line): Uint8Array {
-  return Uint8Array.from(purpose.slice(streamPurpose.length), (char) => char.charCodeAt(0));
+  return latin1Bytes(purpose.slice(streamPurpose.length));
 }
 
 /** No other line has it. */

@@ -16,7 +16,7 @@ export type SessionCommandGroup =
 
 /** As COMMAND tells them. `no_auth`: also for clients that have not logged in. */
 export type SessionCommandFlag =
-  /** For root alone, where there are users. */
+  /** Among users with roles, for root alone. */
   | "admin"
   | "pubsub"
   | "noscript"
@@ -64,7 +64,7 @@ export interface Subcommand {
   readonly doc: string;
   /** As those of a command, counted from its name. */
   readonly keys?: readonly [first: number, last: number, step: number];
-  /** For root alone, where there are users. */
+  /** Among users with roles, for root alone. */
   readonly isForRoot?: boolean;
   /** `args` are without both names. */
   execute(session: Session, args: readonly Uint8Array[]): Answer | Promise<Answer>;

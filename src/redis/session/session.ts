@@ -75,7 +75,6 @@ export class Session {
   lastCommand = "";
   lastMs: number = this.sinceMs;
   #client: Client;
-  #aclLogin: AclLogin | undefined;
 
   constructor(id: number, member: RedisMember, link: Link) {
     this.id = id;
@@ -111,7 +110,7 @@ export class Session {
     return this.#aclLogin?.isVoid(this.member.requests.handle.auth) === true;
   }
 
-  /** Makes `sent` follow changes of the rules. Those that were `permitting` are not asked again. */
+  /** Gives `sent` its `recheck`. `permitting` are rules that are known to permit it. */
   checked<T extends Checked>(
     sent: T,
     name: string,
@@ -197,7 +196,6 @@ export class Session {
   /** Undefined ends a login. */
   logIn(login: Client["login"]): void {
     this.#client = { ...this.#stranger(), login };
-    this.#aclLogin = login instanceof AclLogin ? login : undefined;
   }
 
   /** Logs a stranger in as the default user, if that is open. Only before a request is checked. */
@@ -227,6 +225,11 @@ export class Session {
   endTracking(): void {
     this.tracked?.close();
     this.tracked = undefined;
+  }
+
+  get #aclLogin(): AclLogin | undefined {
+    const { login } = this.#client;
+    return login instanceof AclLogin ? login : undefined;
   }
 
   #stranger(): Client {
