@@ -83,6 +83,7 @@ export async function openState(engine: Engine, options: StateOptions): Promise<
   if (levelRecord !== undefined) {
     features.load(levelRecord);
   }
+  const { index, term, begun } = decodeApplied(applied);
   const auth = await openAuth(engine, authRecord);
   const storeOptions = {
     ...options.store,
@@ -103,11 +104,11 @@ export async function openState(engine: Engine, options: StateOptions): Promise<
     state: {
       ...parts,
       stores: new Stores(store, data, storeOptions.memoryBudgetBytes),
-      applier: new Applier(parts, options.operations, decodeBegun(applied)),
+      applier: new Applier(parts, options.operations, begun),
       hub,
     },
     engine,
-    applied: decodeApplied(applied),
+    applied: { index, term },
     conf: membership.confState,
   };
 }
@@ -123,18 +124,22 @@ function storeShare(memoryBudgetBytes: number): number {
   return Math.floor(Math.max(memoryBudgetBytes / 2, restBytes));
 }
 
-function decodeApplied(record: Uint8Array): OpenedState["applied"] {
+function decodeApplied(record: Uint8Array): OpenedState["applied"] & { begun?: BegunEntry } {
   try {
-    return { index: toLogIndex(readU64(record, 0)), term: toTerm(readU64(record, 8)) };
+    if (record.length > appliedBytes + 8) {
+      throw new RangeError(`it has ${record.length} bytes`);
+    }
+    const [index, term] = [toLogIndex(readU64(record, 0)), toTerm(readU64(record, 8))];
+    return record.length === appliedBytes
+      ? { index, term }
+      : {
+          index,
+          term,
+          begun: { index: toLogIndex(index + 1), part: readU64(record, appliedBytes) },
+        };
   } catch (error) {
     throw new CorruptionError("the record of what was applied does not parse", { cause: error });
   }
-}
-
-function decodeBegun(record: Uint8Array): BegunEntry | undefined {
-  return record.length === appliedBytes
-    ? undefined
-    : { index: toLogIndex(readU64(record, 0) + 1), part: readU64(record, appliedBytes) };
 }
 
 async function openAuth(engine: Engine, record: Uint8Array | undefined): Promise<AuthStore> {

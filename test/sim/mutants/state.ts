@@ -102,12 +102,8 @@ export const stateMutants: readonly Mutant[] = [
     name: "executed-again",
     bug: "the last entry is executed again after a restart",
     file: "src/node/state/replicated-state.ts",
-    find: "applied: decodeApplied(applied),",
-    replace:
-      "applied: {\n" +
-      "      index: Math.max(1, decodeApplied(applied).index - 1) as LogIndex,\n" +
-      "      term: decodeApplied(applied).term,\n" +
-      "    },",
+    find: "applied: { index, term },",
+    replace: "applied: { index: Math.max(1, index - 1) as LogIndex, term },",
   },
   {
     name: "compaction-drops-newest",
