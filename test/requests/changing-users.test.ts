@@ -108,3 +108,15 @@ it.each([
   );
   expect(replies).toEqual([expect.stringMatching(error), expect.stringMatching(error)]);
 });
+
+it("a transaction does not keep the right to administer", async () => {
+  await secured.addRoot("tom");
+  const client = await connectTo(secured.leader, "tom");
+  const lines = ["CONFIG SET min-replicas-to-write 9", "SLOWLOG GET", "CLIENT LIST"];
+  await client.send("MULTI");
+  for (const line of lines) {
+    expect(await client.send(line)).toBe("QUEUED");
+  }
+  await secured.change("user/revoke", { name: "tom", role: "root" });
+  expect(await client.send("EXEC")).toEqual(lines.map(() => expect.stringMatching(/^NOPERM/)));
+});

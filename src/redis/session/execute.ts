@@ -3,7 +3,7 @@
 
 import { AssertionError, InternalError, QuorateError, StorageError } from "../../base/index.ts";
 import { ErrorReply } from "../reply.ts";
-import type { Answer, SessionCommand } from "./command.ts";
+import { type Answer, notPermitted, type SessionCommand } from "./command.ts";
 import type { Session } from "./session.ts";
 
 /** Answers, and doubts about the disk or the state, which do stop the member. */
@@ -14,6 +14,10 @@ export function executeOnSession(
   command: SessionCommand,
   args: readonly Uint8Array[],
 ): Answer | Promise<Answer> {
+  // The right may have ended while the command waited, as in a transaction.
+  if (command.flags.includes("admin") && !session.mayAdminister(command.name, args)) {
+    throw notPermitted(command.name);
+  }
   const fail = (error: unknown): never => {
     if (passedOn.some((kind) => error instanceof kind)) {
       throw error;
