@@ -39,6 +39,12 @@ const staleTokensMax = 3;
 /** Or because users or roles have changed meanwhile, of which a script makes many in a row. */
 const authChangesMax = 100;
 
+/** How often one call was refused for who its caller is. */
+export class AuthRefusals {
+  staleTokens = 0;
+  authChanges = 0;
+}
+
 interface Attempt<Request, Response> {
   readonly method: UnaryMethod<Request, Response>;
   readonly request: Request;
@@ -136,12 +142,12 @@ export class Channels {
     return true;
   }
 
-  /** Whether to repeat a call that has now been refused `count` times for who its caller is. */
-  mayAskAgain(error: ClientError, token: string | undefined, count: number): boolean {
+  /** Whether to repeat a call after `error`, which is counted in `refusals`. */
+  mayAskAgain(error: ClientError, token: string | undefined, refusals: AuthRefusals): boolean {
     const isRenewed = this.renewsToken(error, token);
     return error.code === "authOldRevision"
-      ? count < authChangesMax
-      : isRenewed && count < staleTokensMax;
+      ? ++refusals.authChanges < authChangesMax
+      : isRenewed && ++refusals.staleTokens < staleTokensMax;
   }
 
   /**
@@ -159,7 +165,7 @@ export class Channels {
       performance.now() + this.#options.dialTimeoutMs,
       limits.deadlineMs ?? 0,
     );
-    let staleTokens = 0;
+    const refusals = new AuthRefusals();
     for (let attempt = 1; ; attempt++) {
       this.#checkOpen(limits.signal);
       const channel = this.#endpoints.pick();
@@ -178,8 +184,7 @@ export class Channels {
         if (!(error instanceof ClientError) || this.#closed) {
           throw this.#closed ? new ClientClosedError({ cause: error }) : error;
         }
-        if (this.mayAskAgain(error, token, staleTokens + 1)) {
-          staleTokens++;
+        if (this.mayAskAgain(error, token, refusals)) {
           continue;
         }
         await this.#failed(channel, error, {
@@ -202,12 +207,13 @@ export class Channels {
     const { channel, own } = this.channelTo(endpoint);
     const limits = this.limitsOf(options);
     try {
-      for (let staleTokens = 1; ; staleTokens++) {
+      const refusals = new AuthRefusals();
+      for (;;) {
         const token = await inLimits(Promise.resolve(this.#tokens?.current()), limits, loginLate);
         try {
           return await channel.unary(method, request, limits, token);
         } catch (error) {
-          if (!(error instanceof ClientError && this.mayAskAgain(error, token, staleTokens))) {
+          if (!(error instanceof ClientError && this.mayAskAgain(error, token, refusals))) {
             throw error;
           }
         }

@@ -5,7 +5,7 @@
 import { grpcStatus } from "../base/index.ts";
 import { type Event, WatchCreateRequest, WatchRequest, WatchResponse } from "../wire/index.ts";
 import { cancelCall, type ByteStream, type Channel } from "./channel.ts";
-import type { Channels } from "./channels.ts";
+import { AuthRefusals, type Channels } from "./channels.ts";
 import {
   ClientClosedError,
   type ClientError,
@@ -53,7 +53,7 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
   #nextRevision: number;
   #fragments: Event[] = [];
   #token: string | undefined;
-  #staleTokens = 0;
+  #refusals = new AuthRefusals();
   #closed = false;
   #isOpen = false;
   #streamIsOpen = false;
@@ -188,8 +188,7 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
     }
     this.#stream = undefined;
     this.#streamIsOpen = false;
-    const stale = this.#channels.mayAskAgain(error, token, this.#staleTokens + 1);
-    this.#staleTokens += stale ? 1 : 0;
+    const stale = this.#channels.mayAskAgain(error, token, this.#refusals);
     if ((!stale && !this.#isPassing(error)) || this.#channels.closed) {
       this.#finish(this.#channels.closed ? new ClientClosedError() : error);
       return;
@@ -212,7 +211,7 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
       this.#onCancel(reply, channel);
     } else if (reply.created) {
       this.#retryMs = retryMsMin;
-      this.#staleTokens = 0;
+      this.#refusals = new AuthRefusals();
       this.#channels.praise(channel);
       this.#isOpen = true;
       this.#streamIsOpen = true;

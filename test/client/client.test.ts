@@ -206,6 +206,24 @@ describe("a write that meets changes of users, even without a token", () => {
     expect(first.puts).toHaveLength(11);
   });
 
+  it.each([
+    [2, "done"],
+    [100, "invalidAuthToken"],
+  ])("and then %i stale tokens ends as %s", async (staleCount, outcome) => {
+    const stale = { code: grpcStatus.unauthenticated, details: "etcdserver: invalid auth token" };
+    const answers = [...Array(10).fill(refusal), ...Array(staleCount).fill(stale)];
+    const { onPut } = first;
+    first.onPut = () => answers.shift() ?? onPut();
+    client.close();
+    client = connect({ endpoints: [first.endpoint], auth: { username: "ann", password: "a" } });
+    const ended = client.put({ key: keyBytes("a") }).then(
+      () => "done",
+      (error: ClientError) => error.code,
+    );
+    expect(await ended).toBe(outcome);
+    expect(first.puts).toHaveLength(13);
+  });
+
   it("fails if they do not end", async () => {
     first.onPut = () => refusal;
     expect((await errorOf(client.put({ key: keyBytes("a") }))).code).toBe("authOldRevision");

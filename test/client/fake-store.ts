@@ -9,6 +9,7 @@ import {
   type ServerUnaryCall,
 } from "@grpc/grpc-js";
 import {
+  AuthenticateResponse,
   PutRequest,
   PutResponse,
   RangeRequest,
@@ -77,12 +78,17 @@ export class FakeStore {
     this.#server = new Server();
     this.#server.addService(
       {
+        authenticate: definition("/etcdserverpb.Auth/Authenticate", false),
         range: definition("/etcdserverpb.KV/Range", false),
         put: definition("/etcdserverpb.KV/Put", false),
         txn: definition("/etcdserverpb.KV/Txn", false),
         watch: definition("/etcdserverpb.Watch/Watch", true),
       },
       {
+        authenticate: unary(
+          () => {},
+          () => AuthenticateResponse.encode(AuthenticateResponse.create({ token: "t" })),
+        ),
         range: unary(
           (bytes) => this.ranges.push(RangeRequest.decode(bytes)),
           () => this.onRange(),
