@@ -39,7 +39,7 @@ async function main(): Promise<void> {
   const valueBytes = Number(values["value-bytes"]);
   const hot = Number(values.hot);
   const seconds = Number(values.seconds);
-  const small = await System.start("quorate", 1, flags);
+  const small = await System.start("quorate", 1, { flags });
   let smallRate = 0;
   try {
     await fill(small.endpoints, hot, valueBytes);
@@ -47,7 +47,7 @@ async function main(): Promise<void> {
   } finally {
     await small.stop();
   }
-  const large = await System.start("quorate", 1, flags);
+  const large = await System.start("quorate", 1, { flags });
   try {
     const figures = await measure(large, { keys, valueBytes, hot, seconds }, smallRate);
     process.stdout.write(`${JSON.stringify(figures, undefined, values.json ? 0 : 2)}\n`);

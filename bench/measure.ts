@@ -3,7 +3,7 @@
 
 import type { LoadResult } from "./load/closed-loop.ts";
 import type { Row } from "./rows.ts";
-import { hasEtcd, System, type SystemName } from "./systems.ts";
+import { hasEtcd, System, type SystemName, type SystemOptions } from "./systems.ts";
 import { fill } from "./workloads.ts";
 
 export interface RowFigures {
@@ -44,12 +44,12 @@ export async function withSystems<T>(
   nodes: number,
   keys: number,
   use: (systems: readonly System[]) => Promise<T>,
-  flags: readonly string[] = [],
+  options: SystemOptions = {},
 ): Promise<T> {
   const systems: System[] = [];
   try {
     for (const name of systemNames) {
-      const system = await System.start(name, nodes, flags);
+      const system = await System.start(name, nodes, options);
       systems.push(system);
       await fill(system.endpoints, keys);
     }
@@ -72,18 +72,20 @@ export async function measure(
   row: Row,
   systems: readonly System[],
   effort: Effort,
+  run = (system: System): Promise<LoadResult> =>
+    row.run(system.endpoints, effort.keys, effort.seconds),
 ): Promise<RowFigures[]> {
-  const { keys, rounds, seconds } = effort;
+  const { keys, rounds } = effort;
   process.stderr.write(`${systems[0]?.size ?? 0} nodes, ${keys} keys: ${row.name}\n`);
   const results = new Map<System, { result: LoadResult; cpuSecondsPerMillion: number }[]>();
   for (const system of systems) {
-    await warmUp(async () => (await row.run(system.endpoints, keys, seconds)).requests);
+    await warmUp(async () => (await run(system)).requests);
   }
   for (let round = 0; round < rounds; round++) {
     // The order turns round by round, so that neither always runs on the other's heels.
     for (const system of round % 2 === 0 ? systems : [...systems].reverse()) {
       const before = system.usage().cpuSeconds;
-      const result = await row.run(system.endpoints, keys, seconds);
+      const result = await run(system);
       const spent = system.usage().cpuSeconds - before;
       const cpuSecondsPerMillion = (spent / Math.max(1, result.requests)) * 1e6;
       results.set(system, [...(results.get(system) ?? []), { result, cpuSecondsPerMillion }]);

@@ -61,8 +61,8 @@ async function main(): Promise<void> {
   const row = rowNamed(values.row);
   const before = values.before === "" ? undefined : rowNamed(values.before);
   await mkdir(values.out, { recursive: true });
-  const flags = ["--cpu-prof", `--cpu-prof-dir=${values.out}`];
-  const system = await System.start("quorate", Number(values.nodes), [], flags);
+  const nodeFlags = ["--cpu-prof", `--cpu-prof-dir=${values.out}`];
+  const system = await System.start("quorate", Number(values.nodes), { nodeFlags });
   // The leader's endpoint comes first, and with it its process.
   const leader = system.leaderPid();
   try {

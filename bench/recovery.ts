@@ -116,7 +116,7 @@ for (const name of values.stores.split(",")) {
     throw new Error(`no such store; there are: ${[...stores.keys()].join(", ")}`);
   }
   console.log(name);
-  const system = await System.start(store.system, 1, ["--memory-budget=1GiB"]);
+  const system = await System.start(store.system, 1, { flags: ["--memory-budget=1GiB"] });
   try {
     await measure(store, system, Number(values.keys));
   } finally {

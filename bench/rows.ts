@@ -1,6 +1,7 @@
 // The rows of the comparison.
 
 import { closedLoop, type LoadResult } from "./load/closed-loop.ts";
+import type { Credentials } from "./load/connection.ts";
 import {
   compact,
   compareAndPut,
@@ -16,7 +17,12 @@ import {
 
 export interface Row {
   readonly name: string;
-  run(endpoints: readonly string[], keys: number, seconds: number): Promise<LoadResult>;
+  run(
+    endpoints: readonly string[],
+    keys: number,
+    seconds: number,
+    credentials?: Credentials,
+  ): Promise<LoadResult>;
 }
 
 function loop(
@@ -27,9 +33,10 @@ function loop(
 ): Row {
   return {
     name,
-    run: (endpoints, keys, seconds) =>
+    run: (endpoints, keys, seconds, credentials) =>
       closedLoop({
         endpoints,
+        credentials,
         inFlight,
         // Every member is asked, as balancing clients do, and by ten requests a connection.
         connections: Math.min(inFlight, Math.max(endpoints.length, Math.min(12, inFlight / 10))),

@@ -28,6 +28,7 @@ import { measureMillion } from "./million.ts";
 import type { Options, Results } from "./results.ts";
 import { type Row, rows } from "./rows.ts";
 import { measureScaling } from "./scaling.ts";
+import { measureSecured, securedRows } from "./secured.ts";
 import { etcdVersion, type System } from "./systems.ts";
 import { printTable } from "./table.ts";
 
@@ -61,7 +62,7 @@ function readOptions(): Options {
 
 /** What a client costs is another question than what a store does: asked only by name. */
 function chosenRows(only: readonly string[]): readonly Row[] {
-  const known = only.length === 0 ? rows : [...rows, ...clientRows];
+  const known = [...rows, ...securedRows, ...(only.length === 0 ? [] : clientRows)];
   const isNamed = (part: string): boolean => known.some(({ name }) => name === part);
   const chosen = known.filter(
     ({ name }) =>
@@ -69,7 +70,7 @@ function chosenRows(only: readonly string[]): readonly Row[] {
       only.some((part) => (isNamed(part) ? name === part : name.includes(part))),
   );
   if (chosen.length === 0) {
-    const names = [...rows, ...clientRows].map(({ name }) => name);
+    const names = known.map(({ name }) => name);
     throw new Error(`no such row; there are: ${names.join(", ")}`);
   }
   return chosen;
@@ -88,18 +89,25 @@ function describeMachine(options: Options): string {
 async function main(): Promise<void> {
   const options = readArguments(readOptions);
   const chosen = readArguments(() => chosenRows(options.only));
+  const secured = chosen.filter((row) => securedRows.includes(row));
+  const plain = chosen.filter((row) => !securedRows.includes(row));
   const figures: RowFigures[] = [];
   const resident: Record<string, number> = {};
   for (const nodes of options.nodes) {
     const measureAll = async (systems: readonly System[]): Promise<void> => {
-      for (const row of chosen) {
+      for (const row of plain) {
         figures.push(...(await measure(row, systems, options)));
       }
       for (const system of systems) {
         resident[`${system.name}, ${nodes} nodes`] = system.usage().residentBytes;
       }
     };
-    await withSystems(nodes, options.keys, measureAll);
+    if (plain.length > 0) {
+      await withSystems(nodes, options.keys, measureAll);
+    }
+    if (secured.length > 0) {
+      figures.push(...(await measureSecured(secured, nodes, options)));
+    }
     if (options.only.length === 0) {
       figures.push(...(await measureFirstSeconds(firstPuts, nodes, options.rounds)));
     }

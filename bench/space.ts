@@ -82,7 +82,9 @@ function describe(some: readonly Sample[]): string {
   );
 }
 
-const system = await System.start("quorate", 1, [`--memory-budget=${values["memory-budget"]}`]);
+const system = await System.start("quorate", 1, {
+  flags: [`--memory-budget=${values["memory-budget"]}`],
+});
 try {
   const endMs = performance.now() + 1_000 * seconds;
   const lifeMs = 1_000 * Number(values["kill-seconds"]);

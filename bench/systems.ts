@@ -37,6 +37,32 @@ interface Node {
   readonly name: string;
   readonly clientPort: number;
   readonly peerPort: number;
+  /** For clients too, where there is TLS. */
+  readonly tlsPort: number;
+}
+
+export interface TlsFiles {
+  readonly caFile: string;
+  readonly certFile: string;
+  readonly keyFile: string;
+}
+
+export interface SystemOptions {
+  /** For Quorate alone. */
+  readonly flags?: readonly string[];
+  /** For Node itself, such as --cpu-prof, beside those of the launcher. */
+  readonly nodeFlags?: readonly string[];
+  /** Between members, and on a further port for clients. Both ends show certificates. */
+  readonly tls?: TlsFiles;
+}
+
+function tlsFlags({ caFile, certFile, keyFile }: TlsFiles): string[] {
+  return ["--", "--peer-"].flatMap((side) => [
+    `${side}trusted-ca-file=${caFile}`,
+    `${side}cert-file=${certFile}`,
+    `${side}key-file=${keyFile}`,
+    `${side}client-cert-auth`,
+  ]);
 }
 
 export class System {
@@ -47,8 +73,8 @@ export class System {
   readonly #nodes: readonly Node[];
   readonly #directory: string;
   readonly #flags: readonly string[];
-  /** For Node itself, such as --cpu-prof, beside those of the launcher. */
   readonly #nodeFlags: readonly string[];
+  readonly #tls: TlsFiles | undefined;
   #children: ChildProcess[] = [];
   #peakResidentBytes = 0;
 
@@ -56,8 +82,7 @@ export class System {
     name: SystemName,
     nodes: readonly Node[],
     directory: string,
-    flags: readonly string[],
-    nodeFlags: readonly string[],
+    { flags = [], nodeFlags = [], tls }: SystemOptions,
   ) {
     this.name = name;
     this.size = nodes.length;
@@ -65,6 +90,7 @@ export class System {
     this.#directory = directory;
     this.#flags = flags;
     this.#nodeFlags = nodeFlags;
+    this.#tls = tls;
     this.endpoints = nodes.map((node) => `127.0.0.1:${node.clientPort}`);
   }
 
@@ -72,16 +98,20 @@ export class System {
   static async start(
     name: SystemName,
     size: number,
-    flags: readonly string[] = [],
-    nodeFlags: readonly string[] = [],
+    options: SystemOptions = {},
     triesLeft = 3,
   ): Promise<System> {
     const directory = await mkdtemp(join(tmpdir(), `bench-${name}-`));
     const nodes: Node[] = [];
     for (let i = 1; i <= size; i++) {
-      nodes.push({ name: `n${i}`, clientPort: await freePort(), peerPort: await freePort() });
+      nodes.push({
+        name: `n${i}`,
+        clientPort: await freePort(),
+        peerPort: await freePort(),
+        tlsPort: await freePort(),
+      });
     }
-    const system = new System(name, nodes, directory, flags, nodeFlags);
+    const system = new System(name, nodes, directory, options);
     try {
       await system.launch();
     } catch (error) {
@@ -89,21 +119,24 @@ export class System {
       if (triesLeft === 0) {
         throw error;
       }
-      return System.start(name, size, flags, nodeFlags, triesLeft - 1);
+      return System.start(name, size, options, triesLeft - 1);
     }
     return system;
   }
 
   /** Starts every member and waits for an answer. */
   async launch(quorateFlags: readonly string[] = this.#flags): Promise<void> {
-    const cluster = this.#nodes.map((n) => `${n.name}=http://127.0.0.1:${n.peerPort}`).join(",");
+    const tls = this.#tls;
+    const peerUrlOf = (node: Node): string =>
+      `${tls ? "https" : "http"}://127.0.0.1:${node.peerPort}`;
+    const cluster = this.#nodes.map((node) => `${node.name}=${peerUrlOf(node)}`).join(",");
     this.#children = this.#nodes.map((node) => {
       const client = `http://127.0.0.1:${node.clientPort}`;
-      const peer = `http://127.0.0.1:${node.peerPort}`;
+      const peer = peerUrlOf(node);
       const flags = [
         `--name=${node.name}`,
         `--data-dir=${join(this.#directory, node.name)}`,
-        `--listen-client-urls=${client}`,
+        `--listen-client-urls=${client}${tls ? `,https://127.0.0.1:${node.tlsPort}` : ""}`,
         `--advertise-client-urls=${client}`,
         `--listen-peer-urls=${peer}`,
         `--initial-advertise-peer-urls=${peer}`,
@@ -112,6 +145,7 @@ export class System {
         // etcd's largest; large.ts goes beyond.
         `--quota-backend-bytes=${this.name === "etcd" ? 8 * 1024 ** 3 : -1}`,
         ...(this.name === "etcd" ? ["--logger=zap"] : quorateFlags),
+        ...(tls ? tlsFlags(tls) : []),
       ];
       const said = openSync(join(this.#directory, `${node.name}.log`), "a");
       const [command, ...before] = this.#command();
@@ -121,6 +155,14 @@ export class System {
     });
     await this.firstAnswer();
     this.endpoints = await leaderFirst(this.endpoints);
+  }
+
+  /** In the order of `endpoints`. */
+  get tlsEndpoints(): readonly string[] {
+    return this.endpoints.map((endpoint) => {
+      const node = this.#nodes.find(({ clientPort }) => endpoint.endsWith(`:${clientPort}`));
+      return `127.0.0.1:${node?.tlsPort}`;
+    });
   }
 
   /** A program, and what stands before the flags of the server. */

@@ -2,7 +2,7 @@
 // each answer at once followed by the next request. Latencies are kept whole and sorted.
 
 import { performance } from "node:perf_hooks";
-import { LoadConnection } from "./connection.ts";
+import { type Credentials, LoadConnection } from "./connection.ts";
 
 export interface LoadResult {
   readonly requests: number;
@@ -17,6 +17,7 @@ export interface LoadResult {
 
 export interface LoadOptions {
   readonly endpoints: readonly string[];
+  readonly credentials?: Credentials | undefined;
   readonly inFlight: number;
   readonly connections: number;
   readonly seconds: number;
@@ -31,7 +32,7 @@ export async function closedLoop(options: LoadOptions): Promise<LoadResult> {
   const connections = await Promise.all(
     Array.from({ length: options.connections }, (_, i) => {
       const [host, port] = (options.endpoints[i % options.endpoints.length] as string).split(":");
-      return LoadConnection.open(host as string, Number(port));
+      return LoadConnection.open(host as string, Number(port), false, options.credentials);
     }),
   );
   const latencies: number[] = [];

@@ -5,6 +5,7 @@
 
 import { connect } from "node:net";
 import type { Socket } from "node:net";
+import { connect as connectTls, type SecureContext, TLSSocket } from "node:tls";
 
 const frameData = 0;
 const frameHeaders = 1;
@@ -43,6 +44,12 @@ export interface StreamListener {
   onEnd(): void;
 }
 
+/** For a cluster with TLS and users. */
+export interface Credentials {
+  readonly secureContext: SecureContext;
+  readonly token: string;
+}
+
 interface OpenCall {
   readonly onReply: ReplyCallback | undefined;
   readonly listener: StreamListener | undefined;
@@ -57,6 +64,7 @@ interface OpenCall {
 export class LoadConnection {
   readonly #socket: Socket;
   readonly #authority: string;
+  readonly #token: string | undefined;
   readonly #calls = new Map<number, OpenCall>();
   /** Header blocks by path, once their fields stand in the server's dynamic table. */
   readonly #blocks = new Map<string, Buffer>();
@@ -76,13 +84,17 @@ export class LoadConnection {
   #receivedSinceUpdate = 0;
   #failed = false;
 
-  static open(host: string, port: number, keepsReplies = false): Promise<LoadConnection> {
+  static open(
+    host: string,
+    port: number,
+    keepsReplies = false,
+    credentials?: Credentials,
+  ): Promise<LoadConnection> {
     return new Promise((resolve, reject) => {
       let receive = (_length: number, _bytes: Buffer): void => {};
-      const socket = connect({
+      const options = {
         host,
         port,
-        noDelay: true,
         onread: {
           buffer: Buffer.allocUnsafeSlow(readBytes),
           callback: (length: number, bytes: Uint8Array) => {
@@ -90,18 +102,24 @@ export class LoadConnection {
             return true;
           },
         },
-      });
-      socket.once("error", reject);
-      socket.once("connect", () => {
+      };
+      const { secureContext, token } = credentials ?? {};
+      const socket =
+        secureContext === undefined
+          ? connect(options)
+          : connectTls({ ...options, secureContext, ALPNProtocols: ["h2"] });
+      socket.setNoDelay(true).once("error", reject);
+      socket.once(secureContext === undefined ? "connect" : "secureConnect", () => {
         socket.off("error", reject);
-        const connection = new LoadConnection(socket, `${host}:${port}`, keepsReplies);
+        const connection = new LoadConnection(socket, `${host}:${port}`, keepsReplies, token);
         receive = (length, bytes) => connection.#receive(bytes, length);
         resolve(connection);
       });
     });
   }
 
-  private constructor(socket: Socket, authority: string, keepsReplies: boolean) {
+  private constructor(socket: Socket, authority: string, keepsReplies: boolean, token?: string) {
+    this.#token = token;
     this.#socket = socket;
     this.#authority = authority;
     this.#keepsReplies = keepsReplies;
@@ -175,6 +193,9 @@ export class LoadConnection {
       ["content-type", "application/grpc"],
       ["te", "trailers"],
     ];
+    if (this.#token !== undefined) {
+      fields.push(["token", this.#token]);
+    }
     const nameIndexes: Record<string, number> = { ":path": 4, ":authority": 1, "content-type": 31 };
     const fresh = fields.filter(([name, value]) => !this.#tablePositions.has(name + value));
     for (const [name, value] of fields) {
@@ -235,6 +256,11 @@ export class LoadConnection {
     const out = this.#out.subarray(0, this.#outLength);
     this.#outLength = 0;
     if (this.#failed) {
+      return;
+    }
+    if (this.#socket instanceof TLSSocket) {
+      // TLS never takes it at once, and a copy costs less than a new buffer.
+      this.#socket.write(Buffer.from(out));
       return;
     }
     this.#socket.write(out);
