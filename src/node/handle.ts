@@ -200,9 +200,9 @@ export interface DataHandle {
   current(caller: Caller, range: KeyRange): DataReader | undefined;
   /**
    * Tells `listener` what every command has done, whichever member it came from, in the order of
-   * the log. Returns what ends it.
+   * the log. `isLate` if this member has proposed it and given up on it. Returns what ends it.
    */
-  follow(listener: (result: DataResult) => void): () => void;
+  follow(listener: (result: DataResult, isLate?: boolean) => void): () => void;
   /** To be called often while many clients are told of a command: sends overdue heartbeats. */
   keepAlive(): void;
   /** Whether members check each key that a command uses, named or not (apply/feature-level.ts). */
@@ -310,13 +310,15 @@ export interface NodeHandle {
   propose(kind: CommandKind, encoded: Uint8Array, caller?: Caller): Promise<CommandResult>;
   /**
    * The same for an operation that was registered when this member's state was opened. One that
-   * takes long may be executed in parts: `onPart` is told of each but the last one.
+   * takes long may be executed in parts: `onPart` is told of each but the last one. With a
+   * `deadlineMs` of Infinity it outlasts any outage.
    */
   execute<Request, Value>(
     operation: AnyOperation<Request, Value>,
     request: Request,
     caller?: Caller,
     onPart?: (part: OperationResult<Value>) => void,
+    deadlineMs?: number,
   ): Promise<OperationResult<Value> | ErrorResult>;
   /**
    * Runs `read` on the applied state, which shows what `caller` may read: at once when serializable

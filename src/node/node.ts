@@ -136,7 +136,7 @@ export class QuorateNode implements NodeHandle {
       onMembersChanged: () => this.#membership.followMembership(),
       onRemoved: () => this.#leave(),
       beforeCommands: (commands) => this.data.upkeep.beforeCommands(commands),
-      onDataResult: (result) => this.data.applied(result),
+      onDataResult: (result, isLate) => this.data.applied(result, isLate),
       onFatal: (error) => this.#fail(error),
     });
     this.data = makeDataService(config, devices, this.#core, this.#metrics, this);
@@ -267,11 +267,12 @@ export class QuorateNode implements NodeHandle {
     encoded: Uint8Array,
     caller: Caller = nobody,
     onPart?: OnPart,
+    deadlineMs?: number,
   ): Promise<CommandResult> {
     // Not an async function: that would be a second promise for each command.
     try {
       this.#checkRunning();
-      return this.#core.propose(kind, encoded, caller, onPart);
+      return this.#core.propose(kind, encoded, caller, onPart, deadlineMs);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -282,9 +283,12 @@ export class QuorateNode implements NodeHandle {
     request: Request,
     caller: Caller = nobody,
     onPart?: (part: OperationResult<Value>) => void,
+    deadlineMs?: number,
   ): Promise<OperationResult<Value> | ErrorResult> {
     const body = encodeOperation(operation, request);
-    const result = this.proposeOnData("operation", body, caller, operationsLevel, onPart as OnPart);
+    const result = this.#atLevel(operationsLevel, () =>
+      this.propose("operation", body, caller, onPart as OnPart, deadlineMs),
+    );
     return result as Promise<OperationResult<Value>>;
   }
 
@@ -294,9 +298,11 @@ export class QuorateNode implements NodeHandle {
     encoded: Uint8Array,
     caller: Caller,
     level: number,
-    onPart?: OnPart,
   ): Promise<CommandResult> {
-    const propose = (): Promise<CommandResult> => this.propose(kind, encoded, caller, onPart);
+    return this.#atLevel(level, () => this.propose(kind, encoded, caller));
+  }
+
+  #atLevel(level: number, propose: () => Promise<CommandResult>): Promise<CommandResult> {
     return this.#peers.features.use(
       level,
       propose,

@@ -6,6 +6,7 @@ import type { ExpiringKeys } from "../types/index.ts";
 import type { RedisCommand, RedisPlace, RedisReceivers } from "../wire/index.ts";
 import type { CalledCommands } from "./commands/called-commands.ts";
 import type { KeyEvent, PlacedMessage } from "./commands/execution.ts";
+import type { Taken } from "./commands/turns.ts";
 import type { LineNews } from "./commands/waiting-lines.ts";
 import type { ErrorReply, Reply } from "./reply.ts";
 
@@ -33,7 +34,7 @@ export interface DataCommand extends Checked {
   /** False if keys shall not count as used. Has no effect in an entry of the log. */
   readonly touches?: boolean;
   readonly requester?: Requester;
-  /** It puts back what was just taken. Refused at the quota, it would lose that. */
+  /** It puts back what was just taken. The quota or a timeout would lose that. */
   readonly isReturn?: boolean;
   /**
    * For a client that waits if it finds nothing: its ticket, 0 for none yet. The reply is a
@@ -75,6 +76,7 @@ export interface Happened {
   readonly called?: CalledCommands | undefined;
   /** What has changed for clients that wait. */
   readonly lines?: LineNews | undefined;
+  readonly taken?: readonly Taken[] | undefined;
   /** It stands for commands that this member cannot tell of. */
   readonly isGap?: boolean;
 }
@@ -162,6 +164,6 @@ export interface DataAccess {
   pass(place: RedisPlace): void;
   /** Sends a message to the subscribers on all members. */
   publish(caller: Caller, message: Message): Promise<void>;
-  /** Returns what ends it. */
-  follow(listener: (happened: Happened) => void): () => void;
+  /** `isLate` for commands of this member that it has given up on. Returns what ends it. */
+  follow(listener: (happened: Happened, isLate?: boolean) => void): () => void;
 }

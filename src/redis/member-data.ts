@@ -364,6 +364,8 @@ export class MemberData implements DataAccess {
       return outcome;
     };
     const tell = onPart && (({ value }: OperationResult<RedisOutcome>) => onPart(noted(value)));
+    const hasReturn = caller === system && request.commands?.some(({ isReturn }) => isReturn);
+    const deadlineMs = hasReturn === true ? Number.POSITIVE_INFINITY : undefined;
     const result = await this.#renewed.run(caller, (current) => {
       if (current.user !== "") {
         const denial = firstDenialOf(request.commands) ?? firstDenialOf(request.messages);
@@ -374,7 +376,7 @@ export class MemberData implements DataAccess {
         transaction.aclRules =
           acl && transaction.commands.some(isScript) ? acl.encoded : emptyBytes;
       }
-      return this.#handle.execute(redisTransaction, transaction, current, tell);
+      return this.#handle.execute(redisTransaction, transaction, current, tell, deadlineMs);
     });
     return noted(outcomeOf(result));
   }
@@ -469,11 +471,11 @@ export class MemberData implements DataAccess {
     return this.#messages.publish(caller, message);
   }
 
-  follow(listener: (happened: Happened) => void): () => void {
-    return this.#handle.data.follow((result) => {
+  follow(listener: (happened: Happened, isLate?: boolean) => void): () => void {
+    return this.#handle.data.follow((result, isLate) => {
       const happened = happenedIn(result);
       if (happened !== undefined) {
-        listener(happened);
+        listener(happened, isLate);
       }
     });
   }

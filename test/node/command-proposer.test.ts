@@ -147,6 +147,20 @@ test("what was sent again does not wait here for another leader: it may be in th
   expect(take()).toEqual([]);
 });
 
+test("an operation without a deadline is sent until it is answered, and lets others expire", () => {
+  proposer.pauseOperations(new Promise(() => undefined));
+  for (const deadlineMs of [Number.POSITIVE_INFINITY, 7_000]) {
+    proposer.propose("operation", new Uint8Array(0), system, deadlineMs).catch(() => undefined);
+  }
+  proposer.tick(100);
+  take();
+  for (const nowMs of [10_000, 20_000, 30_000]) {
+    proposer.tick(nowMs);
+    expect(take()).toEqual([[1, 3]]);
+  }
+  expect(proposer.expire(30_000, "timeout")).toBe(1);
+});
+
 test("a leader does not propose again what its log has", () => {
   status = { term: toTerm(3), role: "leader" };
   void propose();

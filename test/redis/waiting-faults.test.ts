@@ -38,6 +38,7 @@ const kinds: Record<string, QueueKind> = {
     ],
     supplies: ["XADD K * f E", "XADD K * f E;XADD K * f E", "XADD K * f E;XADD L * f E"],
     rest: `${group} STREAMS K >`,
+    staysPending: true,
   },
 };
 /** By one wait. */
@@ -89,8 +90,7 @@ it.each(Object.entries(kinds))(
       const taken = new Set(life.taken);
       expect(taken.size).toBe(life.taken.length);
       const missing = life.acknowledged.splice(0).filter((element) => !taken.has(element));
-      expect(missing.length).toBeLessThanOrEqual(takenMax * (life.unknown + killed.length));
-      life.unknown = 0;
+      expect(missing.length).toBeLessThanOrEqual(takenMax * (life.takeExcuses() + killed.length));
     }
     expect(life.taken.length).toBeGreaterThan(10);
   },

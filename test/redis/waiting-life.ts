@@ -21,12 +21,17 @@ export interface QueueKind {
   readonly supplies: readonly string[];
   /** What nobody has taken. */
   readonly rest: string;
+  /** What a failed wait has taken is kept for its consumer. */
+  readonly staysPending?: boolean;
 }
 
 interface Door {
   readonly process: SimProcess;
   readonly data: MemberData;
   readonly blocked: BlockedClients;
+  /** Since `takeExcuses` was called last. */
+  failedWaits: number;
+  hasGap: boolean;
 }
 
 interface Waiter extends BlockedClient {
@@ -42,8 +47,8 @@ export class WaitingLife {
   readonly waiters = new Set<Waiter>();
   readonly acknowledged: string[] = [];
   readonly taken: string[] = [];
-  /** Waits that may have taken something without anybody getting it. */
-  unknown = 0;
+  /** Pops that may have taken something without anybody getting it. */
+  #unknown = 0;
   readonly #doors = new Map<SimProcess, Door>();
   readonly #rng: SeededRng;
   readonly #kind: QueueKind;
@@ -69,7 +74,12 @@ export class WaitingLife {
     }
     if (!this.#doors.has(process)) {
       const data = new MemberData(node as never, this.#rng, process.clock);
-      this.#doors.set(process, { process, data, blocked: new BlockedClients(data, process.clock) });
+      const blocked = new BlockedClients(data, process.clock);
+      const door = { process, data, blocked, failedWaits: 0, hasGap: false };
+      data.follow(({ isGap = false }) => {
+        door.hasGap ||= isGap;
+      });
+      this.#doors.set(process, door);
     }
     process.run(() => void work(this.#doors.get(process) as Door).catch(errorReplyOf));
   }
@@ -82,7 +92,7 @@ export class WaitingLife {
       const waiter = { caller: nobody, door, keys: wait.keys.map(fromUtf8) };
       this.waiters.add(waiter);
       const reply = await door.blocked.run(waiter, command, wait);
-      this.unknown += reply instanceof ErrorReply ? 1 : 0;
+      door.failedWaits += reply instanceof ErrorReply ? 1 : 0;
       this.waiters.delete(waiter);
       if (!line.startsWith("BLMOVE")) {
         this.taken.push(...elementsIn(plain(reply ?? null)));
@@ -96,11 +106,24 @@ export class WaitingLife {
       const batch = line.split(";").map(commandOf);
       const replies = data.run(nobody, batch);
       blocked.supply(batch);
-      this.unknown += line.includes("POP") ? 1 : 0;
+      this.#unknown += line.includes("POP") ? 1 : 0;
       this.taken.push(...elementsIn((await replies).map(plain)));
-      this.unknown -= line.includes("POP") ? 1 : 0;
+      this.#unknown -= line.includes("POP") ? 1 : 0;
       this.acknowledged.push(...elementsIn(line));
     });
+  }
+
+  /** How many calls may have lost what they took. A member puts back what it sees in its log. */
+  takeExcuses(): number {
+    let count = this.#unknown;
+    this.#unknown = 0;
+    for (const door of this.#doors.values()) {
+      const putsBack = door.process.alive && !door.hasGap && this.#kind.staysPending !== true;
+      count += putsBack ? 0 : door.failedWaits;
+      door.failedWaits = 0;
+      door.hasGap = false;
+    }
+    return count;
   }
 
   /** Some client closes its connection, and still reads what is on its way. */

@@ -83,7 +83,8 @@ export class CommandProposer {
     if (encoded.length > replicatedBytesMax && this.#hasPeers) {
       throw new QuorateError("requestTooLarge");
     }
-    return kind === "operation"
+    // The window expects deadlines in the order of its queue.
+    return kind === "operation" && Number.isFinite(deadlineMs)
       ? this.#window.run(encoded.length, deadlineMs, () =>
           this.#submit(kind, encoded, caller, deadlineMs, onPart),
         )
@@ -134,7 +135,7 @@ export class CommandProposer {
   #propose(waiter: Waiter): void {
     // Behind others that wait, so that one client's requests keep their order.
     if (this.#parked.length > 0 || !this.#offer(waiter)) {
-      if (this.#parked.length >= parkedMax) {
+      if (this.#parked.length >= parkedMax && Number.isFinite(waiter.deadlineMs)) {
         this.#proposals.fail(waiter.sequence, "tooManyRequests");
       } else {
         this.#parked.push(waiter);

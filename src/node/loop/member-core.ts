@@ -53,7 +53,7 @@ export interface MemberCoreHooks {
   /** Called before this member gives commands to the core, its own or forwarded ones. */
   beforeCommands(commands: readonly Uint8Array[]): void;
   /** What a command on the data store has done, on every member. */
-  onDataResult(result: DataResult): void;
+  onDataResult(result: DataResult, isLate?: boolean): void;
   /** The member list is another than before, or read for the first time. */
   onMembersChanged(): void;
   /** A change that was applied has taken this member out. */
@@ -181,12 +181,12 @@ export class MemberCore {
     this.driver.schedule();
   }
 
-  readonly propose: Propose = (kind, encoded, caller, onPart) => {
+  readonly propose: Propose = (kind, encoded, caller, onPart, deadlineMs = this.deadlineMs()) => {
     const { operationSizeBytesMax, requestSizeBytesMax } = this.#config;
     if (encoded.length > (kind === "operation" ? operationSizeBytesMax : requestSizeBytesMax)) {
       throw new QuorateError("requestTooLarge");
     }
-    return this.proposer.propose(kind, encoded, caller, this.deadlineMs(), onPart);
+    return this.proposer.propose(kind, encoded, caller, deadlineMs, onPart);
   };
 
   /** Takes a message of another member, which may bring commands to a leader. */
@@ -421,11 +421,11 @@ export class MemberCore {
     }
     this.#hooks.metrics.applied(outcome, elapsedMs, nowMs);
     const { origin, sequence, result, isPart } = outcome;
-    this.proposals.applied(origin, sequence, result, isPart);
+    const isLate = this.proposals.applied(origin, sequence, result, isPart);
     if (result.kind === "compaction") {
       this.compaction.wake();
     } else if (isOfDataStore(result)) {
-      this.#hooks.onDataResult(result);
+      this.#hooks.onDataResult(result, isLate);
     }
   }
 

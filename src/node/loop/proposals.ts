@@ -14,12 +14,13 @@ const slowLinkBytesPerMs = 2_500;
 /** Told of parts of a command while others are still to be executed. */
 export type OnPart = (result: CommandResult) => void;
 
-/** Resolves with what applying the command gave. */
+/** Resolves with what applying the command gave. `deadlineMs` is that of a request unless given. */
 export type Propose = (
   kind: CommandKind,
   encoded: Uint8Array,
   caller: Caller,
   onPart?: OnPart,
+  deadlineMs?: number,
 ) => Promise<CommandResult>;
 
 export interface Waiter {
@@ -103,9 +104,10 @@ export class Proposals {
     return this.#waiters.values();
   }
 
-  applied(origin: bigint, sequence: number, result: CommandResult, isPart = false): void {
+  /** Returns whether it was proposed here, and nobody waits for it any more. */
+  applied(origin: bigint, sequence: number, result: CommandResult, isPart = false): boolean {
     if (origin !== this.origin) {
-      return;
+      return false;
     }
     this.#answered = Math.max(this.#answered, sequence);
     const waiter = this.#waiters.get(sequence);
@@ -116,6 +118,7 @@ export class Proposals {
       this.#waiters.delete(sequence);
       waiter.resolve(result);
     }
+    return waiter === undefined;
   }
 
   /**
@@ -136,8 +139,8 @@ export class Proposals {
       }
       const isOverdue = overdueAtMs > 0 && (isSilent || sequence < this.#answered);
       const waitMs = patienceMs + Math.floor(waiter.command.length / slowLinkBytesPerMs);
-      waiter.overdueAtMs =
-        nowMs + (overdueAtMs === 0 ? waitMs : Math.max(waitMs, (deadlineMs - nowMs) / 2));
+      const backsOff = overdueAtMs > 0 && Number.isFinite(deadlineMs);
+      waiter.overdueAtMs = nowMs + (backsOff ? Math.max(waitMs, (deadlineMs - nowMs) / 2) : waitMs);
       return isOverdue;
     });
   }

@@ -111,7 +111,7 @@ export class DataService implements DataHandle {
   readonly #steppedReads: SteppedReads;
   readonly evictedKeys: number[] = noCounts();
   readonly expiredKeys: number[] = noCounts();
-  readonly #listeners = new Set<(result: DataResult) => void>();
+  readonly #listeners = new Set<(result: DataResult, isLate?: boolean) => void>();
 
   constructor(parts: DataServiceParts) {
     this.#parts = parts;
@@ -219,7 +219,7 @@ export class DataService implements DataHandle {
     return mayRead && this.#core.currentReads.begin() ? data : undefined;
   }
 
-  follow(listener: (result: DataResult) => void): () => void {
+  follow(listener: (result: DataResult, isLate?: boolean) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -365,7 +365,7 @@ export class DataService implements DataHandle {
   }
 
   /** Takes each result in the order of the log. */
-  applied(result: DataResult): void {
+  applied(result: DataResult, isLate?: boolean): void {
     if (result.kind === "dataReplaced") {
       this.#readSettings();
       this.#parts.debt.clear();
@@ -385,7 +385,7 @@ export class DataService implements DataHandle {
     this.#releaseWrites(result);
     for (const listener of this.#listeners) {
       try {
-        listener(result);
+        listener(result, isLate);
       } catch (error) {
         // It concerns only clients of this member, and they may have missed something.
         this.noteFault("follow", error);

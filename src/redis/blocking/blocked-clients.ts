@@ -16,7 +16,7 @@
 // XREAD without a group needs no line, as all its clients get the same.
 //
 // A client makes one try at a time, so it never takes two elements. It may go while its try is on
-// the way to the log. What the try takes then goes back to where it was (returned-elements.ts).
+// the way to the log, or get a timeout. What the try takes then goes back (returned-elements.ts).
 
 import { afterAtLeast, type Caller, type Clock, system, type Timer } from "../../base/index.ts";
 import type { Wait } from "../commands/command.ts";
@@ -28,7 +28,7 @@ import { errorReplyOf } from "../errors.ts";
 import { ErrorReply, nullArray, type Reply } from "../reply.ts";
 import type { TrackedClient } from "../tracking/tracked-client.ts";
 import { Lines, type LocalLine } from "./lines.ts";
-import { returnElements } from "./returned-elements.ts";
+import { ReturnedElements } from "./returned-elements.ts";
 import { departures, supplyOf, vain } from "./supplies.ts";
 
 /** Whoever waits; one command at a time. */
@@ -88,6 +88,9 @@ export class BlockedClients {
   readonly #byTicket = new Map<number, Waiter>();
   /** Lines that clients have left. Many leave at a time, and then all others are looked at. */
   readonly #left = new Set<LocalLine<Waiter>>();
+  readonly #returned: ReturnedElements;
+  /** Its entry may be executed at any later time, so the log is followed from then on. */
+  #hasFailedTry = false;
   #stopFollowing: (() => void) | undefined;
 
   constructor(
@@ -96,6 +99,7 @@ export class BlockedClients {
     pause: () => Promise<void> | undefined = () => undefined,
   ) {
     this.#data = data;
+    this.#returned = new ReturnedElements(data);
     this.#clock = clock;
     this.#pause = pause;
   }
@@ -117,7 +121,14 @@ export class BlockedClients {
   run(client: BlockedClient, command: DataCommand, wait: Wait): Promise<Outcome> {
     const waiter = new Waiter(client, command, wait);
     this.#waiters.set(client, waiter);
-    this.#stopFollowing ??= this.#data.follow((happened) => this.#onHappened(happened));
+    this.#stopFollowing ??= this.#data.follow((happened, isLate) => {
+      if (isLate === true) {
+        this.#returned.addLate(happened);
+      }
+      if (this.#waiters.size > 0) {
+        this.#onHappened(happened);
+      }
+    });
     const { databaseIndex } = command;
     const lines = wait.keys.map((key) => this.#lines.join(waiter, databaseIndex, key));
     waiter.lines = [...new Set(lines)];
@@ -199,7 +210,7 @@ export class BlockedClients {
       this.#number(waiter, 0);
       this.#data.leave(lines.map((line) => ({ ...placeIn(line), ticket })));
     }
-    if (this.#waiters.size === 0) {
+    if (this.#waiters.size === 0 && !this.#hasFailedTry) {
       this.#stopFollowing?.();
       this.#stopFollowing = undefined;
     }
@@ -445,16 +456,8 @@ export class BlockedClients {
       this.supply([command]);
       return (await replies)[0] as Reply;
     } catch (error) {
+      this.#hasFailedTry = true;
       return errorReplyOf(error);
-    }
-  }
-
-  async #return({ command }: Waiter, reply: Reply): Promise<void> {
-    try {
-      await returnElements(this.#data, command, reply);
-    } catch (error) {
-      // There is nobody to be told; what is no answer is not hidden.
-      errorReplyOf(error);
     }
   }
 
@@ -462,7 +465,7 @@ export class BlockedClients {
     waiter.isTrying = false;
     if (!isNothing(reply)) {
       if (waiter.isLost && !(reply instanceof ErrorReply)) {
-        void this.#return(waiter, reply);
+        this.#returned.add(waiter.command, reply);
       }
       this.#leave(waiter, reply);
     } else if (waiter.ending !== undefined) {

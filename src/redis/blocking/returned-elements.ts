@@ -1,10 +1,11 @@
-// Puts back what a command took for a client that had gone when the log had the command: somebody
-// else shall get it. The member does so in its own name, since the client may have lost its rights.
+// Puts back what a command took for a client that had gone, or had got a timeout: somebody else
+// shall get it. The member does so in its own name, since the client may have lost its rights.
 
 import { equalBytes, system, utf8 } from "../../base/index.ts";
 import { doubleBytes, latin1 } from "../commands/arguments.ts";
 import { isLeftEnd } from "../commands/lists.ts";
-import type { DataAccess, DataCommand } from "../data-access.ts";
+import type { DataAccess, DataCommand, Happened } from "../data-access.ts";
+import { errorReplyOf } from "../errors.ts";
 import type { DoubleReply, Reply } from "../reply.ts";
 
 type Scored = readonly [member: Uint8Array, score: DoubleReply];
@@ -21,8 +22,9 @@ function push(
   key: Uint8Array,
   popped: readonly Uint8Array[],
   isLeft: boolean,
-): DataCommand {
-  return { databaseIndex, name: isLeft ? "lpush" : "rpush", args: [key, ...popped.toReversed()] };
+): DataCommand[] {
+  const name = isLeft ? "lpush" : "rpush";
+  return popped.map((element) => ({ databaseIndex, name, args: [key, element] }));
 }
 
 /** Members that came back meanwhile keep their scores. */
@@ -30,13 +32,16 @@ function add(
   { databaseIndex }: DataCommand,
   key: Uint8Array,
   popped: readonly Scored[],
-): DataCommand {
-  const pairs = popped.flatMap(([member, { value }]) => [doubleBytes(value), member]);
-  return { databaseIndex, name: "zadd", args: [key, utf8("NX"), ...pairs] };
+): DataCommand[] {
+  return popped.map(([member, { value }]) => ({
+    databaseIndex,
+    name: "zadd",
+    args: [key, utf8("NX"), doubleBytes(value), member],
+  }));
 }
 
-/** Undefined for what takes nothing away, and for what is kept for its consumer. */
-function commandToReturn(command: DataCommand, reply: unknown): DataCommand | undefined {
+/** One for each element that was popped: together they may be too large for a request. */
+function commandsToReturn(command: DataCommand, reply: unknown): DataCommand[] {
   const { name, args } = command;
   switch (name) {
     case "blpop":
@@ -57,30 +62,52 @@ function commandToReturn(command: DataCommand, reply: unknown): DataCommand | un
     case "bzmpop":
       return add(command, ...(reply as readonly [Uint8Array, readonly Scored[]]));
     default:
-      return undefined;
+      return [];
   }
 }
 
-/**
- * `reply` is what the command gave, no error. Gives up when the outcome is not known: an element
- * may not be there twice.
- */
-export async function returnElements(
-  data: DataAccess,
-  command: DataCommand,
-  reply: Reply,
-): Promise<void> {
-  const { name, args, databaseIndex } = command;
-  const [source, target, from, to] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
-  if (name === "blmove" || name === "brpoplpush") {
+export class ReturnedElements {
+  readonly #data: DataAccess;
+  readonly #commands: DataCommand[] = [];
+
+  constructor(data: DataAccess) {
+    this.#data = data;
+  }
+
+  /** `reply` is what the command gave, no error. */
+  add(command: DataCommand, reply: Reply): void {
+    const { name, args, databaseIndex } = command;
+    if (name !== "blmove" && name !== "brpoplpush") {
+      this.#addPop(command, reply);
+      return;
+    }
+    const [source, target, from, to] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
     const ends = name === "blmove" ? [to, from] : [left, right];
     const move = { databaseIndex, name: "lmove", args: [target, source, ...ends], isReturn: true };
-    await moveBack(data, move, reply as Uint8Array);
-    return;
+    moveBack(this.#data, move, reply as Uint8Array).catch(errorReplyOf);
   }
-  const returning = commandToReturn(command, reply);
-  if (returning !== undefined) {
-    await data.run(system, [{ ...returning, isReturn: true }]);
+
+  /** Of clients that have got a timeout. What was moved stays: they may have found it already. */
+  addLate({ taken = [] }: Happened): void {
+    for (const { member, command, reply } of taken) {
+      if (member === this.#data.memberStart) {
+        this.#addPop(command, reply);
+      }
+    }
+  }
+
+  #addPop(command: DataCommand, reply: Reply): void {
+    for (const returning of commandsToReturn(command, reply)) {
+      if (this.#commands.push({ ...returning, isReturn: true }) === 1) {
+        // Not repeated after an error: an element may not be there twice.
+        queueMicrotask(() => void this.#send().catch(errorReplyOf));
+      }
+    }
+  }
+
+  /** The last one first, which restores the order of a list. */
+  async #send(): Promise<void> {
+    await this.#data.run(system, this.#commands.splice(0).reverse());
   }
 }
 

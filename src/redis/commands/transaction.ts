@@ -23,7 +23,7 @@ import { loggedCommands } from "./index.ts";
 import { KeyUses } from "./key-uses.ts";
 import { refusalOf, refusalOfMessages } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
-import { Turns } from "./turns.ts";
+import { type Taken, Turns } from "./turns.ts";
 import type { LineNews } from "./waiting-lines.ts";
 
 /** About what an encoded command takes, and each of its arguments, beside their bytes. */
@@ -60,6 +60,7 @@ export class RedisOutcome {
   readonly called: CalledCommands | undefined;
   /** What has changed for clients that wait. */
   readonly lines: LineNews | undefined;
+  readonly taken: readonly Taken[] | undefined;
   readonly uses: KeyUses | undefined;
 
   constructor(
@@ -68,7 +69,7 @@ export class RedisOutcome {
     messages: readonly PlacedMessage[],
     eventEnds: readonly number[],
     called?: CalledCommands,
-    lines?: LineNews,
+    waits?: Pick<RedisOutcome, "lines" | "taken">,
     uses?: KeyUses,
   ) {
     this.replies = replies;
@@ -76,7 +77,8 @@ export class RedisOutcome {
     this.messages = messages;
     this.eventEnds = eventEnds;
     this.called = called;
-    this.lines = lines;
+    this.lines = waits?.lines;
+    this.taken = waits?.taken;
     this.uses = uses;
   }
 }
@@ -142,11 +144,11 @@ export const redisTransactionWith = (
       eventEnds.push(execution.events.length);
     }
     parts.end();
-    const news = turns?.news();
+    const waits = turns && { lines: turns.news(), taken: turns.taken };
     keySpace.flush();
     const { events, calledByScripts } = execution;
     const published = first === 0 ? [...messages, ...execution.messages] : execution.messages;
-    return new RedisOutcome(replies, events, published, eventEnds, calledByScripts, news, uses);
+    return new RedisOutcome(replies, events, published, eventEnds, calledByScripts, waits, uses);
   },
   failed({ commands: sent }, failure, first) {
     const left = sent.slice(first);

@@ -37,8 +37,16 @@ export function linesOf(databaseIndex: number, wait: Wait): readonly Line[] {
     : [...new Map(wait.keys.map((key) => [latin1(key), { databaseIndex, key, purpose }])).values()];
 }
 
+/** What a try has got for a client of `member`. */
+export interface Taken {
+  readonly member: string;
+  readonly command: RedisCommand;
+  readonly reply: Reply;
+}
+
 /** Of one transaction. */
 export class Turns {
+  readonly taken: Taken[] = [];
   readonly #execution: Execution;
   readonly #lines: WaitingLines;
   readonly #commands: readonly RedisCommand[];
@@ -90,7 +98,16 @@ export class Turns {
   /** Executes the command at a place if its client may wait; undefined when it does not. */
   take(at: number): TurnReply | undefined {
     const waiter = this.#waiters.get(at);
-    return waiter && this.#take(this.#commands[at] as RedisCommand, waiter);
+    if (waiter === undefined) {
+      return undefined;
+    }
+    const command = this.#commands[at] as RedisCommand;
+    const turn = this.#take(command, waiter);
+    const [reply] = turn;
+    if (!isNothing(reply) && !(reply instanceof ErrorReply)) {
+      this.taken.push({ member: waiter.member, command, reply });
+    }
+    return turn;
   }
 
   #take({ databaseIndex, name, args }: RedisCommand, { member, ticket }: RedisWaiter): TurnReply {

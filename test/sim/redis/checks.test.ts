@@ -58,7 +58,7 @@ describe("queues", () => {
     return call;
   };
   const push = (element: string): Queue["pushed"][number] => ({ element, call: answered(1) });
-  const faultOf = (queue: Pick<Queue, "pushed" | "pops" | "left">): string | undefined =>
+  const faultOf = (queue: Omit<Queue, "name">): string | undefined =>
     new QueueCheck({ name: "queue", ...queue }).fault();
 
   it("accepts what came out in order, and what an unanswered pop may have taken", () => {
@@ -66,6 +66,15 @@ describe("queues", () => {
     const pops = [answered("a")];
     expect(faultOf({ pushed, pops, left: ["d", "c", "b"] })).toBeUndefined();
     expect(faultOf({ pushed, pops: [...pops, new Call(nowMs)], left: ["d", "c"] })).toBeUndefined();
+  });
+
+  it("lets only what a failed wait has taken be passed", () => {
+    const pushed = [push("a"), push("b"), push("c")];
+    const queue = { pushed, pops: [answered("c")], left: ["b", "a"], failedWaits: 2 };
+    expect(faultOf(queue)).toBeUndefined();
+    expect(faultOf({ ...queue, failedWaits: 1 })).toMatch("left after it");
+    expect(faultOf({ ...queue, takenLate: new Set("ab") })).toBeUndefined();
+    expect(faultOf({ ...queue, takenLate: new Set("a") })).toMatch("b came before c");
   });
 
   it("finds elements that are lost, doubled, out of order or overlooked", () => {

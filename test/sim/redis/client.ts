@@ -47,6 +47,8 @@ export interface ExpectedErrors {
 export interface RedisClient {
   readonly rng: Rng;
   readonly nowMs: number;
+  /** What waits of any client took after they had failed, where that can be seen. */
+  readonly takenLate?: ReadonlySet<string>;
   pause(forMs: number): Promise<void>;
   /** Sends commands together, as a pipeline. */
   run(databaseIndex: number, ...lines: readonly string[]): Asked;

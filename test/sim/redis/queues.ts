@@ -21,6 +21,9 @@ export interface Queue {
   readonly pops: Call[];
   /** What is left in the end, the newest first; undefined when nobody has looked. */
   left: readonly string[] | undefined;
+  /** Each may have taken an element, which was put back after others had passed it. */
+  failedWaits?: number;
+  takenLate?: RedisClient["takenLate"];
 }
 
 export class Queues {
@@ -89,6 +92,7 @@ export class Queues {
   /** The client has two connections: one waits, and the other one pushes meanwhile. */
   async #wait(client: RedisClient, queue: Queue): Promise<void> {
     const { pops } = queue;
+    queue.takenLate = client.takenLate;
     const { call, done } = client.wait(0, `BRPOP ${queue.name} ${1 + client.rng.below(10)}`);
     pops.push(call);
     await client.pause(client.rng.below(500));
@@ -100,6 +104,8 @@ export class Queues {
       pops.splice(pops.indexOf(call), 1);
     } else if (call.isAnswered && isWaiting) {
       this.#waits++;
+    } else if (!call.isAnswered && !call.isRefused) {
+      queue.failedWaits = (queue.failedWaits ?? 0) + 1;
     }
   }
 
@@ -135,6 +141,7 @@ interface Fate extends Pushed {
 export class QueueCheck {
   readonly #fates = new Map<string, Fate>();
   readonly #queue: Queue;
+  readonly #returned = new Set<string>();
 
   constructor(queue: Queue) {
     this.#queue = queue;
@@ -189,17 +196,25 @@ export class QueueCheck {
           first.call.isBefore(pop) &&
           (first.pop === undefined || pop.isBefore(first.pop)),
       );
-      if (empty !== undefined) {
+      if (empty !== undefined && !this.#takeAsReturned(first)) {
         return `nothing was popped at ${empty.callMs.toFixed(1)}, and ${first.element} was there`;
       }
       const second = known.find((other) => isFirst(first, other) && isOutAfter(first, other));
-      if (second !== undefined) {
+      if (second !== undefined && !this.#takeAsReturned(first)) {
         return `${first.element} came before ${second.element} and left after it`;
       }
     }
     const left = (this.#queue.left ?? []).map((element) => this.#fates.get(element) as Fate);
-    const wrong = left.find((newer, at) => at > 0 && isFirst(left[at - 1] as Fate, newer));
+    const wrong = left.find(
+      (newer, at) => at > 0 && isFirst(left[at - 1] as Fate, newer) && !this.#takeAsReturned(newer),
+    );
     return wrong && `${wrong.element} is left in the wrong place`;
+  }
+
+  /** False if no failed wait explains that the element is out of its order. */
+  #takeAsReturned({ element }: Fate): boolean {
+    const { takenLate, failedWaits = 0 } = this.#queue;
+    return takenLate?.has(element) ?? this.#returned.add(element).size <= failedWaits;
   }
 
   /** Whatever is missing was taken by a call whose answer is not known. */

@@ -32,6 +32,7 @@ interface MemberDoor {
 }
 
 export class MemberDoors {
+  readonly takenLate = new Set<string>();
   readonly #rng: Rng;
   readonly #doors = new WeakMap<SimProcess, MemberDoor>();
 
@@ -45,6 +46,11 @@ export class MemberDoors {
       const data = new MemberData(node, this.#rng, process.clock, undefined, scripts);
       // Then the few keys of these clients are read in steps, too.
       data.elementsAtOnceMax = this.#rng.below(2) === 0 ? 1 : data.elementsAtOnceMax;
+      data.follow(({ taken = [] }, isLate) => {
+        for (const { reply } of isLate === true ? taken : []) {
+          this.takenLate.add(String((plain(reply) as readonly unknown[])[1]));
+        }
+      });
       door = { data, blocked: new BlockedClients(data, process.clock) };
       this.#doors.set(process, door);
     }
@@ -67,6 +73,10 @@ export class SimulatedClient implements RedisClient {
     this.rng = rng;
     const { members } = world;
     this.#home = number % 2 === 0 ? members[(number / 2) % members.length] : undefined;
+  }
+
+  get takenLate(): ReadonlySet<string> {
+    return this.#doors.takenLate;
   }
 
   get nowMs(): number {
