@@ -34,6 +34,7 @@ export class RedisDoor implements ProtocolDoor {
     const connection = new Connection(socket, this.#member, unread.watch(socket));
     this.#connections.add(connection);
     this.#member.samples.start();
+    this.#member.outage.start();
     socket.once("close", () => {
       this.#connections.delete(connection);
       if (this.#connections.size === 0) {
@@ -55,6 +56,7 @@ export class RedisDoor implements ProtocolDoor {
     this.#member.subscriptions.stop();
     this.#member.failoverNews.stop();
     this.#member.samples.stop();
+    this.#member.outage.stop();
     if (this.#connections.size > 0) {
       await new Promise<void>((resolve) => {
         this.#onEmpty = resolve;

@@ -39,6 +39,7 @@ export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataD
     ? new RedisDoor({
         ...shared,
         data: new MemberData(node, rng, clock, bytesMax, undefined, large),
+        electionTimeoutMs: config.electionTimeoutMs,
         isStandalone: config.redisStandalone,
       })
     : undefined;

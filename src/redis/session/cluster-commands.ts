@@ -11,6 +11,7 @@ import {
   slotCount,
   viewCluster,
   viewReplication,
+  viewToRoute,
 } from "./cluster-view.ts";
 import type { Session } from "./session.ts";
 import { slotOf } from "./slots.ts";
@@ -108,13 +109,13 @@ const clusterCommand = container(
       name: "slots",
       arity: 2,
       doc: "Return which members serve which slots.",
-      execute: shown(slots),
+      execute: (session) => viewToRoute(session).then(slots),
     },
     {
       name: "shards",
       arity: 2,
       doc: "Return the same, with the state of each member.",
-      execute: shown(shards),
+      execute: (session) => viewToRoute(session).then(shards),
     },
     {
       name: "nodes",

@@ -17,7 +17,7 @@ export interface ClusterMember {
   readonly isLeader: boolean;
   /** The member that was asked. */
   readonly isSelf: boolean;
-  /** That member has no link to it. Never of the leader, which clients must be told in any case. */
+  /** That member has no link to it. Of the leader only if that is itself, in an outage. */
   readonly isDown: boolean;
   /** How much of the log it has. Only the leader knows that; others tell their own offset. */
   readonly offset: number;
@@ -55,7 +55,7 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
       id: hexIdOf(member.id),
       isLeader,
       isSelf,
-      isDown: !isLeader && !reached.includes(member.id),
+      isDown: isLeader ? isSelf && session.member.outage.isOn : !reached.includes(member.id),
       offset: isSelf ? offset : Math.min(offset, peers.matchIndexOf(member.id) ?? offset),
     };
   });
@@ -79,6 +79,12 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
     term: Number(term),
     offset,
   };
+}
+
+/** For clients that look for the master. In an outage it fails, so that they ask another member. */
+export function viewToRoute(session: Session): Promise<ClusterView> {
+  const refusal = session.member.outage.refusalFor(session);
+  return refusal === undefined ? viewCluster(session) : Promise.reject(refusal);
 }
 
 /** For ROLE and INFO. Some clients refuse to write to a server that calls itself a replica. */

@@ -219,7 +219,11 @@ function refusalOf(
         "are allowed in this context",
     );
   }
-  return session.expectsDebugger ? refusalWithoutDebugger(name) : undefined;
+  const needsLeader = onSession === undefined || isPublishing(name);
+  return (
+    (session.expectsDebugger ? refusalWithoutDebugger(name) : undefined) ??
+    (needsLeader ? member.outage.refusalFor(session) : undefined)
+  );
 }
 
 /** By the rules of an ACL user. EXEC asks them again for what was queued. */

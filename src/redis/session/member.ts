@@ -21,6 +21,7 @@ import { CommandTable } from "./command-table.ts";
 import { Denials } from "./denials.ts";
 import { FailoverNews } from "./failover-news.ts";
 import { Monitors } from "./monitors.ts";
+import { Outage } from "./outage.ts";
 import { Pause } from "./pause.ts";
 import { Samples } from "./samples.ts";
 import type { Session } from "./session.ts";
@@ -33,6 +34,7 @@ export interface RedisMemberParts {
   readonly clock: Clock;
   readonly registry: MetricsRegistry;
   readonly connections: ConnectionBound;
+  readonly electionTimeoutMs: number;
   /** Clients are shown a single master instead of the members. */
   readonly isStandalone?: boolean;
 }
@@ -89,6 +91,7 @@ export class RedisMember {
   readonly settings: Settings;
   readonly subscriptions: Subscriptions;
   readonly failoverNews: FailoverNews;
+  readonly outage: Outage;
   readonly monitors = new Monitors();
   readonly pause = new Pause();
   readonly departures = new Departures();
@@ -105,7 +108,15 @@ export class RedisMember {
   #lastId: number;
 
   constructor(
-    { data, requests, clock, registry, connections, isStandalone = false }: RedisMemberParts,
+    {
+      data,
+      requests,
+      clock,
+      registry,
+      connections,
+      electionTimeoutMs,
+      isStandalone = false,
+    }: RedisMemberParts,
     sessionCommands: readonly SessionCommand[],
   ) {
     this.data = data;
@@ -132,6 +143,7 @@ export class RedisMember {
     this.missingKeys = new MissingKeys(data);
     this.subscriptions = new Subscriptions(data, requests.handle, this.settings, clock);
     data.receiversOf = (sent) => scriptReceivers(this.subscriptions, sent);
+    this.outage = new Outage(requests.handle, clock, electionTimeoutMs);
     this.failoverNews = new FailoverNews(requests.handle, clock);
   }
 

@@ -3,7 +3,13 @@
 import { fromUtf8, utf8 } from "../../base/index.ts";
 import { ErrorReply, MapReply, nullArray, type Reply } from "../reply.ts";
 import { type Answer, container, type SessionCommand } from "./command.ts";
-import { type ClusterMember, type ClusterView, masterName, viewCluster } from "./cluster-view.ts";
+import {
+  type ClusterMember,
+  type ClusterView,
+  masterName,
+  viewCluster,
+  viewToRoute,
+} from "./cluster-view.ts";
 import type { Session } from "./session.ts";
 
 function row(fields: Readonly<Record<string, string | number>>): Reply {
@@ -61,12 +67,12 @@ function checkQuorum({ reachedVoters, quorum }: ClusterView): Reply {
 }
 
 /** For subcommands that name the master. */
-function ofMaster(show: (view: ClusterView) => Reply) {
+function ofMaster(show: (view: ClusterView) => Reply, view = viewCluster) {
   return async (session: Session, [name]: readonly Uint8Array[]): Promise<Answer> => {
     if (name === undefined || fromUtf8(name) !== masterName) {
       throw new ErrorReply("ERR No such master with that name");
     }
-    return show(await viewCluster(session));
+    return show(await view(session));
   };
 }
 
@@ -88,7 +94,7 @@ export const sentinelCommand: SessionCommand = container(
       usage: "<master-name>",
       doc: `Return the address of the leader, whose name is ${masterName}.`,
       execute: async (session, [name = new Uint8Array(0)]) => {
-        const { leader } = await viewCluster(session);
+        const { leader } = await viewToRoute(session);
         return fromUtf8(name) === masterName
           ? [utf8(leader.host), utf8(String(leader.port))]
           : nullArray;
@@ -105,7 +111,7 @@ export const sentinelCommand: SessionCommand = container(
       arity: 3,
       usage: "<master-name>",
       doc: "Return the state of the leader.",
-      execute: ofMaster(master),
+      execute: ofMaster(master, viewToRoute),
     },
     { name: "replicas", ...replicasOf },
     { name: "slaves", ...replicasOf },
