@@ -16,7 +16,7 @@ import type { Output } from "./output.ts";
 import type { WatchedSocket } from "./unread-watch.ts";
 
 /** So many bytes of requests are read ahead in any case. */
-const readAheadBytes = 1024 * 1024;
+export const readAheadBytes: number = 1024 * 1024;
 const pieceBytes = 256 * 1024;
 /** Smaller output is copied when it must wait: it would keep a whole slab. */
 const copiedBytesMax = 32 * 1024;

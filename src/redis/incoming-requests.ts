@@ -1,6 +1,6 @@
 // What a client has sent: parses its requests, and decides what each of them means.
 
-import { type Admission, largeRequestBytesMin } from "../port/index.ts";
+import { type Admission, largeRequestBytesMin, readAheadBytes } from "../port/index.ts";
 import type { DataCommand } from "./data-access.ts";
 import { ProtocolError, type Request, RequestParser } from "./protocol/request-parser.ts";
 import { ErrorReply } from "./reply.ts";
@@ -9,6 +9,8 @@ import type { Session } from "./session/session.ts";
 
 /** What counts for a transaction, or for a command of many arguments: their size is not told. */
 const unknownSizeBytes = 8 * 1024 * 1024;
+/** For the rest of a long pipeline to arrive. Cut short, it might be sent again as a whole. */
+const pipelineGraceMs = 2_000;
 
 export class IncomingRequests {
   readonly #parser = new RequestParser();
@@ -20,10 +22,12 @@ export class IncomingRequests {
   /** Decided before. */
   #early: DataCommand | Turn | undefined;
   #hasDropped = false;
+  /** Of a client that is sent away. */
+  #closesAtMs: number | undefined;
 
   /**
-   * `endConnection` is called where the bytes are no requests, `onAdmitted` when a large request
-   * has its turn.
+   * `endConnection` is called where the bytes are no requests or the client is sent away,
+   * `onAdmitted` when a large request has its turn.
    */
   constructor(session: Session, endConnection: () => void, onAdmitted: () => void) {
     this.#onAdmitted = onAdmitted;
@@ -80,12 +84,15 @@ export class IncomingRequests {
       this.#early = undefined;
       return early;
     }
+    if (session.isSentAway) {
+      this.#planClose();
+    }
     session.admitStranger();
     this.#parser.isTrusted = session.isLoggedIn;
     try {
       const request = this.#parse();
       if (request === undefined) {
-        return undefined;
+        return this.#closesAtMs === undefined ? undefined : this.#closeAfter(this.#closesAtMs);
       }
       const { metrics, statistics } = session.member;
       const decided = dispatch(
@@ -102,8 +109,28 @@ export class IncomingRequests {
       if (!(error instanceof ProtocolError)) {
         throw error;
       }
-      return this.#refuse(error);
+      return this.#lastTurn(new ErrorReply(`ERR Protocol error: ${error.message}`));
     }
+  }
+
+  /** A subscriber stays, since it would miss messages. */
+  #planClose(): void {
+    const session = this.#session;
+    const { clock, outage } = session.member;
+    if (outage.refusal === undefined || session.isSubscriber) {
+      session.isSentAway = false;
+      this.#closesAtMs = undefined;
+    } else {
+      const wasAllRead = this.waitingBytes <= readAheadBytes;
+      this.#closesAtMs ??= clock.monotonicMs() + (wasAllRead ? 0 : pipelineGraceMs);
+    }
+  }
+
+  /** Not within a transaction, which would go on without its WATCH or MULTI. */
+  #closeAfter(atMs: number): Turn | undefined {
+    const { transaction, watched, member } = this.#session;
+    const isOpen = transaction !== undefined || !watched.isEmpty || this.#parser.heldBytes > 0;
+    return isOpen || member.clock.monotonicMs() < atMs ? undefined : this.#lastTurn();
   }
 
   #parse(): Request | undefined {
@@ -127,10 +154,10 @@ export class IncomingRequests {
   }
 
   /** What came before is still executed and answered. */
-  #refuse({ message }: ProtocolError): Turn {
+  #lastTurn(reply?: ErrorReply): Turn {
     return new Turn(undefined, () => {
       this.#endConnection();
-      return new ErrorReply(`ERR Protocol error: ${message}`);
+      return reply;
     });
   }
 

@@ -39,7 +39,6 @@ export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataD
     ? new RedisDoor({
         ...shared,
         data: new MemberData(node, rng, clock, bytesMax, undefined, large),
-        electionTimeoutMs: config.electionTimeoutMs,
         isStandalone: config.redisStandalone,
       })
     : undefined;

@@ -130,14 +130,7 @@ export class DoorWorld implements AsyncDisposable {
     });
     const registry = new MetricsRegistry();
     const connections = { max: clientPortLimits.connectionsMax, refused: () => 0 };
-    const parts = {
-      data,
-      requests,
-      clock: realClock,
-      registry,
-      connections,
-      electionTimeoutMs: 1_000,
-    };
+    const parts = { data, requests, clock: realClock, registry, connections };
     const clientPort = new ClientPort({ ...clientPortLimits, doors: [], buffered, unreadLimits });
     const { port } = await clientPort.listen({
       host: "127.0.0.1",

@@ -1,10 +1,9 @@
 // Clients of a member that they can reach, and that cannot reach a majority.
 
 import { Cluster, Redis } from "ioredis";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { type MemberId, must, noMember } from "../../src/base/index.ts";
 import { Outage } from "../../src/redis/session/outage.ts";
-import type { Session } from "../../src/redis/session/session.ts";
 import { startTestCluster } from "../../src/testing/index.ts";
 import { connectTo, portOf } from "../requests/secured-cluster.ts";
 
@@ -30,7 +29,7 @@ it("cluster and sentinel clients move to the majority, and count nothing twice",
   expect(await clients[0]?.get("count")).toBe("4");
 }, 60_000);
 
-it("closes only connections that were refused and would lose nothing", async () => {
+it("closes a connection after a timeout, when all is answered and nothing would be lost", async () => {
   await using cluster = await startTestCluster(3, steady);
   const leader = await cluster.leader();
   const after = async (line: string) => {
@@ -39,92 +38,75 @@ it("closes only connections that were refused and would lose nothing", async () 
     return client;
   };
   const idle = await after("SET k 1");
-  const stateful = [await after("WATCH k"), await after("MULTI")];
-  const writer = await after("PING");
+  const [watcher, patient] = [await after("WATCH k"), await after("WATCH k")];
+  const [writer, bulkWriter] = [await after("PING"), await after("PING")];
   await cluster.isolate(leader);
-  await expect
-    .poll(async () => String(await idle.send("SENTINEL MASTERS")), patience)
-    .toMatch("s_down");
-  for (const client of stateful) {
-    expect(await client.send("INCR k")).toBe(clusterDown);
-  }
-  const lines = [
-    ...["GET k", "INCR k", "BLPOP l 0", "PUBLISH c m", "CLUSTER SLOTS", "CLUSTER SHARDS"],
-    ...["SENTINEL MASTER mymaster", "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster"],
-  ];
+  const pipeline = Array.from({ length: 5_000 }, () =>
+    bulkWriter.send(["SET", "k", "x".repeat(1_000)]),
+  );
+  const first = [watcher, patient, writer].map((client) => client.send("BLPOP l 0"));
+  const lines = ["GET k", "INCR k", "BLPOP l 0", "PUBLISH c m"];
   expect(await Promise.all(lines.map((line) => writer.send(line)))).toEqual(
     lines.map(() => clusterDown),
   );
+  expect(await Promise.all(first)).toEqual(first.map(() => expect.stringMatching(/^ERR .*timed/)));
   await writer.closed;
-  expect(await Promise.all(stateful.map((each) => each.send("PING")))).toEqual(["PONG", "QUEUED"]);
+  expect((await Promise.all(pipeline)).at(-1)).toBe(clusterDown);
+
+  expect(await watcher.send("MULTI")).toBe("OK");
+  expect(await watcher.send("INCR k")).toBe(clusterDown);
+  expect(await watcher.send("EXEC")).toMatch(/^EXECABORT/);
+  await watcher.closed;
+
+  const sentinel = ["SENTINEL MASTER mymaster", "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster"];
+  for (const line of ["CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER NODES", ...sentinel]) {
+    expect(await idle.send(line)).toBe(clusterDown);
+  }
+  expect(String(await idle.send("SENTINEL MASTERS"))).toMatch("s_down,master");
+  const held = idle.send("INCR k");
   cluster.heal();
-  await expect.poll(() => stateful[0]?.send("GET k"), patience).toBe("1");
-  expect(await idle.send("INCR k")).toBe(2);
+  expect(await held).toBe(2);
+  expect(await patient.send("UNWATCH")).toBe("OK");
+  expect(await patient.send("GET k")).toBe("2");
 }, 60_000);
 
 describe("an outage", () => {
   const someLeader = 1n as MemberId;
 
-  function begin(electionTimeoutMs = 1_000) {
+  function begin() {
     const member = { standing: { leader: noMember }, isStalled: false };
     const due: (() => void)[] = [];
     const after = (_: number, look: () => void) => {
       due.push(look);
       return { cancel: () => undefined };
     };
-    const outage = new Outage(member, { after }, electionTimeoutMs);
+    const outage = new Outage(member, { after });
     outage.start();
-    const pass = (seconds: number): void => {
+    const refusalAfter = (seconds: number): string | undefined => {
       for (let look = 0; look < 2 * seconds; look++) {
         must(due.pop())();
       }
+      return outage.refusal?.message;
     };
-    const end = vi.fn<() => void>();
-    const old = { link: { end }, watched: { isEmpty: true }, sinceMs: Number.NEGATIVE_INFINITY };
-    const ask = (state: Partial<Session> = {}) =>
-      outage.refusalFor({ ...old, ...state } as Session)?.message;
-    return { member, pass, ask, end };
+    return { member, outage, refusalAfter };
   }
 
-  it.each([
-    [100, 5],
-    [4_000, 12],
-  ])("with elections after %i ms begins after %i s without a leader", (timeoutMs, seconds) => {
-    const { pass, ask } = begin(timeoutMs);
-    pass(seconds - 0.5);
-    expect(ask()).toBeUndefined();
-    pass(0.5);
-    expect(ask()).toBe(clusterDown);
-  });
-
-  it("also comes of a disk that hangs", () => {
-    const { member, pass, ask } = begin();
-    Object.assign(member, { standing: { leader: someLeader }, isStalled: true });
-    pass(5);
-    expect(ask()).toMatch(/^CLUSTERDOWN .*disk/);
-  });
-
-  it("ends at once with a leader, and closes nobody who may have written since", () => {
-    const { member, pass, ask, end } = begin();
-    pass(5);
-    ask();
+  it("begins after five seconds in a row without a leader, and ends with one", () => {
+    const { member, refusalAfter } = begin();
+    expect([4.5, 0.5].map(refusalAfter)).toEqual([undefined, clusterDown]);
     member.standing.leader = someLeader;
-    expect(ask()).toBeUndefined();
+    expect([0, 1].map(refusalAfter)).toEqual([undefined, undefined]);
     member.standing.leader = noMember;
-    pass(20);
-    expect(end).not.toHaveBeenCalled();
+    expect(refusalAfter(4.5)).toBeUndefined();
   });
 
-  it("spares subscribers and new connections, and closes others a few at a time", () => {
-    const { pass, ask, end } = begin();
-    pass(5);
-    ask({ isSubscriber: true });
-    ask({ sinceMs: performance.now() });
-    pass(2);
-    Array.from({ length: 200 }, () => ask());
-    pass(0.5);
-    expect(end).not.toHaveBeenCalled();
-    pass(0.5);
-    expect(end).toHaveBeenCalledTimes(50);
+  it("is shown by a timeout while the disk hangs, not by overload or another error", () => {
+    const { member, outage, refusalAfter } = begin();
+    member.standing.leader = someLeader;
+    expect(outage.noteFailure(7_000)).toBe(false);
+    member.isStalled = true;
+    expect(outage.noteFailure(1)).toBe(false);
+    expect(outage.noteFailure(7_000)).toBe(true);
+    expect(refusalAfter(0)).toMatch(/^CLUSTERDOWN .*disk/);
   });
 });

@@ -37,6 +37,7 @@ export function recordAnswered(
   if (answer instanceof ErrorReply) {
     statistics.erred(answer.code);
     member.denials.note(session, sent, answer);
+    session.isSentAway ||= member.outage.noteFailure(elapsedMs);
   }
   if (slowLog.wants(name, elapsedMs * 1_000) || latency.wants(elapsedMs)) {
     recordSlow(session, sent, elapsedMs);

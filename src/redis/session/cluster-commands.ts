@@ -96,8 +96,11 @@ function info({ followers, hasLeader, reachedVoters, quorum, term }: ClusterView
   return new VerbatimReply(fields.map(([name, value]) => `${name}:${value}\r\n`).join(""));
 }
 
-function shown(show: (view: ClusterView) => Reply): (session: Session) => Promise<Answer> {
-  return async (session) => show(await viewCluster(session));
+function shown(
+  show: (view: ClusterView) => Reply,
+  view = viewCluster,
+): (session: Session) => Promise<Answer> {
+  return async (session) => show(await view(session));
 }
 
 const clusterCommand = container(
@@ -109,19 +112,19 @@ const clusterCommand = container(
       name: "slots",
       arity: 2,
       doc: "Return which members serve which slots.",
-      execute: (session) => viewToRoute(session).then(slots),
+      execute: shown(slots, viewToRoute),
     },
     {
       name: "shards",
       arity: 2,
       doc: "Return the same, with the state of each member.",
-      execute: (session) => viewToRoute(session).then(shards),
+      execute: shown(shards, viewToRoute),
     },
     {
       name: "nodes",
       arity: 2,
       doc: "Return the members as lines of text.",
-      execute: shown(nodes),
+      execute: shown(nodes, viewToRoute),
     },
     ...["replicas", "slaves"].map((name) => ({
       name,

@@ -55,7 +55,9 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
       id: hexIdOf(member.id),
       isLeader,
       isSelf,
-      isDown: isLeader ? isSelf && session.member.outage.isOn : !reached.includes(member.id),
+      isDown: isLeader
+        ? isSelf && session.member.outage.refusal !== undefined
+        : !reached.includes(member.id),
       offset: isSelf ? offset : Math.min(offset, peers.matchIndexOf(member.id) ?? offset),
     };
   });
@@ -83,7 +85,7 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
 
 /** For clients that look for the master. In an outage it fails, so that they ask another member. */
 export function viewToRoute(session: Session): Promise<ClusterView> {
-  const refusal = session.member.outage.refusalFor(session);
+  const { refusal } = session.member.outage;
   return refusal === undefined ? viewCluster(session) : Promise.reject(refusal);
 }
 

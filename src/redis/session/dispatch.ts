@@ -219,10 +219,10 @@ function refusalOf(
         "are allowed in this context",
     );
   }
-  const needsLeader = onSession === undefined || isPublishing(name);
+  const isRefused = session.isSentAway && (onSession === undefined || isPublishing(name));
   return (
     (session.expectsDebugger ? refusalWithoutDebugger(name) : undefined) ??
-    (needsLeader ? member.outage.refusalFor(session) : undefined)
+    (isRefused ? member.outage.refusal : undefined)
   );
 }
 

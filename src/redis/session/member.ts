@@ -34,7 +34,6 @@ export interface RedisMemberParts {
   readonly clock: Clock;
   readonly registry: MetricsRegistry;
   readonly connections: ConnectionBound;
-  readonly electionTimeoutMs: number;
   /** Clients are shown a single master instead of the members. */
   readonly isStandalone?: boolean;
 }
@@ -108,15 +107,7 @@ export class RedisMember {
   #lastId: number;
 
   constructor(
-    {
-      data,
-      requests,
-      clock,
-      registry,
-      connections,
-      electionTimeoutMs,
-      isStandalone = false,
-    }: RedisMemberParts,
+    { data, requests, clock, registry, connections, isStandalone = false }: RedisMemberParts,
     sessionCommands: readonly SessionCommand[],
   ) {
     this.data = data;
@@ -143,7 +134,7 @@ export class RedisMember {
     this.missingKeys = new MissingKeys(data);
     this.subscriptions = new Subscriptions(data, requests.handle, this.settings, clock);
     data.receiversOf = (sent) => scriptReceivers(this.subscriptions, sent);
-    this.outage = new Outage(requests.handle, clock, electionTimeoutMs);
+    this.outage = new Outage(requests.handle, clock);
     this.failoverNews = new FailoverNews(requests.handle, clock);
   }
 

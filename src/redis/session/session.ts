@@ -60,6 +60,8 @@ export class Session {
   touches = true;
   /** After SCRIPT DEBUG YES or SYNC. */
   expectsDebugger = false;
+  /** It has had a timeout in an outage (outage.ts). */
+  isSentAway = false;
   /** Since MULTI. */
   transaction: QueuedCommands | undefined;
   readonly watched: WatchedKeys;
