@@ -161,6 +161,13 @@ test("an operation without a deadline is sent until it is answered, and lets oth
   expect(proposer.expire(30_000, "timeout")).toBe(1);
 });
 
+test("it does not wait for ever if a received state may include it", async () => {
+  const result = proposer.propose("operation", new Uint8Array(0), system, Number.POSITIVE_INFINITY);
+  proposer.stateReplaced();
+  expect(proposer.pending).toBe(0);
+  await expect(result).rejects.toMatchObject({ code: "timeout" });
+});
+
 test("a leader does not propose again what its log has", () => {
   status = { term: toTerm(3), role: "leader" };
   void propose();

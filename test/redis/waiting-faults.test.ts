@@ -5,6 +5,7 @@ import { SeededRng } from "../../src/base/index.ts";
 import { memberFaults } from "../node/member-faults.ts";
 import type { VirtualCluster } from "../node/virtual-cluster.ts";
 import type { SimMember } from "../sim/member.ts";
+import { healthyLink } from "../sim/network.ts";
 import { pick } from "../sim/options.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { RedisCluster } from "./redis-cluster.ts";
@@ -44,6 +45,13 @@ const kinds: Record<string, QueueKind> = {
 /** By one wait. */
 const takenMax = 2;
 
+/** Its commands still reach the others, and time out. */
+function deafen(cluster: VirtualCluster, member: SimMember): () => void {
+  const { members, network } = cluster.world;
+  members.forEach(({ id }) => network.setFault(id, member.id, { ...healthyLink, cut: true }));
+  return () => cluster.setCut(member, false);
+}
+
 /** Ends when the cluster has been well for long. */
 async function playRound(cluster: VirtualCluster, life: WaitingLife, rng: SeededRng) {
   const heals = new Map<SimMember, () => void>();
@@ -51,7 +59,7 @@ async function playRound(cluster: VirtualCluster, life: WaitingLife, rng: Seeded
   const toggleFault = (member: SimMember): void => {
     heals.get(member)?.();
     if (!heals.delete(member) && heals.size < faultsMax) {
-      heals.set(member, pick(rng, memberFaults)(cluster, member));
+      heals.set(member, pick(rng, [...memberFaults, deafen, deafen])(cluster, member));
     }
   };
   const wait = (member: SimMember): void => life.wait(member);

@@ -192,6 +192,9 @@ export class CommandProposer {
   stateReplaced(): void {
     for (const waiter of this.#offered()) {
       waiter.lastTerm = 0;
+      if (!Number.isFinite(waiter.deadlineMs)) {
+        this.#proposals.fail(waiter.sequence, "timeout");
+      }
     }
   }
 
