@@ -5,6 +5,7 @@ import {
   type Clock,
   emptyBytes,
   idToHex,
+  isSystem,
   isUnavailable,
   nobody,
   QuorateError,
@@ -364,7 +365,7 @@ export class MemberData implements DataAccess {
       return outcome;
     };
     const tell = onPart && (({ value }: OperationResult<RedisOutcome>) => onPart(noted(value)));
-    const hasReturn = caller === system && request.commands?.some(({ isReturn }) => isReturn);
+    const hasReturn = isSystem(caller) && request.commands?.some(({ isReturn }) => isReturn);
     const deadlineMs = hasReturn === true ? Number.POSITIVE_INFINITY : undefined;
     const result = await this.#renewed.run(caller, (current) => {
       if (current.user !== "") {

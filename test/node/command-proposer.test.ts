@@ -168,6 +168,15 @@ test("it does not wait for ever if a received state may include it", async () =>
   await expect(result).rejects.toMatchObject({ code: "timeout" });
 });
 
+test("only the result of an own command that was given up is late", () => {
+  void propose();
+  proposer.expire(7_000, "timeout");
+  void propose();
+  const result = { kind: "error", code: "leaseNotFound" } as const;
+  expect(proposals.applied(8n, 1, result)).toBe(false);
+  expect([0, 1, 2].filter((sequence) => proposals.applied(9n, sequence, result))).toEqual([1]);
+});
+
 test("a leader does not propose again what its log has", () => {
   status = { term: toTerm(3), role: "leader" };
   void propose();

@@ -118,7 +118,8 @@ export class Proposals {
       this.#waiters.delete(sequence);
       waiter.resolve(result);
     }
-    return waiter === undefined;
+    // Nobody ever waits for what a leader appends by itself, under the number 0.
+    return waiter === undefined && sequence > 0;
   }
 
   /**

@@ -89,7 +89,7 @@ export class BlockedClients {
   /** Lines that clients have left. Many leave at a time, and then all others are looked at. */
   readonly #left = new Set<LocalLine<Waiter>>();
   readonly #returned: ReturnedElements;
-  /** Its entry may be executed at any later time, so the log is followed from then on. */
+  /** A failed try may still be executed later, so the log is followed from then on. */
   #hasFailedTry = false;
   #stopFollowing: (() => void) | undefined;
 
