@@ -6,6 +6,7 @@ import { type MemberId, must, noMember } from "../../src/base/index.ts";
 import { Outage } from "../../src/redis/session/outage.ts";
 import { startTestCluster } from "../../src/testing/index.ts";
 import { connectTo, portOf } from "../requests/secured-cluster.ts";
+import { RawClient } from "./door-world.ts";
 
 const patience = { timeout: 40_000 };
 const steady = { electionTimeoutMs: 1_500 };
@@ -40,7 +41,16 @@ it("closes a connection after a timeout, when all is answered and nothing would 
   const idle = await after("SET k 1");
   const [watcher, patient] = [await after("WATCH k"), await after("WATCH k")];
   const [writer, bulkWriter] = [await after("PING"), await after("PING")];
+  const subscriber = new RawClient(portOf(leader));
+  onTestFinished(() => void subscriber.socket.destroy());
+  let heard = "";
+  subscriber.socket.on("data", (chunk) => {
+    heard += String(chunk);
+  });
+  subscriber.send("*2\r\n$5\r\nHELLO\r\n$1\r\n3\r\nSUBSCRIBE news\r\n");
+  await expect.poll(() => heard, patience).toContain("news");
   await cluster.isolate(leader);
+  subscriber.send("INCR k\r\n");
   const pipeline = Array.from({ length: 5_000 }, () =>
     bulkWriter.send(["SET", "k", "x".repeat(1_000)]),
   );
@@ -63,11 +73,13 @@ it("closes a connection after a timeout, when all is answered and nothing would 
     expect(await idle.send(line)).toBe(clusterDown);
   }
   expect(String(await idle.send("SENTINEL MASTERS"))).toMatch("s_down,master");
+  await expect.poll(() => heard, patience).toContain("timed out");
   const held = idle.send("INCR k");
   cluster.heal();
   expect(await held).toBe(2);
   expect(await patient.send("UNWATCH")).toBe("OK");
   expect(await patient.send("GET k")).toBe("2");
+  expect(await idle.send("PUBLISH news back")).toBe(1);
 }, 60_000);
 
 describe("an outage", () => {

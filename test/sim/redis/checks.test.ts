@@ -70,11 +70,15 @@ describe("queues", () => {
 
   it("lets only what a failed wait has taken be passed", () => {
     const pushed = [push("a"), push("b"), push("c")];
-    const queue = { pushed, pops: [answered("c")], left: ["b", "a"], failedWaits: 2 };
+    const wait = new Call(nowMs);
+    const queue = { pushed, pops: [answered("c")], left: ["b", "a"], failedWaits: [wait, wait] };
     expect(faultOf(queue)).toBeUndefined();
-    expect(faultOf({ ...queue, failedWaits: 1 })).toMatch("left after it");
+    expect(faultOf({ ...queue, failedWaits: [wait] })).toMatch("left after it");
     expect(faultOf({ ...queue, takenLate: new Set("ab") })).toBeUndefined();
     expect(faultOf({ ...queue, takenLate: new Set("a") })).toMatch("b came before c");
+    const passed = { pushed, pops: [answered("b"), answered("a")], left: ["c"] };
+    expect(faultOf({ ...passed, failedWaits: [wait] })).toBeUndefined();
+    expect(faultOf({ ...passed, failedWaits: [new Call(nowMs)] })).toMatch("left after it");
   });
 
   it("finds elements that are lost, doubled, out of order or overlooked", () => {

@@ -22,7 +22,7 @@ export interface Queue {
   /** What is left in the end, the newest first; undefined when nobody has looked. */
   left: readonly string[] | undefined;
   /** Each may have taken an element, which was put back after others had passed it. */
-  failedWaits?: number;
+  failedWaits?: readonly Call[];
   takenLate?: RedisClient["takenLate"];
 }
 
@@ -105,7 +105,7 @@ export class Queues {
     } else if (call.isAnswered && isWaiting) {
       this.#waits++;
     } else if (!call.isAnswered && !call.isRefused) {
-      queue.failedWaits = (queue.failedWaits ?? 0) + 1;
+      queue.failedWaits = [...(queue.failedWaits ?? []), call];
     }
   }
 
@@ -212,9 +212,13 @@ export class QueueCheck {
   }
 
   /** False if no failed wait explains that the element is out of its order. */
-  #takeAsReturned({ element }: Fate): boolean {
-    const { takenLate, failedWaits = 0 } = this.#queue;
-    return takenLate?.has(element) ?? this.#returned.add(element).size <= failedWaits;
+  #takeAsReturned({ element, pop }: Fate): boolean {
+    const { takenLate, failedWaits = [] } = this.#queue;
+    const mayBeTaken = failedWaits.some((wait) => pop?.isBefore(wait) !== true);
+    return (
+      takenLate?.has(element) ??
+      (mayBeTaken && this.#returned.add(element).size <= failedWaits.length)
+    );
   }
 
   /** Whatever is missing was taken by a call whose answer is not known. */
