@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, utimes, writeFile } from "node:fs/promises";
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -96,6 +96,33 @@ test("a clock that was ahead neither ends the schedule nor removes new backups",
   await running.end();
   const newest = running.out.match(/(?<=^Saved )\S+/gm)?.at(-1);
   expect((await readdir(place)).sort()).toEqual([newest, later]);
+}, 120_000);
+
+test("backups of an emptied cluster do not push out the last one with its data", async () => {
+  const place = join(directory, "emptied");
+  const names = [1, 2, 3, 4, 5].map((day) => `quorate-2026-01-0${day}T00-00-00Z.db`);
+  const save = async (endpoints: string, day: number): Promise<string> => {
+    const { exit, out, err } = await control([endpoints, "backup", "save", place, "--keep=2"]);
+    expect(exit).toBe(0);
+    // Those of one second would have the same name.
+    await rename(join(place, out.split(" ")[1] ?? ""), join(place, names[day] ?? ""));
+    return err;
+  };
+  await using emptied = await ClusterProcesses.start(1);
+  const atEmptied = `--endpoints=${emptied.endpoints[0]}`;
+  await save(at, 0);
+  await save(at, 1);
+  await save(atEmptied, 2);
+  const warning = `Warning: ${names[1]} `;
+  expect(await save(atEmptied, 3)).toContain(warning);
+  expect((await readdir(place)).sort()).toEqual(names.slice(1, 4));
+  const file = join(directory, "spared.db");
+  const fetching = ["backup", "fetch", place, file];
+  expect((await control(fetching)).err).toContain(warning);
+  expect(await control([...fetching, `--name=${names[1]}`])).toMatchObject({ exit: 0, err: "" });
+  await expectRestorable(file);
+  await save(at, 4);
+  expect((await readdir(place)).sort()).toEqual(names.slice(3));
 }, 120_000);
 
 test("a backup in S3 is read back, listed by pages, fetched and restored", async () => {

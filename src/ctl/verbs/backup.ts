@@ -14,6 +14,7 @@ import {
   type StoredBackup,
 } from "../backup/backup-store.ts";
 import { DirectoryStore } from "../backup/directory-store.ts";
+import { beforeShrinking } from "../backup/retention.ts";
 import {
   type Arguments,
   type Context,
@@ -128,15 +129,37 @@ async function backUp(
         "majority. No older backup is removed.",
     );
   }
-  if (keepMax === 0 || !isCurrent) {
-    return;
+  if (keepMax > 0 && isCurrent) {
+    await removeOld(context, store, name, keepMax);
   }
-  // This one stays, even if the clock is behind those of others.
-  const others = (await store.list()).filter((each) => each.name !== name);
-  for (const { name: old } of others.slice(0, Math.max(0, others.length + 1 - keepMax))) {
-    await store.remove(old);
-    context.io.line(`Removed ${old}`);
+}
+
+async function removeOld(
+  context: Context,
+  store: BackupStore,
+  newest: string,
+  keepMax: number,
+): Promise<void> {
+  // That one stays, even if the clock is behind those of others.
+  const kept = (await store.list()).toSorted(
+    (a, b) => Number(a.name === newest) - Number(b.name === newest),
+  );
+  const spared = beforeShrinking(kept);
+  for (const old of kept.slice(0, -keepMax)) {
+    if (spared.includes(old)) {
+      context.io.errorLine(`${shrinkWarning(old)} It is kept; delete it if nothing is missing.`);
+    } else {
+      await store.remove(old.name);
+      context.io.line(`Removed ${old.name}`);
+    }
   }
+}
+
+function shrinkWarning({ name, sizeBytes }: StoredBackup): string {
+  return (
+    `Warning: ${name} (${sizeText(sizeBytes)}) is far larger than all later backups, so data may ` +
+    "have been lost since."
+  );
 }
 
 /**
@@ -200,6 +223,9 @@ async function fetchBackup(context: Context, argv: Arguments): Promise<void> {
   const found = wanted === "" ? kept.at(-1) : kept.find(({ name }) => name === wanted);
   if (found === undefined) {
     throw new CommandError(exitCodes.error, `${place} has no backup${wanted && ` ${wanted}`}`);
+  }
+  for (const larger of wanted === "" ? beforeShrinking(kept) : []) {
+    context.io.errorLine(`${shrinkWarning(larger)} Choose it with --name.`);
   }
   const path = file ?? found.name;
   const partial = `${path}.part`;

@@ -1,0 +1,19 @@
+// Which backups may go. Those of a cluster that has lost its data must not push out the last one
+// that has it. Only their sizes are known without fetching them.
+
+import type { StoredBackup } from "./backup-store.ts";
+
+const shrinkFactor = 4;
+
+/** Those that are far larger than all later ones. `backups` and the result begin with the oldest. */
+export function beforeShrinking(backups: readonly StoredBackup[]): readonly StoredBackup[] {
+  const found: StoredBackup[] = [];
+  let laterBytesMax = backups.at(-1)?.sizeBytes ?? 0;
+  for (const backup of backups.toReversed()) {
+    if (backup.sizeBytes > shrinkFactor * laterBytesMax) {
+      found.unshift(backup);
+    }
+    laterBytesMax = Math.max(laterBytesMax, backup.sizeBytes);
+  }
+  return found;
+}
