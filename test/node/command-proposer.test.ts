@@ -41,6 +41,7 @@ beforeEach(() => {
     isBehind: () => isBehind,
     backlogMs: () => 0,
     features: () => ({ value: level }),
+    linearize: () => Promise.resolve(),
     onRepeated: (count: number) => {
       repeated += count;
     },

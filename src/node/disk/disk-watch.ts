@@ -61,10 +61,13 @@ export class DiskWatch {
   }
 
   tick(): void {
-    const { driver, checkpointer, machine } = this.#core;
+    const { driver, checkpointer, machine, proposer } = this.#core;
     this.logWrite.tick(driver.pendingWrite);
     this.#checkpoint.tick(checkpointer.pendingWrite);
     this.#read.tick(machine.pendingRead);
     this.#slowLeader.tick();
+    if (this.isStalled) {
+      void proposer.pauseUntilCurrent();
+    }
   }
 }

@@ -42,6 +42,7 @@ export class CatchUp {
   }
 
   begin(): void {
+    void this.#core.proposer.pauseUntilCurrent();
     this.#done = this.#run();
   }
 

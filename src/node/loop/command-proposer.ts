@@ -44,6 +44,8 @@ export interface ProposerCore {
   /** For how long the oldest committed entry has waited to be applied. */
   backlogMs(): number;
   features(): Pick<FeatureLevel, "value">;
+  /** As that of `MemberCore`. */
+  linearize(): Promise<void>;
   /** So many commands are proposed again. */
   onRepeated(count: number): void;
 }
@@ -55,6 +57,7 @@ export class CommandProposer {
   /** In the order of their numbers. None of them is in the log, or can get there. */
   #parked: Waiter[] = [];
   #appliedTerm = 0;
+  #catchingUp: Promise<void> | undefined;
 
   constructor(core: ProposerCore, proposals: Proposals, clock: Pick<Clock, "monotonicMs">) {
     this.#core = core;
@@ -85,8 +88,8 @@ export class CommandProposer {
     }
     // The window expects deadlines in the order of its queue.
     return kind === "operation" && Number.isFinite(deadlineMs)
-      ? this.#window.run(encoded.length, deadlineMs, () =>
-          this.#submit(kind, encoded, caller, deadlineMs, onPart),
+      ? this.#window.run(encoded.length, deadlineMs, (laterMs) =>
+          this.#submit(kind, encoded, caller, laterMs, onPart),
         )
       : this.#submit(kind, encoded, caller, deadlineMs, onPart);
   }
@@ -96,9 +99,41 @@ export class CommandProposer {
     this.#window.pause(until);
   }
 
+  /**
+   * Pauses operations until this member is current again. The others would execute them while their
+   * clients here get timeouts, and each pop would lose an element.
+   */
+  pauseUntilCurrent(): Promise<void> {
+    if (this.#catchingUp === undefined) {
+      this.#catchingUp = this.#catchUp();
+      this.#window.pause(this.#catchingUp);
+    }
+    return this.#catchingUp;
+  }
+
+  /** While operations are paused for that. */
+  get catchingUp(): Promise<void> | undefined {
+    return this.#catchingUp;
+  }
+
+  async #catchUp(): Promise<void> {
+    for (let isOver = false; !isOver; ) {
+      isOver = await this.#core.linearize().then(
+        () => true,
+        ({ code }: QuorateError) => code === "stopped",
+      );
+    }
+    this.#catchingUp = undefined;
+  }
+
   /** Gives up on all commands that are overdue. Returns how many. */
   expire(nowMs: number, code: ErrorCode): number {
-    return this.#window.expire(nowMs, code) + this.#proposals.expire(nowMs, code);
+    const queued = this.#window.expire(nowMs, code);
+    const proposed = this.#proposals.expire(nowMs, code);
+    if (proposed > 0 && this.#core.status().role !== "leader") {
+      void this.pauseUntilCurrent();
+    }
+    return queued + proposed;
   }
 
   /** Gives a command its sequence number. Commands go to the core in the order of these. */

@@ -95,11 +95,11 @@ export class MemberCore {
     const { clock, rng, disk } = devices;
     const raft = makeRaft(config, devices, opened);
     this.#raft = raft;
+    const node = { features: () => this.machine.state.features, linearize: () => this.linearize() };
     const current = {
+      ...node,
       raft,
-      features: () => this.machine.state.features,
       applied: () => this.machine.applied,
-      linearize: () => this.linearize(),
       onRoundSaved: () => hooks.metrics.agreements.readsWithoutRound.inc(),
     };
     this.currentReads = new CurrentReads(current, clock, config.leaseReads ?? true);
@@ -109,6 +109,7 @@ export class MemberCore {
     this.driver = this.#makeDriver(raft);
     raft.onHeldProposals((held) => hooks.beforeCommands(held));
     const proposing = {
+      ...node,
       propose: (data: Uint8Array) => {
         hooks.beforeCommands([data]);
         return this.driver.propose(data);
@@ -116,7 +117,6 @@ export class MemberCore {
       status: () => this.#status,
       isBehind: () => this.#status.commit - this.machine.applied > applyBacklogEntriesMax,
       backlogMs: () => this.machine.backlogMs,
-      features: () => this.machine.state.features,
       onRepeated: (count: number) => hooks.metrics.agreements.proposalsRepeated.inc(count),
     };
     this.proposer = new CommandProposer(proposing, this.proposals, clock);

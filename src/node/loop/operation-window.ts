@@ -47,16 +47,25 @@ export class OperationWindow {
     return this.#waiting.length;
   }
 
-  /** Calls `propose` when there is room, in the order of these calls. */
-  run<T>(bytes: number, deadlineMs: number, propose: () => Promise<T>): Promise<T> {
+  /**
+   * Calls `propose` when there is room, in the order of these calls. Its deadline is later by the
+   * time spent here: else the oldest of a long queue would be executed only to time out.
+   */
+  run<T>(
+    bytes: number,
+    deadlineMs: number,
+    propose: (deadlineMs: number) => Promise<T>,
+  ): Promise<T> {
     if (this.#waiting.length === 0 && this.#isOpen) {
-      return this.#begin(bytes, propose);
+      return this.#track(bytes, propose(deadlineMs));
     }
     if (this.#waiting.length >= waitingMax) {
       return Promise.reject(new QuorateError("tooManyRequests"));
     }
+    const timeoutMs = deadlineMs - this.#clock.monotonicMs();
     return new Promise((resolve, reject) => {
-      const begin = (): void => resolve(this.#begin(bytes, propose));
+      const begin = (): void =>
+        resolve(this.#track(bytes, propose(this.#clock.monotonicMs() + timeoutMs)));
       this.#waiting.push({ deadlineMs, begin, reject });
     });
   }
@@ -79,8 +88,7 @@ export class OperationWindow {
     return before - this.#waiting.length;
   }
 
-  #begin<T>(bytes: number, propose: () => Promise<T>): Promise<T> {
-    const answer = propose();
+  #track<T>(bytes: number, answer: Promise<T>): Promise<T> {
     const sinceMs = this.#clock.monotonicMs();
     const end = (): void => this.#end(bytes, sinceMs);
     this.#usedBytes += bytes;
