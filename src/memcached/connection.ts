@@ -17,8 +17,9 @@ import {
   type Sender,
   type WatchedSocket,
 } from "../port/index.ts";
+import { showsOutage } from "../requests/index.ts";
 import type { MemcachedCommand } from "../wire/index.ts";
-import type { Answer } from "./commands/result.ts";
+import { type Answer, Refusal } from "./commands/result.ts";
 import { BinaryParser } from "./protocol/binary-parser.ts";
 import { Input } from "./protocol/input.ts";
 import { answerOnly, type Parser, type Request, Turn } from "./protocol/request.ts";
@@ -234,6 +235,11 @@ export class Connection implements Holder, Sender {
         statistics.count(command, answer);
         metrics.ended(command, answer, elapsedMs);
       });
+      if (showsOutage(this.#member.requests.handle, elapsedMs)) {
+        // Clients look for another server when their connection closes. What they have sent since
+        // is dropped: executed after the outage, it would overwrite what they write there.
+        this.#isEnding ||= answers.some((answer) => answer instanceof Refusal);
+      }
       let from = 0;
       for (const request of requests) {
         request.answer(this.#output, answers, from, accessTimes);

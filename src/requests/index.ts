@@ -33,6 +33,7 @@ export {
 } from "./gathered-writes.ts";
 export { type JwtOptions, JwtTokens } from "./jwt.ts";
 export type { LoginAttempt } from "./logins.ts";
+export { outageOf, showsOutage, timeoutMsMin, type WatchedMember } from "./outage.ts";
 export { passwordBytesMax, readBcryptFile } from "./password-hasher.ts";
 export type { PasswordLogin } from "./password-login.ts";
 export { leaseCostBytes, pairOverheadBytes, type QuotaGate } from "./quota.ts";

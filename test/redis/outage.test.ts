@@ -1,7 +1,7 @@
 // Clients of a member that they can reach, and that cannot reach a majority.
 
 import { Cluster, Redis } from "ioredis";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type MemberId, must, noMember } from "../../src/base/index.ts";
 import { Outage } from "../../src/redis/session/outage.ts";
 import { startTestCluster } from "../../src/testing/index.ts";
@@ -82,6 +82,28 @@ it("closes a connection after a timeout, when all is answered and nothing would 
   expect(await idle.send("PUBLISH news back")).toBe(1);
 }, 60_000);
 
+it("sends away clients that would wait for ever, and takes nothing for them", async () => {
+  await using cluster = await startTestCluster(3, steady);
+  const leader = await cluster.leader();
+  const other = await connectTo(must(cluster.members.find((each) => each !== leader)));
+  const [observer, popper] = [await connectTo(leader), await connectTo(leader)];
+  const reader = await connectTo(leader);
+  const worker = new Cluster([{ host: "127.0.0.1", port: portOf(leader) }]);
+  onTestFinished(() => worker.disconnect());
+  worker.on("error", () => undefined);
+  const waits = [popper.send("BLPOP l 0"), reader.send("XREAD BLOCK 0 STREAMS s $")];
+  const job = worker.brpop("jobs", 0);
+  await expect.poll(() => observer.send("INFO clients")).toMatch("blocked_clients:3");
+  await cluster.isolate(leader);
+  expect(await Promise.all(waits)).toEqual([clusterDown, clusterDown]);
+  await Promise.all([popper.closed, reader.closed]);
+  await other.send("RPUSH l kept");
+  await other.send("RPUSH jobs first");
+  expect(await job).toEqual(["jobs", "first"]);
+  cluster.heal();
+  expect(await observer.send("BLPOP l 0")).toEqual(["l", "kept"]);
+}, 60_000);
+
 describe("an outage", () => {
   const someLeader = 1n as MemberId;
 
@@ -92,7 +114,8 @@ describe("an outage", () => {
       due.push(look);
       return { cancel: () => undefined };
     };
-    const outage = new Outage(member, { after });
+    const onLong = vi.fn<() => void>();
+    const outage = new Outage(member, { after }, onLong);
     outage.start();
     const refusalAfter = (seconds: number): string | undefined => {
       for (let look = 0; look < 2 * seconds; look++) {
@@ -100,7 +123,7 @@ describe("an outage", () => {
       }
       return outage.refusal?.message;
     };
-    return { member, outage, refusalAfter };
+    return { member, outage, refusalAfter, onLong };
   }
 
   it("begins after five seconds in a row without a leader, and ends with one", () => {
@@ -110,6 +133,17 @@ describe("an outage", () => {
     expect([0, 1].map(refusalAfter)).toEqual([undefined, undefined]);
     member.standing.leader = noMember;
     expect(refusalAfter(4.5)).toBeUndefined();
+  });
+
+  it("is long after fifteen seconds, whatever times out meanwhile", () => {
+    const { outage, refusalAfter, onLong } = begin();
+    refusalAfter(14.5);
+    outage.noteFailure(7_000);
+    expect(onLong).not.toHaveBeenCalled();
+    for (const seconds of [0.5, 60]) {
+      refusalAfter(seconds);
+      expect(onLong).toHaveBeenCalledOnce();
+    }
   });
 
   it("is shown by a timeout while the disk hangs, not by overload or another error", () => {

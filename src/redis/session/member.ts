@@ -134,7 +134,13 @@ export class RedisMember {
     this.missingKeys = new MissingKeys(data);
     this.subscriptions = new Subscriptions(data, requests.handle, this.settings, clock);
     data.receiversOf = (sent) => scriptReceivers(this.subscriptions, sent);
-    this.outage = new Outage(requests.handle, clock);
+    this.outage = new Outage(requests.handle, clock, (refusal) => {
+      for (const session of this.sessions.values()) {
+        if (this.blocked.has(session)) {
+          void this.blocked.unblock(session, refusal);
+        }
+      }
+    });
     this.failoverNews = new FailoverNews(requests.handle, clock);
   }
 

@@ -6,28 +6,37 @@
 //
 // Other connections are not refused: workers such as BullMQ's would spin on immediate errors.
 
-import { type Clock, noMember, QuorateError, type Timer } from "../../base/index.ts";
+import { type Clock, QuorateError, type Timer } from "../../base/index.ts";
+import { outageOf, showsOutage, timeoutMsMin, type WatchedMember } from "../../requests/index.ts";
 import { errorReplyOf } from "../errors.ts";
 import { ErrorReply } from "../reply.ts";
-import type { WatchedMember } from "../tracking/isolation-watch.ts";
 
 const lookMs = 500;
-/** No request times out sooner. */
-const patienceMs = 5_000;
+/** Redis Cluster fails clients that wait for an element after as long (`cluster-node-timeout`). */
+const longMs = 15_000;
 
-const noLeader = errorReplyOf(new QuorateError("noLeader"));
-const diskHangs = new ErrorReply("CLUSTERDOWN The disk of this member hangs");
+const refusals = {
+  noLeader: errorReplyOf(new QuorateError("noLeader")),
+  diskStalled: new ErrorReply("CLUSTERDOWN The disk of this member hangs"),
+};
 
 export class Outage {
   readonly #member: WatchedMember;
   readonly #clock: Pick<Clock, "after">;
+  readonly #onLong: (refusal: ErrorReply) => void;
   /** Without time in which the member stood still. */
   #lastedMs = 0;
   #timer: Timer | undefined;
 
-  constructor(member: WatchedMember, clock: Pick<Clock, "after">) {
+  /** `onLong` is called once in each long outage. */
+  constructor(
+    member: WatchedMember,
+    clock: Pick<Clock, "after">,
+    onLong: (refusal: ErrorReply) => void,
+  ) {
     this.#member = member;
     this.#clock = clock;
+    this.#onLong = onLong;
   }
 
   /** To be called when a client has come. */
@@ -41,28 +50,29 @@ export class Outage {
 
   /** Undefined unless there is one. */
   get refusal(): ErrorReply | undefined {
-    return this.#lastedMs >= patienceMs ? this.#cause : undefined;
+    return this.#lastedMs >= timeoutMsMin ? this.#cause : undefined;
   }
 
   /** A command has failed after so long. Returns whether that shows an outage. */
   noteFailure(elapsedMs: number): boolean {
-    const isShown = elapsedMs >= patienceMs && this.#cause !== undefined;
+    const isShown = showsOutage(this.#member, elapsedMs);
     if (isShown) {
-      this.#lastedMs = patienceMs;
+      this.#lastedMs = Math.max(this.#lastedMs, timeoutMsMin);
     }
     return isShown;
   }
 
   get #cause(): ErrorReply | undefined {
-    const { standing, isStalled } = this.#member;
-    if (isStalled) {
-      return diskHangs;
-    }
-    return standing.leader === noMember ? noLeader : undefined;
+    const outage = outageOf(this.#member);
+    return outage && refusals[outage];
   }
 
   readonly #look = (): void => {
     this.#timer = this.#clock.after(lookMs, this.#look);
-    this.#lastedMs = this.#cause === undefined ? 0 : this.#lastedMs + lookMs;
+    const cause = this.#cause;
+    this.#lastedMs = cause === undefined ? 0 : this.#lastedMs + lookMs;
+    if (cause !== undefined && this.#lastedMs === longMs) {
+      this.#onLong(cause);
+    }
   };
 }

@@ -1,16 +1,12 @@
 // Notices that this member may not hear of changes that the others make. It still answers PING, so
 // its clients would trust their caches for as long as that lasts.
 
-import { type Clock, type MemberId, noMember, type Timer } from "../../base/index.ts";
+import { type Clock, noMember, type Timer } from "../../base/index.ts";
+import type { WatchedMember } from "../../requests/index.ts";
 
 const lookMs = 1_000;
 /** An election should not empty all caches. */
 const leaderlessLooksMax = 3;
-
-export interface WatchedMember {
-  readonly standing: { readonly leader: MemberId };
-  readonly isStalled: boolean;
-}
 
 export class IsolationWatch {
   readonly #member: WatchedMember;

@@ -8,12 +8,13 @@
 // As in Redis, keys are known by their names alone: a change in any database counts.
 
 import type { Clock } from "../../base/index.ts";
+import type { WatchedMember } from "../../requests/index.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { DataAccess, Happened } from "../data-access.ts";
 import { unknownChanges } from "../happened.ts";
 import type { Settings } from "../session/settings.ts";
 import { Broadcast, type ChangedKey } from "./broadcast.ts";
-import { IsolationWatch, type WatchedMember } from "./isolation-watch.ts";
+import { IsolationWatch } from "./isolation-watch.ts";
 import { KeyHolders } from "./key-holders.ts";
 import type { Change, TrackedClient } from "./tracked-client.ts";
 
