@@ -5,6 +5,7 @@
 
 import { type Clock, type MemberId, noMember, type Timer, utf8 } from "../../base/index.ts";
 import type { NodeHandle } from "../../node/handle.ts";
+import { latin1 } from "../commands/arguments.ts";
 import { errorReplyOf } from "../errors.ts";
 import { encodePush } from "../protocol/reply-writer.ts";
 import { hexIdOf, masterName, viewCluster } from "./cluster-view.ts";
@@ -12,6 +13,10 @@ import type { Session } from "./session.ts";
 
 const channel = "+switch-master";
 const lookMs = 100;
+
+export function isFailoverChannel(name: Uint8Array): boolean {
+  return latin1(name) === channel;
+}
 
 export class FailoverNews {
   readonly #handle: Pick<NodeHandle, "standing" | "data">;

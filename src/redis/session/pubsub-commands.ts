@@ -1,11 +1,13 @@
 // SUBSCRIBE, PUBLISH and PUBSUB.
 
 import { utf8 } from "../../base/index.ts";
+import { timeoutMsMin } from "../../requests/index.ts";
 import type { Message } from "../data-access.ts";
 import { checkPatternLength } from "../glob.ts";
 import type { SubscriptionKind } from "../pubsub/subscription-kinds.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { type Answer, container, Pushes, type SessionCommand } from "./command.ts";
+import { isFailoverChannel } from "./failover-news.ts";
 import type { Session } from "./session.ts";
 
 const channelRefused =
@@ -16,7 +18,33 @@ function countOf(session: Session, kind: SubscriptionKind): number {
   return kind === "shardChannels" ? session.shardChannels.size : session.subscriptionCount;
 }
 
+/**
+ * A member that lags is about to apply old messages, which a client that has reconnected may have
+ * heard already. The wait ends without an error, since clients do not subscribe again after one.
+ */
+function pastOldMessages({ member }: Session): Promise<void> | undefined {
+  const current = member.requests.handle.data.catchUp();
+  if (current === undefined) {
+    return undefined;
+  }
+  return new Promise((resolve) => {
+    const timer = member.clock.after(timeoutMsMin, resolve);
+    void current.then(resolve).then(() => timer.cancel());
+  });
+}
+
 function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
+  const add = (session: Session, names: readonly Uint8Array[]): Answer => {
+    if (!names.every((each) => session.mayHear(kind, each))) {
+      throw new ErrorReply(channelRefused);
+    }
+    const confirmations = names.map((each) => {
+      session.member.subscriptions.add(session, kind, each);
+      return [utf8(name), each, countOf(session, kind)];
+    });
+    session.member.failoverNews.subscribed(session);
+    return new Pushes(confirmations);
+  };
   return {
     name,
     arity: -2,
@@ -26,15 +54,11 @@ function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
       if (kind === "patterns") {
         names.forEach(checkPatternLength);
       }
-      if (!names.every((each) => session.mayHear(kind, each))) {
-        throw new ErrorReply(channelRefused);
-      }
-      const confirmations = names.map((each) => {
-        session.member.subscriptions.add(session, kind, each);
-        return [utf8(name), each, countOf(session, kind)];
-      });
-      session.member.failoverNews.subscribed(session);
-      return new Pushes(confirmations);
+      const isUrgent = session.isSubscriber || names.some(isFailoverChannel);
+      const past = isUrgent ? undefined : pastOldMessages(session);
+      return past === undefined
+        ? add(session, names)
+        : past.then(() => (session.link.isEnding ? undefined : add(session, names)));
     },
   };
 }
