@@ -113,7 +113,7 @@ export class IncomingRequests {
     }
   }
 
-  /** A subscriber stays, since it would miss messages. */
+  /** A subscriber stays until the outage is long, since it would miss messages. */
   #planClose(): void {
     const session = this.#session;
     const { clock, outage } = session.member;

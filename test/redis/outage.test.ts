@@ -93,10 +93,13 @@ it("sends away clients that would wait for ever, and takes nothing for them", as
   worker.on("error", () => undefined);
   const waits = [popper.send("BLPOP l 0"), reader.send("XREAD BLOCK 0 STREAMS s $")];
   const job = worker.brpop("jobs", 0);
+  const subscriber = await connectTo(leader);
+  void subscriber.send("SUBSCRIBE news");
+  await expect.poll(() => observer.send("PUBSUB CHANNELS")).toEqual(["news"]);
   await expect.poll(() => observer.send("INFO clients")).toMatch("blocked_clients:3");
   await cluster.isolate(leader);
   expect(await Promise.all(waits)).toEqual([clusterDown, clusterDown]);
-  await Promise.all([popper.closed, reader.closed]);
+  await Promise.all([popper.closed, reader.closed, subscriber.closed]);
   await other.send("RPUSH l kept");
   await other.send("RPUSH jobs first");
   expect(await job).toEqual(["jobs", "first"]);

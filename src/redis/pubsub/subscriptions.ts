@@ -181,7 +181,7 @@ export class Subscriptions {
   }
 
   /** Subscribers rely on getting every message for as long as they stay connected. */
-  #disconnectAll(): void {
+  disconnectAll(): void {
     for (const kind of subscriptionKinds) {
       for (const [text, { sessions }] of this.#audiences[kind]) {
         // These are told that any key may have changed.
@@ -194,7 +194,7 @@ export class Subscriptions {
 
   #deliver({ events, messages, isGap }: Happened): void {
     if (isGap === true) {
-      this.#disconnectAll();
+      this.disconnectAll();
       return;
     }
     this.checkRights();

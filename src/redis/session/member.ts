@@ -10,6 +10,7 @@ import { commands } from "../commands/index.ts";
 import type { DataAccess } from "../data-access.ts";
 import { scriptReceivers } from "../pubsub/script-receivers.ts";
 import { Subscriptions } from "../pubsub/subscriptions.ts";
+import type { ErrorReply } from "../reply.ts";
 import { CommandStatistics } from "../statistics/command-statistics.ts";
 import { LatencyMonitor } from "../statistics/latency-monitor.ts";
 import { SlowLog } from "../statistics/slow-log.ts";
@@ -134,14 +135,18 @@ export class RedisMember {
     this.missingKeys = new MissingKeys(data);
     this.subscriptions = new Subscriptions(data, requests.handle, this.settings, clock);
     data.receiversOf = (sent) => scriptReceivers(this.subscriptions, sent);
-    this.outage = new Outage(requests.handle, clock, (refusal) => {
-      for (const session of this.sessions.values()) {
-        if (this.blocked.has(session)) {
-          void this.blocked.unblock(session, refusal);
-        }
-      }
-    });
+    this.outage = new Outage(requests.handle, clock, (refusal) => this.#sendListenersAway(refusal));
     this.failoverNews = new FailoverNews(requests.handle, clock);
+  }
+
+  /** Clients that only wait get no timeout that would tell them of an outage. */
+  #sendListenersAway(refusal: ErrorReply): void {
+    for (const session of this.sessions.values()) {
+      if (this.blocked.has(session)) {
+        void this.blocked.unblock(session, refusal);
+      }
+    }
+    this.subscriptions.disconnectAll();
   }
 
   get totals(): Totals {
