@@ -17,6 +17,7 @@ it("closes a connection after a timeout, and never executes what waits behind it
   const [writer, quietWriter, idle] = [await connect(), await connect(), await connect()];
   await cluster.isolate(leader);
   writer.send("delete none\r\n");
+  // The deletions fill one batch, so the set waits behind them.
   quietWriter.send(`${"delete none noreply\r\n".repeat(256)}set late 0 0 1 noreply\r\nx\r\n`);
   for (const { socket } of [writer, quietWriter]) {
     await expect.poll(() => socket.closed).toBe(true);

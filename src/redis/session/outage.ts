@@ -5,6 +5,7 @@
 // refused, and the connection closes when all are answered (../incoming-requests.ts).
 //
 // Other connections are not refused: workers such as BullMQ's would spin on immediate errors.
+// Subscribers and blocked clients have no timeout, so they are sent away once the outage is long.
 
 import { type Clock, QuorateError, type Timer } from "../../base/index.ts";
 import { outageOf, showsOutage, timeoutMsMin, type WatchedMember } from "../../requests/index.ts";
