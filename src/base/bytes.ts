@@ -43,7 +43,15 @@ let slabAt = 0;
  * which costs a sixth. For what does not live long: one keeps the others in memory.
  */
 export function newBytes(length: number): Uint8Array {
-  if (length <= heapBytesMax || length > pieceBytesMax) {
+  return length <= heapBytesMax ? new Uint8Array(length) : newOffHeapBytes(length);
+}
+
+/**
+ * The same for arrays that native code will read. V8 would move a small one out of its heap then,
+ * into an allocation of its own.
+ */
+export function newOffHeapBytes(length: number): Uint8Array {
+  if (length > pieceBytesMax) {
     return new Uint8Array(length);
   }
   if (slabAt + length > slabBytes) {
@@ -52,6 +60,16 @@ export function newBytes(length: number): Uint8Array {
   }
   slabAt += length;
   return slab.subarray(slabAt - length, slabAt);
+}
+
+/** The array itself, or a copy in `newOffHeapBytes` if V8's heap may hold it. */
+export function offHeap(bytes: Uint8Array): Uint8Array {
+  if (bytes.length > heapBytesMax) {
+    return bytes;
+  }
+  const copy = newOffHeapBytes(bytes.length);
+  copy.set(bytes);
+  return copy;
 }
 
 export function utf8(text: string): Uint8Array {

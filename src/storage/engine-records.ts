@@ -18,6 +18,7 @@ import {
   CorruptionError,
   assert,
   bytesToHex,
+  newOffHeapBytes,
   readU32,
   readU64,
   writeU32,
@@ -79,7 +80,7 @@ export interface PlacedValue extends ValuePlace {
 
 /** What is stored for a value at a place. */
 export function sealPlace(key: Uint8Array, place: PlacedValue): Uint8Array {
-  const stored = new Uint8Array(checksumBytes + placeBytes);
+  const stored = newOffHeapBytes(checksumBytes + placeBytes);
   writeU32(stored, 4, place.file);
   writeU64(stored, 8, place.offset);
   writeU32(stored, 16, place.length);

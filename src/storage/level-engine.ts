@@ -19,7 +19,7 @@
 // Frequently read data is cached above the engine.
 
 import { Level } from "level";
-import { CorruptionError, StorageError, adviceToRejoin } from "../base/index.ts";
+import { CorruptionError, StorageError, adviceToRejoin, offHeap } from "../base/index.ts";
 import { BatchLinks } from "./batch-links.ts";
 import { checksum } from "./checksum.ts";
 import { directorySizeBytes, errorCode, storageFailure } from "./durable-files.ts";
@@ -389,7 +389,7 @@ class LevelEngine implements Engine {
     const checksums = new Uint32Array(operations.length);
     let sizeBytes = 0;
     for (const [i, operation] of operations.entries()) {
-      const { key } = operation;
+      const key = offHeap(operation.key);
       assertKeyIsFree(key);
       sizeBytes += key.length;
       if (operation.kind === "delete") {

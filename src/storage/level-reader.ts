@@ -7,6 +7,7 @@ import {
   StorageError,
   bytesToHex,
   compareBytes,
+  offHeap,
   successor,
 } from "../base/index.ts";
 import { errorCode } from "./durable-files.ts";
@@ -70,10 +71,11 @@ export class LevelReader implements EngineReader {
   }
 
   async getMany(
-    keys: readonly Uint8Array[],
+    wanted: readonly Uint8Array[],
     { isExact = false }: ReadOptions = {},
   ): Promise<(Uint8Array | undefined)[]> {
     this.#check();
+    const keys = wanted.map(offHeap);
     const release = this.#values.hold(this.#lastFile);
     try {
       const stored = isExact
