@@ -14,6 +14,9 @@ export const queueBytesMax = 64 * 1024 * 1024;
 /** Its `then` is queueMicrotask without the resource that Node.js makes for each call. */
 const resolved = Promise.resolve();
 
+/** Takes the appends of a busy leader whole. A frame that comes in pieces is copied once more. */
+const readBuffer = Buffer.allocUnsafeSlow(256 * 1024);
+
 /** Smaller frames hardly keep anything waiting. */
 const largePartBytesMin = 64 * 1024;
 
@@ -57,7 +60,7 @@ export class FrameSocket {
     while (socket.readableLength > 0) {
       received.push(socket.read() as Uint8Array);
     }
-    onChunk(socket, (chunk) => this.#onData(chunk));
+    onChunk(socket, (chunk) => this.#onData(chunk), readBuffer);
     socket.on("drain", () => this.flush());
     socket.on("error", (error) => {
       this.#error ??= error;

@@ -8,7 +8,7 @@
 import type { Socket } from "node:net";
 
 /** For all connections: each read is copied before the next one begins. */
-const shared = Buffer.allocUnsafeSlow(64 * 1024);
+const sharedByDefault = Buffer.allocUnsafeSlow(64 * 1024);
 
 /**
  * Small chunks share an allocation. Only those of one connection do, since whoever keeps a piece of
@@ -46,9 +46,13 @@ class Slab {
 /**
  * Calls back with each chunk, which belongs to the listener. The socket is paused, and chunks come
  * once it is resumed. What was decrypted before a pause still comes during it. Returns whether the
- * socket reads into the shared buffer.
+ * socket reads into `shared`, whose length bounds that of a chunk.
  */
-export function onChunk(socket: Socket, listener: (chunk: Buffer) => void): boolean {
+export function onChunk(
+  socket: Socket,
+  listener: (chunk: Buffer) => void,
+  shared = sharedByDefault,
+): boolean {
   // What has been read before comes as usual.
   socket.on("data", listener);
   const names = Object.getOwnPropertySymbols(socket);
