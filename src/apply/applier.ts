@@ -11,6 +11,7 @@ import { CallerRights } from "./caller-rights.ts";
 import type { CommandResult, CommitSink } from "./command.ts";
 import { CommandTable } from "./command-table.ts";
 import type { CommandDefinition, Execution, Position, ReplicatedParts } from "./definition.ts";
+import { Lookahead, type DecodedCommand } from "./lookahead.ts";
 import type { AnyOperation } from "./operation.ts";
 import {
   dataTrialLimits,
@@ -74,13 +75,6 @@ export interface BegunEntry {
 /** Of a command for whose result nobody here waits. */
 const unasked = { origin: 0n, sequence: 0 } as const;
 
-/** A command that has been read. */
-interface ReadCommand {
-  readonly command: RawCommand;
-  readonly definition: CommandDefinition<unknown>;
-  readonly request: unknown;
-}
-
 /**
  * `part` is that with which a state goes on whose first parts were executed elsewhere, or before.
  */
@@ -100,6 +94,7 @@ interface Paused {
 export class Applier {
   /** Those that were registered; every state of this member must know the same. */
   readonly operations: readonly AnyOperation[];
+  readonly lookahead: Lookahead;
   readonly #parts: ReplicatedParts;
   readonly #table: CommandTable;
   /** Commits of a command that was broken off to load records: it goes on where it stopped. */
@@ -107,7 +102,7 @@ export class Applier {
   #paused: Paused | undefined;
   #begun: BegunEntry | undefined;
   /** That of the entry that was begun, so that it is read once. */
-  #read: ReadCommand | undefined;
+  #read: DecodedCommand | undefined;
 
   constructor(
     parts: ReplicatedParts,
@@ -115,6 +110,7 @@ export class Applier {
     begun?: BegunEntry,
   ) {
     this.operations = operations;
+    this.lookahead = new Lookahead(parts.store);
     this.#parts = parts;
     this.#table = new CommandTable(operations);
     this.#begun = begun;
@@ -170,7 +166,7 @@ export class Applier {
   #begin(entry: CommandEntry): ApplyOutcome | undefined {
     const { index, term } = entry;
     const part = this.#partOf(index);
-    const read = part === undefined ? undefined : this.#read;
+    const read = part === undefined ? this.lookahead.take(entry.data) : this.#read;
     const command = read?.command ?? commandIn(entry.data, part);
     const definition = read?.definition ?? this.#table.definitionOf(command);
     if (command.lastTerm !== undefined && term > command.lastTerm) {

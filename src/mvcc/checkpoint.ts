@@ -139,7 +139,8 @@ export class CheckpointBuilder {
     const inFlight = this.#inFlight;
     assert(inFlight !== undefined, "no checkpoint is out");
     this.#inFlight = undefined;
-    const { history, pager } = this.#state;
+    const { history, outdated, pager } = this.#state;
+    history.pending.slice(0, inFlight.blocks).forEach((block) => outdated?.noteWritten(block));
     history.settle(inFlight.blocks);
     history.settleRewrites(inFlight.rewrites);
     pager.checkpointDone();

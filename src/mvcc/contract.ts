@@ -342,6 +342,8 @@ export interface Store extends StoreReader {
    * allowed, nor another transaction.
    */
   transactInSteps<T>(body: (txn: WriteTransaction) => Steps<T>): Steps<Transacted<T>>;
+  /** A hint: these very arrays are the keys of the next puts. Changes and loads nothing. */
+  expectPuts(keys: readonly Uint8Array[]): void;
   /**
    * Moves the compaction point (the caller has checked the revision); `compactStep` frees the
    * space.

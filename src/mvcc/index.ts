@@ -28,7 +28,8 @@
 //
 // Costs:
 //   put            search of two directory levels and a page, one append, one entry overwritten; a
-//                  key that the transaction has looked at is not searched again (located-keys.ts)
+//                  key that the transaction has looked at is not searched again (located-keys.ts);
+//                  those of several commands are searched together (upcoming-keys.ts)
 //   new keys       of one collection: an append for each, then whole pages at once (new-keys.ts)
 //   long deletion  an event and a tombstone for each key, written page by page (bulk-deletion.ts)
 //   point read     the same search, then a block; the newest pair of a key that was read before is
@@ -41,7 +42,8 @@
 //   old version    at most 8 events on each of 7 levels, however many versions (versions.ts)
 //   compaction     proportional to the compacted changes, in steps (compaction.ts)
 //   opening        the directory's records, and a bounded piece of history
-//   memory         about 65 bytes for a cached key of 20 bytes; in all up to the budget
+//   memory         about 65 bytes for a cached key of 20 bytes; in all up to the budget, but
+//                  not for old history in which all is replaced (outdated-blocks.ts)
 //
 // Limits:
 // - An operation needs all records that it touches in memory at once, whatever the budget. Callers

@@ -16,6 +16,7 @@ import {
 } from "./key-entry.ts";
 import { LocatedKeys } from "./located-keys.ts";
 import { NewKeys } from "./new-keys.ts";
+import { OutdatedBlocks } from "./outdated-blocks.ts";
 import { PageTree } from "./page-tree.ts";
 import { CountBounds } from "./page-walk.ts";
 import { Pager } from "./pager.ts";
@@ -106,6 +107,8 @@ export class StoreState {
   readonly newKeys: NewKeys;
   readonly leases: PageTree;
   readonly history: History;
+  /** Not in the data store, which soon compacts by itself. */
+  readonly outdated: OutdatedBlocks | undefined;
   revision: number;
   compacted: number;
   /** The newest revision that reads may see: inside a transaction that wrote, its own. */
@@ -150,6 +153,9 @@ export class StoreState {
     this.newKeys = new NewKeys(this.keys);
     this.leases = new PageTree(leaseLayout, this.pager, of(leaseLayout.id));
     this.history = new History(this.pager, of(blockLayout.id), config.blockSizeBytesTarget);
+    this.outdated = isOfData
+      ? undefined
+      : new OutdatedBlocks(this.history.cache, config.memoryBudgetBytes);
     this.revision = meta.revision;
     this.visibleRevision = meta.revision;
     this.compacted = meta.compacted;

@@ -82,6 +82,10 @@ export class MvccStore extends Reader implements ValueStore {
     }
   }
 
+  expectPuts(keys: readonly Uint8Array[]): void {
+    this.state.located.upcoming.expect(keys);
+  }
+
   #mustBeClosed(): void {
     assert(!this.#open, "a transaction has the store to itself");
   }
@@ -103,6 +107,7 @@ export class MvccStore extends Reader implements ValueStore {
     state.pager.revision = state.revision;
     this.#writer.commit();
     const revision = state.revision as Revision;
+    state.outdated?.noteCommit(revision, keepsEvents ? events : undefined);
     const commit = keepsEvents
       ? { revision, events }
       : new StoredCommit(this, revision, eventCount);
@@ -186,7 +191,8 @@ export class MvccStore extends Reader implements ValueStore {
 
   trim(budgetBytes: number = this.state.config.memoryBudgetBytes): void {
     this.#mustBeClosed();
-    const { pager, history } = this.state;
+    const { pager, history, outdated, compacted } = this.state;
+    outdated?.drop(compacted);
     const { pairs } = history.cache;
     const tableBytes = pairs.memoryBytes + this.#compactor.memoryBytes;
     const budget = budgetBytes - pager.joined.bytes - tableBytes;

@@ -219,6 +219,8 @@ export class ModelStore implements Store {
     }
   }
 
+  expectPuts(): void {}
+
   compactStep(): boolean {
     return false;
   }
