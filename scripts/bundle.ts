@@ -77,8 +77,7 @@ for (const [path, text] of texts) {
   }
 }
 writeFileSync(join(folder, "callers.json"), JSON.stringify(callers));
-// As in bin/quorate: V8 refuses what was compiled with other flags.
-execFileSync(process.execPath, ["--max-semi-space-size=4", join(folder, "code-cache.js")]);
+execFileSync(process.execPath, [join(folder, "code-cache.js")]);
 
 await build({
   absWorkingDir: root,

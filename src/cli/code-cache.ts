@@ -1,6 +1,6 @@
 // Stores the bytecode of the server's code in dist/code-cache, from where quorate.cts takes it.
 // The build runs this file as a program, and so does a server that finds no cache for its version
-// of Node.js. It must run with the server's size of the young generation.
+// of Node.js.
 
 import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { crc32 } from "node:zlib";
 const filename = join(import.meta.dirname, "server.cjs");
 const code = readFileSync(filename);
 // As in bin/quorate: V8 refuses what was compiled with other flags.
-setFlagsFromString("--no-memory-reducer");
+setFlagsFromString("--min-semi-space-size=4 --max-semi-space-size=16 --no-memory-reducer");
 // Every function is compiled, not only those that have run.
 setFlagsFromString("--no-lazy");
 // The name that stack traces show is stored as well.

@@ -18,8 +18,10 @@ const heapBytesMax = 112 * mebibyte;
 const percentMin = 25;
 /** From this budget on there is room for a tenth more buffers (node/state/replicated-state.ts). */
 const largeBudgetBytesMin = 2_048 * mebibyte;
-/** Earlier ones cannot bound that growth. */
-const nodeVersionMin = 26;
+/** And from this one on for a larger young generation. */
+const mediumBudgetBytesMin = 1_024 * mebibyte;
+/** Earlier ones cannot bound the growth of buffers, and need a small young generation. */
+const isRecentNode = Number.parseInt(process.versions.node, 10) >= 26;
 
 /** Growth for a heap of which `liveBytes` were left by a collection, in percent of that. */
 export function heapGrowthPercent(liveBytes: number): number {
@@ -45,10 +47,16 @@ export function letHeapGrow(): void {
 
 /** Otherwise a fixed amount of new buffers starts a full collection, however many are alive. */
 export function letBuffersGrow(memoryBudgetBytes: number): void {
-  const nodeVersion = Number.parseInt(process.versions.node, 10);
-  if (memoryBudgetBytes >= largeBudgetBytesMin && nodeVersion >= nodeVersionMin) {
+  if (memoryBudgetBytes >= largeBudgetBytesMin && isRecentNode) {
     setFlagsFromString("--external-memory-max-growing-factor=1.1");
     setFlagsFromString("--external-memory-accounted-in-global-limit");
+  }
+}
+
+/** Up to the size in bin/quorate. Requests that wait for the disk are then copied less often. */
+export function letYoungGenerationGrow(memoryBudgetBytes: number): void {
+  if (memoryBudgetBytes >= mediumBudgetBytesMin && isRecentNode) {
+    setFlagsFromString("--semi-space-growth-factor=2");
   }
 }
 

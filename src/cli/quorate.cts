@@ -24,6 +24,10 @@ process.env["UV_THREADPOOL_SIZE"] = String(poolThreads);
 const main = join(__dirname, "server.cjs");
 // Before any flag is set: V8 takes bytecode only from a process that had the same flags.
 const script = compile(main);
+// The young generation keeps the first size of bin/quorate, unless heap-growth.ts lets it grow.
+if (process.execArgv.includes("--min-semi-space-size=4")) {
+  setFlagsFromString("--semi-space-growth-factor=1");
+}
 setFlagsFromString("--no-parallel-scavenge");
 // Otherwise V8 forgets the shapes of short-lived objects, and the code optimised for them.
 setFlagsFromString("--retain-maps-for-n-gc=1000000");

@@ -5,7 +5,7 @@ import { runCheckData } from "./check-data.ts";
 import type { ServerConfig } from "./config.ts";
 import { ConfigError } from "./config-error.ts";
 import { lookUpFlag } from "./flags/index.ts";
-import { letBuffersGrow, letHeapGrow } from "./heap-growth.ts";
+import { letBuffersGrow, letHeapGrow, letYoungGenerationGrow } from "./heap-growth.ts";
 import { helpText } from "./help.ts";
 import { runServer } from "./lifecycle.ts";
 import { createLogger } from "./logger.ts";
@@ -93,6 +93,7 @@ function main(): void {
   }
   letHeapGrow();
   letBuffersGrow(config.memoryBudgetBytes);
+  letYoungGenerationGrow(config.memoryBudgetBytes);
   runServer(serve, config, logger);
 }
 
