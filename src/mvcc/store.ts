@@ -195,7 +195,9 @@ export class MvccStore extends Reader implements ValueStore {
     outdated?.drop(compacted);
     const { pairs } = history.cache;
     const tableBytes = pairs.memoryBytes + this.#compactor.memoryBytes;
-    const budget = budgetBytes - pager.joined.bytes - tableBytes;
+    // As much as two full checkpoints have. A single huge command must not empty the caches.
+    const unwrittenBytes = Math.min(history.unwrittenBytes, budgetBytes / 4);
+    const budget = budgetBytes - pager.joined.bytes - tableBytes - unwrittenBytes;
     if (pager.memoryBytes + history.cache.bytes > budget) {
       // Blocks give way first, but keep a share; then pages.
       const share = this.#cacheShare.ofBlocks(pager.pagesRead, history.cache.misses);

@@ -37,3 +37,16 @@ describe("a large value", () => {
     expect(found !== undefined && equalBytes(found, large)).toBe(true);
   });
 });
+
+it("counts history that waits for a checkpoint towards the budget", () => {
+  const memoryBudgetBytes = 16_000_000;
+  const cold = new ColdStore({ memoryBudgetBytes });
+  for (let turn = 1; turn <= 300; turn++) {
+    cold.put(`key${turn}`, new Uint8Array(100_000));
+    cold.store.trim();
+    expect(cold.store.memoryBytes).toBeLessThanOrEqual(memoryBudgetBytes);
+    if (cold.store.isFullOfChanges) {
+      cold.checkpoint();
+    }
+  }
+});
