@@ -11,6 +11,8 @@ import { entryOverheadBytes } from "./config.ts";
 
 /** Applied entries are packed once they have so much data together; what a usual buffer takes. */
 const packBytes = 64 * 1024;
+/** Of a buffer. */
+const usedShareMin = 0.75;
 /** Buffers kept for later. */
 const sparesMax = 256;
 
@@ -32,7 +34,9 @@ class EntryPack {
     let at = 0;
     for (let i = 0; i < entries.length; i++) {
       const { term, data } = entries[i] as Entry;
-      buffer.set(data, at);
+      if (data !== buffer) {
+        buffer.set(data, at);
+      }
       at += data.length;
       this.#starts[i + 1] = at;
       this.#terms[i] = term;
@@ -178,13 +182,21 @@ export class LogEntries {
       bytes += next;
       through++;
     }
-    const isUsual = bytes <= packBytes && bytes > packBytes * 0.75;
-    const buffer = isUsual ? this.#spares.pop() : undefined;
     const packed = this.#recent.splice(0, through - this.#packedTo);
-    const length = isUsual ? packBytes : bytes;
-    this.#packs.push(new EntryPack(packed, buffer ?? new Uint8Array(length)));
+    this.#packs.push(new EntryPack(packed, this.#bufferFor(packed, bytes)));
     this.#packedTo = through;
     this.#settledBytes -= bytes;
+  }
+
+  #bufferFor(entries: readonly Entry[], bytes: number): Uint8Array {
+    if (bytes > packBytes) {
+      // It is alone. A copy pays only if it is a view that keeps much else in memory.
+      const { data } = entries[0] as Entry;
+      return bytes > data.buffer.byteLength * usedShareMin ? data : new Uint8Array(bytes);
+    }
+    return bytes > packBytes * usedShareMin
+      ? (this.#spares.pop() ?? new Uint8Array(packBytes))
+      : new Uint8Array(bytes);
   }
 
   /** Forgets the entries from `index` on; none of them is settled. */

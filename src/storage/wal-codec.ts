@@ -78,11 +78,16 @@ export function markSizeBytes(meta: SnapshotMeta): number {
   return recordSizeBytes(metaBodyBytes(meta));
 }
 
+/** Under load small batches come between the large ones, whose buffer must outlast them. */
+const smallBatchesMax = 8;
+
 /** Encodes one batch into a buffer that is used again and again; see `begin`. */
 export class BatchEncoder {
   readonly #salt: number;
   #buffer = new Uint8Array(64 * 1024);
   #view = new DataView(this.#buffer.buffer);
+  /** In a row, for which the buffer was far too large. */
+  #smallBatchCount = 0;
   #size = 0;
   #start = 0;
   #chain = 0;
@@ -93,9 +98,10 @@ export class BatchEncoder {
 
   /** Starts a batch of at most `sizeBytes` bytes that will be written at `position`. */
   begin(position: WritePosition, sizeBytes: number): void {
-    const wanted = sizeBytes;
-    if (this.#buffer.length < wanted || this.#buffer.length > 4 * Math.max(wanted, 1024 * 1024)) {
-      this.#buffer = new Uint8Array(Math.max(64 * 1024, 2 ** Math.ceil(Math.log2(wanted))));
+    const isSmall = this.#buffer.length > 4 * Math.max(sizeBytes, 1024 * 1024);
+    this.#smallBatchCount = isSmall ? this.#smallBatchCount + 1 : 0;
+    if (this.#buffer.length < sizeBytes || this.#smallBatchCount > smallBatchesMax) {
+      this.#buffer = new Uint8Array(Math.max(64 * 1024, 2 ** Math.ceil(Math.log2(sizeBytes))));
       this.#view = new DataView(this.#buffer.buffer);
     }
     this.#size = 0;

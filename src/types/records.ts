@@ -52,21 +52,21 @@ const nameAt = hashAt + 6;
 /** Exclusive bound of the hashes; they have 48 bits. */
 export const hashEnd: number = 2 ** 48;
 
-/** Where the last value was made of those that are short. */
-const shortRecord = new Uint8Array(4096);
+/** Where values are made, except for huge ones. What was never used of it takes no memory. */
+const sharedRecord = new Uint8Array(2 * 1024 * 1024);
 /** The view of it. Mostly the next value is as long. */
-let lastRecord = shortRecord;
+let lastRecord = sharedRecord;
 
 /**
  * Bytes for a value that is written before another one is made: the store copies what it is given.
  * All of them must be filled in.
  */
 export function newRecord(length: number): Uint8Array {
-  if (length > shortRecord.length) {
+  if (length > sharedRecord.length) {
     return new Uint8Array(length);
   }
   if (lastRecord.length !== length) {
-    lastRecord = shortRecord.subarray(0, length);
+    lastRecord = sharedRecord.subarray(0, length);
   }
   return lastRecord;
 }

@@ -11,26 +11,28 @@
 import { emptyBytes } from "../base/index.ts";
 
 const slabBytes = 64 * 1024;
-/** A larger message is copied into the next one, so that nothing keeps its buffer. */
-const wrappedBytesMax = 1024 * 1024;
+/** In front of a large message or field, for small fields and for what wraps it. */
+const headroomBytes = 1024;
 const shortTextLengthMax = 32;
 const encoder = new TextEncoder();
 const scratch = new DataView(new ArrayBuffer(8));
 
 export class Writer {
-  #slab = emptyBytes;
+  #slab: Uint8Array = emptyBytes;
   /** First written byte of the slab. */
   #position = 0;
   /** One past the last byte of the message under way. */
   #end = 0;
   /** Where the message begins that was finished last. */
   #last = 0;
+  /** Finished, in buffers of their own, and with nothing in front of them yet. */
+  readonly #largeMessages = new WeakSet<Uint8Array>();
 
   /** Makes room for a message of about so many bytes, which is begun next. */
   expect(length: number): void {
     if (length > this.#position) {
       this.begin();
-      this.#replace(Math.max(length, slabBytes));
+      this.#replace(Math.max(length + headroomBytes, slabBytes));
     }
   }
 
@@ -45,10 +47,10 @@ export class Writer {
     this.#last = this.#position;
     if (this.#slab.length > slabBytes) {
       // Small messages begin a new slab, and do not keep this one.
+      this.#largeMessages.add(message);
+      this.#slab = emptyBytes;
       this.#position = 0;
-      if (this.#slab.length > wrappedBytesMax) {
-        this.#slab = emptyBytes;
-      }
+      this.#last = 0;
     }
     this.#end = this.#position;
     return message;
@@ -75,8 +77,7 @@ export class Writer {
   }
 
   #grow(length: number): void {
-    const need = this.#end - this.#position + length;
-    this.#replace(Math.max(need * 2, slabBytes));
+    this.#replace(Math.max(2 * this.mark() + length + headroomBytes, slabBytes));
   }
 
   /** Goes on in a new slab. */
@@ -177,6 +178,13 @@ export class Writer {
     if (this.#end === this.#position && this.#isLast(bytes)) {
       this.#position = this.#last;
       this.#end = this.#last + bytes.length;
+      return;
+    }
+    if (bytes.length > this.#position && this.mark() === 0 && this.#largeMessages.delete(bytes)) {
+      this.#slab = new Uint8Array(bytes.buffer);
+      this.#position = bytes.byteOffset;
+      this.#end = bytes.byteOffset + bytes.length;
+      this.#last = 0;
       return;
     }
     const at = this.#reserve(bytes.length);

@@ -52,6 +52,7 @@ function expectSame(entries: LogEntries, twin: readonly Entry[], first: number):
 
 const step = fc.oneof(
   { weight: 5, arbitrary: fc.record({ add: fc.nat(12), bytes: fc.nat(20_000) }) },
+  { weight: 1, arbitrary: fc.record({ add: fc.nat(2), bytes: fc.constantFrom(65_535, 90_000) }) },
   { weight: 3, arbitrary: fc.record({ settle: fc.double({ min: 0, max: 1, noNaN: true }) }) },
   { weight: 1, arbitrary: fc.record({ cut: fc.double({ min: 0, max: 1, noNaN: true }) }) },
   { weight: 1, arbitrary: fc.record({ drop: fc.double({ min: 0, max: 1, noNaN: true }) }) },

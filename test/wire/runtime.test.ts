@@ -242,6 +242,46 @@ describe("writer", () => {
     }
   });
 
+  test.each([70_000, 3_000_000])(
+    "a message of %i bytes is wrapped in one buffer of its size",
+    (size) => {
+      const writer = new Writer();
+      const wrap = (inner: Uint8Array): Uint8Array => {
+        writer.begin();
+        writer.bytes(inner);
+        writer.string("a field in front of it");
+        return writer.finish();
+      };
+      const inner = wrap(new Uint8Array(size));
+      expect(wrap(wrap(inner)).buffer === inner.buffer).toBe(true);
+      expect(inner.buffer.byteLength).toBeLessThan(1.1 * size);
+    },
+  );
+
+  test("messages stay as they are, whichever of them are wrapped later", () => {
+    const size = fc.constantFrom(0, 5, 1_020, 2_000, 64_000, 65_530, 70_000);
+    const step = fc.record({ back: fc.nat(3), expected: size, size, isFinished: fc.boolean() });
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
+        const writer = new Writer();
+        const made: (readonly [message: Uint8Array, copy: Uint8Array])[] = [];
+        for (const [at, each] of steps.entries()) {
+          const [inner, copy] = made[each.back] ?? [bytesOf(), bytesOf()];
+          const front = new Uint8Array(each.size).fill(1 + at);
+          writer.expect(each.expected);
+          writer.begin();
+          writer.raw(inner);
+          writer.raw(front);
+          if (each.isFinished) {
+            made.unshift([writer.finish(), Buffer.concat([front, copy])]);
+          }
+        }
+        return made.every(([message, copy]) => Buffer.compare(message, copy) === 0);
+      }),
+      { numRuns: 2_000 },
+    );
+  });
+
   test("a message given up halfway leaves no trace", () => {
     const writer = new Writer();
     writer.begin();
