@@ -24,6 +24,7 @@ import type { BatchOperation, EngineReader, ReadOptions } from "../../src/storag
 import { createMemoryEngine } from "../../src/storage/index.ts";
 import { DeleteRangeRequest, KeyValue, PutRequest } from "../../src/wire/index.ts";
 import { plainQuery } from "../mvcc/cold-store.ts";
+import { countReachable } from "../support/reachable.ts";
 
 const keys = 20;
 const term = toTerm(1);
@@ -313,6 +314,29 @@ test("no more is applied than fits into memory before it is written", async () =
   }
   expect(checkpoints).toBeGreaterThan(0);
   expect(fatal).toEqual([]);
+});
+
+test("applied entries are not kept, though others wait all the time", async () => {
+  const { machine, before, turn, fatal } = await makeWorld();
+  before.letGo();
+  const first = machine.applied + 1;
+  const body = PutRequest.encode(PutRequest.create({ key, value: new Uint8Array(100_000) }));
+  const given: WeakRef<Uint8Array>[] = [];
+  while (given.length < 300) {
+    // Some ten are applied between two checkpoints.
+    while (first + given.length < machine.applied + 30) {
+      const data = encodeCommand("put", body, envelope);
+      machine.enqueue([{ index: toLogIndex(first + given.length), term, kind: "command", data }]);
+      given.push(new WeakRef(data));
+    }
+    await before.write(machine.takeCheckpoint().operations);
+    machine.state.stores.checkpointDone();
+    turn();
+    await rest();
+    expect(fatal).toEqual([]);
+  }
+  expect(await countReachable(given)).toBeLessThan(60);
+  expect(machine.applied).toBeLessThan(first + given.length - 1);
 });
 
 describe("a command that deletes all keys", () => {

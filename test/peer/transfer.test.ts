@@ -1,10 +1,9 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/index.ts";
 import type { MemberId } from "../../src/base/index.ts";
 import type { PeerHandlers } from "../../src/peer/index.ts";
 import { PeerError } from "../../src/peer/index.ts";
+import { countReachable } from "../support/reachable.ts";
 import { connected, frame, introduce, startMember, until } from "./peer-fixtures.ts";
 import type { TestMember } from "./peer-fixtures.ts";
 
@@ -84,8 +83,6 @@ describe("a state transfer", () => {
   });
 
   test("does not keep the chunks that have left in memory", async () => {
-    setFlagsFromString("--expose-gc");
-    const collect = runInNewContext("gc") as () => void;
     const [a, b] = await pair(async (_from, _head, chunks) => {
       for await (const _ of chunks) {
         // Only the sender is looked at.
@@ -99,10 +96,7 @@ describe("a state transfer", () => {
         sent.push(new WeakRef(chunk));
         yield chunk;
       }
-      // A weak reference holds on until the end of the turn in which it was made.
-      await new Promise((resolve) => setImmediate(resolve));
-      collect();
-      kept = sent.filter((chunk) => chunk.deref() !== undefined).length;
+      kept = await countReachable(sent);
     }
     await a.network.sendSnapshot(b.id, header, chunks());
     expect(kept).toBeLessThan(10);

@@ -147,8 +147,7 @@ export class StateMachine {
   /** Takes committed entries and applies what can be applied at once. */
   enqueue(entries: readonly Entry[]): void {
     if (this.#next === this.#queue.length) {
-      this.#queue = [];
-      this.#next = 0;
+      this.#dropApplied();
     }
     for (const entry of entries) {
       this.#queue.push(entry);
@@ -161,11 +160,18 @@ export class StateMachine {
   takeCheckpoint(): ReturnType<typeof takeCheckpoint> {
     const taken = takeCheckpoint(this.#state, this.#applied, this.#appliedTerm);
     this.#entryBytes = 0;
-    if (this.#next < this.#queue.length) {
+    // Under a steady overload the queue never runs empty.
+    this.#dropApplied();
+    if (this.#queue.length > 0) {
       // It may have waited for this.
       this.#runLater();
     }
     return taken;
+  }
+
+  #dropApplied(): void {
+    this.#queue = this.#queue.slice(this.#next);
+    this.#next = 0;
   }
 
   /** Puts a received state in place of this one. Entries still queued are part of it already. */
