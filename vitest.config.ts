@@ -15,12 +15,13 @@ const system = [
   "test/grpc/{fuzz,interop,soak}.test.ts",
   "test/mvcc/{altered-records,bounds,corruption,model}.test.ts",
   "test/{apply/differential,node/fault-matrix,sdk/faults,sim/checkers,watch/model}.test.ts",
-  "test/sdk/busy-connection.test.ts",
   "test/raft/{cluster,search}.test.ts",
   "test/{memcached,redis}/compare*.test.ts",
   "test/storage/{level-engine,value-log,wal-crash,wal-power}.test.ts",
   "test/tls/{cluster,documented}.test.ts",
 ];
+/** A system test whose client and member keep both cores busy. */
+const busy = "test/sdk/busy-connection.test.ts";
 /** Members killed, stopped, added and removed. */
 const cluster = "test/cluster/**/*.test.ts";
 /** Of these, what measures how soon a killed member serves again. */
@@ -83,12 +84,13 @@ export default defineConfig({
     setupFiles: ["test/support/seed-setup.ts"],
     projects: [
       // More workers than there are cores, as a rule: many tests wait for time to pass.
-      group("together", 0, 4, ["test/**/*.test.ts"], [...system, alone, cluster, installed]),
+      group("together", 0, 4, ["test/**/*.test.ts"], [...system, busy, alone, cluster, installed]),
       group("alone", 1, 1, [alone], []),
       group("system", 2, 4, system, [alone, installed]),
-      group("cluster", 3, 2, [cluster], [killed]),
-      group("killed", 4, 1, [killed], []),
-      group("installed", 5, 1, [installed], []),
+      group("busy", 3, 1, [busy], []),
+      group("cluster", 4, 2, [cluster], [killed]),
+      group("killed", 5, 1, [killed], []),
+      group("installed", 6, 1, [installed], []),
     ],
   },
 });
