@@ -5,6 +5,7 @@
 import { DecodeError, toLeaseId } from "../../base/index.ts";
 import type { LeaseId, LogIndex } from "../../base/index.ts";
 import type { LeaseTimeToLive } from "../handle.ts";
+import { ByteSink } from "./byte-cursor.ts";
 
 export const forwardedCall = {
   leaseKeepAlive: 1,
@@ -34,10 +35,10 @@ export function decodeIndex(bytes: Uint8Array): LogIndex {
 }
 
 export function encodeLeaseCall(id: LeaseId, wantKeys: boolean): Uint8Array {
-  const bytes = new Uint8Array(9);
-  new DataView(bytes.buffer).setBigUint64(0, id);
-  bytes[8] = wantKeys ? 1 : 0;
-  return bytes;
+  const sink = new ByteSink(9);
+  sink.id(id);
+  sink.boolean(wantKeys);
+  return sink.finish();
 }
 
 export function decodeLeaseCall(bytes: Uint8Array): { id: LeaseId; wantKeys: boolean } {
