@@ -2,6 +2,7 @@
 
 import { expect, it } from "vitest";
 import type { Clock } from "../../src/base/index.ts";
+import { SteadyWrites } from "../../src/node/loop/compaction-work.ts";
 import { SteppedWork } from "../../src/node/loop/stepped-work.ts";
 
 const stepMs = 0.3;
@@ -10,6 +11,8 @@ class Member {
   nowMs = 1_000;
   /** What requests take each time that they get their turn. */
   requestsMs = 0;
+  writesPerSecond = 0;
+  readonly store = { revision: 1_000_000, sizeInUseBytes: 1_000 };
   workedMs = 0;
   /** The next step takes this longer. */
   pauseMs = 0;
@@ -17,7 +20,8 @@ class Member {
   #next: (() => void) | undefined;
   readonly #work: SteppedWork;
 
-  constructor() {
+  constructor(quotaBytes = 0) {
+    const writes = new SteadyWrites(quotaBytes);
     const clock: Clock = {
       monotonicMs: () => this.nowMs,
       wallMs: () => this.nowMs,
@@ -31,7 +35,7 @@ class Member {
       step: () => this.#step(),
       load: () => Promise.resolve(),
       clock,
-      rest: "spare",
+      rest: { mustYield: () => writes.havePriority(this.store, this.nowMs) },
       onFatal: (error) => {
         throw error;
       },
@@ -59,7 +63,9 @@ class Member {
     while (this.#next !== undefined && this.nowMs < beganMs + forMs) {
       const next = this.#next;
       this.#next = undefined;
+      const beforeMs = this.nowMs;
       next();
+      this.store.revision += ((this.nowMs - beforeMs) * this.writesPerSecond) / 1_000;
     }
     return (this.workedMs - workedMs) / (this.nowMs - beganMs);
   }
@@ -98,6 +104,39 @@ it("leaves a busy member nearly all of its time", () => {
   member.requestsMs = 0.01;
   expect(member.goOn(1_000)).toBeGreaterThan(0.7);
   expect(member.isDone).toBe(true);
+});
+
+/** Its requests take next to no time, as when they wait for the disk. */
+function writtenTo(writesPerSecond: number, quotaBytes?: number): Member {
+  const member = new Member(quotaBytes);
+  member.requestsMs = 0.01;
+  member.writesPerSecond = writesPerSecond;
+  member.work(20_000, 200);
+  return member;
+}
+
+it("yields to steady writes although the member looks idle, until they end", () => {
+  const member = writtenTo(1_000);
+  expect(member.goOn(1_000)).toBeLessThan(0.07);
+  member.writesPerSecond = 50;
+  member.goOn(250);
+  expect(member.goOn(1_000)).toBeGreaterThan(0.9);
+});
+
+it("does not yield to them in a store that has half of its quota", () => {
+  const member = writtenTo(1_000, 10_000);
+  expect(member.goOn(1_000)).toBeLessThan(0.07);
+  member.store.sizeInUseBytes = 5_001;
+  expect(member.goOn(1_000)).toBeGreaterThan(0.9);
+});
+
+it.each([
+  ["somebody waits for its end", (member: Member) => member.awaitEnd()],
+  ["it is hurried", (member: Member) => member.hurry(true)],
+])("does not yield to them while %s", (_, urge) => {
+  const member = writtenTo(1_000);
+  urge(member);
+  expect(member.goOn(1_000)).toBeGreaterThan(0.9);
 });
 
 it("makes nobody wait for long who waits for the end of the work", () => {

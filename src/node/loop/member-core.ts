@@ -18,6 +18,7 @@ import { Checkpointer } from "../state/checkpointer.ts";
 import { decodeConfChange, toRaftChange } from "../members/conf-change.ts";
 import type { NodeConfig, NodeDevices } from "../devices.ts";
 import { CommandProposer } from "./command-proposer.ts";
+import { compactionWork } from "./compaction-work.ts";
 import { CurrentReads } from "./current-reads.ts";
 import { FormerLeadership } from "./former-leadership.ts";
 import type { CommandKind, DataResult, StateReader } from "../handle.ts";
@@ -136,19 +137,8 @@ export class MemberCore {
     });
     this.#readers = new StateReaders(opened.state, () => this.#devices.clock.monotonicMs());
     this.checkpointer = this.#makeCheckpointer();
-    this.compaction = this.steppedWork("spare", () => {
-      const { stores } = this.machine.state;
-      const isMoreLeft = hooks.metrics.work.compactionStep(
-        clock,
-        () => stores.compactStep(),
-        () => stores.compactionPending,
-      );
-      if (!isMoreLeft) {
-        // What it freed is free on disk only with the next checkpoint, and nothing else may come.
-        this.checkpointer.nudge();
-      }
-      return isMoreLeft;
-    });
+    const { rest, step } = compactionWork(this, config.quotaBytes, clock, hooks.metrics.work);
+    this.compaction = this.steppedWork(rest, step);
     this.#catchUp = this.steppedWork(0, () => this.machine.state.hub.catchUp());
     opened.state.hub.onCatchUp(() => this.#catchUp.wake());
   }

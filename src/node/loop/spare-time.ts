@@ -32,7 +32,7 @@ export class SpareTime {
   }
 
   /** Runs `next` when it is time for it, after a step that took `workMs`. */
-  wait(workMs: number, restMsMax: () => number, next: () => void): void {
+  wait(workMs: number, mustYield: boolean, restMsMax: () => number, next: () => void): void {
     const clock = this.#clock;
     const endedMs = clock.monotonicMs();
     if (endedMs - this.#lastMs > forgetMs) {
@@ -43,7 +43,8 @@ export class SpareTime {
       const othersMs = clock.monotonicMs() - endedMs;
       const isBusy = othersMs > busyMs;
       // Once may be chance: the system, too, lets a process wait.
-      const dueMs = isBusy && this.#wasBusy ? workMs / this.#share - workMs - othersMs : 0;
+      const yields = mustYield || (isBusy && this.#wasBusy);
+      const dueMs = yields ? workMs / this.#share - workMs - othersMs : 0;
       const restMs = Math.min(dueMs, restMsMax());
       this.#wasBusy = isBusy;
       if (restMs > 0) {

@@ -6,10 +6,11 @@ import { MissingRecords } from "../../mvcc/index.ts";
 import { SpareTime } from "./spare-time.ts";
 
 /**
- * Rest between steps, milliseconds; 0 lets other events run and goes on. With "spare" the work
- * takes the time that others leave (spare-time.ts).
+ * Rest between steps, milliseconds; 0 lets other events run and goes on. Otherwise the work
+ * takes the time that others leave (spare-time.ts), and `mustYield` says whether they count as busy
+ * whatever time they take.
  */
-export type Rest = number | "spare";
+export type Rest = number | { mustYield(): boolean };
 
 /** What seems to have been a long step may have been a pause of the whole process. */
 const restMsMax = 200;
@@ -81,10 +82,11 @@ export class SteppedWork {
   #next(): void {
     const { clock, rest } = this.#options;
     const run = (): void => this.#step();
-    if (rest === "spare") {
+    if (typeof rest !== "number") {
       const workMs = this.#workMs;
       this.#workMs = 0;
-      this.#spare.wait(workMs, () => this.#restMsMax, run);
+      const mustYield = this.#waiters.size === 0 && rest.mustYield();
+      this.#spare.wait(workMs, mustYield, () => this.#restMsMax, run);
     } else if (rest > 0) {
       clock.after(rest, run);
     } else {
