@@ -140,8 +140,9 @@ export class CheckpointBuilder {
     assert(inFlight !== undefined, "no checkpoint is out");
     this.#inFlight = undefined;
     const { history, outdated, pager } = this.#state;
-    history.pending.slice(0, inFlight.blocks).forEach((block) => outdated?.noteWritten(block));
+    const written = history.pending.slice(0, inFlight.blocks);
     history.settle(inFlight.blocks);
+    written.forEach((block) => outdated?.noteWritten(block));
     history.settleRewrites(inFlight.rewrites);
     pager.checkpointDone();
     this.#state.durable = { redoRevision: inFlight.redoRevision, walked: inFlight.walked };

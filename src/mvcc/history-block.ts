@@ -89,7 +89,7 @@ export class HistoryBlock {
 
   /** An empty block to be filled, with room for one event whose body has `bodyBytes` at least. */
   static make(targetBytes: number, bodyBytes: number): HistoryBlock {
-    const need = 1 + headBytesMax + 7 * jumpBytesMax + bodyBytes + offsetBytes + countBytes;
+    const need = singleEventBytes(bodyBytes);
     const block = new HistoryBlock(new Uint8Array(need > targetBytes ? need : targetBytes));
     block.bytes[0] = format;
     block.#offsets = [];
@@ -211,6 +211,13 @@ export class HistoryBlock {
   seal(): void {
     this.#putTable(this.bytes);
     this.#offsets = undefined;
+  }
+
+  /** Gives up its free room if that is more than a quarter. It must be sealed for good. */
+  shrink(): void {
+    if (this.recordBytes * 4 < this.bytes.length * 3) {
+      this.bytes = this.bytes.slice(0, this.recordBytes);
+    }
   }
 
   /** The record: a view of a sealed block, a copy of one being filled. */
@@ -383,6 +390,11 @@ export class HistoryBlock {
     }
     setU32(target, at, this.count);
   }
+}
+
+/** The most that a block with one event takes. */
+export function singleEventBytes(bodyBytes: number): number {
+  return 1 + headBytesMax + 7 * jumpBytesMax + bodyBytes + offsetBytes + countBytes;
 }
 
 /** Length of an event's body; notes the pair's in the draft. */

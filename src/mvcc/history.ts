@@ -37,7 +37,7 @@ export interface BlockRewrite {
 export class History {
   readonly tree: PageTree;
   readonly pager: Pager;
-  readonly #blockBytes: number;
+  readonly #capacityOf: (bodyBytes: number) => number;
   tail: HistoryBlock;
   /** Sealed blocks that are not durable, oldest first. */
   pending: HistoryBlock[] = [];
@@ -68,20 +68,17 @@ export class History {
   readonly #key = new Uint8Array(positionBytes);
   readonly #image = new Uint8Array(1 + blockLayout.payloadBytes);
 
-  constructor(pager: Pager, groups: Group[], blockBytes: number) {
+  constructor(pager: Pager, groups: Group[], capacityOf: (bodyBytes: number) => number) {
     this.pager = pager;
     this.cache = new BlockCache(pager.limits.memoryBudgetBytes);
     this.tree = new PageTree(blockLayout, pager, groups);
-    this.#blockBytes = blockBytes;
-    this.tail = HistoryBlock.make(blockBytes, 0);
+    this.#capacityOf = capacityOf;
+    this.tail = HistoryBlock.make(capacityOf(0), 0);
     this.block = this.tail;
     this.#mark = new HistoryMark(this.tail);
   }
 
-  /**
-   * Appends an event; returns the bytes that it takes. `bodyBytes` of them, the last ones, are its
-   * body.
-   */
+  /** Appends an event; returns the bytes that it takes. The last `bodyBytes` are its body. */
   append(draft: EventDraft): number {
     const length = measureBody(draft);
     this.bodyBytes = length;
@@ -111,7 +108,7 @@ export class History {
       this.#pendingBytes += this.tail.bytes.length;
       this.#sealedBytes += this.tail.recordBytes;
     }
-    this.tail = HistoryBlock.make(this.#blockBytes, bodyBytes);
+    this.tail = HistoryBlock.make(this.#capacityOf(bodyBytes), bodyBytes);
   }
 
   /** Where `rollback` goes back to; one place, for transactions do not nest. */
@@ -397,6 +394,7 @@ export class History {
   settle(count: number): void {
     for (const block of this.pending.splice(0, count)) {
       this.#pendingBytes -= block.bytes.length;
+      block.shrink();
       this.cache.enter(block);
     }
     this.#inTree -= count;

@@ -2,6 +2,7 @@
 
 import { assert, CorruptionError } from "../base/index.ts";
 import { blockLayout } from "./block-entry.ts";
+import { blockCapacityBytes } from "./block-size.ts";
 import type { BlockName } from "./cached-blocks.ts";
 import { type LoadedRecord, MissingRecords, type RecordSource } from "./contract.ts";
 import { History } from "./history.ts";
@@ -34,7 +35,7 @@ export interface StoreConfig {
   readonly memoryBudgetBytes: number;
   /** A page is split when it grows larger. */
   readonly pageSizeBytesMax: number;
-  /** A history block is sealed when it would grow larger. */
+  /** A history block of small events is sealed when it would grow larger (block-size.ts). */
   readonly blockSizeBytesTarget: number;
   /** A page group is split when it has more pages. */
   readonly groupPagesMax: number;
@@ -152,7 +153,9 @@ export class StoreState {
     this.located = new LocatedKeys(this.keys);
     this.newKeys = new NewKeys(this.keys);
     this.leases = new PageTree(leaseLayout, this.pager, of(leaseLayout.id));
-    this.history = new History(this.pager, of(blockLayout.id), config.blockSizeBytesTarget);
+    this.history = new History(this.pager, of(blockLayout.id), (bodyBytes) =>
+      blockCapacityBytes(this, bodyBytes),
+    );
     this.outdated = isOfData
       ? undefined
       : new OutdatedBlocks(this.history.cache, config.memoryBudgetBytes);

@@ -16,6 +16,8 @@ function coldStore(write: (cold: ColdStore, number: number) => void): ColdStore 
     records: dataRecords,
     redoSizeBytesMax: 0,
     memoryBudgetBytes: 40_000,
+    // Each long value has a block of its own, also while the store is small.
+    blockSizeBytesTarget: 4_096,
   });
   numbers.forEach((number) => write(cold, number));
   cold.put("z", valueOf(0));
