@@ -139,7 +139,8 @@ export class LoadConnection {
   /** Sends a unary call; `message` is copied. */
   call(path: string, message: Uint8Array, onReply: ReplyCallback): void {
     if (this.#failed) {
-      onReply(undefined);
+      // Not at once: a closed loop would call again from within, until the stack is full.
+      setImmediate(onReply, undefined);
       return;
     }
     const stream = this.#begin(path, onReply, undefined);
