@@ -1,11 +1,12 @@
 // Hands what other members send to the part of this member that it is for.
 
+import type { DiskWatch } from "./disk/disk-watch.ts";
 import type { ComparedStore } from "./duties/compared-stores.ts";
 import type { LeaseService } from "./duties/lease-service.ts";
 import type { Leadership } from "./loop/leadership.ts";
 import { makeIntroductions, type ServiceParts } from "./member-services.ts";
 import type { MembershipService } from "./members/membership-service.ts";
-import { encodeIndex, forwardedCall } from "./peers/forwarding.ts";
+import { forwardedCall } from "./peers/forwarding.ts";
 import { PeerExchange } from "./peers/peer-exchange.ts";
 import type { SnapshotExchange } from "./peers/snapshot-exchange.ts";
 import type { DataService } from "./state/data-service.ts";
@@ -16,6 +17,7 @@ export interface PeerServices {
   readonly membership: MembershipService;
   readonly leases: LeaseService;
   readonly data: DataService;
+  readonly disk: DiskWatch;
   readonly compared: readonly ComparedStore[];
 }
 
@@ -34,7 +36,7 @@ export function makePeerExchange(parts: ServiceParts, services: PeerServices): P
       faultOf: (proposal) => core.machine.state.applier.faultOf(proposal),
       proposalsRefused: (count) => metrics.proposalsFailed.inc(count),
       isRemoved: (id) => core.isRemovedForGood(id),
-      answer: (kind, body) => answer(parts, services, kind, body),
+      answer: (kind, body) => answer(services, kind, body),
       refused: onFatal,
     },
     devices.network,
@@ -46,8 +48,7 @@ export function makePeerExchange(parts: ServiceParts, services: PeerServices): P
 }
 
 async function answer(
-  { core }: ServiceParts,
-  { membership, data, compared, leases }: PeerServices,
+  { membership, data, compared, leases, disk }: PeerServices,
   kind: number,
   body: Uint8Array,
 ): Promise<Uint8Array> {
@@ -62,7 +63,7 @@ async function answer(
     case forwardedCall.time:
       return data.upkeep.exchange.answer();
     case forwardedCall.appliedIndex:
-      return encodeIndex(core.machine.applied);
+      return disk.answer(body);
     default:
       return (
         compared.find(({ call }) => call === kind)?.hashes.answer(body) ?? leases.answer(kind, body)

@@ -176,6 +176,7 @@ export class QuorateNode implements NodeHandle {
       membership: this.#membership,
       leases: this.#leases,
       data: this.data,
+      disk: this.#diskWatch,
       compared: this.#compared,
     });
   }

@@ -8,8 +8,8 @@ import {
   decodeLeaseCall,
   decodeTimeToLive,
   decodeTtl,
-  decodeIndex,
-  encodeIndex,
+  decodeProgress,
+  encodeProgress,
   encodeLeaseCall,
   encodeTimeToLive,
   encodeTtl,
@@ -67,10 +67,11 @@ const leaseCalls: Target = {
     nearly(fc.tuple(lease, fc.boolean()).map(([id, keys]) => encodeLeaseCall(id, keys))),
     nearly(seconds.map(encodeTtl)),
     nearly(timeToLive.map(encodeTimeToLive)),
-    (call, renewal, answer) => {
+    nearly(fc.constantFrom(new Uint8Array(8), new Uint8Array(12))),
+    (call, renewal, answer, progress) => {
       readsAsWritten(call, decodeLeaseCall, ({ id, wantKeys }) => encodeLeaseCall(id, wantKeys));
       readsAsWritten(renewal, decodeTtl, encodeTtl);
-      readsAsWritten(renewal, decodeIndex, encodeIndex);
+      readsAsWritten(progress, decodeProgress, encodeProgress);
       const told = readsAsWritten(answer, decodeTimeToLive, encodeTimeToLive);
       if (told !== undefined) {
         // As the client is told it.

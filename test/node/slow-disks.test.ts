@@ -1,13 +1,15 @@
 // Disks that are slow or hang without failing: memory stays bounded, and a healthy member leads.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { must, toLeaseId, utf8 } from "../../src/base/index.ts";
+import { emptyBytes, must, toLeaseId, utf8 } from "../../src/base/index.ts";
+import { DiskWatch } from "../../src/node/disk/disk-watch.ts";
 import { makeLatch } from "../../src/node/loop/latch.ts";
 import { LaggingMembers } from "../../src/node/peers/lagging-members.ts";
 import { SnapshotExchange } from "../../src/node/peers/snapshot-exchange.ts";
 import { PeerError } from "../../src/peer/index.ts";
 import { DeleteRangeRequest, PutRequest } from "../../src/wire/index.ts";
 import type { SimMember } from "../sim/member.ts";
+import { VirtualWal } from "../sim/virtual-wal.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 const mebibyte = 1024 * 1024;
@@ -30,6 +32,10 @@ function hangCheckpoints(member: SimMember): () => void {
   const over = makeLatch();
   delayCheckpoints(member, () => over.opened);
   return () => member.process?.run(() => over.open());
+}
+
+function slowCheckpoints(member: SimMember, delayMs: number): void {
+  delayCheckpoints(member, () => new Promise((resolve) => member.process?.after(delayMs, resolve)));
 }
 
 function slowDown(member: SimMember, writeMs: number): void {
@@ -113,6 +119,39 @@ describe("a leader hands over", () => {
     expect(said(cluster, "cannot be applied in time")).toBe(1);
   });
 
+  test.for([
+    ["are slow", 1_000, 0],
+    ["have hung a while ago", 0, 60_000],
+  ] as const)("when its checkpoints hang and the others' %s", async ([, delayMs, hungMs]) => {
+    const cluster = await VirtualCluster.start(3);
+    const { leader, follower, world } = cluster;
+    const others = world.members.filter((each) => each !== leader);
+    others.forEach((member) => slowCheckpoints(member, hungMs));
+    await put(cluster, follower, 1);
+    await cluster.run(2_000);
+    vi.restoreAllMocks();
+    await cluster.run(hungMs);
+    others.forEach((member) => slowCheckpoints(member, delayMs));
+    hangCheckpoints(leader);
+    await put(cluster, follower, 20, large);
+    await cluster.run(hungMs > 0 ? 10_000 : 5_000);
+    expect(cluster.leader.id).not.toBe(leader.id);
+  });
+
+  test("to a member of an earlier version, which tells only what it has applied", async () => {
+    const cluster = await VirtualCluster.start(3);
+    const { leader, follower } = cluster;
+    const { answer } = DiskWatch.prototype;
+    const asked = vi.spyOn(DiskWatch.prototype, "answer");
+    asked.mockImplementation(function (this: DiskWatch) {
+      return answer.call(this, emptyBytes);
+    });
+    hangCheckpoints(leader);
+    await put(cluster, follower, 50, large);
+    expect(cluster.leader.id).not.toBe(leader.id);
+    expect(asked.mock.results[0]?.value).toHaveLength(8);
+  });
+
   test("when a command waits for a read that hangs", async () => {
     const cluster = await VirtualCluster.start(3);
     const { leader, follower } = cluster;
@@ -156,7 +195,18 @@ describe("a leader stays", () => {
     const cluster = await VirtualCluster.start(3);
     cluster.world.members.forEach(hangCheckpoints);
     await put(cluster, cluster.follower, 100, large);
-    expect(said(cluster, "handing leadership over")).toBeLessThanOrEqual(2);
+    expect(said(cluster, "handing leadership over")).toBe(0);
+  });
+
+  test("when the checkpoints of all are slow, and end at different times", async () => {
+    const cluster = await VirtualCluster.start(3);
+    cluster.world.members.forEach((member, at) => {
+      slowCheckpoints(member, member === cluster.leader ? 2_400 : 1_300 + 300 * at);
+    });
+    await put(cluster, cluster.follower, 100, { value: new Uint8Array(mebibyte / 32) });
+    await put(cluster, cluster.follower, 20, large);
+    await cluster.run(10_000);
+    expect(said(cluster, "handing leadership over")).toBe(0);
   });
 
   test("in the end, when all have slow checkpoints in turn", async () => {
@@ -220,6 +270,13 @@ describe("a member is stalled", () => {
     release();
     await cluster.run(200);
     expect(follower.node?.isStalled).toBe(false);
+  });
+
+  test("if removing old segments of its log hangs, which holds up checkpoints", async () => {
+    const cluster = await VirtualCluster.start(3, { snapshotCount: 5 });
+    vi.spyOn(VirtualWal.prototype, "markSnapshot").mockReturnValueOnce(makeLatch().opened);
+    await put(cluster, cluster.follower, 80, large);
+    expect([said(cluster, "the disk hangs"), stalledOf(cluster).length]).toEqual([1, 1]);
   });
 
   test("not if all logs hang", async () => {

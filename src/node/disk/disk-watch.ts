@@ -1,11 +1,11 @@
 // Looks at each tick for a disk that is slow or hangs. One that fails stops the member instead.
 
-import { emptyBytes, type MetricsRegistry } from "../../base/index.ts";
+import type { MetricsRegistry } from "../../base/index.ts";
 import { electionTicksOf } from "../loop/election-promise.ts";
 import type { Leadership } from "../loop/leadership.ts";
 import type { MemberCore } from "../loop/member-core.ts";
 import type { ServiceParts } from "../member-services.ts";
-import { decodeIndex, forwardedCall } from "../peers/forwarding.ts";
+import { decodeProgress, encodeProgress, forwardedCall, withSlowest } from "../peers/forwarding.ts";
 import { FileWatch } from "./file-watch.ts";
 import { PendingOperation } from "./pending-operation.ts";
 import { SlowLeader, type SlowLeaderNode } from "./slow-leader.ts";
@@ -23,13 +23,14 @@ export class DiskWatch {
     const { disk, logger, network } = parts.devices;
     const node: SlowLeaderNode = {
       electionTicks: electionTicksOf(config),
+      slowestMs: () => Math.max(this.#slowestMs, config.electionTimeoutMs),
       status: () => core.driver.raft.status(),
       isApplyHeld: () =>
         core.machine.waitsForDisk && core.machine.backlogMs > config.heartbeatIntervalMs,
       askApplied: (id) =>
         network
-          .request(id, forwardedCall.appliedIndex, emptyBytes, config.electionTimeoutMs)
-          .then(decodeIndex),
+          .request(id, forwardedCall.appliedIndex, withSlowest, config.electionTimeoutMs)
+          .then(decodeProgress),
       handOver: (to) => void leadership.handOver(to),
     };
     const storedBytes = (): number => core.machine.state.stores.sizeInUseBytes;
@@ -58,6 +59,16 @@ export class DiskWatch {
       status.role !== "leader" &&
       status.commit > machine.applied
     );
+  }
+
+  get #slowestMs(): number {
+    return Math.max(this.#checkpoint.slowestMs, this.#read.slowestMs);
+  }
+
+  /** To a leader that waits for its own disk. */
+  answer(body: Uint8Array): Uint8Array {
+    const { applied } = this.#core.machine;
+    return encodeProgress({ applied, slowestMs: body.length === 0 ? undefined : this.#slowestMs });
   }
 
   tick(): void {

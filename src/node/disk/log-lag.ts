@@ -5,7 +5,7 @@ import { Fifo, type LogIndex } from "../../base/index.ts";
 import type { RaftStatus } from "../../raft/index.ts";
 
 /** With equal disks an entry may take twice as long on one, where it waits for the write before. */
-const slowFactor = 3;
+export const slowFactor = 3;
 
 /** The last entry at some tick. */
 interface Sample {

@@ -14,6 +14,10 @@ export class PendingOperation {
   readonly #logger: Logger;
   #operation: object | undefined;
   #elapsedMs = 0;
+  /** The longest times in this period of `#stalledMs` and in the one before. */
+  #slowestMs = 0;
+  #slowestBeforeMs = 0;
+  #periodMs = 0;
 
   constructor(name: string, config: NodeConfig, logger: Logger) {
     this.#name = name;
@@ -26,6 +30,11 @@ export class PendingOperation {
     return this.#elapsedMs;
   }
 
+  /** Of recent operations, and the one under way. */
+  get slowestMs(): number {
+    return Math.max(this.#slowestMs, this.#slowestBeforeMs);
+  }
+
   get hangs(): boolean {
     return this.#elapsedMs >= this.#stalledMs;
   }
@@ -36,10 +45,21 @@ export class PendingOperation {
     const goesOn = operation !== undefined && operation === this.#operation;
     this.#operation = operation;
     this.#elapsedMs = goesOn ? beforeMs + this.#tickMs : 0;
+    this.#noteSlowest();
     if (beforeMs < this.#stalledMs && this.hangs) {
       this.#logger.warn({ operation: this.#name, elapsedMs: this.#elapsedMs }, "the disk hangs");
     } else if (beforeMs >= this.#stalledMs && !goesOn) {
       this.#logger.info({ operation: this.#name, elapsedMs: beforeMs }, "the disk answers again");
     }
+  }
+
+  #noteSlowest(): void {
+    this.#periodMs += this.#tickMs;
+    if (this.#periodMs >= this.#stalledMs) {
+      this.#slowestBeforeMs = this.#slowestMs;
+      this.#slowestMs = 0;
+      this.#periodMs = 0;
+    }
+    this.#slowestMs = Math.max(this.#slowestMs, this.#elapsedMs);
   }
 }

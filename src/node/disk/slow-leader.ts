@@ -15,6 +15,8 @@ export interface SlowLeaderNode {
   status(): RaftStatus;
   /** Whether entries that were committed more than a tick ago wait for a read or a checkpoint. */
   isApplyHeld(): boolean;
+  /** Its longest recent checkpoint or read, or an election timeout, since short ones add up. */
+  slowestMs(): number;
   handOver(to: MemberId): void;
 }
 
@@ -46,7 +48,7 @@ export class SlowLeader {
     this.#log ??= new LogLag();
     this.#apply = node.isApplyHeld() ? (this.#apply ?? new ApplyLag(node.askApplied)) : undefined;
     const patienceTicks = node.electionTicks * 2 ** this.#handOvers;
-    const ahead = this.#apply?.tick(status, patienceTicks) ?? noMember;
+    const ahead = this.#apply?.tick(status, patienceTicks, node.slowestMs()) ?? noMember;
     if (this.#log.tick(status) >= patienceTicks) {
       this.#handOver("the log cannot be written in time", ahead);
     } else if (ahead !== noMember) {

@@ -20,18 +20,33 @@ export const forwardedCall = {
   time: 10,
 } as const;
 
-export function encodeIndex(index: LogIndex): Uint8Array {
-  const bytes = new Uint8Array(8);
-  new DataView(bytes.buffer).setBigUint64(0, BigInt(index));
+export interface ApplyProgress {
+  readonly applied: LogIndex;
+  /** Its longest recent checkpoint or read. Earlier versions neither tell nor accept it. */
+  readonly slowestMs: number | undefined;
+}
+
+/** The body of `appliedIndex` that asks for `slowestMs` too. Earlier versions ignore it. */
+export const withSlowest: Uint8Array = Uint8Array.of(1);
+
+export function encodeProgress({ applied, slowestMs }: ApplyProgress): Uint8Array {
+  const bytes = new Uint8Array(slowestMs === undefined ? 8 : 12);
+  const view = new DataView(bytes.buffer);
+  view.setBigUint64(0, BigInt(applied));
+  if (slowestMs !== undefined) {
+    view.setUint32(8, Math.min(slowestMs, 0xffff_ffff));
+  }
   return bytes;
 }
 
-export function decodeIndex(bytes: Uint8Array): LogIndex {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  if (bytes.length !== 8 || view.getBigUint64(0) > Number.MAX_SAFE_INTEGER) {
-    throw new DecodeError("an index has 8 bytes and is below 2^53");
+export function decodeProgress(bytes: Uint8Array): ApplyProgress {
+  const { length } = bytes;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, length);
+  if ((length !== 8 && length !== 12) || view.getBigUint64(0) > Number.MAX_SAFE_INTEGER) {
+    throw new DecodeError("a member's progress has 8 or 12 bytes, and an index below 2^53");
   }
-  return Number(view.getBigUint64(0)) as LogIndex;
+  const slowestMs = length === 8 ? undefined : view.getUint32(8);
+  return { applied: Number(view.getBigUint64(0)) as LogIndex, slowestMs };
 }
 
 export function encodeLeaseCall(id: LeaseId, wantKeys: boolean): Uint8Array {

@@ -55,7 +55,7 @@ export class Checkpointer {
   readonly #hooks: CheckpointerHooks;
   #engine: Engine;
   #running: Promise<void> | undefined;
-  #pendingWrite: Promise<void> | undefined;
+  #pendingWrite: SnapshotMeta | undefined;
   #timer: Timer | undefined;
   #written: LogIndex;
   #synced: LogIndex;
@@ -90,8 +90,8 @@ export class Checkpointer {
     return this.#suspension !== undefined;
   }
 
-  /** The batch that the engine is writing. */
-  get pendingWrite(): Promise<void> | undefined {
+  /** The point that waits for the disk: for the engine's batch, or for the cut of the log. */
+  get pendingWrite(): SnapshotMeta | undefined {
     return this.#pendingWrite;
   }
 
@@ -233,9 +233,9 @@ export class Checkpointer {
   async #writePoint(sync: boolean, use: (meta: SnapshotMeta) => void): Promise<void> {
     const startedMs = this.#clock.monotonicMs();
     const { operations, meta } = this.#source.take();
+    this.#pendingWrite = meta;
     await this.#source.guard();
-    this.#pendingWrite = this.#engine.write(operations, { sync });
-    await this.#pendingWrite;
+    await this.#engine.write(operations, { sync });
     this.#pendingWrite = undefined;
     while (this.#source.paused() !== undefined) {
       await this.#source.paused();
@@ -246,7 +246,9 @@ export class Checkpointer {
     this.#hooks.onWrite(this.#clock.monotonicMs() - startedMs, sync);
     if (sync && meta.index > this.#synced) {
       const keep = this.#source.keepFrom(meta.index);
+      this.#pendingWrite = meta;
       await this.#wal.markSnapshot(meta, keep);
+      this.#pendingWrite = undefined;
       this.#synced = meta.index;
       this.#walSizeAtSync = this.#wal.sizeBytes();
       this.#hooks.onCut(keep);

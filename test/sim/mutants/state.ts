@@ -14,17 +14,17 @@ export const stateMutants: readonly Mutant[] = [
     name: "cut-before-sync",
     bug: "the log is cut behind a state that is not synced",
     file: "src/node/state/checkpointer.ts",
-    find: "this.#pendingWrite = this.#engine.write(operations, { sync });",
-    replace: "this.#pendingWrite = this.#engine.write(operations, { sync: false });",
+    find: "await this.#engine.write(operations, { sync });",
+    replace: "await this.#engine.write(operations, { sync: false });",
   },
   {
     name: "applied-index-apart",
     bug: "the applied index is written apart from the state",
     file: "src/node/state/checkpointer.ts",
-    find: "this.#pendingWrite = this.#engine.write(operations, { sync });",
+    find: "await this.#engine.write(operations, { sync });",
     replace:
       "await this.#engine.write(operations.slice(-1), { sync: false });\n" +
-      "    this.#pendingWrite = this.#engine.write(operations.slice(0, -1), { sync });",
+      "    await this.#engine.write(operations.slice(0, -1), { sync });",
   },
   {
     name: "snapshot-without-point",
