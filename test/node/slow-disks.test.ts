@@ -42,12 +42,13 @@ function slowDown(member: SimMember, writeMs: number): void {
   must(member.device).speed = { fromMs: 0.9 * writeMs, toMs: 1.1 * writeMs };
 }
 
-/** Ten a second. Returns the outcomes, to which later ones are added. */
+/** Returns the outcomes, to which later ones are added. */
 async function put(
   cluster: VirtualCluster,
   member: SimMember,
   count: number,
   fields: Partial<PutRequest> = {},
+  everyMs = 100,
 ): Promise<string[]> {
   const outcomes: string[] = [];
   for (let at = 0; at < count; at++) {
@@ -58,7 +59,7 @@ async function put(
         ({ code }: { readonly code: string }) => outcomes.push(code),
       );
     });
-    await cluster.run(100);
+    await cluster.run(everyMs);
   }
   return outcomes;
 }
@@ -97,6 +98,26 @@ describe("while a checkpoint hangs", () => {
     expect(leader.status()?.applied).toBe(commit);
   });
 });
+
+test.for([
+  [1_500, "put"],
+  [4_000, "tooManyRequests"],
+] as const)(
+  "a burst beyond the log's bound, held for %i ms, gets %s",
+  async ([heldMs, outcome]) => {
+    const cluster = await VirtualCluster.start(1);
+    const { leader } = cluster;
+    const release = hangCheckpoints(leader);
+    const outcomes = await put(cluster, leader, 80, { value: new Uint8Array(1_000_000) }, 10);
+    await cluster.run(heldMs);
+    const { applied, commit } = must(leader.status());
+    expect(commit - applied).toBeLessThan(70);
+    release();
+    await cluster.run(1_500);
+    expect(outcomes).toHaveLength(80);
+    expect(new Set(outcomes)).toEqual(new Set(["put", outcome]));
+  },
+);
 
 describe("a leader hands over", () => {
   test.for([400, 1e9])("when its log alone takes %i ms for a write", async (writeMs) => {

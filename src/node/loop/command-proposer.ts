@@ -13,6 +13,7 @@
 // wait are told then that the outcome is unknown, as below level 1.
 //
 // While too much is not committed or not applied, etcd's commands are refused, as by etcd.
+// They wait if only the bytes are too many, and entries are applied within some seconds.
 // What clients of Redis and Memcached need waits here instead: they do not try again after an
 // error, and their connections bring nothing further until they have their answers. A flood of
 // their operations waits before it gets numbers, so other commands pass it (operation-window.ts).
@@ -29,6 +30,8 @@ import type { OnPart, Proposals, Waiter } from "./proposals.ts";
 import type { RaftDriver } from "./raft-driver.ts";
 
 const parkedMax = 10_000;
+/** Behind such a backlog a command is likely to be answered before its request times out. */
+const shortBacklogMsMax = 3_000;
 
 /**
  * A larger entry would not fit into a message between members, and nothing behind it would ever be
@@ -255,6 +258,12 @@ export class CommandProposer {
     return isKnown ? this.#core.status().term : undefined;
   }
 
+  /** Large values reach the bound on bytes within a checkpoint or two, where etcd refuses none. */
+  get #isBacklogShort(): boolean {
+    const backlogMs = this.#core.backlogMs();
+    return backlogMs > 0 && backlogMs < shortBacklogMsMax;
+  }
+
   /** False when it must wait. */
   #offer(waiter: Waiter): boolean {
     if (waiter.isPatient && this.#core.isBehind()) {
@@ -274,7 +283,7 @@ export class CommandProposer {
       case "transferring":
         return false;
       case "backlog":
-        if (waiter.isPatient) {
+        if (waiter.isPatient || this.#isBacklogShort) {
           return false;
         }
         this.#proposals.fail(waiter.sequence, "tooManyRequests");
