@@ -8,9 +8,11 @@ import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { QuorateError } from "../base/index.ts";
 import {
+  type Admission,
   BufferedShare,
   countedBytesMin,
   type Holder,
+  mediumValueBytesMin,
   Output,
   peerOf,
   PipelinedSocket,
@@ -56,6 +58,10 @@ export class Connection implements Holder, Sender {
   #next: Turn | undefined;
   /** Of the last request. */
   #rest: Request["rest"];
+  /** Of the long value that is being read or executed. */
+  #admission: Admission | undefined;
+  /** A request was executed since that was asked for, so the value is done with. */
+  #isAdmissionUsed = false;
   #isWaiting = false;
   /** The client has closed its side. */
   #hasLeft = false;
@@ -67,11 +73,7 @@ export class Connection implements Holder, Sender {
     const { address, certificateCommonName: certificateName } = peerOf(socket);
     this.#socket = socket;
     this.#watched = watched;
-    this.#pipeline = new PipelinedSocket(socket, watched, member.input, () => {
-      this.#nowMs = performance.now();
-      this.paceMs = this.#nowMs;
-      this.#work();
-    });
+    this.#pipeline = new PipelinedSocket(socket, watched, member.input, this.#onRoom);
     this.#member = member;
     this.share = new BufferedShare(watched.share.total);
     this.#session = new Session(member, { address, certificateName }, () => this.end());
@@ -99,6 +101,12 @@ export class Connection implements Holder, Sender {
   drop(): void {
     this.#socket.destroy();
   }
+
+  readonly #onRoom = (): void => {
+    this.#nowMs = performance.now();
+    this.paceMs = this.#nowMs;
+    this.#work();
+  };
 
   #read(chunk: Buffer): void {
     if (this.#isEnding) {
@@ -131,6 +139,7 @@ export class Connection implements Holder, Sender {
         this.#isEnding = this.#hasLeft;
         break;
       }
+      this.#isAdmissionUsed = true;
       if (!this.#isWaiting && this.#nowMs > untilMs) {
         this.#isWaiting = true;
         this.#member.input.giveWay(this.#goOn);
@@ -146,8 +155,30 @@ export class Connection implements Holder, Sender {
       }
       this.#finish();
     }
-    pipeline.regulate(needsInput ? 0 : this.#input.sizeBytes);
+    this.#regulate(needsInput);
     this.#count();
+  }
+
+  /** The rest of a long value is read when it has its turn. */
+  #regulate(needsInput: boolean): void {
+    const { wantedBytes, sizeBytes } = this.#input;
+    if (this.#isEnding || (this.#isAdmissionUsed && !this.#isWaiting)) {
+      this.#endAdmission();
+    }
+    if (needsInput && !this.#isEnding && wantedBytes > mediumValueBytesMin) {
+      this.#admission ??= this.#member.mediumRequests.ask(wantedBytes, this.#onRoom);
+      this.#isAdmissionUsed = false;
+    }
+    const waitingBytes = needsInput ? 0 : sizeBytes;
+    const isHeldBack = this.#admission?.isGranted === false;
+    this.#pipeline.regulate(isHeldBack ? Number.POSITIVE_INFINITY : waitingBytes);
+  }
+
+  #endAdmission(): void {
+    if (this.#admission !== undefined) {
+      this.#member.mediumRequests.release(this.#admission);
+      this.#admission = undefined;
+    }
   }
 
   /** Closes the connection when it shall end and nothing is under way. */
@@ -300,6 +331,7 @@ export class Connection implements Holder, Sender {
 
   #closed(): void {
     this.#isEnding = true;
+    this.#endAdmission();
     this.share.total.leave(this);
     this.#member.sessions.delete(this.#session);
   }

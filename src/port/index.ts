@@ -44,7 +44,12 @@ export { waitingDoor } from "./waiting-door.ts";
 export type { ProtocolDoor } from "./door.ts";
 export { InputQueue } from "./input-queue.ts";
 export { LargeReplies, noRoomForReply } from "./large-replies.ts";
-export { type Admission, largeRequestBytesMin, LargeRequests } from "./large-requests.ts";
+export {
+  type Admission,
+  largeRequestBytesMin,
+  LargeRequests,
+  mediumValueBytesMin,
+} from "./large-requests.ts";
 export { ListenError } from "./listen.ts";
 export { connectionFilesMax, filesLeftFree, leavesFilesFree, openFilesMax } from "./open-files.ts";
 export { Output } from "./output.ts";

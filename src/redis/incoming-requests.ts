@@ -1,6 +1,12 @@
 // What a client has sent: parses its requests, and decides what each of them means.
 
-import { type Admission, largeRequestBytesMin, readAheadBytes } from "../port/index.ts";
+import {
+  type Admission,
+  largeRequestBytesMin,
+  type LargeRequests,
+  mediumValueBytesMin,
+  readAheadBytes,
+} from "../port/index.ts";
 import type { DataCommand } from "./data-access.ts";
 import { ProtocolError, type Request, RequestParser } from "./protocol/request-parser.ts";
 import { ErrorReply } from "./reply.ts";
@@ -19,6 +25,8 @@ export class IncomingRequests {
   readonly #onAdmitted: () => void;
   /** Of the large request or transaction that is being read or executed. */
   #admission: Admission | undefined;
+  /** Otherwise that request only has a value of medium size. */
+  #isLarge = false;
   /** Decided before. */
   #early: DataCommand | Turn | undefined;
   #hasDropped = false;
@@ -61,7 +69,7 @@ export class IncomingRequests {
 
   endAdmission(): void {
     if (this.#admission !== undefined) {
-      this.#session.member.largeRequests.release(this.#admission);
+      this.#queue.release(this.#admission);
       this.#admission = undefined;
     }
   }
@@ -135,22 +143,34 @@ export class IncomingRequests {
 
   #parse(): Request | undefined {
     const parser = this.#parser;
-    const { transaction, member } = this.#session;
+    const { transaction } = this.#session;
     if (this.isAdmitted && parser.isBetweenRequests && transaction === undefined) {
       this.endAdmission();
     }
-    parser.roomBytes = this.isAdmitted
-      ? Number.POSITIVE_INFINITY
-      : largeRequestBytesMin - (transaction?.sizeBytes ?? 0);
+    const { isAdmitted } = this;
+    parser.roomBytes =
+      isAdmitted && this.#isLarge
+        ? Number.POSITIVE_INFINITY
+        : largeRequestBytesMin - (transaction?.sizeBytes ?? 0);
+    parser.argumentRoomBytes =
+      isAdmitted || transaction !== undefined ? Number.POSITIVE_INFINITY : mediumValueBytesMin;
     const request = parser.next();
     const length = request === undefined ? parser.awaitedLength : undefined;
-    if (length === undefined || this.#admission !== undefined) {
+    if (length === undefined || this.isHeldBack) {
       return request;
     }
+    // A request of medium values may turn out to be large.
+    this.endAdmission();
+    this.#isLarge = parser.exceedsRoom;
     const isOneValue = transaction === undefined && length > largeRequestBytesMin / 2;
-    const sizeBytes = isOneValue ? length : Math.max(length, unknownSizeBytes);
-    this.#admission = member.largeRequests.ask(sizeBytes, this.#onAdmitted);
+    const sizeBytes = isOneValue || !this.#isLarge ? length : Math.max(length, unknownSizeBytes);
+    this.#admission = this.#queue.ask(sizeBytes, this.#onAdmitted);
     return this.#parse();
+  }
+
+  get #queue(): LargeRequests {
+    const { member } = this.#session;
+    return this.#isLarge ? member.largeRequests : member.mediumRequests;
   }
 
   /** What came before is still executed and answered. */

@@ -75,6 +75,24 @@ test("more large requests than the memory holds take turns, and none is refused"
   await Promise.all(dialogs);
 });
 
+test("so do values below a mebibyte, however many clients begin one", async () => {
+  const world = await open(new BufferedTotal(48 * mebibyte));
+  const sent = request("STRLEN", "v".repeat(900_000));
+  const clients = Array.from({ length: 100 }, () => world.connect());
+  // Its answer shows that the length behind it was read.
+  const begin = (client: RawClient) => client.send(request("PING") + sent.slice(0, 100)).line();
+  expect(new Set(await Promise.all(clients.map(begin)))).toEqual(new Set(["+PONG"]));
+  const replies = clients.map((client) => client.send(sent.slice(100)).line());
+  expect(new Set(await Promise.all(replies))).toEqual(new Set([":0"]));
+});
+
+test("a request of many such values takes its turn among the large ones", async () => {
+  const world = await open(new BufferedTotal(64 * mebibyte));
+  const sent = request("EXISTS", ...Array<string>(12).fill("v".repeat(400_000)));
+  const replies = Array.from({ length: 30 }, () => world.connect().send(sent).line());
+  expect(new Set(await Promise.all(replies))).toEqual(new Set([":0"]));
+});
+
 test("a request that waits for its turn is executed though its client has closed its side", async () => {
   const buffered = new BufferedTotal();
   const world = await open(buffered);

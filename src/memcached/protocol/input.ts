@@ -19,6 +19,10 @@ export class Input {
     return this.#to - this.#from;
   }
 
+  get wantedBytes(): number {
+    return this.#wantedBytes;
+  }
+
   get first(): number | undefined {
     return this.#from === this.#to ? undefined : this.#buffer[this.#from];
   }

@@ -6,6 +6,7 @@ import {
   type ConnectionBound,
   Departures,
   InputQueue,
+  LargeRequests,
 } from "../../port/index.ts";
 import type { Requests } from "../../requests/index.ts";
 import type { DataAccess } from "../data-access.ts";
@@ -36,6 +37,7 @@ export class MemcachedMember {
   readonly accessTimes = new AccessTimes();
   readonly departures = new Departures();
   readonly input = new InputQueue();
+  readonly mediumRequests: LargeRequests;
   readonly metrics: CommandMetrics;
 
   constructor(parts: MemcachedMemberParts) {
@@ -43,6 +45,7 @@ export class MemcachedMember {
     this.data = data;
     this.requests = requests;
     this.clock = clock;
+    this.mediumRequests = new LargeRequests(clock);
     this.buffered = buffered;
     this.connections = parts.connections;
     this.metrics = new CommandMetrics(registry, requests.slow);

@@ -50,6 +50,8 @@ export class RequestParser {
   isTrusted = true;
   /** A request that would take more memory is not read further until this is raised. */
   roomBytes: number = Number.POSITIVE_INFINITY;
+  /** Nor is a longer argument, unless it has come already. */
+  argumentRoomBytes: number = Number.POSITIVE_INFINITY;
   /** Chunks behind the one that is being read. */
   readonly #chunks = new Fifo<Buffer>();
   #chunksBytes = 0;
@@ -79,9 +81,14 @@ export class RequestParser {
     return this.#argsMissing === 0;
   }
 
-  /** Length of the argument that waits for `roomBytes`; undefined if none does. */
+  /** Length of the argument that waits for room; undefined if none does. */
   get awaitedLength(): number | undefined {
     return this.#awaitedLength < 0 ? undefined : this.#awaitedLength;
+  }
+
+  /** Whether that argument waits for `roomBytes`, not only for `argumentRoomBytes`. */
+  get exceedsRoom(): boolean {
+    return this.#requestBytes + this.#awaitedLength + argumentOverheadBytes > this.roomBytes;
   }
 
   /** Bytes that wait to be read by `next`. */
@@ -189,7 +196,7 @@ export class RequestParser {
     const requestBytes = this.#requestBytes + length + argumentOverheadBytes;
     if (requestBytes > requestBytesMax || this.#isTooLarge) {
       this.dropRequest();
-    } else if (requestBytes > this.roomBytes) {
+    } else if (requestBytes > this.roomBytes || this.#lacksRoomFor(length)) {
       this.#awaitedLength = length;
       return false;
     } else {
@@ -211,6 +218,12 @@ export class RequestParser {
     this.#bulkAt = 0;
     this.#bulkBytesMissing = length + 2;
     return this.#continueBulk();
+  }
+
+  #lacksRoomFor(length: number): boolean {
+    return (
+      length > this.argumentRoomBytes && (this.#awaitedLength >= 0 || length > this.waitingBytes)
+    );
   }
 
   /** Of the next argument; -1 when more bytes must come first. */

@@ -97,6 +97,8 @@ export class RedisMember {
   readonly departures = new Departures();
   readonly input = new InputQueue();
   readonly largeRequests: LargeRequests;
+  /** Apart from those, a single one of which may hold up the others for seconds. */
+  readonly mediumRequests: LargeRequests;
   readonly blocked: BlockedClients;
   readonly tracking: Tracking;
   readonly missingKeys: MissingKeys;
@@ -130,6 +132,7 @@ export class RedisMember {
     this.commands = new CommandTable(commands.values(), sessionCommands);
     this.sinceMs = clock.monotonicMs();
     this.largeRequests = new LargeRequests(clock);
+    this.mediumRequests = new LargeRequests(clock);
     this.blocked = new BlockedClients(data, clock, () => this.pause.forWrites());
     this.tracking = new Tracking(data, requests.handle, this.settings, clock);
     this.missingKeys = new MissingKeys(data);
