@@ -119,6 +119,16 @@ test.for([
   },
 );
 
+test("of a larger burst only 32 MiB wait", async () => {
+  const cluster = await VirtualCluster.start(1);
+  const { leader } = cluster;
+  hangCheckpoints(leader);
+  const outcomes = await put(cluster, leader, 120, { value: new Uint8Array(1_000_000) }, 10);
+  const { applied, commit } = must(leader.status());
+  expect(120 - outcomes.length - (commit - applied)).toBe(Math.ceil((32 * mebibyte) / 1_000_000));
+  expect(outcomes).toContain("tooManyRequests");
+});
+
 describe("a leader hands over", () => {
   test.for([400, 1e9])("when its log alone takes %i ms for a write", async (writeMs) => {
     const cluster = await VirtualCluster.start(3);

@@ -32,6 +32,8 @@ import type { RaftDriver } from "./raft-driver.ts";
 const parkedMax = 10_000;
 /** Behind such a backlog a command is likely to be answered before its request times out. */
 const shortBacklogMsMax = 3_000;
+/** What may wait behind it. */
+const backlogParkedBytesMax = 32 * 1024 * 1024;
 
 /**
  * A larger entry would not fit into a message between members, and nothing behind it would ever be
@@ -59,6 +61,7 @@ export class CommandProposer {
   readonly #window: OperationWindow;
   /** In the order of their numbers. None of them is in the log, or can get there. */
   #parked: Waiter[] = [];
+  #parkedBytes = 0;
   #appliedTerm = 0;
   #catchingUp: Promise<void> | undefined;
 
@@ -173,12 +176,20 @@ export class CommandProposer {
   #propose(waiter: Waiter): void {
     // Behind others that wait, so that one client's requests keep their order.
     if (this.#parked.length > 0 || !this.#offer(waiter)) {
-      if (this.#parked.length >= parkedMax && Number.isFinite(waiter.deadlineMs)) {
+      const isTooMuch =
+        !waiter.isPatient && this.#parkedBytes >= backlogParkedBytesMax && this.#isBacklogShort;
+      if ((isTooMuch || this.#parked.length >= parkedMax) && Number.isFinite(waiter.deadlineMs)) {
         this.#proposals.fail(waiter.sequence, "tooManyRequests");
       } else {
         this.#parked.push(waiter);
+        this.#parkedBytes += waiter.command.length;
       }
     }
+  }
+
+  #setParked(waiters: Waiter[]): void {
+    this.#parked = waiters;
+    this.#parkedBytes = waiters.reduce((sum, { command }) => sum + command.length, 0);
   }
 
   /** Tries again what is parked, in order. */
@@ -191,7 +202,7 @@ export class CommandProposer {
       done++;
     }
     if (done > 0) {
-      this.#parked = this.#parked.slice(done);
+      this.#setParked(this.#parked.slice(done));
     }
   }
 
@@ -211,7 +222,7 @@ export class CommandProposer {
   /** Called some times a second. */
   tick(nowMs: number): void {
     // Without a leader nothing is tried again, and those who were given up would take the room.
-    this.#parked = this.#parked.filter((each) => this.#isWaiting(each));
+    this.#setParked(this.#parked.filter((each) => this.#isWaiting(each)));
     this.#proposeLost();
     const { role, term } = this.#core.status();
     if (role === "leader") {
@@ -241,7 +252,7 @@ export class CommandProposer {
     const lost = this.#offered().filter(({ lastTerm }) => lastTerm < this.#appliedTerm);
     if (lost.length > 0) {
       this.#core.onRepeated(lost.length);
-      this.#parked = [...lost, ...this.#parked].sort((a, b) => a.sequence - b.sequence);
+      this.#setParked([...lost, ...this.#parked].sort((a, b) => a.sequence - b.sequence));
       this.retry();
     }
   }
