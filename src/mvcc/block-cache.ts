@@ -11,8 +11,8 @@ import type { HistoryBlock } from "./history-block.ts";
 import { KnownPairs } from "./known-pairs.ts";
 import { evictionLooksMax } from "./pager.ts";
 
-/** What a block costs besides its bytes, in V8's heap and outside. */
-const blockOverheadBytes = 650;
+/** What a block costs besides its bytes: its objects, and the garbage that V8 allows for them. */
+const blockOverheadBytes = 900;
 /** Events that the part of an evicted block may have. */
 const partEventsMax = 4;
 /** A block of which more was found is not condensed: the rest is likely to be needed too. */
