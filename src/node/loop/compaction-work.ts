@@ -2,7 +2,7 @@
 //
 // Under steady writes a member looks idle whenever its clients wait for the disk or for other
 // members. But each write would then wait behind a step several times on its way. So steady writes
-// of etcd's keys count as being busy, unless the quota is near. Those of other keys do not: their
+// of etcd's keys count as being busy, up to half of the quota. Those of other keys do not: their
 // compaction follows them all the time, so there is no quieter time to leave it to.
 
 import type { Clock } from "../../base/index.ts";

@@ -6,9 +6,9 @@ import { MissingRecords } from "../../mvcc/index.ts";
 import { SpareTime } from "./spare-time.ts";
 
 /**
- * Rest between steps, milliseconds; 0 lets other events run and goes on. Otherwise the work
- * takes the time that others leave (spare-time.ts), and `mustYield` says whether they count as busy
- * whatever time they take.
+ * Rest between steps, milliseconds; 0 lets other events run and goes on. With an object the work
+ * takes the time that others leave (spare-time.ts). While its `mustYield` is true, the member
+ * counts as busy even if it looks idle.
  */
 export type Rest = number | { mustYield(): boolean };
 
