@@ -27,6 +27,7 @@ import {
   nextSegmentSizeBytes,
   openSegment,
   prepareSegment,
+  prepareSparseSegment,
   segmentPath,
   segmentSizeBytes,
 } from "./wal-segments.ts";
@@ -57,6 +58,8 @@ export interface FileWalState {
 
 /** The next segment is made when the one in use is this full: early, yet idle logs stay small. */
 const prepareAtFraction = 0.25;
+/** Where writes are so large on average, the next segment gets no zeros. */
+const sparseBatchBytesMin = 256 * 1024;
 const checkEveryMs = 1_000;
 const hardStateRecordBytes = recordSizeBytes(hardStateBodyBytes);
 const closedRecordBytes = recordSizeBytes(0);
@@ -88,6 +91,8 @@ export class FileWal implements Wal {
   #writtenBytes = 0;
   /** Of the write under way or the last one. Infinity hurries a segment that a write waits for. */
   #batchBytes = 0;
+  /** Writes since a segment was last made. */
+  #recent = { count: 0, sizeBytes: 0 };
 
   constructor(state: FileWalState) {
     this.archive = new WalArchive(state.salt, archiveFilesIn(state.directory));
@@ -242,6 +247,8 @@ export class FileWal implements Wal {
     const { bytes, next } = encoder.end();
     await writeFully(this.#file, bytes, this.#position.offset);
     this.#writtenBytes += bytes.length;
+    this.#recent.count++;
+    this.#recent.sizeBytes += bytes.length;
     this.#position = next;
     if (next.offset > this.#segmentInUse.sizeBytes * prepareAtFraction) {
       this.#prepareNext();
@@ -306,7 +313,11 @@ export class FileWal implements Wal {
   #makeNext(): Promise<void> {
     const { sequence, sizeBytes } = this.#segmentInUse;
     const nextBytes = nextSegmentSizeBytes(this.#segmentSizeBytesMax, sizeBytes);
-    return prepareSegment(this.#directory, sequence + 1, nextBytes, () => this.#batchBytes);
+    const areLarge = this.#recent.sizeBytes > this.#recent.count * sparseBatchBytesMin;
+    this.#recent = { count: 0, sizeBytes: 0 };
+    return areLarge
+      ? prepareSparseSegment(this.#directory, sequence + 1, nextBytes)
+      : prepareSegment(this.#directory, sequence + 1, nextBytes, () => this.#batchBytes);
   }
 
   #takeBelow(keepFrom: LogIndex): readonly SegmentInfo[] {

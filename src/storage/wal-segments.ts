@@ -9,6 +9,9 @@
 // Linux may cache a file in folios as large as the writes that made it, and a later write of a few
 // bytes then looks at every block of its folio. So a log of small batches gets its zeros in small
 // pieces. Each takes a turn of the event loop, as a batch does, so they grow with the batches.
+//
+// A log of large batches is limited by the disk's throughput instead, and zeros would double its
+// bytes. It gets sparse segments. O_DSYNC also makes the blocks durable that a write allocates.
 
 import { constants, close, fdatasync, fstat, open, type Stats } from "node:fs";
 import { open as openHandle, rm, stat } from "node:fs/promises";
@@ -146,18 +149,13 @@ export async function readSegment(path: string): Promise<Uint8Array> {
 }
 
 /** Makes an unused segment of `sizeBytes` zeros, durably. `batchBytes` is of the log's writes. */
-export async function prepareSegment(
+export function prepareSegment(
   directory: string,
   sequence: number,
   sizeBytes: number,
   batchBytes: () => number = () => 0,
 ): Promise<void> {
-  const path = segmentPath(directory, sequence);
-  const temporary = `${path}${temporarySuffix}`;
-  await rm(temporary, { force: true });
-  const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL;
-  const file = await openFile(temporary, flags, fileMode);
-  try {
+  return createSegment(segmentPath(directory, sequence), async (file) => {
     const zeros = new Uint8Array(Math.min(syncedBytes, sizeBytes));
     let syncedTo = 0;
     for (let offset = 0; offset < sizeBytes; offset += zeros.length) {
@@ -173,6 +171,28 @@ export async function prepareSegment(
         syncedTo = end;
       }
     }
+  });
+}
+
+/** The same with a hole in place of the zeros. */
+export function prepareSparseSegment(
+  directory: string,
+  sequence: number,
+  sizeBytes: number,
+): Promise<void> {
+  return createSegment(segmentPath(directory, sequence), async (file) => {
+    await writeFully(file, new Uint8Array(1), sizeBytes - 1);
+    await promisify(fdatasync)(file);
+  });
+}
+
+async function createSegment(path: string, fill: (file: number) => Promise<void>): Promise<void> {
+  const temporary = `${path}${temporarySuffix}`;
+  await rm(temporary, { force: true });
+  const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL;
+  const file = await openFile(temporary, flags, fileMode);
+  try {
+    await fill(file);
   } finally {
     await closeFile(file);
   }

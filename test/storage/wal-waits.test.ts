@@ -153,3 +153,31 @@ test.for([
     Math.max(...write.mock.invocationCallOrder),
   );
 });
+
+test("segments get zeros only while batches are small, and the log is read from both kinds", async () => {
+  const sizeBytes = 2 * mebibyte;
+  const path = await newWal(await temporaryDirectory(), sizeBytes);
+  const { wal } = await openWal(path, { segmentSizeBytesMax: sizeBytes });
+  await append(wal, 1, 10);
+  const write = vi.spyOn(fs, "write");
+  syncBuiltinESMExports();
+  const written = entries(1, 10, 2).map(({ data }) => data);
+  /** Bytes that reach the files for each byte of entries. */
+  const amplification = async (count: number, batchBytes: number): Promise<number> => {
+    write.mockClear();
+    for (let left = count; left > 0; left--) {
+      const data = new Uint8Array(batchBytes).fill(left);
+      const index = written.push(data);
+      const batch = [{ ...entries(index, index, 2)[0]!, data }];
+      await wal.append({ hardState: undefined, entries: batch, snapshot: undefined });
+    }
+    return write.mock.calls.reduce((sum, [, bytes]) => sum + bytes.length, 0) / count / batchBytes;
+  };
+  await amplification(8, 500_000);
+  expect(await amplification(20, 500_000)).toBeLessThan(1.01);
+  expect(await amplification(200, 50_000)).toBeGreaterThan(1.5);
+  await amplification(14, 500_000);
+  await wal.close();
+  const read = (await recover(path, sizeBytes)).entries.map(({ data }) => data);
+  expect(Buffer.concat(read).equals(Buffer.concat(written))).toBe(true);
+});
