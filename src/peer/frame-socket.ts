@@ -14,7 +14,7 @@ export const queueBytesMax = 64 * 1024 * 1024;
 /** Its `then` is queueMicrotask without the resource that Node.js makes for each call. */
 const resolved = Promise.resolve();
 
-/** Takes the appends of a busy leader whole. A frame that comes in pieces is copied once more. */
+/** Takes the appends of a busy leader whole. */
 const readBuffer = Buffer.allocUnsafeSlow(256 * 1024);
 
 /** Smaller frames hardly keep anything waiting. */
@@ -60,7 +60,7 @@ export class FrameSocket {
     while (socket.readableLength > 0) {
       received.push(socket.read() as Uint8Array);
     }
-    onChunk(socket, (chunk) => this.#onData(chunk), readBuffer);
+    onChunk(socket, (chunk) => this.#onData(chunk), readBuffer, this.#fillFrame);
     socket.on("drain", () => this.flush());
     socket.on("error", (error) => {
       this.#error ??= error;
@@ -196,6 +196,15 @@ export class FrameSocket {
     this.#output.flush(socket);
     this.#events.onSent(bytes);
   }
+
+  /** The rest of a frame goes straight to its buffer: chunks for it would be as much garbage. */
+  readonly #fillFrame = (length: number): number => {
+    const filled = this.#received.fill(readBuffer, length);
+    if (filled > 0) {
+      this.#events.onReceived(filled);
+    }
+    return filled;
+  };
 
   #onData(chunk: Uint8Array): void {
     this.#events.onReceived(chunk.length);

@@ -8,7 +8,7 @@
 // The answer contains a verdict as above and the introduction of the other member. Members of the
 // first release do not know introductions: they answer with an error and send none.
 
-import { DecodeError, concatBytes, readU32 } from "../base/index.ts";
+import { DecodeError, concatBytes, emptyBytes, readU32 } from "../base/index.ts";
 import type { ClusterId, MemberId } from "../base/index.ts";
 import type { IncomingFrame, RefusalReason } from "./contract.ts";
 
@@ -17,6 +17,8 @@ export const helloBytes = 35;
 export const replyBytes = 11;
 /** Longest frame; an append holds at most some requests of 2 MiB. */
 export const frameBytesMax = 64 * 1024 * 1024;
+/** A length alone takes no memory: a frame gets its buffer when a part of it is there. */
+const reservedPerReceivedMax = 64;
 /** Length and kind. */
 export const frameHeadBytes = 5;
 
@@ -172,16 +174,41 @@ export class ByteQueue {
   #chunks: Uint8Array[] = [];
   #offset = 0;
   #size = 0;
+  /** What is not filled yet of the last chunk. */
+  #reserved: Uint8Array = emptyBytes;
 
   get size(): number {
     return this.#size;
   }
 
   push(chunk: Uint8Array): void {
-    if (chunk.length > 0) {
-      this.#chunks.push(chunk);
-      this.#size += chunk.length;
+    const filled = this.fill(chunk, chunk.length);
+    if (filled < chunk.length) {
+      this.#chunks.push(filled === 0 ? chunk : chunk.subarray(filled));
+      this.#size += chunk.length - filled;
     }
+  }
+
+  /** Makes one buffer for the next `length` bytes, of which some are still to come. */
+  reserve(length: number): void {
+    if (this.#reserved.length === 0) {
+      const whole = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+      whole.set(this.#gather(this.#size));
+      this.#chunks.push(whole);
+      this.#reserved = whole.subarray(this.#size);
+    }
+  }
+
+  /** Copies up to `length` bytes into what was reserved. Returns how many. */
+  fill(bytes: Uint8Array, length: number): number {
+    const reserved = this.#reserved;
+    const filled = Math.min(length, reserved.length);
+    if (filled > 0) {
+      reserved.set(bytes.subarray(0, filled));
+      this.#reserved = filled === reserved.length ? emptyBytes : reserved.subarray(filled);
+      this.#size += filled;
+    }
+    return filled;
   }
 
   /** The next `length` bytes, a view if they came together; undefined until they are there. */
@@ -240,6 +267,12 @@ export function takeFrame(
   if (length < 1 || length > frameBytesMax) {
     throw new DecodeError(`a frame of ${length} bytes`);
   }
-  const frame = queue.size < 4 + length ? undefined : queue.take(4 + length);
-  return frame === undefined ? undefined : { kind: frame[4] as number, body: frame.subarray(5) };
+  const frame = queue.take(4 + length);
+  if (frame !== undefined) {
+    return { kind: frame[4] as number, body: frame.subarray(5) };
+  }
+  if (length <= queue.size * reservedPerReceivedMax) {
+    queue.reserve(4 + length);
+  }
+  return undefined;
 }

@@ -46,12 +46,14 @@ class Slab {
 /**
  * Calls back with each chunk, which belongs to the listener. The socket is paused, and chunks come
  * once it is resumed. What was decrypted before a pause still comes during it. Returns whether the
- * socket reads into `shared`, whose length bounds that of a chunk.
+ * socket reads into `shared`, whose length bounds that of a chunk. `takeFirst` may copy the first
+ * bytes of each such read from there, and returns how many. The chunk is the rest, perhaps empty.
  */
 export function onChunk(
   socket: Socket,
   listener: (chunk: Buffer) => void,
   shared = sharedByDefault,
+  takeFirst?: (length: number) => number,
 ): boolean {
   // What has been read before comes as usual.
   socket.on("data", listener);
@@ -72,8 +74,9 @@ export function onChunk(
   fields[buffer] = shared;
   const slab = new Slab();
   fields[callback] = (length: number): true => {
-    const chunk = slab.take(length);
-    shared.copy(chunk, 0, 0, length);
+    const taken = takeFirst?.(length) ?? 0;
+    const chunk = slab.take(length - taken);
+    shared.copy(chunk, 0, taken, length);
     listener(chunk);
     return true;
   };

@@ -122,6 +122,33 @@ describe("raft messages between members", () => {
     );
   });
 
+  test("large entries and proposals are sent without a copy", () => {
+    const proposals = [17_000, 17_001, 0, 16_384, 17_002].map((size, i) =>
+      new Uint8Array(size).fill(i + 1),
+    );
+    const head = { from: 1n as MemberId, to: 2n as MemberId, term: 1 as Term };
+    const none = 0 as LogIndex;
+    const entries = proposals.map(
+      (data, i): Entry => ({ index: (i + 1) as LogIndex, term: head.term, kind: "command", data }),
+    );
+    const place = { previousIndex: none, previousTerm: head.term, commit: none, quiet: false };
+    const messages: Message[] = [
+      { kind: "proposeForward", ...head, proposals },
+      { kind: "appendRequest", ...head, ...place, entries },
+    ];
+    for (const sent of messages) {
+      const { parts } = encodeFrame(sent);
+      expect(proposals.map((data) => parts.includes(data))).toEqual([
+        true,
+        true,
+        false,
+        false,
+        true,
+      ]);
+      expect(decodeMessage(concatBytes(parts))).toEqual(sent);
+    }
+  });
+
   test("followers share the encoding of the same entries", () => {
     const entries: Entry[] = [1, 2, 3].map((i) => ({
       index: i as LogIndex,

@@ -14,10 +14,21 @@ import type { LogIndex, MemberId, Term } from "../../base/index.ts";
 /** For ids. A view of each message would cost more than all that is written to it. */
 const scratch = new DataView(new ArrayBuffer(8));
 
+/** A copy of larger values would cost more, as garbage, than a part of their own in a write. */
+const copiedBytesMax = 16 * 1024;
+
+/** What `ByteSink.attach` needs of the buffer for a value. */
+export function attachedSizeBytes({ length }: Uint8Array): number {
+  return length > copiedBytesMax ? 0 : length;
+}
+
 /** Fills a buffer whose size is known beforehand. */
 export class ByteSink {
   readonly #bytes: Uint8Array;
   #offset = 0;
+  /** All before `#partOffset`, and the values that were not copied. */
+  #parts: Uint8Array[] | undefined;
+  #partOffset = 0;
 
   constructor(sizeBytes: number) {
     this.#bytes = newBytes(sizeBytes);
@@ -51,6 +62,22 @@ export class ByteSink {
   bytes(value: Uint8Array): void {
     this.#bytes.set(value, this.#offset);
     this.#offset += value.length;
+  }
+
+  /** As `bytes`, but a large value is not copied, and must not change. Needs `finishParts`. */
+  attach(value: Uint8Array): void {
+    if (value.length <= copiedBytesMax) {
+      this.bytes(value);
+      return;
+    }
+    this.#parts ??= [];
+    this.#parts.push(this.#bytes.subarray(this.#partOffset, this.#offset), value);
+    this.#partOffset = this.#offset;
+  }
+
+  finishParts(): Uint8Array[] {
+    const bytes = this.finish();
+    return this.#parts === undefined ? [bytes] : [...this.#parts, bytes.subarray(this.#partOffset)];
   }
 
   finish(): Uint8Array {

@@ -20,7 +20,7 @@ import type {
 } from "../../base/index.ts";
 import type { AppendRequest, Message } from "../../raft/index.ts";
 import type { OutgoingFrame } from "../../peer/contract.ts";
-import { ByteCursor, ByteSink } from "./byte-cursor.ts";
+import { attachedSizeBytes, ByteCursor, ByteSink } from "./byte-cursor.ts";
 
 /** Type of the peer frames that carry a raft message. */
 export const raftFrameType = 1;
@@ -64,7 +64,7 @@ const droppableKinds: ReadonlySet<Message["kind"]> = new Set([
 
 /** The frame of a message for `PeerNetwork.send`. */
 export function encodeFrame(message: Message): OutgoingFrame {
-  const parts = message.kind === "appendRequest" ? encodeAppend(message) : [encodePlain(message)];
+  const parts = message.kind === "appendRequest" ? encodeAppend(message) : encodePlain(message);
   return { type: raftFrameType, parts, droppable: droppableKinds.has(message.kind) };
 }
 
@@ -82,7 +82,7 @@ interface SharedEntries {
   readonly first: Entry;
   readonly last: Entry;
   readonly count: number;
-  readonly bytes: Uint8Array;
+  readonly parts: readonly Uint8Array[];
 }
 
 /**
@@ -107,24 +107,24 @@ function encodeAppend(message: AppendRequest): Uint8Array[] {
   assert(first.index === message.previousIndex + 1, "entries follow the previous index");
   const last = entries[entries.length - 1] as Entry;
   if (shared?.first !== first || shared.last !== last || shared.count !== entries.length) {
-    shared = { first, last, count: entries.length, bytes: encodeEntries(entries) };
+    shared = { first, last, count: entries.length, parts: encodeEntries(entries) };
   }
-  return [sink.finish(), shared.bytes];
+  return [sink.finish(), ...shared.parts];
 }
 
-function encodeEntries(entries: readonly Entry[]): Uint8Array {
+function encodeEntries(entries: readonly Entry[]): Uint8Array[] {
   let size = 0;
   for (const entry of entries) {
-    size += entryHeadBytes + entry.data.length;
+    size += entryHeadBytes + attachedSizeBytes(entry.data);
   }
   const sink = new ByteSink(size);
   for (const entry of entries) {
     sink.u8(entryKindCodes[entry.kind]);
     sink.counter(entry.term);
     sink.u32(entry.data.length);
-    sink.bytes(entry.data);
+    sink.attach(entry.data);
   }
-  return sink.finish();
+  return sink.finishParts();
 }
 
 function envelope(sink: ByteSink, message: Message): void {
@@ -134,7 +134,7 @@ function envelope(sink: ByteSink, message: Message): void {
   sink.counter(message.term);
 }
 
-function encodePlain(message: Exclude<Message, AppendRequest>): Uint8Array {
+function encodePlain(message: Exclude<Message, AppendRequest>): Uint8Array[] {
   const sink = new ByteSink(envelopeBytes + bodyBytes(message));
   envelope(sink, message);
   switch (message.kind) {
@@ -182,7 +182,7 @@ function encodePlain(message: Exclude<Message, AppendRequest>): Uint8Array {
       sink.id(message.transferee);
       break;
   }
-  return sink.finish();
+  return sink.finishParts();
 }
 
 function bodyBytes(message: Exclude<Message, AppendRequest>): number {
@@ -204,7 +204,7 @@ function bodyBytes(message: Exclude<Message, AppendRequest>): number {
     case "timeoutNow":
       return 0;
     case "proposeForward":
-      return message.proposals.reduce((sum, proposal) => sum + 4 + proposal.length, 4);
+      return message.proposals.reduce((sum, proposal) => sum + 4 + attachedSizeBytes(proposal), 4);
   }
 }
 
@@ -232,7 +232,7 @@ function encodeProposals(sink: ByteSink, proposals: readonly Uint8Array[]): void
   sink.u32(proposals.length);
   for (const proposal of proposals) {
     sink.u32(proposal.length);
-    sink.bytes(proposal);
+    sink.attach(proposal);
   }
 }
 
