@@ -15,6 +15,7 @@ import {
   type HttpRequest,
   type PeerInfo,
   RpcError,
+  unreadRepliesText,
 } from "./contract.ts";
 import { rpcErrorFrom } from "./handler-error.ts";
 import type { ReceiveWindow } from "./receive-credit.ts";
@@ -43,6 +44,8 @@ export interface CallOwner {
   /** A message has begun of which `missing` bytes are still to come; and has come. */
   messageBegun(call: Call, missing: number): void;
   messageComplete(call: Call): void;
+  /** A handler holds a request until it has the reply. */
+  handling(call: Call, requestBytes: number, reply: Promise<unknown>): void;
   /** END_STREAM was written. */
   sendClosed(call: Call): void;
   /** Ends the stream without trailers. */
@@ -214,12 +217,7 @@ export abstract class Call extends OutgoingStream implements CallContext, Receiv
 
   /** The answer in place of one that would be too much. */
   protected refuseOverfull(): void {
-    this.cancelWith(
-      new RpcError(
-        grpcStatus.resourceExhausted,
-        "grpc: too many bytes of replies wait for the client to read them",
-      ),
-    );
+    this.cancelWith(new RpcError(grpcStatus.resourceExhausted, unreadRepliesText));
   }
 
   #sendError(error: RpcError): void {

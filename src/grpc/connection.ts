@@ -14,6 +14,7 @@ import { serverSettings } from "./frame-writer.ts";
 import { StreamingCall, UnaryCall } from "./grpc-call.ts";
 import { HttpExchange } from "./http-exchange.ts";
 import type { ConnectionLimits } from "./limits.ts";
+import type { ReceiveBudget } from "./receive-budget.ts";
 import { ReceiveCredit, streamWindowBytes } from "./receive-credit.ts";
 import { isLongLived, type RequestHead, type Router } from "./request-head.ts";
 import { Sender } from "./sender.ts";
@@ -38,6 +39,7 @@ export interface ConnectionShared {
   readonly limits: ConnectionLimits;
   readonly router: Router;
   readonly buffered: BufferedTotal;
+  readonly receiveBudget: ReceiveBudget;
   readonly extraStreams: ExtraStreams;
 }
 
@@ -99,7 +101,12 @@ export class Connection implements CallOwner {
         this.wake();
       },
     );
-    this.credit = new ReceiveCredit(this.sender.writer, limits.assemblyBytesMax);
+    this.credit = new ReceiveCredit(
+      this.sender.writer,
+      shared.receiveBudget,
+      limits.assemblyBytesMax,
+      () => this.controlFrameWritten(),
+    );
     const settings = serverSettings(
       options.concurrentStreamsMax,
       streamWindowBytes,
@@ -191,15 +198,17 @@ export class Connection implements CallOwner {
   }
 
   messageBegun(call: Call, missing: number): void {
-    if (this.credit.begin(call, missing)) {
-      this.controlFrameWritten();
-    }
+    this.credit.begin(call, missing);
   }
 
   messageComplete(call: Call): void {
     this.#messagesAssembled++;
-    if (this.credit.finish(call)) {
-      this.controlFrameWritten();
+    this.credit.finish(call);
+  }
+
+  handling(call: Call, requestBytes: number, reply: Promise<unknown>): void {
+    if (requestBytes > streamWindowBytes && !isLongLived(call.head)) {
+      this.shared.receiveBudget.countUntil(reply, requestBytes);
     }
   }
 
@@ -367,9 +376,7 @@ export class Connection implements CallOwner {
     if (this.#recent === call) {
       this.#recent = undefined;
     }
-    if ((call.granted > 0 || call.wanted > 0) && this.credit.finish(call)) {
-      this.controlFrameWritten();
-    }
+    this.credit.finish(call);
     if (this.#streams.size === 0) {
       this.#idleSinceMs = this.nowMs;
       this.#closeWhenDrained();
@@ -468,6 +475,7 @@ export class Connection implements CallOwner {
   gone(): void {
     this.#closing = true;
     this.streamLimit.close();
+    this.credit.close(this.#streams.values());
     for (const call of this.#streams.values()) {
       this.sender.discard(call);
       call.cancel();

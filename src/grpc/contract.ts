@@ -24,6 +24,9 @@ export class RpcError extends Error {
   }
 }
 
+/** With RESOURCE_EXHAUSTED, in place of a reply that has no room. A write may have been done. */
+export const unreadRepliesText = "grpc: too many bytes of replies wait for the client to read them";
+
 /** What every call knows. */
 export interface CallContext {
   /** "/package.Service/Method". */
@@ -40,6 +43,11 @@ export interface CallContext {
   readonly cancelled: boolean;
   /** Runs once when the call is cancelled; at once if it already was. */
   onCancel(callback: () => void): void;
+  /**
+   * If the connection has no room for the next reply, it may drop it, and later call `handle` with
+   * `request` for another. For unary calls of the direct server.
+   */
+  allowRepeat?(handle: UnaryHandler, request: Uint8Array): void;
 }
 
 /**
@@ -88,12 +96,7 @@ export interface StreamCall extends CallContext {
 export type StreamHandler = (call: StreamCall) => void | Promise<void>;
 
 export type MethodHandler = (
-  | {
-      readonly kind: "unary";
-      readonly handle: UnaryHandler;
-      /** For a read: makes the reply anew, if the connection had no room for the first one. */
-      readonly repeat?: UnaryHandler | undefined;
-    }
+  | { readonly kind: "unary"; readonly handle: UnaryHandler }
   | { readonly kind: "stream"; readonly handle: StreamHandler }
 ) & {
   /** Its calls wait for other calls, perhaps for ever. */

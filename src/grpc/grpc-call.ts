@@ -27,8 +27,9 @@ abstract class MessageCall extends Call implements MessageSink {
 
   abstract takeMessage(message: Uint8Array, isCompressed: boolean): boolean;
 
-  messageBegun(missing: number): void {
+  messageBegun(missing: number): boolean {
     this.owner.messageBegun(this, missing);
+    return this.wanted === 0;
   }
 
   messageComplete(): void {
@@ -83,10 +84,15 @@ const gzipHeaders = [
 export class UnaryCall extends MessageCall implements HeldCall {
   #request: Uint8Array | undefined = undefined;
   #isCompressed = false;
-  /** Of a read that has been run, and may be run again. */
-  #repeatable: Uint8Array | undefined = undefined;
+  #repeat: UnaryHandler | undefined = undefined;
+  #repeatedRequest: Uint8Array = emptyBytes;
 
   open(): void {}
+
+  allowRepeat(handle: UnaryHandler, request: Uint8Array): void {
+    this.#repeat = handle;
+    this.#repeatedRequest = request;
+  }
 
   protected get cutStatus(): GrpcStatus {
     return grpcStatus.unknown;
@@ -130,14 +136,15 @@ export class UnaryCall extends MessageCall implements HeldCall {
     if (this.ended || target.kind !== "unary" || request === undefined) {
       return;
     }
-    const { repeat } = target;
-    const handle = repeat === undefined || this.#repeatable === undefined ? target.handle : repeat;
-    this.#repeatable = repeat === undefined ? undefined : request;
+    const handle = this.#repeat ?? target.handle;
+    // A transaction that changed nothing the first time may do so now.
+    this.#repeat = undefined;
     this.#dropRequest();
     try {
       const result =
         this.head.encoding === "gzip" ? this.#handlePacked(handle, request) : handle(request, this);
       if (result instanceof Promise) {
+        this.owner.handling(this, request.length, result);
         this.#wait(result);
       } else {
         this.#reply(result);
@@ -186,10 +193,12 @@ export class UnaryCall extends MessageCall implements HeldCall {
       return;
     }
     const { backpressure, sender } = this.owner;
+    const request = this.#repeatedRequest;
+    this.#repeatedRequest = emptyBytes;
     backpressure.forget(this);
     if (backpressure.refuses(this, reply)) {
-      if (this.#repeatable !== undefined && backpressure.postpone(this, reply)) {
-        this.takeMessage(this.#repeatable, this.#isCompressed);
+      if (this.#repeat !== undefined && backpressure.postpone(this, reply)) {
+        this.takeMessage(request, false);
       } else {
         this.refuseOverfull();
       }

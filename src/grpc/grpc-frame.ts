@@ -4,18 +4,17 @@
 
 import { grpcStatus } from "../base/index.ts";
 import { RpcError } from "./contract.ts";
+import { streamWindowBytes } from "./receive-credit.ts";
 
 const prefixBytes = 5;
-/** Largest buffer made on the word of a prefix; more is made as the bytes come in. */
-const trustedBytesMax = 256 * 1024;
 
 /** What is allowed, and where messages go. */
 export interface MessageSink {
   readonly messageBytesMax: number;
   /** grpc-encoding of the request. */
   readonly encoding: string;
-  /** A message has begun of which `missing` bytes are still to come. */
-  messageBegun(missing: number): void;
+  /** A message has begun of which `missing` bytes are still to come; false if they must wait. */
+  messageBegun(missing: number): boolean;
   /** A message that was cut is complete. */
   messageComplete(): void;
   /** Any complete message, as it came; false stops reading. */
@@ -73,11 +72,13 @@ export class MessageAssembler {
         }
         continue;
       }
-      this.#message = Buffer.allocUnsafeSlow(Math.min(length, trustedBytesMax));
+      const hasWindow = this.#sink.messageBegun(length - (end - position));
+      // Its length is trusted once it has its window, and so counts in the budget.
+      const sizeBytes = hasWindow ? length : Math.min(length, streamWindowBytes);
+      this.#message = Buffer.allocUnsafeSlow(sizeBytes);
       this.#length = length;
       this.#filled = 0;
       position = this.#fill(bytes, position, end);
-      this.#sink.messageBegun(length - this.#filled);
     }
   }
 
@@ -85,8 +86,7 @@ export class MessageAssembler {
     const taken = Math.min(end - position, this.#length - this.#filled);
     let message = this.#message!;
     if (this.#filled + taken > message.length) {
-      const size = Math.min(this.#length, Math.max(message.length * 2, this.#filled + taken));
-      const larger = Buffer.allocUnsafeSlow(size);
+      const larger = Buffer.allocUnsafeSlow(this.#length);
       larger.set(message.subarray(0, this.#filled));
       message = larger;
       this.#message = larger;

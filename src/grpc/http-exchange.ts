@@ -29,7 +29,8 @@ export class HttpExchange extends Call {
     this.#body.push(Uint8Array.prototype.slice.call(bytes, start, end));
     this.#bodyBytes += end - start;
     this.owner.assembling(end - start);
-    this.owner.consumed(this, end - start);
+    // The body is bounded above, so its window may double with each round trip.
+    this.owner.consumed(this, 2 * (end - start));
   }
 
   protected dropInput(): void {

@@ -17,6 +17,7 @@
 //   request-head.ts    finds the method and its handler, or refuses the request in grpc-go's words
 //   connection.ts      the streams of one connection and their calls, within stream-limit.ts
 //   call.ts            one request and its end; grpc-call.ts and http-exchange.ts are its kinds
+//   receive-credit.ts  gives large requests their window, in turns by receive-budget.ts
 //   backpressure.ts    lets calls wait while much waits for their client
 //   sender.ts          turns answers into frames, within the client's flow-control windows
 //   frame-writer.ts    joins frames for one write, in the buffers of slab-pool.ts

@@ -88,5 +88,5 @@ export const connectionLimits: ConnectionLimits = {
   framedBytesMax: 256 * 1024,
   queuedBytesHold: 8 * 1024 * 1024,
   queuedBytesMax: 64 * 1024 * 1024,
-  assemblyBytesMax: 32 * 1024 * 1024,
+  assemblyBytesMax: 8 * 1024 * 1024,
 };

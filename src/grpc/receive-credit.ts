@@ -2,16 +2,18 @@
 //
 // The connection's window is returned as data arrives, so no stream can block another. A stream's
 // window is returned as its messages reach their handler. A message larger than the window gets
-// the missing window at once if the budget for large messages allows it; otherwise it waits in a
-// queue.
+// the missing window at once if its connection and the server have room for it (receive-budget.ts);
+// otherwise it waits in a queue.
 
+import { must } from "../base/index.ts";
 import { ConnectionError, errorCode, initialWindowBytes } from "./frame.ts";
 import type { FrameWriter } from "./frame-writer.ts";
+import type { ReceiveBudget } from "./receive-budget.ts";
 
 /** Window of the connection, bytes. */
 export const connectionWindowBytes = 8 * 1024 * 1024;
-/** Window of each stream, bytes: SETTINGS_INITIAL_WINDOW_SIZE. */
-export const streamWindowBytes = 256 * 1024;
+/** Window of each stream, bytes: SETTINGS_INITIAL_WINDOW_SIZE. A waiting message holds as much. */
+export const streamWindowBytes = 64 * 1024;
 const connectionCreditStep = 1024 * 1024;
 const streamCreditStep = streamWindowBytes / 2;
 
@@ -22,7 +24,7 @@ export interface ReceiveWindow {
   receiveWindow: number;
   /** Consumed and not returned yet; negative when more was granted in advance. */
   creditDue: number;
-  /** Bytes allowed beyond the window for the large message in progress; 0 for none. */
+  /** Bytes allowed for the large message in progress, the window included; 0 for none. */
   granted: number;
   /** Bytes beyond the window that the message in progress waits for; 0 for none. */
   wanted: number;
@@ -32,16 +34,25 @@ export interface ReceiveWindow {
 
 export class ReceiveCredit {
   readonly #writer: FrameWriter;
-  readonly #budgetMax: number;
+  readonly #budget: ReceiveBudget;
+  readonly #grantedBytesMax: number;
+  readonly #onGranted: () => void;
   #window = initialWindowBytes;
   #creditDue = 0;
   #grantedBytes = 0;
-  #waiting: ReceiveWindow[] = [];
+  readonly #waiting = new Set<ReceiveWindow>();
 
-  /** `budgetMax` bounds the bytes of large messages in progress. */
-  constructor(writer: FrameWriter, budgetMax: number) {
+  /** `onGranted` is told when a frame was written for a large message. */
+  constructor(
+    writer: FrameWriter,
+    budget: ReceiveBudget,
+    grantedBytesMax: number,
+    onGranted: () => void,
+  ) {
     this.#writer = writer;
-    this.#budgetMax = budgetMax;
+    this.#budget = budget;
+    this.#grantedBytesMax = grantedBytesMax;
+    this.#onGranted = onGranted;
   }
 
   /** Widens the connection's window from HTTP/2's default; sent right after SETTINGS. */
@@ -93,50 +104,61 @@ export class ReceiveCredit {
     this.#writer.windowUpdate(stream.id, bytes);
   }
 
-  /**
-   * A message of which `missing` bytes have not come yet has begun. When the window does not cover
-   * it, asks for more; true when a frame was written.
-   */
-  begin(stream: ReceiveWindow, missing: number): boolean {
-    if (missing <= stream.receiveWindow) {
-      return false;
+  /** A message has begun. If the window does not cover its `missing` bytes, asks for more. */
+  begin(stream: ReceiveWindow, missing: number): void {
+    if (missing > stream.receiveWindow) {
+      stream.wanted = missing - stream.receiveWindow;
+      this.#waiting.add(stream);
+      this.#ask();
     }
-    stream.wanted = missing - stream.receiveWindow;
-    this.#waiting.push(stream);
-    return this.#grant();
   }
 
-  /** The large message is complete, or its stream gone; true when a frame was written. */
-  finish(stream: ReceiveWindow): boolean {
-    this.#grantedBytes -= stream.granted;
-    stream.granted = 0;
-    stream.wanted = 0;
-    return this.#waiting.length > 0 && this.#grant();
-  }
-
-  #grant(): boolean {
-    let written = false;
-    let index = 0;
-    for (const stream of this.#waiting) {
-      const bytes = stream.wanted;
-      if (bytes === 0 || stream.remoteClosed) {
-        index++;
-        continue;
-      }
-      // One message is always let through, even one larger than the whole budget.
-      if (this.#grantedBytes > 0 && this.#grantedBytes + bytes > this.#budgetMax) {
-        break;
-      }
-      index++;
-      this.#grantedBytes += bytes;
-      stream.granted = bytes;
+  /** The message is complete, or its stream gone. */
+  finish(stream: ReceiveWindow): void {
+    const { granted, wanted } = stream;
+    if (granted > 0 || wanted > 0) {
+      this.#waiting.delete(stream);
+      this.#grantedBytes -= granted;
+      stream.granted = 0;
       stream.wanted = 0;
-      stream.receiveWindow += bytes;
-      stream.creditDue -= bytes;
-      this.#writer.windowUpdate(stream.id, bytes);
-      written = true;
+      this.#ask();
+      this.#budget.release(stream);
     }
-    this.#waiting.splice(0, index);
-    return written;
   }
+
+  /** The connection is gone with these streams. */
+  close(streams: readonly ReceiveWindow[]): void {
+    this.#waiting.clear();
+    for (const stream of streams) {
+      this.finish(stream);
+    }
+  }
+
+  #ask(): void {
+    const [next] = this.#waiting;
+    // One message is always let through, however large.
+    if (
+      next !== undefined &&
+      (this.#grantedBytes === 0 || this.#grantedBytes + next.wanted <= this.#grantedBytesMax)
+    ) {
+      this.#budget.ask(this.#grantNext);
+    } else {
+      this.#budget.withdraw(this.#grantNext);
+    }
+  }
+
+  readonly #grantNext = (): void => {
+    const stream = must(this.#waiting.values().next().value, "it has asked");
+    const bytes = stream.wanted;
+    this.#waiting.delete(stream);
+    stream.granted = streamWindowBytes + bytes;
+    this.#grantedBytes += stream.granted;
+    stream.wanted = 0;
+    stream.receiveWindow += bytes;
+    stream.creditDue -= bytes;
+    this.#budget.countArriving(stream, stream.granted);
+    this.#writer.windowUpdate(stream.id, bytes);
+    this.#onGranted();
+    this.#ask();
+  };
 }

@@ -26,6 +26,7 @@ import { ConnectionError, errorCode } from "./frame.ts";
 import { FrameHandler } from "./frame-handler.ts";
 import { speaksHttp2 } from "./http2-preface.ts";
 import { type ConnectionLimits, connectionLimits } from "./limits.ts";
+import { ReceiveBudget } from "./receive-budget.ts";
 import { Router } from "./request-head.ts";
 import { StallWatch } from "./stall-watch.ts";
 
@@ -249,7 +250,8 @@ export class DirectServer implements GrpcServer {
     const limits = { ...connectionLimits, ...options.limits };
     const buffered = options.buffered ?? new BufferedTotal(limits.serverBufferedBytesMax);
     const extraStreams = { freeCount: options.extraStreamsMax ?? 0 };
-    this.#shared = { options, limits, router: new Router(), buffered, extraStreams };
+    const receiveBudget = new ReceiveBudget();
+    this.#shared = { options, limits, router: new Router(), buffered, receiveBudget, extraStreams };
     this.#timer = setInterval(() => this.#tick(), tickMs(options, limits));
     this.#timer.unref();
   }
@@ -317,7 +319,8 @@ export class DirectServer implements GrpcServer {
     for (const connection of this.#connections) {
       connection.tick(nowMs);
     }
-    const { buffered, limits } = this.#shared;
+    const { buffered, limits, receiveBudget } = this.#shared;
+    receiveBudget.tick(nowMs);
     buffered.shed(nowMs, limits.shedStalledMs);
   }
 }

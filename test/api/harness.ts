@@ -16,6 +16,7 @@ import type {
   ReplyBytes,
   RpcError,
   StreamCall,
+  UnaryHandler,
 } from "../../src/grpc/index.ts";
 import { Requests, type RequestsOptions } from "../../src/requests/index.ts";
 import { FakeNode } from "./fake-node.ts";
@@ -132,6 +133,8 @@ export class FakeCall implements CallContext {
   readonly peer: PeerInfo;
   readonly deadlineMs = undefined;
   cancelled = false;
+  /** What a transport would call that had no room for the reply. */
+  repeat: (() => ReplyBytes | Promise<ReplyBytes>) | undefined;
   readonly #metadata: Record<string, string>;
   readonly #cancelCallbacks: (() => void)[] = [];
 
@@ -145,6 +148,12 @@ export class FakeCall implements CallContext {
   }
   onCancel(callback: () => void): void {
     this.#cancelCallbacks.push(callback);
+  }
+  allowRepeat(handle: UnaryHandler, request: Uint8Array): void {
+    this.repeat = () => {
+      this.repeat = undefined;
+      return handle(request, this);
+    };
   }
   /** The client goes. */
   cancel(): void {

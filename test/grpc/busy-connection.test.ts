@@ -4,6 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { readU32, SeededRng, utf8 } from "../../src/base/index.ts";
 import { errorCode, frameType, settingId } from "../../src/grpc/frame.ts";
+import type { CallContext } from "../../src/grpc/index.ts";
 import { chosenSeed } from "../support/seed.ts";
 import {
   dataOf,
@@ -123,6 +124,24 @@ describe("while much is unread", () => {
     expect(rooms()).toEqual([false, false]);
     server.send(...readAll);
     expect([drained.size, rooms()]).toEqual([2, [true, true]]);
+  });
+
+  test("a repeated call is not repeated again unless its handler allows it anew", async () => {
+    const server = start().send(headers(1, "/test.Echo/Control"));
+    const fill = () => server.seen.streams[0]!.write(new Uint8Array(100_000));
+    let runCount = 0;
+    fill();
+    server.send(unaryRequest(3, "Read", utf8("9000")));
+    (server.connection.find(3) as CallContext).allowRepeat?.(() => {
+      runCount++;
+      return setImmediate(new Uint8Array(9_000));
+    }, utf8(""));
+    await setImmediate();
+    server.send(windowUpdate(0, 2 ** 30), windowUpdate(1, 100_005));
+    fill();
+    await setImmediate();
+    server.send(windowUpdate(1, 100_005));
+    expect([runCount, server.seen.ended]).toEqual([1, [{ path: "/test.Echo/Read", status: 8 }]]);
   });
 
   test("reads take no more memory, and are answered later unless they were cancelled", async () => {

@@ -63,7 +63,7 @@ export function testService(seen: Seen): Service {
         kind: "unary",
         handle: (request) => new Promise((resolve) => setImmediate(() => resolve(request))),
       },
-      Read: { kind: "unary", handle: read, repeat: read },
+      Read: { kind: "unary", handle: read },
       /** "13:text" answers status 13 with that text. */
       Fail: {
         kind: "unary",
@@ -131,7 +131,8 @@ export function testService(seen: Seen): Service {
 }
 
 /** Answers as many bytes as its request says, later. */
-function read(request: Uint8Array): Promise<Uint8Array> {
+function read(request: Uint8Array, call: CallContext): Promise<Uint8Array> {
+  call.allowRepeat?.(read, request);
   return Promise.resolve(new Uint8Array(Number(fromUtf8(request))));
 }
 

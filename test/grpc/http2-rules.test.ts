@@ -344,7 +344,7 @@ describe("what is allowed", () => {
     const server = new VirtualServer();
     server.flush();
     const [first, second] = server.parser.frames;
-    expect(first?.payload).toEqual(settings([3, 100], [4, 262_144], [6, 16_384]).subarray(9));
+    expect(first?.payload).toEqual(settings([3, 100], [4, 65_536], [6, 16_384]).subarray(9));
     expect(second).toMatchObject({ type: frameType.windowUpdate, streamId: 0 });
     server.send(prefaceBytes, settings(), settingsAck);
     expect(server.frames.settingsAcknowledged).toBe(true);

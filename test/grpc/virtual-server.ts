@@ -5,6 +5,7 @@ import { Connection, type ConnectionHost } from "../../src/grpc/connection.ts";
 import type { GrpcServerOptions } from "../../src/grpc/contract.ts";
 import { FrameHandler } from "../../src/grpc/frame-handler.ts";
 import { type ConnectionLimits, connectionLimits } from "../../src/grpc/limits.ts";
+import { ReceiveBudget } from "../../src/grpc/receive-budget.ts";
 import { Router } from "../../src/grpc/request-head.ts";
 import { BufferedTotal } from "../../src/port/index.ts";
 import { type Seen, testService } from "./harness.ts";
@@ -26,6 +27,7 @@ export class VirtualServer {
     options: Partial<GrpcServerOptions> = {},
     limits: Partial<ConnectionLimits> = {},
     extraStreams = { freeCount: 0 },
+    receiveBudget = new ReceiveBudget(),
   ) {
     const router = new Router();
     router.register(testService(this.seen));
@@ -58,6 +60,7 @@ export class VirtualServer {
       limits: { ...connectionLimits, ...limits },
       router,
       extraStreams,
+      receiveBudget,
       buffered: new BufferedTotal(),
     };
     this.connection = new Connection(shared, host, 0);

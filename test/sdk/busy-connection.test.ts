@@ -3,6 +3,7 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
 import { acquireLock, Quorate } from "../../src/index.ts";
+import { Compare, PutRequest, RangeRequest } from "../../src/wire/index.ts";
 import { ClusterProcesses } from "../support/processes.ts";
 
 let cluster: ClusterProcesses;
@@ -157,3 +158,45 @@ it("leaves nothing open on the member, however soon calls are cancelled", async 
   await expect.poll(openStreams, { timeout: 10_000 }).toBe("0");
   await expect.poll(() => store.count({ prefix: "lock" }), { timeout: 10_000 }).toBe(1);
 });
+
+const valueOf = (index: number, sizeBytes: number): Buffer => Buffer.alloc(sizeBytes, `${index} `);
+
+it.for([
+  [150, 1_000_000],
+  [700, 200_000],
+] as const)("takes %i puts of %i bytes at once", async ([count, sizeBytes]) => {
+  const value = valueOf(0, sizeBytes);
+  await together(count, () => store.client.put({ key: utf8("key"), value }));
+  expect((await store.get("key"))?.version).toBe(count);
+});
+
+it.for(["put", "deleteRange", "txn"] as const)(
+  "returns more pairs at once than may wait for it: %s",
+  async (kind) => {
+    const { client } = store;
+    const count = 120;
+    for (let i = 0; i < count; i++) {
+      await client.put({ key: utf8(`k${i}`), value: valueOf(i, 1_000_000) });
+    }
+    const txn = async (key: Uint8Array) => {
+      const put = { request: { kind: "requestPut", value: PutRequest.create({ key }) } } as const;
+      const get = {
+        request: { kind: "requestRange", value: RangeRequest.create({ key }) },
+      } as const;
+      const isNew = Compare.create({ key, targetUnion: { kind: "version", value: 0 } });
+      const { responses } = await client.txn({ compare: [isNew], success: [put], failure: [get] });
+      const { response } = responses[0]!;
+      return response?.kind === "responseRange" ? response.value.kvs[0] : undefined;
+    };
+    const calls = {
+      put: async (key: Uint8Array) => (await client.put({ key, prevKv: true })).prevKv,
+      deleteRange: async (key: Uint8Array) =>
+        (await client.deleteRange({ key, prevKv: true })).prevKvs[0],
+      txn,
+    };
+    const pairs = await together(count, (i) => calls[kind](utf8(`k${i}`)));
+    expect(pairs.findIndex((pair, i) => !valueOf(i, 1_000_000).equals(pair!.value))).toBe(-1);
+    const writeCount = kind === "txn" ? count : 2 * count;
+    expect((await store.put("last", "")).revision).toBe(writeCount + 2);
+  },
+);

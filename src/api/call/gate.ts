@@ -46,12 +46,7 @@ export class Gate {
   guard(rpc: Rpc, handler: MethodHandler): MethodHandler {
     const isLongLived = isEndless(rpc) || waitsForOthers(rpc.method);
     return handler.kind === "unary"
-      ? {
-          kind: "unary",
-          isLongLived,
-          repeat: handler.repeat,
-          handle: this.#guardUnary(rpc, handler.handle),
-        }
+      ? { kind: "unary", isLongLived, handle: this.#guardUnary(rpc, handler.handle) }
       : { kind: "stream", isLongLived, handle: this.#guardStream(rpc, handler.handle) };
   }
 

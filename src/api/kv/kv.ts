@@ -5,9 +5,15 @@
 // memory. A read that needs no waiting is answered without creating a promise.
 
 import { type Caller, type Clock, type Counter, exponentialBuckets } from "../../base/index.ts";
-import { type Histogram, QuorateError } from "../../base/index.ts";
+import { emptyBytes, type Histogram, QuorateError } from "../../base/index.ts";
 import type { CallContext, ReplyBytes, Service, UnaryHandler } from "../../grpc/index.ts";
-import type { CommandResult, KeyReader, RangeQuery } from "../../node/handle.ts";
+import type {
+  CommandResult,
+  KeyReader,
+  RangeQuery,
+  StoredKeyValue,
+  TxnOpResult,
+} from "../../node/handle.ts";
 import { expectKind, type QuotaGate, succeeded } from "../../requests/index.ts";
 import {
   CompactionRequest,
@@ -20,12 +26,14 @@ import {
 } from "../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
 import { isOvertaken, isUnfinished, readOn, readSelected } from "../range/large-range.ts";
+import { largeWriteBytesMin, LargeWrites } from "./large-writes.ts";
+import { allowRereading } from "./previous-pairs.ts";
 import { putCost, txnCost } from "./quota-cost.ts";
 import { rangeQuery } from "./range-query.ts";
 import { checkDeleteResult, checkTxnResult } from "./result-size.ts";
 import { isLargeSelection } from "../range/range-selection.ts";
 import { rangeStream } from "../range/range-stream.ts";
-import { deleteRangeReply, rangeReply, txnReply } from "./replies.ts";
+import { deleteRangeReply, putReply, rangeReply, txnReply } from "./replies.ts";
 import { TimedPuts } from "./timed-puts.ts";
 import {
   checkDeleteRange,
@@ -41,15 +49,18 @@ const overtakenMax = 3;
 
 export function kvService(api: ApiContext): Service {
   const kv = new Kv(api);
-  const range: UnaryHandler = (request, call) => kv.range(request, call);
+  const range: UnaryHandler = (request, call) => {
+    call.allowRepeat?.(range, request);
+    return kv.range(request, call);
+  };
   return {
     name: "etcdserverpb.KV",
     methods: {
-      Range: { kind: "unary", handle: range, repeat: range },
+      Range: { kind: "unary", handle: range },
       RangeStream: { kind: "stream", handle: (call) => rangeStream(api, call, range) },
       Put: { kind: "unary", handle: (request, call) => kv.put(request, call) },
       DeleteRange: { kind: "unary", handle: (request, call) => kv.deleteRange(request, call) },
-      Txn: { kind: "unary", handle: (request, call) => kv.txn(request, call) },
+      Txn: { kind: "unary", handle: kv.txn },
       Compact: { kind: "unary", handle: (request, call) => kv.compact(request, call) },
     },
   };
@@ -59,6 +70,7 @@ class Kv {
   readonly #api: ApiContext;
   readonly #quota: QuotaGate;
   readonly #timed: TimedPuts;
+  readonly #largeWrites: LargeWrites;
   readonly #clock: Clock;
   readonly #ranges: Counter;
   readonly #rangeSeconds: Histogram;
@@ -68,6 +80,7 @@ class Kv {
     this.#api = api;
     this.#quota = api.requests.quota;
     this.#timed = new TimedPuts(api);
+    this.#largeWrites = new LargeWrites(api.clock);
     this.#clock = api.clock;
     const seconds = api.options.metrics.histogramFamily(
       "etcd_server_range_duration_seconds",
@@ -137,6 +150,12 @@ class Kv {
   }
 
   put(bytes: Uint8Array, call: CallContext): Promise<ReplyBytes> {
+    return bytes.length < largeWriteBytesMin
+      ? this.#put(bytes, call)
+      : this.#largeWrites.run(this.#put, bytes, call);
+  }
+
+  readonly #put = (bytes: Uint8Array, call: CallContext): Promise<ReplyBytes> => {
     const request = PutRequest.decode(bytes);
     this.#quota.check(putCost(request));
     checkPut(request);
@@ -144,13 +163,28 @@ class Kv {
     const proposed = isTimedPut(request)
       ? this.#timed.put(request, caller)
       : this.#api.handle.propose("put", bytes, caller);
-    return proposed.then(this.#putReply);
+    return request.prevKv
+      ? this.#replyWithPrevious(proposed, request.key, caller, call)
+      : proposed.then(this.#putReply);
+  };
+
+  async #replyWithPrevious(
+    proposed: Promise<CommandResult>,
+    key: Uint8Array,
+    caller: Caller,
+    call: CallContext,
+  ): Promise<ReplyBytes> {
+    const result = expectKind(await proposed, "put");
+    if (result.previous !== undefined) {
+      const write = { call, caller, key, rangeEnd: emptyBytes, revision: result.revision };
+      allowRereading(this.#api, write, rereadPutReply);
+    }
+    return this.#putReply(result);
   }
 
   readonly #putReply = (result: CommandResult): ReplyBytes => {
     const { revision, previous } = expectKind(result, "put");
-    const header = this.#api.headerField(revision);
-    return previous === undefined ? header : [header, previous.field];
+    return putReply(this.#api.headerField(revision), previous);
   };
 
   async deleteRange(bytes: Uint8Array, call: CallContext): Promise<ReplyBytes> {
@@ -163,11 +197,31 @@ class Kv {
     }
     const result = await handle.propose("deleteRange", bytes, caller);
     const { revision, deleted, previous } = expectKind(result, "deleteRange");
+    if (previous.length > 0) {
+      const { key, rangeEnd } = request;
+      allowRereading(this.#api, { call, caller, key, rangeEnd, revision }, rereadDeleteReply);
+    }
     return deleteRangeReply(this.#api.headerField(revision), deleted, previous);
   }
 
-  txn(bytes: Uint8Array, call: CallContext): ReplyBytes | Promise<ReplyBytes> {
+  readonly txn: UnaryHandler = (bytes, call) => {
     const request = TxnRequest.decode(bytes);
+    return bytes.length < largeWriteBytesMin || isReadOnly(request)
+      ? this.#txn(request, bytes, call)
+      : this.#largeWrites.run(this.#largeTxn(request), bytes, call);
+  };
+
+  /** One that must wait is decoded again: it would take several times its size meanwhile. */
+  #largeTxn(request: TxnRequest): UnaryHandler {
+    const kept = this.#largeWrites.hasRoom ? request : undefined;
+    return (bytes, call) => this.#txn(kept ?? TxnRequest.decode(bytes), bytes, call);
+  }
+
+  #txn(
+    request: TxnRequest,
+    bytes: Uint8Array,
+    call: CallContext,
+  ): ReplyBytes | Promise<ReplyBytes> {
     this.#quota.check(txnCost(request));
     const returnsMany = checkTxn(request, this.#api.options.txnOpsMax);
     return returnsMany ? this.#sizedTxn(request, bytes, call) : this.#anyTxn(request, bytes, call);
@@ -200,19 +254,21 @@ class Kv {
     call: CallContext,
   ): ReplyBytes | Promise<ReplyBytes> {
     if (isReadOnly(request)) {
+      call.allowRepeat?.(this.txn, bytes);
       return this.#readTxn(bytes, !isSerializable(request), this.#api.callerOf(call));
     }
     const caller = this.#api.callerOf(call);
     const proposed = hasTimedPut(request)
       ? this.#timed.txn(request, caller)
       : this.#api.handle.propose("txn", bytes, caller);
-    return proposed.then(this.#txnReply);
+    return proposed.then((result) => {
+      const txn = expectKind(result, "txn");
+      if (hasOnlyRead(txn)) {
+        call.allowRepeat?.(this.txn, bytes);
+      }
+      return txnReply(this.#api.headerField(txn.revision), txn);
+    });
   }
-
-  readonly #txnReply = (result: CommandResult): ReplyBytes => {
-    const txn = expectKind(result, "txn");
-    return txnReply(this.#api.headerField(txn.revision), txn);
-  };
 
   #readTxn(
     bytes: Uint8Array,
@@ -236,4 +292,16 @@ class Kv {
     }
     return this.#api.headerField(revision);
   }
+}
+
+function hasOnlyRead(result: TxnOpResult): boolean {
+  return result.kind === "txn" ? result.responses.every(hasOnlyRead) : result.kind === "range";
+}
+
+function rereadPutReply(header: Uint8Array, [previous]: readonly StoredKeyValue[]): ReplyBytes {
+  return putReply(header, previous);
+}
+
+function rereadDeleteReply(header: Uint8Array, previous: readonly StoredKeyValue[]): ReplyBytes {
+  return deleteRangeReply(header, previous.length, previous);
 }

@@ -3,6 +3,7 @@
 // for any nesting.
 
 import { emptyBytes, unreachable } from "../../base/index.ts";
+import type { ReplyBytes } from "../../grpc/index.ts";
 import type { TxnOpResult, TxnResult } from "../../node/handle.ts";
 import type { RangeResult, StoredKeyValue } from "../../node/handle.ts";
 import { lengthPrefix, revisionHeaderField, sharedWriter as writer } from "../../wire/index.ts";
@@ -17,6 +18,11 @@ export function rangeReply(header: Uint8Array, result: RangeResult): readonly Ui
   const parts: Uint8Array[] = [header];
   pushRange(parts, result);
   return parts;
+}
+
+/** PutResponse. */
+export function putReply(header: Uint8Array, previous: StoredKeyValue | undefined): ReplyBytes {
+  return previous === undefined ? header : [header, previous.field];
 }
 
 /** DeleteRangeResponse. */

@@ -1,0 +1,96 @@
+// Bounds the large requests of all connections together, from when they get their window until
+// they are answered (docs/decisions/bursts.md). The others wait in their clients.
+
+const budgetBytes = 32 * 1024 * 1024;
+
+/** For how long a request counts at most, from the first tick that finds it. */
+const countedMsMax = {
+  /** A client that sends slowly, or stops half-way, holds up others no longer. */
+  arriving: 500,
+  handled: 10_000,
+};
+
+type Phase = keyof typeof countedMsMax;
+
+interface Counted {
+  readonly sizeBytes: number;
+  readonly phase: Phase;
+  sinceMs: number | undefined;
+}
+
+export class ReceiveBudget {
+  readonly #counted = new Map<object, Counted>();
+  /** One for each connection, so that they take turns. */
+  readonly #waiting = new Set<() => void>();
+  #countedBytes = 0;
+  #isGranting = false;
+
+  /** Calls `grant` once there is room for one more request, perhaps at once. */
+  ask(grant: () => void): void {
+    this.#waiting.add(grant);
+    this.#grant(0);
+  }
+
+  withdraw(grant: () => void): void {
+    this.#waiting.delete(grant);
+  }
+
+  /** A message has got its window. It counts until `release`. */
+  countArriving(stream: object, sizeBytes: number): void {
+    this.#count(stream, sizeBytes, "arriving");
+  }
+
+  /** A request is with its handler. */
+  countUntil(reply: Promise<unknown>, sizeBytes: number): void {
+    const release = (): void => this.release(release);
+    this.#count(release, sizeBytes, "handled");
+    reply.then(release, release);
+  }
+
+  #count(holder: object, sizeBytes: number, phase: Phase): void {
+    this.#counted.set(holder, { sizeBytes, phase, sinceMs: undefined });
+    this.#countedBytes += sizeBytes;
+  }
+
+  release(holder: object): void {
+    this.#forget(holder);
+    this.#grant(0);
+  }
+
+  /** To be called about once a second. */
+  tick(nowMs: number): void {
+    let lateBytes = 0;
+    for (const [holder, counted] of this.#counted) {
+      counted.sinceMs ??= nowMs;
+      if (nowMs - counted.sinceMs >= countedMsMax[counted.phase]) {
+        lateBytes += counted.phase === "arriving" ? counted.sizeBytes : 0;
+        this.#forget(holder);
+      }
+    }
+    // If clients are slow and not the member, hundreds may be in line before one that is fast.
+    this.#grant(lateBytes > budgetBytes / 2 ? this.#waiting.size : 0);
+  }
+
+  #forget(holder: object): void {
+    this.#countedBytes -= this.#counted.get(holder)?.sizeBytes ?? 0;
+    this.#counted.delete(holder);
+  }
+
+  /** To `countMin` connections, and to more while there is room. */
+  #grant(countMin: number): void {
+    // A connection that asks again from inside the loop is found by it.
+    if (this.#isGranting) {
+      return;
+    }
+    this.#isGranting = true;
+    let count = 0;
+    for (const grant of this.#waiting) {
+      if (count++ >= countMin && this.#countedBytes >= budgetBytes) {
+        break;
+      }
+      this.#waiting.delete(grant);
+      grant();
+    }
+    this.#isGranting = false;
+  }
+}

@@ -1,0 +1,94 @@
+// Large requests of all connections take turns, and no client can keep the others from theirs.
+
+import { setImmediate } from "node:timers/promises";
+import { beforeEach, expect, test } from "vitest";
+import { utf8 } from "../../src/base/index.ts";
+import { frameType } from "../../src/grpc/frame.ts";
+import { ReceiveBudget } from "../../src/grpc/receive-budget.ts";
+import { data, dataOf, grpcMessage, headers, reset, unaryRequest } from "./raw-h2.ts";
+import { VirtualServer } from "./virtual-server.ts";
+
+/** Sixteen of them fill the budget, and four the share of a connection. */
+const message = grpcMessage(new Uint8Array(2 * 1024 * 1024 + 1_000));
+let budget: ReceiveBudget;
+
+beforeEach(() => {
+  budget = new ReceiveBudget();
+});
+
+/** A client that has sent the beginning of so many requests. */
+function begin(count: number, method = "Hang"): VirtualServer {
+  const options = { receiveMessageBytesMax: message.length };
+  const server = new VirtualServer(options, {}, undefined, budget).greet();
+  for (let id = 1; id < 2 * count; id += 2) {
+    server.send(headers(id, `/test.Echo/${method}`), data(id, message.subarray(0, 5), false));
+  }
+  return server;
+}
+
+function beginEach(clientCount: number, method?: string): VirtualServer[] {
+  return Array.from({ length: clientCount }, () => begin(1, method));
+}
+
+function finish(server: VirtualServer): void {
+  server.send(data(1, message.subarray(5)));
+}
+
+function grantedCount(...servers: readonly VirtualServer[]): number {
+  servers.forEach((server) => server.flush());
+  return servers
+    .flatMap(({ parser }) => parser.frames)
+    .filter(({ type, streamId }) => type === frameType.windowUpdate && streamId !== 0).length;
+}
+
+test("one connection gets a quarter, and its small calls pass", () => {
+  const server = begin(50).send(unaryRequest(101, "Unary", utf8("x")));
+  expect(grantedCount(server)).toBe(4);
+  expect(dataOf(server.parser.frames, 101)).toHaveLength(6);
+});
+
+test("connections take turns, as requests are cancelled and their clients go", () => {
+  const holders = beginEach(16);
+  const [gone, cancelled, greedy, modest] = [begin(1), begin(1), begin(50), begin(1)];
+  gone.connection.gone();
+  cancelled.send(reset(1));
+  expect(grantedCount(greedy, modest)).toBe(0);
+  holders[0]!.send(reset(1));
+  holders[1]!.connection.gone();
+  expect([gone, cancelled, greedy, modest].map((each) => grantedCount(each))).toEqual([0, 0, 1, 1]);
+});
+
+test("a request counts until it is answered", async () => {
+  beginEach(16, "Later").forEach(finish);
+  const waiting = beginEach(40);
+  expect(grantedCount(...waiting)).toBe(0);
+  await setImmediate();
+  expect(grantedCount(...waiting)).toBe(16);
+});
+
+test("or for ten seconds", () => {
+  beginEach(16).forEach(finish);
+  const waiting = beginEach(40);
+  budget.tick(0);
+  budget.tick(9_000);
+  expect(grantedCount(...waiting)).toBe(0);
+  budget.tick(10_000);
+  expect(grantedCount(...waiting)).toBe(16);
+});
+
+test("hundreds of clients that stop half-way hold up another for two ticks", () => {
+  beginEach(300);
+  const last = begin(1);
+  budget.tick(60_000);
+  expect(grantedCount(last)).toBe(0);
+  budget.tick(61_000);
+  expect(grantedCount(last)).toBe(1);
+});
+
+test("one that stops among busy ones frees only its own room", () => {
+  beginEach(16).slice(1).forEach(finish);
+  const waiting = beginEach(40);
+  budget.tick(0);
+  budget.tick(1_000);
+  expect(grantedCount(...waiting)).toBe(1);
+});
