@@ -90,7 +90,7 @@ it("holds for large ranges", async () => {
     const reply = handler.kind === "unary" ? handler.handle(bytes, call) : [];
     return RangeResponse.decode(joined(await reply)).kvs.length;
   };
-  const calls = Array.from({ length: 256 }, () => callOf("greedy"));
+  const calls = Array.from({ length: 1_024 }, () => callOf("greedy"));
   const greedy = Promise.allSettled(calls.map(ask));
   await expect(ask(callOf("greedy"))).rejects.toMatchObject({ status: 8 });
   const honest = ask(callOf("honest"));

@@ -22,7 +22,8 @@ export const answerLimits: AnswerLimits = {
   memberBytesMax: 128 * 1024 * 1024,
   connectionBytesMax: 32 * 1024 * 1024,
   memberAnswersMax: 4_096,
-  connectionAnswersMax: 256,
+  // As many as it may have calls by default: its client then holds further ones back.
+  connectionAnswersMax: 1_024,
 };
 
 /** Reserved for the next piece of an answer, bytes. */
@@ -107,9 +108,10 @@ export class AnswerBudget {
   #wake(): void {
     for (const siblings of this.#connections.values()) {
       for (const answer of siblings) {
-        if (answer.isWaiting && this.hasRoomFor(answer)) {
-          answer.goOn();
+        if (answer.isWaiting && !this.hasRoomFor(answer)) {
+          break;
         }
+        answer.goOn();
       }
     }
   }
