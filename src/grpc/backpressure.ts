@@ -38,14 +38,21 @@ export class Backpressure {
     this.#streamsWaitBytes = limits.queuedBytesMax * 0.75;
   }
 
-  /** So much waits for this client, or for all, that a reply may not join it. */
-  refuses(stream: OutgoingStream, reply: ReplyBytes): boolean {
+  /**
+   * So much waits for this client, or for all, that a reply may not join it. One that has waited
+   * for `promisedBytes` of the room of all keeps its turn, unless it has grown much.
+   */
+  refuses(stream: OutgoingStream, reply: ReplyBytes, promisedBytes = 0): boolean {
     if (this.#isOverfull) {
       return stream.partsBytes + replyLength(reply) > smallReplyBytesMax;
     }
     // What has begun goes on: its handler waits for the client when there is much.
     const length = this.#total.isFull && !stream.headersSent ? replyLength(reply) : 0;
-    return length > smallReplyBytesMax && !this.#sender.takes(stream, length);
+    return length > 2 * promisedBytes && this.#exceedsTotal(stream, length);
+  }
+
+  #exceedsTotal(stream: OutgoingStream, length: number): boolean {
+    return length > smallReplyBytesMax && this.#total.isFull && !this.#sender.takes(stream, length);
   }
 
   /** True when the call was taken to be run later. */
@@ -58,25 +65,25 @@ export class Backpressure {
     return true;
   }
 
-  /** For a read whose reply is refused: true when it was taken to be run again later. */
-  postpone(call: HeldCall, reply: ReplyBytes): boolean {
+  /** For a call whose reply is refused: true when it was taken to be run again later. */
+  postpone(call: HeldCall, sizeBytes: number): boolean {
     if (!this.#isOverfull) {
       return false;
     }
     this.#isUsed = true;
-    this.#postponed.set(call.id, [call, replyLength(reply)]);
+    this.#postponed.set(call.id, [call, sizeBytes]);
     return true;
   }
 
   /** If not, the stream hears of it by `onQueueDrained`. */
-  hasRoom(stream: OutgoingStream): boolean {
+  hasRoom(stream: OutgoingStream, sizeBytes: number): boolean {
     const { queuedBytes, streamedBytes } = this.#sender;
     if (stream.partsBytes > 0 && streamedBytes > this.#limits.queuedBytesHold) {
       // A few streams that are not read must not take the room of all.
       stream.drainDue = true;
       return false;
     }
-    if (queuedBytes <= this.#streamsWaitBytes) {
+    if (queuedBytes <= this.#streamsWaitBytes && !this.#exceedsTotal(stream, sizeBytes)) {
       return true;
     }
     this.#isUsed = true;

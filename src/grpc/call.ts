@@ -8,6 +8,7 @@
 // asking again.
 
 import { type GrpcStatus, grpcStatus } from "../base/index.ts";
+import type { LargeReplies } from "../port/index.ts";
 import type { Backpressure } from "./backpressure.ts";
 import {
   type CallContext,
@@ -29,6 +30,7 @@ export interface CallOwner {
   readonly sender: Sender;
   readonly answerHttp: ((request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>) | undefined;
   readonly backpressure: Backpressure;
+  readonly largeReplies: LargeReplies | undefined;
   watchDeadline(call: Call): void;
   forgetDeadline(call: Call): void;
   /** The call has its status; reported once. */

@@ -55,6 +55,7 @@ export class Connection implements CallOwner {
   readonly share: BufferedShare;
   readonly sender: Sender;
   readonly backpressure: Backpressure;
+  readonly largeReplies: CallOwner["largeReplies"];
   readonly streamLimit: StreamLimit;
   readonly closed = new ClosedStreams();
   readonly messageBytesMax: number;
@@ -89,6 +90,7 @@ export class Connection implements CallOwner {
     this.#idleSinceMs = nowMs;
     this.messageBytesMax = options.receiveMessageBytesMax;
     this.answerHttp = options.onHttpRequest;
+    this.largeReplies = options.largeReplies;
     this.guard = new FloodGuard(limits, options.keepAliveMinTimeMs);
     this.share = new BufferedShare(shared.buffered);
     this.sender = new Sender(() => this.wake(), this.share);

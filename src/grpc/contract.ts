@@ -3,7 +3,7 @@
 // store.
 
 import type { GrpcStatus, Logger } from "../base/index.ts";
-import type { BufferedTotal, PeerInfo, ProtocolDoor } from "../port/index.ts";
+import type { BufferedTotal, LargeReplies, PeerInfo, ProtocolDoor } from "../port/index.ts";
 import type { ConnectionLimits } from "./limits.ts";
 
 export type { PeerInfo } from "../port/index.ts";
@@ -44,7 +44,7 @@ export interface CallContext {
   /** Runs once when the call is cancelled; at once if it already was. */
   onCancel(callback: () => void): void;
   /**
-   * If the connection has no room for the next reply, it may drop it, and later call `handle` with
+   * If the server has no room for the next reply, it may drop it, and later call `handle` with
    * `request` for another. For unary calls of the direct server.
    */
   allowRepeat?(handle: UnaryHandler, request: Uint8Array): void;
@@ -76,8 +76,11 @@ export interface StreamCall extends CallContext {
   /** Queues one message; false asks to wait for `onDrain` (the message is taken all the same). */
   write(message: ReplyBytes): boolean;
   onDrain(callback: () => void): void;
-  /** False asks to wait for `onDrain` before the next `write`: its connection holds too much. */
-  hasRoom?(): boolean;
+  /**
+   * False asks to wait for `onDrain` before the next `write`: its connection holds too much, or all
+   * clients together leave no room for a message of `sizeBytes`.
+   */
+  hasRoom?(sizeBytes?: number): boolean;
   /** Bytes queued and not yet taken by the connection. */
   readonly queuedBytes: number;
   /** Stop and resume taking messages from the client. */
@@ -170,6 +173,8 @@ export interface GrpcServerOptions {
   readonly logger?: Logger | undefined;
   /** What this server shares with others; its own unless given. Only the direct one counts it. */
   readonly buffered?: BufferedTotal | undefined;
+  /** Where calls that may be repeated wait while that is full. Without it they are refused. */
+  readonly largeReplies?: LargeReplies | undefined;
   /**
    * Answers requests whose content-type is not gRPC's; without it they get 415, as from grpc-go.
    * Only the direct implementation has it.

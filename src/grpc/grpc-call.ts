@@ -1,6 +1,6 @@
 // gRPC calls: one request and one reply, or streams of messages.
 
-import { emptyBytes, type GrpcStatus, grpcStatus } from "../base/index.ts";
+import { emptyBytes, type GrpcStatus, grpcStatus, must } from "../base/index.ts";
 import type { HeldCall } from "./backpressure.ts";
 import { Call } from "./call.ts";
 import { type ReplyBytes, RpcError, type StreamCall, type UnaryHandler } from "./contract.ts";
@@ -131,27 +131,35 @@ export class UnaryCall extends MessageCall implements HeldCall {
 
   /** The handler's turn. */
   run(): void {
-    const { target } = this.head;
-    const request = this.#request;
-    if (this.ended || target.kind !== "unary" || request === undefined) {
-      return;
-    }
-    const handle = this.#repeat ?? target.handle;
-    // A transaction that changed nothing the first time may do so now.
-    this.#repeat = undefined;
-    this.#dropRequest();
     try {
-      const result =
-        this.head.encoding === "gzip" ? this.#handlePacked(handle, request) : handle(request, this);
+      const result = this.#handle();
       if (result instanceof Promise) {
-        this.owner.handling(this, request.length, result);
-        this.#wait(result);
+        this.#wait(result, 0);
       } else {
-        this.#reply(result);
+        this.#reply(result, 0);
       }
     } catch (error) {
       this.fail(rpcErrorFrom(error));
     }
+  }
+
+  /** A call that has ended meanwhile is not handled, and takes no reply. */
+  #handle(): ReplyBytes | Promise<ReplyBytes> {
+    const { target, encoding } = this.head;
+    if (this.ended || target.kind !== "unary") {
+      return emptyBytes;
+    }
+    const request = must(this.#request, "a call is run with its request");
+    const handle = this.#repeat ?? target.handle;
+    // A transaction that changed nothing the first time may do so now.
+    this.#repeat = undefined;
+    this.#dropRequest();
+    const result =
+      encoding === "gzip" ? this.#handlePacked(handle, request) : handle(request, this);
+    if (result instanceof Promise) {
+      this.owner.handling(this, request.length, result);
+    }
+    return result;
   }
 
   /** Resolves with the packed reply. The request is unpacked only now that it is to be handled. */
@@ -173,13 +181,13 @@ export class UnaryCall extends MessageCall implements HeldCall {
     }
   }
 
-  #wait(result: Promise<ReplyBytes>): void {
+  #wait(result: Promise<ReplyBytes>, promisedBytes: number): void {
     this.handlerPending = true;
     this.watchUnanswered();
     result.then(
       (reply) => {
-        this.#reply(reply);
         this.handlerSettled();
+        this.#reply(reply, promisedBytes);
       },
       (error) => {
         this.fail(rpcErrorFrom(error));
@@ -188,7 +196,25 @@ export class UnaryCall extends MessageCall implements HeldCall {
     );
   }
 
-  #reply(reply: ReplyBytes): void {
+  /** Runs it again when its connection has room, or the member; false if it cannot wait. */
+  #postpone(sizeBytes: number): boolean {
+    const { backpressure, largeReplies } = this.owner;
+    if (backpressure.postpone(this, sizeBytes)) {
+      return true;
+    }
+    if (largeReplies === undefined) {
+      return false;
+    }
+    const refuse = (): ReplyBytes => {
+      this.refuseOverfull();
+      return emptyBytes;
+    };
+    const again = (): ReplyBytes | Promise<ReplyBytes> => this.#handle();
+    this.#wait(largeReplies.inTurn(sizeBytes, again, refuse), sizeBytes);
+    return true;
+  }
+
+  #reply(reply: ReplyBytes, promisedBytes: number): void {
     if (this.ended) {
       return;
     }
@@ -196,8 +222,8 @@ export class UnaryCall extends MessageCall implements HeldCall {
     const request = this.#repeatedRequest;
     this.#repeatedRequest = emptyBytes;
     backpressure.forget(this);
-    if (backpressure.refuses(this, reply)) {
-      if (this.#repeat !== undefined && backpressure.postpone(this, reply)) {
+    if (backpressure.refuses(this, reply, promisedBytes)) {
+      if (this.#repeat !== undefined && this.#postpone(replyLength(reply))) {
         this.takeMessage(request, false);
       } else {
         this.refuseOverfull();
@@ -236,8 +262,8 @@ export class StreamingCall extends MessageCall implements StreamCall {
     return true;
   }
 
-  hasRoom(): boolean {
-    return this.ended || this.owner.backpressure.hasRoom(this);
+  hasRoom(sizeBytes = 0): boolean {
+    return this.ended || this.owner.backpressure.hasRoom(this, sizeBytes);
   }
 
   onMessage(callback: (message: Uint8Array) => void): void {

@@ -1,8 +1,8 @@
 // Lets reads with large replies take turns while the memory for unread answers is full.
 //
 // The size of a reply is known only once it is there. A read changes nothing, so a reply without
-// room is dropped, and the read is repeated in its turn. Clients of Redis and Memcached do not try
-// again after an error, so it is refused only if its turn does not come.
+// room is dropped, and the read is repeated in its turn. Most clients do not try again after an
+// error, so it is refused only if its turn does not come.
 
 import type { Clock, Timer } from "../base/index.ts";
 import { type BufferedTotal, countedBytesMin } from "./buffered-total.ts";

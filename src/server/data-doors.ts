@@ -3,7 +3,12 @@
 import { type Clock, type MetricsRegistry, nobody, type Rng } from "../base/index.ts";
 import { MemcachedData, MemcachedDoor } from "../memcached/index.ts";
 import type { QuorateNode } from "../node/index.ts";
-import { type BufferedTotal, LargeReplies, type ProtocolDoor, waitingDoor } from "../port/index.ts";
+import {
+  type BufferedTotal,
+  type LargeReplies,
+  type ProtocolDoor,
+  waitingDoor,
+} from "../port/index.ts";
 import { MemberData, RedisDoor } from "../redis/index.ts";
 import type { Requests } from "../requests/index.ts";
 import type { ServerConfig } from "./config.ts";
@@ -15,6 +20,7 @@ export interface DataDoorParts {
   readonly rng: Rng;
   readonly registry: MetricsRegistry;
   readonly buffered: BufferedTotal;
+  readonly largeReplies: LargeReplies;
   readonly refusedConnections: () => number;
 }
 
@@ -28,9 +34,8 @@ export interface DataDoors {
 const loading = "-LOADING the member has not received the data of its cluster yet\r\n";
 
 export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataDoors {
-  const { node, requests, clock, rng, registry, buffered } = parts;
+  const { node, requests, clock, rng, registry, buffered, largeReplies } = parts;
   const { requestSizeBytesMax: bytesMax } = config;
-  const large = new LargeReplies(buffered, clock);
   const connections = { max: config.connectionsMax, refused: parts.refusedConnections };
   const shared = { requests, clock, registry, connections };
   const servesRedis = config.redisOnClientUrls || config.listenRedisUrls.length > 0;
@@ -38,7 +43,7 @@ export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataD
   const redis = servesRedis
     ? new RedisDoor({
         ...shared,
-        data: new MemberData(node, rng, clock, bytesMax, undefined, large),
+        data: new MemberData(node, rng, clock, bytesMax, undefined, largeReplies),
         isStandalone: config.redisStandalone,
       })
     : undefined;
@@ -46,7 +51,7 @@ export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataD
     ? new MemcachedDoor({
         ...shared,
         buffered,
-        data: new MemcachedData(node, clock, bytesMax, large),
+        data: new MemcachedData(node, clock, bytesMax, largeReplies),
       })
     : undefined;
   const caughtUp = async (): Promise<void> => node.read(nobody, true, () => undefined);

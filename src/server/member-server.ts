@@ -20,7 +20,7 @@ import { AutoCompaction, openMember, peerMetrics, QuorateNode, realClock } from 
 import type { NodeConfig, NodeStatus, OpenedMember } from "../node/index.ts";
 import { TcpPeerNetwork } from "../peer/index.ts";
 import type { PeerTransport } from "../peer/index.ts";
-import { BufferedTotal } from "../port/index.ts";
+import { BufferedTotal, LargeReplies } from "../port/index.ts";
 import { Requests } from "../requests/index.ts";
 import { diskAt, type MemberDisk, MemoryDisk } from "../storage/index.ts";
 import { type HeldPeerPort, holdPeerPort, withBoundPorts } from "./bound-urls.ts";
@@ -233,7 +233,8 @@ export class MemberServer {
       dashboard: dashboardOptions(config, this.#node, this.#requests, this.#clock, rng),
       access: { corsOrigins: config.corsOrigins, hostNames: config.hostNamesAllowed },
     });
-    const grpcOptions = { ...this.#grpcOptions(), buffered };
+    const largeReplies = new LargeReplies(buffered, this.#clock);
+    const grpcOptions = { ...this.#grpcOptions(), buffered, largeReplies };
     this.#grpc = createGrpcServer(config.grpcServer, grpcOptions);
     this.#api.registerOn(this.#grpc);
     const { clientTls: tls } = security;
@@ -244,6 +245,7 @@ export class MemberServer {
       clock: this.#clock,
       rng,
       registry,
+      largeReplies,
       buffered,
       refusedConnections: () => this.#ports.refusedConnections,
     });

@@ -1,10 +1,10 @@
 // Large writes wait for their turn, and replies that had no room are made again.
 
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { QuorateError, utf8 } from "../../src/base/index.ts";
+import { fromUtf8, QuorateError, utf8 } from "../../src/base/index.ts";
 import { makeLatch } from "../../src/node/loop/latch.ts";
 import { Compare, DeleteRangeRequest, PutRequest, RangeRequest } from "../../src/wire/index.ts";
-import { type RequestOp, TxnRequest } from "../../src/wire/index.ts";
+import { RangeStreamResponse, type RequestOp, TxnRequest } from "../../src/wire/index.ts";
 import { FakeCall, handlerOf, joined, makeWorld, settled, type World } from "./harness.ts";
 
 const key = utf8("key");
@@ -142,4 +142,61 @@ test("a transaction that only reads is repeated", async () => {
   await ask("Put", putOf({}));
   const reply = await ask("Txn", txnOf({ success: [getOp()] }), call);
   expect(joined(await call.repeat!())).toEqual(reply);
+});
+
+describe("RangeStream", () => {
+  const names = Array.from({ length: 40 }, (_, i) => `k${10 + i}`);
+
+  beforeEach(async () => {
+    for (const name of names) {
+      await ask("Put", putOf({ key: utf8(name), value: new Uint8Array(10_000) }));
+    }
+  });
+
+  function open(limit = 0) {
+    const stream = world.stream("/etcdserverpb.KV/RangeStream");
+    stream.writesUntilFull = 1;
+    stream.send(
+      RangeRequest.encode(RangeRequest.create({ key: utf8("k"), rangeEnd: utf8("l"), limit })),
+    );
+    return stream;
+  }
+
+  test("has smaller chunks while many are open", async () => {
+    const many = Array.from({ length: 1_000 }, () => open());
+    await settled();
+    many.forEach((stream) => stream.cancel());
+    await settled();
+    const alone = open();
+    await settled();
+    expect(many.at(-1)?.written[0]?.length).toBeLessThan(30_000);
+    expect(alone.written[0]?.length).toBeGreaterThan(100_000);
+  });
+
+  test.for([0, 25])(
+    "with limit %i reads each chunk again that had no room, as it was",
+    async (limit) => {
+      // Room for an answer to `onDrain`, for the chunk, and after it. Then none for the next chunk.
+      let roomCount = 0;
+      const stream = Object.assign(open(limit), { hasRoom: () => roomCount-- > 0 });
+      await settled();
+      await ask(
+        "DeleteRange",
+        DeleteRangeRequest.encode({ key: utf8("k"), rangeEnd: utf8("l"), prevKv: false }),
+      );
+      for (let round = 0; stream.ended === undefined; round++) {
+        expect(stream.written).toHaveLength(round);
+        roomCount = 3;
+        stream.drain();
+        await settled();
+      }
+      const chunks = stream.written.map(
+        (bytes) => RangeStreamResponse.decode(bytes).rangeResponse!,
+      );
+      expect(chunks.flatMap(({ kvs }) => kvs.map((pair) => fromUtf8(pair.key)))).toEqual(
+        names.slice(0, limit || 40),
+      );
+      expect(chunks.at(-1)).toMatchObject({ count: 40, more: limit > 0, header: { revision: 41 } });
+    },
+  );
 });

@@ -5,6 +5,8 @@ import { describe, expect, test } from "vitest";
 import { readU32, SeededRng, utf8 } from "../../src/base/index.ts";
 import { errorCode, frameType, settingId } from "../../src/grpc/frame.ts";
 import type { CallContext } from "../../src/grpc/index.ts";
+import { BufferedTotal, LargeReplies } from "../../src/port/index.ts";
+import { ManualClock } from "../api/harness.ts";
 import { chosenSeed } from "../support/seed.ts";
 import {
   dataOf,
@@ -158,5 +160,55 @@ describe("while much is unread", () => {
     const { frames } = server.parser;
     expect(ids.filter((id) => dataOf(frames, id).length !== 9_005)).toEqual([19, 99]);
     expect([goawayOf(frames), server.connection.bufferedBytes]).toEqual([undefined, 0]);
+  });
+});
+
+describe("while other clients fill the memory", () => {
+  async function start(readCount: number) {
+    const [buffered, clock] = [new BufferedTotal(20_000), new ManualClock()];
+    const largeReplies = new LargeReplies(buffered, clock);
+    const server = new VirtualServer({ buffered, largeReplies });
+    server.greet([settingId.initialWindowSize, 0]);
+    buffered.add(30_000);
+    const ids = Array.from({ length: readCount }, (_, i) => 1 + 2 * i);
+    server.send(...ids.map((id) => unaryRequest(id, "Read", utf8("9000"))));
+    const statusesAfter = async (ms: number): Promise<number[]> => {
+      clock.advance(ms);
+      await setImmediate();
+      return server.seen.ended.map(({ status }) => status);
+    };
+    await setImmediate();
+    return { server, buffered, ids, statusesAfter };
+  }
+
+  test("reads wait, and those that find no room in 15 s are refused", async () => {
+    const { server, buffered, statusesAfter } = await start(5);
+    expect([await statusesAfter(14_000), server.connection.sender.queuedBytes]).toEqual([[], 0]);
+    buffered.add(-30_000);
+    const statuses = statusesAfter(10);
+    // Another client takes the room while they are read again.
+    buffered.add(30_000);
+    expect(await statuses).toEqual([0, 0, 0]);
+    expect(await statusesAfter(1_000)).toEqual([0, 0, 0, 8, 8]);
+  });
+
+  test("cancelled reads count as running until their turn, so they cannot pile up", async () => {
+    const { server, ids, statusesAfter } = await start(100);
+    server.send(...ids.map((id) => reset(id)), unaryRequest(201, "Unary", utf8("x")));
+    expect(resetCode(server.parser.frames, 201)).toBe(errorCode.refusedStream);
+    await statusesAfter(15_000);
+    expect(server.connection.bufferedBytes).toBe(0);
+    server.send(unaryRequest(203, "Unary", utf8("x")));
+    expect(server.seen.ended.at(-1)?.status).toBe(0);
+  });
+
+  test("a stream has no room for a large message, and hears when to ask again", async () => {
+    const { server, buffered } = await start(0);
+    const stream = server.send(headers(1, "/test.Echo/Control")).seen.streams[0]!;
+    const rooms = [stream.hasRoom?.(), stream.hasRoom?.(9_000)];
+    stream.onDrain(() => rooms.push(stream.hasRoom?.(9_000)));
+    buffered.add(-30_000);
+    server.connection.backpressure.wakeStreams();
+    expect(rooms).toEqual([true, false, true]);
   });
 });

@@ -61,7 +61,7 @@ export class VirtualServer {
       router,
       extraStreams,
       receiveBudget,
-      buffered: new BufferedTotal(),
+      buffered: options.buffered ?? new BufferedTotal(),
     };
     this.connection = new Connection(shared, host, 0);
     this.frames = new FrameHandler(this.connection);

@@ -200,3 +200,15 @@ it.for(["put", "deleteRange", "txn"] as const)(
     expect((await store.put("last", "")).revision).toBe(writeCount + 2);
   },
 );
+
+it("streams more ranges at once than may wait for it", async () => {
+  await together(3, (i) => store.put(`k${i}`, "x".repeat(600_000)));
+  const counts = await together(150, async () => {
+    let count = 0;
+    for await (const { kvs } of store.client.rangeStream({ key: utf8("k"), rangeEnd: utf8("l") })) {
+      count += kvs.length;
+    }
+    return count;
+  });
+  expect(new Set(counts)).toEqual(new Set([3]));
+});

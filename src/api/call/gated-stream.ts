@@ -48,8 +48,8 @@ export class GatedStream implements StreamCall {
   get queuedBytes(): number {
     return this.#call.queuedBytes;
   }
-  hasRoom(): boolean {
-    return this.#call.hasRoom?.() ?? true;
+  hasRoom(sizeBytes?: number): boolean {
+    return this.#call.hasRoom?.(sizeBytes) ?? true;
   }
   metadata(name: string): string | undefined {
     return this.#call.metadata(name);

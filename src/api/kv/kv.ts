@@ -32,7 +32,7 @@ import { putCost, txnCost } from "./quota-cost.ts";
 import { rangeQuery } from "./range-query.ts";
 import { checkDeleteResult, checkTxnResult } from "./result-size.ts";
 import { isLargeSelection } from "../range/range-selection.ts";
-import { rangeStream } from "../range/range-stream.ts";
+import { rangeStreamHandler } from "../range/range-stream.ts";
 import { deleteRangeReply, putReply, rangeReply, txnReply } from "./replies.ts";
 import { TimedPuts } from "./timed-puts.ts";
 import {
@@ -57,7 +57,7 @@ export function kvService(api: ApiContext): Service {
     name: "etcdserverpb.KV",
     methods: {
       Range: { kind: "unary", handle: range },
-      RangeStream: { kind: "stream", handle: (call) => rangeStream(api, call, range) },
+      RangeStream: { kind: "stream", handle: rangeStreamHandler(api, range) },
       Put: { kind: "unary", handle: (request, call) => kv.put(request, call) },
       DeleteRange: { kind: "unary", handle: (request, call) => kv.deleteRange(request, call) },
       Txn: { kind: "unary", handle: kv.txn },
