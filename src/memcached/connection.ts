@@ -12,7 +12,7 @@ import {
   BufferedShare,
   countedBytesMin,
   type Holder,
-  mediumValueBytesMin,
+  mediumRequestBytesMin,
   Output,
   peerOf,
   PipelinedSocket,
@@ -165,7 +165,7 @@ export class Connection implements Holder, Sender {
     if (this.#isEnding || (this.#isAdmissionUsed && !this.#isWaiting)) {
       this.#endAdmission();
     }
-    if (needsInput && !this.#isEnding && wantedBytes > mediumValueBytesMin) {
+    if (needsInput && !this.#isEnding && wantedBytes > mediumRequestBytesMin) {
       this.#admission ??= this.#member.mediumRequests.ask(wantedBytes, this.#onRoom);
       this.#isAdmissionUsed = false;
     }

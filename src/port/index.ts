@@ -48,13 +48,13 @@ export {
   type Admission,
   largeRequestBytesMin,
   LargeRequests,
-  mediumValueBytesMin,
+  mediumRequestBytesMin,
 } from "./large-requests.ts";
 export { ListenError } from "./listen.ts";
 export { connectionFilesMax, filesLeftFree, leavesFilesFree, openFilesMax } from "./open-files.ts";
 export { Output } from "./output.ts";
 export { type PeerInfo, peerOf } from "./peer.ts";
-export { PipelinedSocket, readAheadBytes } from "./pipelined-socket.ts";
+export { PipelinedSocket, readAheadBytesMin } from "./pipelined-socket.ts";
 export { isStalled, ReadingPace } from "./reading-pace.ts";
 export { clearStaleSocket } from "./stale-socket.ts";
 export type { ClientTls } from "./tls-handshakes.ts";

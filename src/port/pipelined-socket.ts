@@ -10,13 +10,17 @@
 
 import type { Socket } from "node:net";
 import { Fifo } from "../base/index.ts";
+import { countedBytesMin } from "./buffered-total.ts";
 import { closeSocket } from "./close-socket.ts";
 import type { InputQueue } from "./input-queue.ts";
 import type { Output } from "./output.ts";
 import type { WatchedSocket } from "./unread-watch.ts";
 
-/** So many bytes of requests are read ahead in any case. */
-export const readAheadBytes: number = 1024 * 1024;
+/** So many bytes of requests are read ahead. */
+const readAheadBytes = 1024 * 1024;
+/** Many clients that wait for the member share this instead, since all they send is kept. */
+const sharedReadAheadBytes = 16 * 1024 * 1024;
+export const readAheadBytesMin: number = countedBytesMin;
 const pieceBytes = 256 * 1024;
 /** Smaller output is copied when it must wait: it would keep a whole slab. */
 const copiedBytesMax = 32 * 1024;
@@ -65,12 +69,16 @@ export class PipelinedSocket {
     );
   }
 
-  /** Stops or resumes reading, by the bytes of requests that cannot be executed now. */
-  regulate(waitingBytes: number): void {
+  /**
+   * Stops or resumes reading, by the bytes of requests that cannot be executed now. `isBlocked`:
+   * the client waits for others, and only reading shows when it has gone.
+   */
+  regulate(waitingBytes: number, isBlocked = false): void {
     const socket = this.#socket;
     const isEnough =
       !this.#isClosing &&
-      waitingBytes > readAheadBytes &&
+      waitingBytes > readAheadBytesMin &&
+      waitingBytes > (isBlocked || this.isBackedUp ? readAheadBytes : this.#shareBytes) &&
       (waitingBytes > this.unsentBytes || !this.#hasMemory);
     if (!isEnough) {
       if (socket.isPaused()) {
@@ -85,6 +93,13 @@ export class PipelinedSocket {
         this.#onRoom();
       }, retryMs).unref();
     }
+  }
+
+  get #shareBytes(): number {
+    return Math.min(
+      readAheadBytes,
+      sharedReadAheadBytes / this.#watched.share.total.largeShareCount,
+    );
   }
 
   get #hasMemory(): boolean {

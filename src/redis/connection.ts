@@ -202,7 +202,8 @@ export class Connection implements Link, Holder {
     }
     this.#outgoing.depart();
     this.#finish();
-    pipeline.regulate(requests.isHeldBack ? Number.POSITIVE_INFINITY : requests.waitingBytes);
+    const waitingBytes = requests.isHeldBack ? Number.POSITIVE_INFINITY : requests.waitingBytes;
+    pipeline.regulate(waitingBytes, this.#isHeld);
     this.#count();
   }
 

@@ -4,8 +4,8 @@ import {
   type Admission,
   largeRequestBytesMin,
   type LargeRequests,
-  mediumValueBytesMin,
-  readAheadBytes,
+  mediumRequestBytesMin,
+  readAheadBytesMin,
 } from "../port/index.ts";
 import type { DataCommand } from "./data-access.ts";
 import { ProtocolError, type Request, RequestParser } from "./protocol/request-parser.ts";
@@ -25,7 +25,7 @@ export class IncomingRequests {
   readonly #onAdmitted: () => void;
   /** Of the large request or transaction that is being read or executed. */
   #admission: Admission | undefined;
-  /** Otherwise that request only has a value of medium size. */
+  /** Otherwise that request is of medium size. */
   #isLarge = false;
   /** Decided before. */
   #early: DataCommand | Turn | undefined;
@@ -129,7 +129,7 @@ export class IncomingRequests {
       session.isSentAway = false;
       this.#closesAtMs = undefined;
     } else {
-      const wasAllRead = this.waitingBytes <= readAheadBytes;
+      const wasAllRead = this.waitingBytes <= readAheadBytesMin;
       this.#closesAtMs ??= clock.monotonicMs() + (wasAllRead ? 0 : pipelineGraceMs);
     }
   }
@@ -148,22 +148,25 @@ export class IncomingRequests {
       this.endAdmission();
     }
     const { isAdmitted } = this;
+    const queuedBytes = transaction?.sizeBytes ?? 0;
     parser.roomBytes =
-      isAdmitted && this.#isLarge
-        ? Number.POSITIVE_INFINITY
-        : largeRequestBytesMin - (transaction?.sizeBytes ?? 0);
-    parser.argumentRoomBytes =
-      isAdmitted || transaction !== undefined ? Number.POSITIVE_INFINITY : mediumValueBytesMin;
+      isAdmitted && this.#isLarge ? Number.POSITIVE_INFINITY : largeRequestBytesMin - queuedBytes;
+    parser.arrivingRoomBytes = isAdmitted
+      ? Number.POSITIVE_INFINITY
+      : mediumRequestBytesMin - queuedBytes;
     const request = parser.next();
     const length = request === undefined ? parser.awaitedLength : undefined;
     if (length === undefined || this.isHeldBack) {
       return request;
     }
-    // A request of medium values may turn out to be large.
+    // A request of medium size may turn out to be large.
     this.endAdmission();
     this.#isLarge = parser.exceedsRoom;
-    const isOneValue = transaction === undefined && length > largeRequestBytesMin / 2;
-    const sizeBytes = isOneValue || !this.#isLarge ? length : Math.max(length, unknownSizeBytes);
+    const [valueBytesMin, assumedBytes] = this.#isLarge
+      ? [largeRequestBytesMin / 2, unknownSizeBytes]
+      : [mediumRequestBytesMin, largeRequestBytesMin];
+    const isOneValue = transaction === undefined && length > valueBytesMin;
+    const sizeBytes = isOneValue ? length : Math.max(length, assumedBytes);
     this.#admission = this.#queue.ask(sizeBytes, this.#onAdmitted);
     return this.#parse();
   }

@@ -86,6 +86,26 @@ test("so do values below a mebibyte, however many clients begin one", async () =
   expect(new Set(await Promise.all(replies))).toEqual(new Set([":0"]));
 });
 
+test.for([
+  [
+    "a transaction",
+    request("MULTI") + request("STRLEN", "v".repeat(900_000)) + request("EXEC"),
+    "+OK\r\n+QUEUED\r\n*1\r\n:0\r\n",
+  ],
+  ["shorter values", request("EXISTS", ...Array<string>(8).fill("v".repeat(120_000))), ":0\r\n"],
+] as const)("and as many bytes in %s", async ([, sent, expected]) => {
+  const buffered = new BufferedTotal(64 * mebibyte);
+  const world = await open(buffered);
+  const clients = Array.from({ length: 100 }, () => world.connect());
+  // All arrive at the same pace, as over a network.
+  for (let at = 0; at < sent.length; at += 50_000) {
+    clients.forEach((client) => client.send(sent.slice(at, at + 50_000)));
+    await talk(world.connect(), [["PING", "+PONG;"]]);
+  }
+  const replies = await Promise.all(clients.map((client) => client.reads(expected)));
+  expect(new Set(replies)).toEqual(new Set([expected]));
+});
+
 test("a request of many such values takes its turn among the large ones", async () => {
   const world = await open(new BufferedTotal(64 * mebibyte));
   const sent = request("EXISTS", ...Array<string>(12).fill("v".repeat(400_000)));

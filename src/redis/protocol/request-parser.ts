@@ -50,8 +50,8 @@ export class RequestParser {
   isTrusted = true;
   /** A request that would take more memory is not read further until this is raised. */
   roomBytes: number = Number.POSITIVE_INFINITY;
-  /** Nor is a longer argument, unless it has come already. */
-  argumentRoomBytes: number = Number.POSITIVE_INFINITY;
+  /** The same, from its first argument on that has not come yet. */
+  arrivingRoomBytes: number = Number.POSITIVE_INFINITY;
   /** Chunks behind the one that is being read. */
   readonly #chunks = new Fifo<Buffer>();
   #chunksBytes = 0;
@@ -86,7 +86,7 @@ export class RequestParser {
     return this.#awaitedLength < 0 ? undefined : this.#awaitedLength;
   }
 
-  /** Whether that argument waits for `roomBytes`, not only for `argumentRoomBytes`. */
+  /** Whether that argument waits for `roomBytes`, not only for `arrivingRoomBytes`. */
   get exceedsRoom(): boolean {
     return this.#requestBytes + this.#awaitedLength + argumentOverheadBytes > this.roomBytes;
   }
@@ -196,7 +196,7 @@ export class RequestParser {
     const requestBytes = this.#requestBytes + length + argumentOverheadBytes;
     if (requestBytes > requestBytesMax || this.#isTooLarge) {
       this.dropRequest();
-    } else if (requestBytes > this.roomBytes || this.#lacksRoomFor(length)) {
+    } else if (requestBytes > this.roomBytes || this.#lacksRoomFor(length, requestBytes)) {
       this.#awaitedLength = length;
       return false;
     } else {
@@ -220,9 +220,10 @@ export class RequestParser {
     return this.#continueBulk();
   }
 
-  #lacksRoomFor(length: number): boolean {
+  #lacksRoomFor(length: number, requestBytes: number): boolean {
     return (
-      length > this.argumentRoomBytes && (this.#awaitedLength >= 0 || length > this.waitingBytes)
+      requestBytes > this.arrivingRoomBytes &&
+      (this.#awaitedLength >= 0 || length > this.waitingBytes)
     );
   }
 
