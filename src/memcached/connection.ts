@@ -115,7 +115,7 @@ export class Connection implements Holder, Sender {
     this.#member.statistics.counts.bytes_read += chunk.length;
     this.#nowMs = performance.now();
     this.paceMs = this.#nowMs;
-    this.#input.feed(chunk);
+    this.#input.feed(chunk, this.#isHeldBack);
     this.#watched.heard();
     this.#work();
   }
@@ -170,8 +170,11 @@ export class Connection implements Holder, Sender {
       this.#isAdmissionUsed = false;
     }
     const waitingBytes = needsInput ? 0 : sizeBytes;
-    const isHeldBack = this.#admission?.isGranted === false;
-    this.#pipeline.regulate(isHeldBack ? Number.POSITIVE_INFINITY : waitingBytes);
+    this.#pipeline.regulate(this.#isHeldBack ? Number.POSITIVE_INFINITY : waitingBytes);
+  }
+
+  get #isHeldBack(): boolean {
+    return this.#admission?.isGranted === false;
   }
 
   #endAdmission(): void {

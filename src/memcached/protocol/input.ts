@@ -27,8 +27,8 @@ export class Input {
     return this.#from === this.#to ? undefined : this.#buffer[this.#from];
   }
 
-  /** Keeps `chunk`, which nobody else may change. */
-  feed(chunk: Buffer): void {
+  /** Keeps `chunk`, which nobody else may change. `isHeldBack`: the rest will not come soon. */
+  feed(chunk: Buffer, isHeldBack = false): void {
     const skipped = Math.min(this.#skippedBytes, chunk.length);
     this.#skippedBytes -= skipped;
     const rest = skipped === 0 ? chunk : chunk.subarray(skipped);
@@ -41,8 +41,9 @@ export class Input {
     }
     const size = this.sizeBytes + rest.length;
     if (this.#from + size > this.#buffer.length) {
+      const wantedBytes = isHeldBack ? 0 : this.#wantedBytes;
       // What was given away of the old buffer stays as it is.
-      const grown = Buffer.allocUnsafeSlow(Math.max(size, this.#wantedBytes, 2 * this.sizeBytes));
+      const grown = Buffer.allocUnsafeSlow(Math.max(size, wantedBytes, 2 * this.sizeBytes));
       this.#buffer.copy(grown, 0, this.#from, this.#to);
       this.#buffer = grown;
       this.#searchedTo -= this.#from;
