@@ -68,7 +68,7 @@ export class ReceiveBudget {
       }
     }
     // If clients are slow and not the member, hundreds may be in line before one that is fast.
-    this.#grant(lateBytes > budgetBytes / 2 ? this.#waiting.size : 0);
+    this.#grant(lateBytes >= budgetBytes / 2 ? this.#waiting.size : 0);
   }
 
   #forget(holder: object): void {

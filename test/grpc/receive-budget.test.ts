@@ -92,3 +92,12 @@ test("one that stops among busy ones frees only its own room", () => {
   budget.tick(1_000);
   expect(grantedCount(...waiting)).toBe(1);
 });
+
+test("it is enough that half of the budget is late, since the halves may alternate", () => {
+  budget.countArriving({}, 16 * 1024 * 1024);
+  budget.tick(0);
+  beginEach(300);
+  const last = begin(1);
+  budget.tick(1_000);
+  expect(grantedCount(last)).toBe(1);
+});

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { silentLogger, utf8 } from "../../src/base/index.ts";
 import { connect } from "../../src/client/index.ts";
 import { BufferedTotal } from "../../src/port/index.ts";
+import { RequestParser } from "../../src/redis/protocol/request-parser.ts";
 import { startServer } from "../../src/server/member-server.ts";
 import { configOf } from "../../src/server/node-options.ts";
 import { DoorWorld, RawClient, talk } from "./door-world.ts";
@@ -104,6 +105,17 @@ test.for([
   }
   const replies = await Promise.all(clients.map((client) => client.reads(expected)));
   expect(new Set(replies)).toEqual(new Set([expected]));
+});
+
+test("a client that has not logged in gets no turn to hold", () => {
+  const awaitedLength = (isTrusted: boolean): number | undefined => {
+    const parser = Object.assign(new RequestParser(), { isTrusted, arrivingRoomBytes: 128 * 1024 });
+    const sent = request("AUTH", ...Array<string>(9).fill("v".repeat(16_000)));
+    parser.feed(Buffer.from(sent.slice(0, -100)));
+    parser.next();
+    return parser.awaitedLength;
+  };
+  expect([awaitedLength(true), awaitedLength(false)]).toEqual([16_000, undefined]);
 });
 
 test("a request of many such values takes its turn among the large ones", async () => {

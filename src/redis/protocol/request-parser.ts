@@ -223,6 +223,8 @@ export class RequestParser {
   #lacksRoomFor(length: number, requestBytes: number): boolean {
     return (
       requestBytes > this.arrivingRoomBytes &&
+      // Strangers could keep the turns from others, and their requests are short anyway.
+      this.isTrusted &&
       (this.#awaitedLength >= 0 || length > this.waitingBytes)
     );
   }
