@@ -7,6 +7,8 @@ import { RpcError } from "./contract.ts";
 import { streamWindowBytes } from "./receive-credit.ts";
 
 const prefixBytes = 5;
+/** Largest buffer made on the word of a prefix; more is made as the bytes come in. */
+const trustedBytesMax = 256 * 1024;
 
 /** What is allowed, and where messages go. */
 export interface MessageSink {
@@ -73,8 +75,7 @@ export class MessageAssembler {
         continue;
       }
       const hasWindow = this.#sink.messageBegun(length - (end - position));
-      // Its length is trusted once it has its window, and so counts in the budget.
-      const sizeBytes = hasWindow ? length : Math.min(length, streamWindowBytes);
+      const sizeBytes = Math.min(length, hasWindow ? trustedBytesMax : streamWindowBytes);
       this.#message = Buffer.allocUnsafeSlow(sizeBytes);
       this.#length = length;
       this.#filled = 0;
@@ -86,7 +87,8 @@ export class MessageAssembler {
     const taken = Math.min(end - position, this.#length - this.#filled);
     let message = this.#message!;
     if (this.#filled + taken > message.length) {
-      const larger = Buffer.allocUnsafeSlow(this.#length);
+      const sizeBytes = Math.max(trustedBytesMax, message.length * 2, this.#filled + taken);
+      const larger = Buffer.allocUnsafeSlow(Math.min(this.#length, sizeBytes));
       larger.set(message.subarray(0, this.#filled));
       message = larger;
       this.#message = larger;

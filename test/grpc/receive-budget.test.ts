@@ -1,7 +1,7 @@
 // Large requests of all connections take turns, and no client can keep the others from theirs.
 
 import { setImmediate } from "node:timers/promises";
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
 import { frameType } from "../../src/grpc/frame.ts";
 import { ReceiveBudget } from "../../src/grpc/receive-budget.ts";
@@ -66,7 +66,7 @@ test("a request counts until it is answered", async () => {
   expect(grantedCount(...waiting)).toBe(16);
 });
 
-test("or for ten seconds", () => {
+test("a request without an answer counts for ten seconds", () => {
   beginEach(16).forEach(finish);
   const waiting = beginEach(40);
   budget.tick(0);
@@ -100,4 +100,11 @@ test("it is enough that half of the budget is late, since the halves may alterna
   const last = begin(1);
   budget.tick(1_000);
   expect(grantedCount(last)).toBe(1);
+});
+
+test("a length alone gets a buffer of 256 KiB at most, also with its window", () => {
+  const allocate = vi.spyOn(Buffer, "allocUnsafeSlow");
+  onTestFinished(() => allocate.mockRestore());
+  expect(grantedCount(begin(1))).toBe(1);
+  expect(Math.max(...allocate.mock.calls.map(([sizeBytes]) => sizeBytes))).toBe(256 * 1024);
 });
