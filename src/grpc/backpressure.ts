@@ -1,6 +1,6 @@
 // What the calls of a connection do while much waits for its client
 // (docs/decisions/busy-connections.md). Unary calls are not begun, streams are asked to wait, and
-// reads are made again later. Only what can do none of that is refused.
+// replies are made again later. Only what can do none of that is refused.
 
 import type { BufferedTotal } from "../port/index.ts";
 import type { ReplyBytes } from "./contract.ts";
@@ -23,7 +23,7 @@ export class Backpressure {
   readonly #streamsWaitBytes: number;
   readonly #held = new Map<number, HeldCall>();
   readonly #waitingStreams = new Set<OutgoingStream>();
-  /** Reads whose reply had no room, with its size. */
+  /** Calls whose reply had no room, with its size. */
   readonly #postponed = new Map<number, readonly [HeldCall, number]>();
   /** The sizes of those that are being made again. */
   readonly #reserved = new Map<number, number>();

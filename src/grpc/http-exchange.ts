@@ -29,7 +29,7 @@ export class HttpExchange extends Call {
     this.#body.push(Uint8Array.prototype.slice.call(bytes, start, end));
     this.#bodyBytes += end - start;
     this.owner.assembling(end - start);
-    // The body is bounded above, so its window may double with each round trip.
+    // The size of a body is limited, so its window may double with each round trip.
     this.owner.consumed(this, 2 * (end - start));
   }
 

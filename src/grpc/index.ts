@@ -32,7 +32,7 @@
 //   is answered while the chunk with its request is read, without a promise.
 // - Everything that an attacker could make grow has a limit with a name in limits.ts, and a test
 //   that attacks it (test/grpc/attacks.test.ts). A client that exceeds one gets GOAWAY with the
-//   reason.
+//   reason. The budget that large requests of all connections share is in receive-budget.ts.
 // - A call counts as running until its handler is done, also after the client has reset its stream.
 // - Header blocks are encoded when they are written and decoded when they are read, in order,
 //   because each changes the HPACK tables for the next.

@@ -33,7 +33,7 @@ export class LargeWrites {
     this.#clock = clock;
   }
 
-  /** Nothing waits while there is. */
+  /** Whether a write would begin at once. */
   get hasRoom(): boolean {
     return this.#runningBytes < runningBytesMax;
   }

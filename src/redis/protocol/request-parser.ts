@@ -50,7 +50,7 @@ export class RequestParser {
   isTrusted = true;
   /** A request that would take more memory is not read further until this is raised. */
   roomBytes: number = Number.POSITIVE_INFINITY;
-  /** The same, from its first argument on that has not come yet. */
+  /** A tighter limit of the same kind, which holds only for arguments that have not arrived yet. */
   arrivingRoomBytes: number = Number.POSITIVE_INFINITY;
   /** Chunks behind the one that is being read. */
   readonly #chunks = new Fifo<Buffer>();
