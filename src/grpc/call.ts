@@ -8,7 +8,7 @@
 // asking again.
 
 import { type GrpcStatus, grpcStatus } from "../base/index.ts";
-import type { LargeReplies } from "../port/index.ts";
+import type { BufferedShare, LargeReplies } from "../port/index.ts";
 import type { Backpressure } from "./backpressure.ts";
 import {
   type CallContext,
@@ -27,6 +27,8 @@ import { OutgoingStream, type Sender } from "./sender.ts";
 export interface CallOwner {
   readonly peer: PeerInfo;
   readonly messageBytesMax: number;
+  readonly bodyBytesMax: number;
+  readonly share: BufferedShare;
   readonly sender: Sender;
   readonly answerHttp: ((request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>) | undefined;
   readonly backpressure: Backpressure;
@@ -37,7 +39,7 @@ export interface CallOwner {
   callEnded(call: Call, status: GrpcStatus): void;
   /** The handler is done; called once. */
   handlerEnded(): void;
-  /** Bytes of complete messages that wait for their handler changed by so much. */
+  /** Bytes of complete messages that wait for their handler, or in it, changed by so much. */
   buffered(bytes: number): void;
   /** Bytes of incomplete requests changed by so much. */
   assembling(bytes: number): void;
@@ -107,6 +109,11 @@ export abstract class Call extends OutgoingStream implements CallContext, Receiv
 
   get path(): string {
     return this.head.path;
+  }
+
+  /** Of its answer. */
+  get unreadBytes(): number {
+    return this.partsBytes;
   }
 
   get peer(): PeerInfo {

@@ -3,7 +3,12 @@
 // frame-handler.ts reads the frames; this file keeps the streams and their calls.
 
 import { equalBytes, type GrpcStatus, RisingMap } from "../base/index.ts";
-import { BufferedShare, type BufferedTotal, closedMessage } from "../port/index.ts";
+import {
+  BufferedShare,
+  type BufferedTotal,
+  closedMessage,
+  type ReceiveBudget,
+} from "../port/index.ts";
 import { Backpressure } from "./backpressure.ts";
 import { type Call, type CallOwner, RefusedCall } from "./call.ts";
 import { ClosedStreams } from "./closed-streams.ts";
@@ -14,7 +19,6 @@ import { serverSettings } from "./frame-writer.ts";
 import { StreamingCall, UnaryCall } from "./grpc-call.ts";
 import { HttpExchange } from "./http-exchange.ts";
 import type { ConnectionLimits } from "./limits.ts";
-import type { ReceiveBudget } from "./receive-budget.ts";
 import { ReceiveCredit, streamWindowBytes } from "./receive-credit.ts";
 import { isLongLived, type RequestHead, type Router } from "./request-head.ts";
 import { Sender } from "./sender.ts";
@@ -59,6 +63,7 @@ export class Connection implements CallOwner {
   readonly streamLimit: StreamLimit;
   readonly closed = new ClosedStreams();
   readonly messageBytesMax: number;
+  readonly bodyBytesMax: number;
   readonly answerHttp: ((request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>) | undefined;
   nowMs: number;
   /** Within a chunk nobody is asked to flush: whoever handed it in does so at its end. */
@@ -89,6 +94,7 @@ export class Connection implements CallOwner {
     this.nowMs = nowMs;
     this.#idleSinceMs = nowMs;
     this.messageBytesMax = options.receiveMessageBytesMax;
+    this.bodyBytesMax = options.httpBodyBytesMax ?? this.messageBytesMax;
     this.answerHttp = options.onHttpRequest;
     this.largeReplies = options.largeReplies;
     this.guard = new FloodGuard(limits, options.keepAliveMinTimeMs);

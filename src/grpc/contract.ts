@@ -45,7 +45,7 @@ export interface CallContext {
   onCancel(callback: () => void): void;
   /**
    * If the server has no room for the next reply, it may drop it, and later call `handle` with
-   * `request` for another. For unary calls of the direct server.
+   * `request` for another. For unary calls of the direct server and the JSON gateway.
    */
   allowRepeat?(handle: UnaryHandler, request: Uint8Array): void;
 }
@@ -138,12 +138,21 @@ export interface HttpStreamingReply {
   readonly stream: (sink: HttpSink) => void;
 }
 
+/** Never empty. Long text comes in parts of UTF-8, since it may be too long for a string. */
+export type HttpText = string | readonly Uint8Array[];
+
 /** Where a streaming reply goes: `start` and then pieces and `end`, or one reply in its place. */
 export interface HttpSink {
   start(status: number, headers: HttpReply["headers"]): void;
   /** False asks to wait for `onDrain`. */
-  write(text: string): boolean;
+  write(text: HttpText): boolean;
+  /** The same before a write: other answers fill the connection, or it has ended. */
+  hasRoom(): boolean;
+  /** What the caller keeps for later writes changed by so much. It counts as unread. */
+  hold(bytes: number): void;
   end(): void;
+  /** Ends it so that the client sees that it is incomplete. */
+  abort(): void;
   replyInstead(reply: HttpReply): void;
   onDrain(callback: () => void): void;
   /** Bytes written that the connection has not taken. */
@@ -155,6 +164,8 @@ export type HttpAnswer = HttpReply | HttpStreamingReply;
 export interface GrpcServerOptions {
   /** Largest request message, bytes. */
   readonly receiveMessageBytesMax: number;
+  /** The same for the body of a request that is not gRPC, if that may be larger. */
+  readonly httpBodyBytesMax?: number | undefined;
   readonly concurrentStreamsMax: number;
   /** Long-lived calls beyond that, of all connections together. For the direct server alone. */
   readonly extraStreamsMax?: number | undefined;

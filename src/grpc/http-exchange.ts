@@ -1,39 +1,67 @@
 // A request over HTTP/2 that is not gRPC. Its handler gets the whole body, and answers whole or in
 // pieces.
 
-import { grpcStatus, utf8 } from "../base/index.ts";
+import { grpcStatus } from "../base/index.ts";
 import { Call } from "./call.ts";
 import type { HttpAnswer, HttpReply, HttpRequest, HttpSink } from "./contract.ts";
 import { rpcErrorFrom } from "./handler-error.ts";
 import { headerValue } from "./request-head.ts";
 
 const noBody = new Uint8Array(0);
+const tooLarge: HttpReply = { status: 413, headers: [], body: noBody };
 const tooManyWait: HttpReply = { status: 503, headers: [], body: noBody };
 
 export class HttpExchange extends Call {
   #body: Uint8Array[] = [];
   #bodyBytes = 0;
+  /** By the writer of the answer. */
+  #heldBytes = 0;
   #onDrain: (() => void) | undefined;
 
-  open(): void {}
+  override get unreadBytes(): number {
+    return this.partsBytes + this.#heldBytes;
+  }
+
+  open(): void {
+    const { contentLength } = this.head;
+    if (contentLength > this.owner.bodyBytesMax) {
+      this.#answer(tooLarge);
+    } else {
+      this.owner.messageBegun(this, contentLength);
+    }
+  }
 
   /** Plain HTTP has no deadlines. */
   override watchUnanswered(): void {}
 
   protected input(bytes: Uint8Array, start: number, end: number): void {
-    if (this.#bodyBytes + end - start > this.owner.messageBytesMax) {
-      this.#answer({ status: 413, headers: [], body: noBody });
+    if (this.#bodyBytes + end - start > this.owner.bodyBytesMax) {
+      this.#answer(tooLarge);
       return;
     }
     // A copy, so that one byte of body does not keep a whole chunk of the connection.
     this.#body.push(Uint8Array.prototype.slice.call(bytes, start, end));
     this.#bodyBytes += end - start;
     this.owner.assembling(end - start);
-    // The size of a body is limited, so its window may double with each round trip.
-    this.owner.consumed(this, 2 * (end - start));
+    if (this.head.contentLength < 0) {
+      // The size of a body is limited, so its window may double with each round trip.
+      this.owner.consumed(this, 2 * (end - start));
+    }
   }
 
   protected dropInput(): void {
+    this.#dropBody();
+    this.#hold(-this.#heldBytes);
+  }
+
+  #hold(bytes: number): void {
+    this.#heldBytes += bytes;
+    this.owner.buffered(bytes);
+    // Else it would count only from the connection's next tick.
+    this.owner.share.add(bytes);
+  }
+
+  #dropBody(): void {
     this.owner.assembling(-this.#bodyBytes);
     this.#body = [];
     this.#bodyBytes = 0;
@@ -49,12 +77,17 @@ export class HttpExchange extends Call {
     try {
       const result = answerHttp(this.#request());
       if (result instanceof Promise) {
+        this.owner.handling(this, this.dataBytes, result);
         result.then((reply) => this.#settled(reply)).catch((error: unknown) => this.#failed(error));
       } else {
         this.#settled(result);
       }
     } catch (error) {
       this.#failed(error);
+    }
+    this.#dropBody();
+    if (this.granted > 0) {
+      this.owner.messageComplete(this);
     }
   }
 
@@ -99,12 +132,15 @@ export class HttpExchange extends Call {
         if (this.ended) {
           return true;
         }
-        const bytes = utf8(text);
-        if (this.owner.backpressure.refuses(this, bytes)) {
-          this.refuseOverfull();
-          return true;
+        const parts = typeof text === "string" ? [Buffer.from(text)] : text;
+        return parts.map((part) => sender.httpBody(this, part, false)).at(-1) === true;
+      },
+      hasRoom: () => !this.ended && this.owner.backpressure.hasRoom(this, 0),
+      hold: (bytes) => this.#hold(this.ended ? 0 : bytes),
+      abort: () => {
+        if (!this.ended) {
+          this.owner.abort(this);
         }
-        return sender.httpBody(this, bytes, false);
       },
       end: () => {
         if (!this.ended) {

@@ -17,7 +17,7 @@
 //   request-head.ts    finds the method and its handler, or refuses the request in grpc-go's words
 //   connection.ts      the streams of one connection and their calls, within stream-limit.ts
 //   call.ts            one request and its end; grpc-call.ts and http-exchange.ts are its kinds
-//   receive-credit.ts  gives large requests their window, in turns by receive-budget.ts
+//   receive-credit.ts  gives large requests their window, in turns by port/receive-budget.ts
 //   backpressure.ts    lets calls wait while much waits for their client
 //   sender.ts          turns answers into frames, within the client's flow-control windows
 //   frame-writer.ts    joins frames for one write, in the buffers of slab-pool.ts
@@ -32,7 +32,7 @@
 //   is answered while the chunk with its request is read, without a promise.
 // - Everything that an attacker could make grow has a limit with a name in limits.ts, and a test
 //   that attacks it (test/grpc/attacks.test.ts). A client that exceeds one gets GOAWAY with the
-//   reason. The budget that large requests of all connections share is in receive-budget.ts.
+//   reason. The budget that large requests of all connections share is in port/receive-budget.ts.
 // - A call counts as running until its handler is done, also after the client has reset its stream.
 // - Header blocks are encoded when they are written and decoded when they are read, in order,
 //   because each changes the HPACK tables for the next.

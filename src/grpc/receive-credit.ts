@@ -2,13 +2,13 @@
 //
 // The connection's window is returned as data arrives, so no stream can block another. A stream's
 // window is returned as its messages reach their handler. A message larger than the window gets
-// the missing window at once if its connection and the server have room for it (receive-budget.ts);
+// the missing window at once if its connection and the server have room for it (ReceiveBudget);
 // otherwise it waits in a queue.
 
 import { must } from "../base/index.ts";
 import { ConnectionError, errorCode, initialWindowBytes } from "./frame.ts";
 import type { FrameWriter } from "./frame-writer.ts";
-import type { ReceiveBudget } from "./receive-budget.ts";
+import type { ReceiveBudget } from "../port/index.ts";
 
 /** Window of the connection, bytes. */
 export const connectionWindowBytes = 8 * 1024 * 1024;

@@ -17,6 +17,7 @@ import {
   peerOf,
   ReadingPace,
   writeAtOnce,
+  ReceiveBudget,
 } from "../port/index.ts";
 import type { Call } from "./call.ts";
 import { Connection, type ConnectionHost, type ConnectionShared } from "./connection.ts";
@@ -26,7 +27,6 @@ import { ConnectionError, errorCode } from "./frame.ts";
 import { FrameHandler } from "./frame-handler.ts";
 import { speaksHttp2 } from "./http2-preface.ts";
 import { type ConnectionLimits, connectionLimits } from "./limits.ts";
-import { ReceiveBudget } from "./receive-budget.ts";
 import { Router } from "./request-head.ts";
 import { StallWatch } from "./stall-watch.ts";
 

@@ -140,7 +140,7 @@ export class StallWatch {
         const { queuedFramesSent: sent } = call;
         const seen = before.get(call);
         const queue = seen?.sent === sent ? seen : { sent, sinceMs: nowMs };
-        if (isStalled(connection.shared.limits, call.partsBytes, nowMs - queue.sinceMs)) {
+        if (isStalled(connection.shared.limits, call.unreadBytes, nowMs - queue.sinceMs)) {
           connection.host.warn("reset a stream that its client does not read");
           connection.abort(call);
         } else {

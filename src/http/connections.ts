@@ -8,6 +8,7 @@ import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
 import type { Logger } from "../base/index.ts";
+import type { HttpReply } from "../grpc/contract.ts";
 import {
   type BufferedTotal,
   InputQueue,
@@ -16,9 +17,12 @@ import {
   type WatchedSocket,
 } from "../port/index.ts";
 import { pieceBytes, PiecewiseWriter } from "./piecewise-writer.ts";
+import { errorReply, flatHeaders } from "./reply.ts";
 
 /** While so many requests of a connection wait for their answers, no more is read from it. */
 const waitingRequestsMax = 64;
+/** In place of a large answer when too much waits for all clients together. */
+const tooManyWait = errorReply(503, "too many bytes of replies wait for clients to read them");
 
 export interface ConnectionBounds {
   readonly buffered: BufferedTotal;
@@ -77,17 +81,20 @@ export class HttpConnections {
   }
 
   /** The answers of a connection leave one after the other: resolves when it is this one's turn. */
-  async turn(response: ServerResponse): Promise<void> {
-    await this.#of(response)?.turn(response);
+  turn(response: ServerResponse): Promise<void> | undefined {
+    return this.#of(response)?.turn(response);
   }
 
-  /** Whether so much may wait for a client now. */
-  takes(bodyBytes: number): boolean {
-    return bodyBytes <= pieceBytes || !this.#total.isFull;
+  watchedOf(response: ServerResponse): WatchedSocket | undefined {
+    return this.#of(response)?.watched;
   }
 
-  sendBody(response: ServerResponse, body: Uint8Array): void {
-    if (body.length <= pieceBytes) {
+  send(response: ServerResponse, reply: HttpReply): void {
+    const { status, headers, body } = this.#total.refuses(reply.body.length) ? tooManyWait : reply;
+    response.writeHead(status, [...flatHeaders(headers), "content-length", String(body.length)]);
+    if (response.req.method === "HEAD") {
+      response.end();
+    } else if (body.length <= pieceBytes) {
       response.end(body);
     } else {
       const writer = this.writer(response.req.socket, response);

@@ -7,7 +7,7 @@
 // Requests and replies are values (reply.ts), and routes are a table from path to handler. Unknown
 // paths are answered with 404 and other methods with 405, in Go's words. server.ts receives
 // requests over HTTP/1.1; the gRPC server passes on requests over HTTP/2 that are not gRPC.
-// connections.ts limits what clients of HTTP/1.1 leave unread.
+// connections.ts limits what clients of HTTP/1.1 leave unread, request-bodies.ts what they send.
 //
 // Rules:
 // - Only the gateway changes anything, and only through the services, whose checks and errors are
@@ -152,7 +152,7 @@ function clientHandlers(
   dashboard: DashboardData | undefined,
 ): DoorHandlers {
   const access = new AccessRules(options.access ?? { corsOrigins: ["*"], hostNames: ["*"] });
-  const gateway = options.gateway === undefined ? undefined : new Gateway(options.gateway);
+  const gateway = options.gateway && new Gateway(options.gateway, options.logger);
   return {
     handle: async (request) => {
       const refusal = access.hostRefusal(request);
@@ -208,7 +208,10 @@ function sinkWithHeaders(added: HttpReply["headers"], sink: StreamSink): StreamS
   return {
     start: (status, headers) => sink.start(status, [...added, ...headers]),
     write: (text) => sink.write(text),
+    hasRoom: () => sink.hasRoom(),
+    hold: (bytes) => sink.hold(bytes),
     end: () => sink.end(),
+    abort: () => sink.abort(),
     replyInstead: (answer) =>
       sink.replyInstead({ ...answer, headers: [...added, ...answer.headers] }),
     onDrain: (callback) => sink.onDrain(callback),

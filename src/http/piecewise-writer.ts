@@ -48,6 +48,15 @@ export class PiecewiseWriter {
     return this.#pump();
   }
 
+  writeAll(parts: readonly Uint8Array[]): boolean {
+    return parts.map((part) => this.write(part)).at(-1) === true;
+  }
+
+  /** What is kept elsewhere for later writes changed by so much. */
+  hold(bytes: number): void {
+    this.#watched?.queue(bytes);
+  }
+
   onDrain(callback: () => void): void {
     this.#onDrain = callback;
   }

@@ -36,6 +36,15 @@ export function errorReply(status: number, message: string): HttpReply {
   };
 }
 
+/** Names and values in turns, as node:http takes them. */
+export function flatHeaders(headers: HttpReply["headers"]): string[] {
+  const flat: string[] = [];
+  for (const [name, value] of headers) {
+    flat.push(name, value);
+  }
+  return flat;
+}
+
 export function notFound(): HttpReply {
   return errorReply(404, "404 page not found");
 }

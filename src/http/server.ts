@@ -6,9 +6,12 @@ import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
 import type { Logger } from "../base/index.ts";
 import type { HttpReply } from "../grpc/contract.ts";
+import { ReceiveBudget } from "../port/index.ts";
 import { type ConnectionBounds, HttpConnections } from "./connections.ts";
 import type { PiecewiseWriter } from "./piecewise-writer.ts";
-import { type DoorReply, type DoorRequest, errorReply, type StreamSink } from "./reply.ts";
+import { type DoorReply, type DoorRequest, errorReply } from "./reply.ts";
+import { RequestBodies } from "./request-bodies.ts";
+import { ResponseSink } from "./response-sink.ts";
 
 /** Bounds against clients that are slow or never done, milliseconds and bytes. */
 const limits = {
@@ -19,10 +22,6 @@ const limits = {
   headerBytesMax: 16 * 1024,
   headersMax: 100,
 } as const;
-
-const noBody = new Uint8Array(0);
-/** In place of a large answer when too much waits for all clients together. */
-const tooManyWait = errorReply(503, "too many bytes of replies wait for clients to read them");
 
 /** A socket that has left HTTP, what it had received beyond the request's head, and its writer. */
 export type RawConnection = readonly [Duplex, Buffer, PiecewiseWriter];
@@ -42,24 +41,20 @@ export function createHttpServer(
   logger: Logger,
   bounds: ConnectionBounds,
 ): Server {
+  const bodies = new RequestBodies(bodyBytesMax, bounds.buffered, new ReceiveBudget());
   const answer = (request: IncomingMessage, response: ServerResponse): void => {
-    serve(connections, handle, bodyBytesMax, request, response).catch((error: unknown) => {
-      if (error === request.errored) {
-        // The client has left before its request was complete.
-        return;
-      }
+    const fail = (error: unknown): void => {
       logger.error({ err: error, path: request.url }, "an HTTP request failed unexpectedly");
       if (response.headersSent) {
         response.destroy();
       } else {
-        send(
-          connections,
-          response,
-          errorReply(500, "Internal Server Error"),
-          request.method === "HEAD",
-        );
+        connections.send(response, errorReply(500, "Internal Server Error"));
       }
-    });
+    };
+    const turn = connections.turn(response);
+    bodies.read(request, connections.watchedOf(response), (body) =>
+      serve(connections, handle, turn, body, response).catch(fail),
+    );
   };
   const server = createServer(
     {
@@ -84,7 +79,7 @@ export function createHttpServer(
       const reply = openWebSocket(asked, [socket, head, connections.writer(request.socket)]);
       if (reply !== undefined) {
         response.assignSocket(request.socket);
-        send(connections, response, reply, false);
+        connections.send(response, reply);
       }
     } catch (error) {
       logger.error({ err: error, path: request.url }, "a WebSocket failed unexpectedly");
@@ -133,16 +128,15 @@ function lastResponse(request: IncomingMessage, socket: Duplex): ServerResponse 
 async function serve(
   connections: HttpConnections,
   handler: DoorHandlers["handle"],
-  bodyBytesMax: number,
-  request: IncomingMessage,
+  turn: Promise<void> | undefined,
+  body: Buffer | undefined,
   response: ServerResponse,
 ): Promise<void> {
-  const turn = connections.turn(response);
-  const body = await readBody(request, bodyBytesMax);
+  const request = response.req;
   await turn;
   if (body === undefined) {
     response.shouldKeepAlive = false;
-    send(connections, response, errorReply(413, "Request Entity Too Large"), false);
+    connections.send(response, errorReply(413, "Request Entity Too Large"));
     return;
   }
   await connections.input.turn();
@@ -154,22 +148,8 @@ async function serve(
   if ("stream" in reply) {
     reply.stream(new ResponseSink(connections, response));
   } else {
-    send(connections, response, reply, request.method === "HEAD");
+    connections.send(response, reply);
   }
-}
-
-/** The whole body, or undefined when it is larger than allowed. */
-async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer | undefined> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    length += chunk.length;
-    if (length > bytesMax) {
-      return undefined;
-    }
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
 }
 
 function doorRequest(
@@ -201,50 +181,4 @@ function doorRequest(
       });
     },
   };
-}
-
-class ResponseSink implements StreamSink {
-  readonly #connections: HttpConnections;
-  readonly #response: ServerResponse;
-  readonly #writer: PiecewiseWriter;
-
-  constructor(connections: HttpConnections, response: ServerResponse) {
-    this.#connections = connections;
-    this.#response = response;
-    this.#writer = connections.writer(response.req.socket, response);
-  }
-
-  get queuedBytes(): number {
-    return this.#writer.queuedBytes;
-  }
-  start(status: number, headers: HttpReply["headers"]): void {
-    this.#response.writeHead(status, flat(headers));
-  }
-  write(text: string): boolean {
-    return this.#writer.write(Buffer.from(text));
-  }
-  end(): void {
-    this.#writer.end();
-  }
-  replyInstead(reply: HttpReply): void {
-    send(this.#connections, this.#response, reply, false);
-  }
-  onDrain(callback: () => void): void {
-    this.#writer.onDrain(callback);
-  }
-}
-
-function flat(headers: HttpReply["headers"]): string[] {
-  return headers.flatMap(([name, value]) => [name, value]);
-}
-
-function send(
-  connections: HttpConnections,
-  response: ServerResponse,
-  reply: HttpReply,
-  head: boolean,
-): void {
-  const { status, headers, body } = connections.takes(reply.body.length) ? reply : tooManyWait;
-  response.writeHead(status, [...flat(headers), "content-length", String(body.length)]);
-  connections.sendBody(response, head ? noBody : body);
 }

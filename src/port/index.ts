@@ -21,7 +21,8 @@
 //   unread-watch.ts     closes clients that do not read their answers
 //   pipelined-socket.ts reads ahead of clients that write a whole pipeline before they read
 //   large-replies.ts    lets reads with large replies wait for memory
-//   large-requests.ts   lets large requests take turns
+//   large-requests.ts   lets large requests of Redis and Memcached take turns
+//   receive-budget.ts   the same for those of gRPC and HTTP
 //   departures.ts       lets answers to several clients leave together
 //   close-socket.ts     ends a connection behind the last answer
 //   buffered-total.ts   memory that clients of all protocols together make a member hold
@@ -34,6 +35,7 @@
 // - Limits on connections, time and unread bytes are here, so that no door can forget them.
 // - A refused connection is closed at once without an answer, since its protocol is not known yet.
 
+export { loopClock } from "./accept-queue.ts";
 export { BufferedShare, BufferedTotal, countedBytesMin, type Holder } from "./buffered-total.ts";
 export { onChunk } from "./chunks.ts";
 export * from "./client-port.ts";
@@ -56,6 +58,7 @@ export { Output } from "./output.ts";
 export { type PeerInfo, peerOf } from "./peer.ts";
 export { PipelinedSocket, readAheadBytesMin } from "./pipelined-socket.ts";
 export { isStalled, ReadingPace } from "./reading-pace.ts";
+export { ReceiveBudget } from "./receive-budget.ts";
 export { clearStaleSocket } from "./stale-socket.ts";
 export type { ClientTls } from "./tls-handshakes.ts";
 export { type UnreadLimits, unreadLimits } from "./unread-limits.ts";

@@ -41,9 +41,11 @@ export class LargeReplies {
   /** Whether a reply may be kept that has just been made. */
   admits(sizeBytes: number): boolean {
     const areMany = this.#total.largeShareCount > manyClients;
-    if (sizeBytes < (areMany ? countedBytesMin : largeBytesMin)) {
-      return true;
-    }
+    return sizeBytes < (areMany ? countedBytesMin : largeBytesMin) || this.reserve(sizeBytes);
+  }
+
+  /** The same whatever its size, for clients that may have many replies at a time. */
+  reserve(sizeBytes: number): boolean {
     if (!this.#hasRoom || this.#waiting.size > 0) {
       return false;
     }

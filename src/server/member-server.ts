@@ -218,6 +218,7 @@ export class MemberServer {
     this.#node = this.#makeNode(member, rng, registry, fail);
     this.#requests = this.#makeRequests(security);
     const buffered = new BufferedTotal();
+    const largeReplies = new LargeReplies(buffered, this.#clock);
     this.#api = this.#makeApi(rng, registry, buffered);
     this.#http = createHttpDoor({
       buffered,
@@ -225,15 +226,13 @@ export class MemberServer {
       metrics: registry,
       logger,
       versions: this.#versions,
-      // Keys and values come in base64.
-      bodyBytesMax: Math.ceil((config.requestSizeBytesMax * 4) / 3) + requestOverheadBytes,
+      bodyBytesMax: httpBodyBytesMax(config),
       gateway: config.jsonGateway
-        ? { services: this.#api.services, onCallEnd: this.#api.onCallEnd }
+        ? { services: this.#api.services, onCallEnd: this.#api.onCallEnd, buffered, largeReplies }
         : undefined,
       dashboard: dashboardOptions(config, this.#node, this.#requests, this.#clock, rng),
       access: { corsOrigins: config.corsOrigins, hostNames: config.hostNamesAllowed },
     });
-    const largeReplies = new LargeReplies(buffered, this.#clock);
     const grpcOptions = { ...this.#grpcOptions(), buffered, largeReplies };
     this.#grpc = createGrpcServer(config.grpcServer, grpcOptions);
     this.#api.registerOn(this.#grpc);
@@ -392,6 +391,7 @@ export class MemberServer {
     const config = this.#config;
     return {
       receiveMessageBytesMax: config.requestSizeBytesMax + requestOverheadBytes,
+      httpBodyBytesMax: httpBodyBytesMax(config),
       concurrentStreamsMax: config.concurrentStreamsMax,
       extraStreamsMax: config.extraStreamsMax,
       keepAliveMinTimeMs: config.keepAliveMinTimeMs,
@@ -476,4 +476,9 @@ export class MemberServer {
 /** "3.6.7" stores as "3.6.0". */
 function storageVersionOf(version: string): string {
   return `${version.split(".").slice(0, 2).join(".")}.0`;
+}
+
+/** Keys and values come in base64. */
+function httpBodyBytesMax({ requestSizeBytesMax }: ServerConfig): number {
+  return Math.ceil((requestSizeBytesMax * 4) / 3) + requestOverheadBytes;
 }

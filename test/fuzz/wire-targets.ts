@@ -6,7 +6,6 @@ import fc from "fast-check";
 import { DecodeError, concatBytes } from "../../src/base/index.ts";
 import { encodeCommand } from "../../src/apply/index.ts";
 import { decodeCommand } from "../support/decode-command.ts";
-import { messageToJson } from "../../src/http/gateway/json-reply.ts";
 import { jsonToMessage } from "../../src/http/gateway/json-request.ts";
 import {
   JsonError,
@@ -24,6 +23,7 @@ import {
   takeFrame,
 } from "../../src/peer/framing.ts";
 import { messageDescriptors } from "../../src/wire/index.ts";
+import { messageToJson } from "../http/gateway-support.ts";
 import { codecOf, messageArbitrary } from "../wire/messages.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";

@@ -4,7 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
 import { frameType } from "../../src/grpc/frame.ts";
-import { ReceiveBudget } from "../../src/grpc/receive-budget.ts";
+import { ReceiveBudget } from "../../src/port/index.ts";
 import { data, dataOf, grpcMessage, headers, reset, unaryRequest } from "./raw-h2.ts";
 import { VirtualServer } from "./virtual-server.ts";
 

@@ -5,9 +5,8 @@ import { Connection, type ConnectionHost } from "../../src/grpc/connection.ts";
 import type { GrpcServerOptions } from "../../src/grpc/contract.ts";
 import { FrameHandler } from "../../src/grpc/frame-handler.ts";
 import { type ConnectionLimits, connectionLimits } from "../../src/grpc/limits.ts";
-import { ReceiveBudget } from "../../src/grpc/receive-budget.ts";
 import { Router } from "../../src/grpc/request-head.ts";
-import { BufferedTotal } from "../../src/port/index.ts";
+import { BufferedTotal, ReceiveBudget } from "../../src/port/index.ts";
 import { type Seen, testService } from "./harness.ts";
 import { FrameParser, prefaceBytes, settings, settingsAck } from "./raw-h2.ts";
 

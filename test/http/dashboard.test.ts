@@ -5,6 +5,7 @@ import { nobody, silentLogger } from "../../src/base/index.ts";
 import { createHttpDoor, type HttpDoor } from "../../src/http/index.ts";
 import { Inspection } from "../../src/redis/index.ts";
 import { makeWorld } from "../api/harness.ts";
+import { replyMemory } from "./gateway-support.ts";
 
 type DashboardRoutes = typeof import("../../src/http/dashboard/routes.ts");
 
@@ -27,7 +28,7 @@ beforeAll(async () => {
     logger: silentLogger,
     versions: { etcdServer: "3.6.7", etcdCluster: "3.6.0", storage: "3.6.0", quorate: "0.1.0" },
     bodyBytesMax: 1_000,
-    gateway: { services: world.api.services, onCallEnd: () => undefined },
+    gateway: { ...replyMemory(), services: world.api.services, onCallEnd: () => undefined },
     dashboard: {
       handle: world.node,
       callerOf: () => Promise.resolve(nobody),

@@ -15,6 +15,7 @@ import { createHttpDoor, type HttpDoor } from "../../src/http/index.ts";
 import { serviceDescriptors } from "../../src/wire/index.ts";
 import { clusterId, memberId } from "../api/fake-node.ts";
 import { makeWorld, type World } from "../api/harness.ts";
+import { replyMemory } from "./gateway-support.ts";
 
 let world: World;
 let door: HttpDoor;
@@ -32,6 +33,7 @@ beforeEach(async () => {
     versions: { etcdServer: "3.6.7", etcdCluster: "3.6.0", storage: "3.6.0", quorate: "0.1.0" },
     bodyBytesMax: 100_000,
     gateway: {
+      ...replyMemory(),
       services: world.api.services,
       onCallEnd: (path, status) => ended.push([path, status]),
     },

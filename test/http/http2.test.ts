@@ -6,6 +6,7 @@ import { type GrpcStatus, QuorateError, silentLogger, utf8 } from "../../src/bas
 import { createHttpDoor, type HttpDoor } from "../../src/http/index.ts";
 import { makeWorld, type World } from "../api/harness.ts";
 import { type Harness, startServer, until } from "../grpc/harness.ts";
+import { replyMemory } from "./gateway-support.ts";
 
 let world: World;
 let door: HttpDoor;
@@ -23,6 +24,7 @@ beforeEach(async () => {
     versions: { etcdServer: "3.6.7", etcdCluster: "3.6.0", storage: "3.6.0", quorate: "0.1.0" },
     bodyBytesMax: 100_000,
     gateway: {
+      ...replyMemory(),
       services: world.api.services,
       onCallEnd: (path, status) => ended.push([path, status]),
     },

@@ -1,17 +1,24 @@
+import { randomBytes } from "node:crypto";
+import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { utf8 } from "../../src/base/index.ts";
-import { messageToJson } from "../../src/http/gateway/json-reply.ts";
+import { must, utf8 } from "../../src/base/index.ts";
+import { gatewayRoutes } from "../../src/http/gateway/gateway-routes.ts";
 import { jsonToMessage } from "../../src/http/gateway/json-request.ts";
 import { JsonReader, type JsonValue, wholeNumber } from "../../src/http/gateway/json-text.ts";
 import {
   HashKVResponse,
   LeaseRevokeRequest,
   messageDescriptors,
+  KeyValue,
   RangeRequest,
+  RangeResponse,
+  serviceDescriptors,
   StatusResponse,
   TxnRequest,
   WatchCreateRequest,
 } from "../../src/wire/index.ts";
+import { codecOf, messageArbitrary, reference } from "../wire/messages.ts";
+import { jsonPieces, messageToJson } from "./gateway-support.ts";
 
 /** The message of JSON text, or of a value as JSON.stringify writes it. */
 function toMessage(type: string, json: unknown): Uint8Array {
@@ -20,6 +27,16 @@ function toMessage(type: string, json: unknown): Uint8Array {
 }
 
 describe("JSON to protobuf", () => {
+  it.for([
+    ["YWJj\n", "abc"],
+    ["YWJj\r\nYWJj\r\n", "abcabc"],
+    ["YWJj\nYWJj\nYWJj\nYQ==\n", "abcabcabca"],
+    ["YQ\n", "a"],
+  ] as const)("takes base64 with line breaks where etcd does: %j", ([key, text]) => {
+    const message = toMessage("etcdserverpb.RangeRequest", { key });
+    expect(RangeRequest.decode(message).key).toEqual(utf8(text));
+  });
+
   it("takes both spellings, numbers as text or not, enums by name or number", () => {
     const range = (json: unknown): RangeRequest =>
       RangeRequest.decode(toMessage("etcdserverpb.RangeRequest", json));
@@ -77,6 +94,8 @@ describe("JSON to protobuf", () => {
     [{ limit: "" }, "limit must be a whole number"],
     ['{"limit":1e-1}', "limit must be a whole number"],
     ['{"limit":1e99}', "limit must be a whole number"],
+    [{ key: "YQ==\n" }, "key must be base64"],
+    [{ key: "YQ\n\n" }, "key must be base64"],
     [{ key: "YQ=" }, "key must be base64"],
     [{ key: "YWJj+_" }, "key must be base64"],
     [{ key: "YWJjZ" }, "key must be base64"],
@@ -124,10 +143,43 @@ describe("protobuf to JSON", () => {
     expect(messageToJson("mvccpb.Event", new Uint8Array([0x08, 9]))).toEqual({ type: 9 });
   });
 
-  it("shows the last of fields that exclude each other", () => {
+  it("never shows two fields that exclude each other", () => {
     // A compare whose target is a value, then a lease.
     const bytes = new Uint8Array([0x3a, 1, 65, 0x40, 7]);
-    expect(messageToJson("etcdserverpb.Compare", bytes)).toEqual({ lease: "7" });
+    expect(() => messageToJson("etcdserverpb.Compare", bytes)).toThrow("sets lease anew");
+  });
+
+  it("agrees with protobufjs on every reply, wherever its parts end", () => {
+    for (const [service, method] of Object.values(gatewayRoutes)) {
+      const name = must(serviceDescriptors[service]?.[method]).response;
+      const type = reference.lookupType(name);
+      const agrees = fc.property(messageArbitrary(name), fc.nat(50), (message, cut) => {
+        const bytes = codecOf(name).encode(message);
+        expect(messageToJson(name, [bytes.subarray(0, cut), bytes.subarray(cut)])).toEqual(
+          type.toObject(type.decode(bytes), { longs: String, enums: String, bytes: String }),
+        );
+      });
+      fc.assert(agrees, { numRuns: 20 });
+    }
+  });
+
+  it("writes a long reply in pieces of less than 64 KiB", () => {
+    const sizes = fc.array(fc.oneof(fc.nat(9), fc.nat(200_000)), { maxLength: 8 });
+    const isWhole = fc.property(sizes, fc.integer({ min: 7, max: 99_999 }), (some, partBytes) => {
+      const values = [...some, ...Array<number>(3_000).fill(1)].map((size) =>
+        randomBytes(size + 1),
+      );
+      const kvs = values.map((value) => KeyValue.create({ value, lease: -1n }));
+      const bytes = RangeResponse.encode(RangeResponse.create({ kvs }));
+      const parts = Array.from({ length: 1 + bytes.length / partBytes }, (_, i) =>
+        bytes.subarray(i * partBytes, (i + 1) * partBytes),
+      );
+      const pieces = jsonPieces("etcdserverpb.RangeResponse", parts);
+      const expected = values.map((value) => ({ value: value.toString("base64"), lease: "-1" }));
+      expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(65_536);
+      return pieces.join("") === JSON.stringify({ kvs: expected });
+    });
+    fc.assert(isWhole, { numRuns: 30 });
   });
 
   it("reads every message that there is, empty", () => {

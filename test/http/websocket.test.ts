@@ -21,6 +21,7 @@ import { makeWorld, type World } from "../api/harness.ts";
 import { until } from "../grpc/harness.ts";
 import { clientFrame, WebSocketClient } from "./websocket-client.ts";
 import { chosenSeed } from "../support/seed.ts";
+import { replyMemory } from "./gateway-support.ts";
 
 const bodyBytesMax = 100_000;
 
@@ -42,6 +43,7 @@ beforeEach(async () => {
     versions: { etcdServer: "3.6.7", etcdCluster: "3.6.0", storage: "3.6.0", quorate: "0.1.0" },
     bodyBytesMax,
     gateway: {
+      ...replyMemory(),
       services: world.api.services,
       onCallEnd: (path, status) => ended.push([path, status]),
     },

@@ -1,6 +1,6 @@
 // Presents a JSON request to the services as if it were a gRPC call.
 
-import { concatBytes, grpcStatus, type GrpcStatus, timerMsMax, utf8 } from "../../base/index.ts";
+import { emptyBytes, grpcStatus, type GrpcStatus, timerMsMax, utf8 } from "../../base/index.ts";
 import type {
   CallContext,
   HttpReply,
@@ -8,11 +8,13 @@ import type {
   RpcError,
   StreamCall,
   StreamHandler,
+  UnaryHandler,
 } from "../../grpc/contract.ts";
 import type { MethodDescriptor } from "../../wire/index.ts";
-import { messageToJson } from "./json-reply.ts";
+import { JsonReply } from "./json-reply.ts";
 import { jsonToMessage } from "./json-request.ts";
 import { JsonError, JsonReader } from "./json-text.ts";
+import type { ReplyQueue } from "./reply-queue.ts";
 import type { DoorRequest, StreamSink } from "../reply.ts";
 
 /** An error as the gateway answers it. */
@@ -29,21 +31,24 @@ export const jsonType = ["content-type", "application/json"] as const;
 
 /**
  * The request messages of a body, whose JSON texts stand one after the other. A method that takes
- * one request looks at the first; an empty body is an empty request. Throws JsonError.
+ * one request looks at the first. Throws JsonError.
  */
-export function messagesFrom(
+export function* messagesFrom(
   text: string,
   { request, requestStream }: MethodDescriptor,
-): Uint8Array[] {
+): Generator<Uint8Array, undefined> {
   const reader = new JsonReader(text);
-  const messages: Uint8Array[] = [];
   for (let value = reader.next(); value !== undefined; value = reader.next()) {
-    messages.push(jsonToMessage(request, value));
+    yield jsonToMessage(request, value);
     if (!requestStream) {
-      break;
+      return;
     }
   }
-  return messages;
+}
+
+/** The same for a unary call, where an empty body is an empty request. */
+export function messageFrom(text: string, descriptor: MethodDescriptor): Uint8Array {
+  return messagesFrom(text, descriptor).next().value ?? emptyBytes;
 }
 
 const timeoutUnitsMs: Readonly<Record<string, number>> = {
@@ -67,11 +72,6 @@ export function timeoutOf(request: DoorRequest): number | undefined {
   }
   const timeoutMs = Number(value) * (timeoutUnitsMs[unit] ?? 0);
   return timeoutMs === 0 ? undefined : timeoutMs;
-}
-
-/** A reply message as JSON. */
-export function jsonOf(reply: ReplyBytes, { response }: MethodDescriptor): object {
-  return messageToJson(response, reply instanceof Uint8Array ? reply : concatBytes(reply));
 }
 
 /** Errors that are answers carry a gRPC status; any other goes on to the server's log. */
@@ -120,6 +120,8 @@ export function beforeDeadline<T>(call: GatewayCall, work: () => T | Promise<T>)
   });
 }
 
+type Repeat = readonly [handle: UnaryHandler, request: Uint8Array];
+
 /** What a service sees of a call that came as JSON. */
 export class GatewayCall implements CallContext {
   readonly path: string;
@@ -130,6 +132,7 @@ export class GatewayCall implements CallContext {
   #timer: NodeJS.Timeout | undefined;
   #cancelled = false;
   #isExpired = false;
+  #repeat: Repeat | undefined;
 
   constructor(path: string, request: DoorRequest, timeoutMs?: number) {
     this.path = path;
@@ -163,6 +166,17 @@ export class GatewayCall implements CallContext {
   #expire(): void {
     this.#isExpired = true;
     this.#cancel();
+  }
+
+  allowRepeat(handle: UnaryHandler, request: Uint8Array): void {
+    this.#repeat = [handle, request];
+  }
+
+  /** How the last reply can be made again. That does not hold for the next one. */
+  takeRepeat(): Repeat | undefined {
+    const repeat = this.#repeat;
+    this.#repeat = undefined;
+    return repeat;
   }
 
   /** It was answered. */
@@ -210,19 +224,19 @@ export class GatewayStream implements StreamCall {
   readonly #descriptor: MethodDescriptor;
   readonly #source: RequestSource;
   readonly #sink: StreamSink;
+  readonly #replies: ReplyQueue;
   readonly #onEnd: (status: GrpcStatus) => void;
   #started = false;
   #ended = false;
   #onMessage: (message: Uint8Array) => void = () => {};
   #onHalfClose: () => void = () => {};
-  #onDrain: () => void = () => {};
 
   /** `onEnd` is told of the call's end, once. */
   constructor(
     call: GatewayCall,
     handle: StreamHandler,
     descriptor: MethodDescriptor,
-    [source, sink]: readonly [RequestSource, StreamSink],
+    [source, sink, replies]: readonly [RequestSource, StreamSink, ReplyQueue],
     onEnd: (status: GrpcStatus) => void,
   ) {
     this.#call = call;
@@ -230,12 +244,12 @@ export class GatewayStream implements StreamCall {
     this.#descriptor = descriptor;
     this.#source = source;
     this.#sink = sink;
+    this.#replies = replies;
     this.#onEnd = onEnd;
   }
 
   /** Begins the call: once, before any message. A service of a node that stops refuses it here. */
   begin(): void {
-    this.#sink.onDrain(() => this.#onDrain());
     this.#call.onCancel(() => {
       if (this.#call.isExpired) {
         this.fail(new DeadlineError());
@@ -265,6 +279,9 @@ export class GatewayStream implements StreamCall {
     }
   }
 
+  get isEnded(): boolean {
+    return this.#ended;
+  }
   get path(): string {
     return this.#call.path;
   }
@@ -278,7 +295,7 @@ export class GatewayStream implements StreamCall {
     return this.#call.cancelled;
   }
   get queuedBytes(): number {
-    return this.#sink.queuedBytes;
+    return this.#replies.queuedBytes;
   }
   metadata(name: string): string | undefined {
     return this.#call.metadata(name);
@@ -293,7 +310,7 @@ export class GatewayStream implements StreamCall {
     this.#onHalfClose = callback;
   }
   onDrain(callback: () => void): void {
-    this.#onDrain = callback;
+    this.#replies.onDrain(callback);
   }
   pause(): void {
     this.#source.pause();
@@ -303,11 +320,26 @@ export class GatewayStream implements StreamCall {
   }
 
   write(message: ReplyBytes): boolean {
-    return this.#ended || this.#line({ result: jsonOf(message, this.#descriptor) });
+    if (this.#ended) {
+      return true;
+    }
+    this.#start();
+    const { response } = this.#descriptor;
+    return this.#replies.write(new JsonReply(response, message, '{"result":', "}\n"));
   }
 
   end(error?: RpcError): void {
     this.fail(error);
+  }
+
+  /** The same for any error. */
+  failWith(error: unknown): void {
+    try {
+      this.fail(failureOf(error));
+    } catch (unexpected) {
+      this.#finish(grpcStatus.internal);
+      this.#replies.abort(unexpected);
+    }
   }
 
   /** Ends the call from this side, as the service does with `end`. */
@@ -318,18 +350,10 @@ export class GatewayStream implements StreamCall {
     if (failure !== undefined && !this.#started) {
       this.#sink.replyInstead(failureReply(failure));
     } else {
-      if (failure !== undefined) {
-        this.#line({ error: failureBody(failure) });
-      }
       this.#start();
-      this.#sink.end();
+      this.#replies.end(failure && `${JSON.stringify({ error: failureBody(failure) })}\n`);
     }
     this.#finish(failure?.status ?? grpcStatus.ok);
-  }
-
-  #line(value: object): boolean {
-    this.#start();
-    return this.#sink.write(`${JSON.stringify(value)}\n`);
   }
 
   #start(): void {

@@ -6,7 +6,8 @@
 // <token>".
 
 import { fromUtf8 } from "../../base/index.ts";
-import { failureOf, GatewayCall, GatewayStream, messagesFrom } from "./gateway-call.ts";
+import type { HttpText } from "../../grpc/contract.ts";
+import { failureOf, GatewayCall, messageFrom, messagesFrom } from "./gateway-call.ts";
 import type { Gateway, GatewayTarget } from "./gateway.ts";
 import type { DoorRequest, StreamSink } from "../reply.ts";
 import type { RawConnection } from "../server.ts";
@@ -76,15 +77,19 @@ function unaryOn(
     isCalled = true;
     let message: Uint8Array;
     try {
-      message = messagesFrom(text, descriptor)[0] ?? new Uint8Array(0);
+      message = messageFrom(text, descriptor);
     } catch (error) {
       websocket.send(JSON.stringify({ error: failureOf(error).message }));
       websocket.close();
       return;
     }
-    const reply = await gateway.unary(call, handler.handle, descriptor, message);
-    websocket.send(fromUtf8(reply.body));
-    websocket.close();
+    const reply = await gateway.unary(call, handler.handle, descriptor, message, "messages");
+    if ("stream" in reply) {
+      reply.stream(sinkOf(websocket));
+    } else {
+      websocket.send([reply.body]);
+      websocket.close();
+    }
   };
 }
 
@@ -97,10 +102,18 @@ function streamOn(
   if (handler.kind !== "stream") {
     return () => Promise.resolve();
   }
-  const sink: StreamSink = {
+  const feed = gateway.stream(call, handler.handle, descriptor, sinkOf(websocket), websocket);
+  return async (text) => feed.add(messagesFrom(text, descriptor));
+}
+
+function sinkOf(websocket: WebSocket): StreamSink {
+  return {
     start: () => undefined,
-    write: (text) => websocket.send(text.trimEnd()),
+    write: (text) => websocket.send(withoutLineBreak(text)),
+    hasRoom: () => websocket.isOpen,
+    hold: (bytes) => websocket.hold(bytes),
     end: () => websocket.close(),
+    abort: () => websocket.close(closeCode.internalError, "Internal Server Error"),
     replyInstead: (reply) => {
       websocket.send(`{"error":${fromUtf8(reply.body)}}`);
       websocket.close();
@@ -110,18 +123,12 @@ function streamOn(
       return websocket.queuedBytes;
     },
   };
-  const stream = new GatewayStream(call, handler.handle, descriptor, [websocket, sink], (status) =>
-    gateway.ended(call, status),
-  );
-  stream.begin();
-  // Without a pause in it: messages reach the call in the order they came.
-  return async (text) => {
-    try {
-      for (const message of messagesFrom(text, descriptor)) {
-        stream.receive(message);
-      }
-    } catch (error) {
-      stream.fail(failureOf(error));
-    }
-  };
+}
+
+function withoutLineBreak(text: HttpText): HttpText {
+  if (typeof text === "string") {
+    return text.trimEnd();
+  }
+  const last = text.at(-1);
+  return last?.at(-1) === 0x0a ? text.with(-1, last.subarray(0, -1)) : text;
 }

@@ -8,8 +8,15 @@
 //
 // Limits: the body of a request is read completely before anything is done.
 
-import { grpcStatus, type GrpcStatus, ownValue, utf8 } from "../../base/index.ts";
-import type { HttpReply, MethodHandler, Service, UnaryHandler } from "../../grpc/contract.ts";
+import {
+  grpcStatus,
+  type GrpcStatus,
+  type Logger,
+  ownValue,
+  TimeSlices,
+} from "../../base/index.ts";
+import type { MethodHandler, Service, StreamHandler, UnaryHandler } from "../../grpc/contract.ts";
+import { loopClock } from "../../port/index.ts";
 import { type MethodDescriptor, serviceDescriptors } from "../../wire/index.ts";
 import {
   beforeDeadline,
@@ -17,17 +24,20 @@ import {
   failureReply,
   GatewayCall,
   GatewayStream,
-  jsonOf,
   jsonType,
+  messageFrom,
   messagesFrom,
   type RequestSource,
   timeoutOf,
 } from "./gateway-call.ts";
 import { gatewayRoutes } from "./gateway-routes.ts";
 import { JsonError } from "./json-text.ts";
-import type { DoorReply, DoorRequest } from "../reply.ts";
+import { type Delivery, type ReplyEncoding, ReplyQueue } from "./reply-queue.ts";
+import { RequestFeed } from "./request-feed.ts";
+import { type ReplyMemory, UnaryReplies } from "./unary-replies.ts";
+import type { DoorReply, DoorRequest, StreamSink } from "../reply.ts";
 
-export interface GatewayOptions {
+export interface GatewayOptions extends ReplyMemory {
   /** The services of the API. */
   readonly services: readonly Service[];
   /** Told of each call's end, as the gRPC server tells. */
@@ -43,14 +53,21 @@ export interface GatewayTarget {
 }
 
 const prefixes = ["/v3/", "/v3beta/", "/v3alpha/"];
+/** In a longer body, a bad request is found only when those before it have been handled. */
+const checkedBytesMax = 16 * 1024;
 const utf8Text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-/** The requests of a body are all here already: there is nothing to hold back. */
-const wholeBody: RequestSource = { pause() {}, resume() {} };
 
 export class Gateway {
   readonly #options: GatewayOptions;
+  readonly #encoding: ReplyEncoding;
+  readonly #unary: UnaryReplies;
 
-  constructor(options: GatewayOptions) {
+  constructor(options: GatewayOptions, logger: Logger) {
+    const slices = new TimeSlices(loopClock);
+    const onUnexpected = (error: unknown): void =>
+      logger.error({ err: error }, "a call of the JSON gateway failed unexpectedly");
+    this.#encoding = { slices, onUnexpected };
+    this.#unary = new UnaryReplies(options, slices);
     this.#options = options;
   }
 
@@ -87,54 +104,72 @@ export class Gateway {
   async unary(
     call: GatewayCall,
     handle: UnaryHandler,
-    descriptor: MethodDescriptor,
+    { response }: MethodDescriptor,
     message: Uint8Array,
-  ): Promise<HttpReply> {
+    delivery: Delivery = "pieces",
+  ): Promise<DoorReply> {
     try {
-      const json = JSON.stringify(
-        jsonOf(await beforeDeadline(call, () => handle(message, call)), descriptor),
+      const reply = await beforeDeadline(call, () =>
+        this.#unary.get(call, response, handle, message),
       );
-      this.ended(call, grpcStatus.ok);
-      return { status: 200, headers: [jsonType], body: utf8(json) };
+      this.#ended(call, grpcStatus.ok);
+      if (typeof reply === "string") {
+        return { status: 200, headers: [jsonType], body: Buffer.from(reply) };
+      }
+      return {
+        stream: (sink) => {
+          const queue = new ReplyQueue(sink, this.#encoding, delivery);
+          sink.start(200, [jsonType]);
+          queue.write(reply);
+          queue.end();
+        },
+      };
     } catch (error) {
       const failure = failureOf(error);
-      this.ended(call, failure.status);
+      this.#ended(call, failure.status);
       return failureReply(failure);
     }
   }
 
-  ended(call: GatewayCall, status: GrpcStatus): void {
+  /** Begins a call of a streaming method. */
+  stream(
+    call: GatewayCall,
+    handle: StreamHandler,
+    descriptor: MethodDescriptor,
+    sink: StreamSink,
+    socket?: RequestSource,
+  ): RequestFeed {
+    const replies = new ReplyQueue(sink, this.#encoding, "messages");
+    const onEnd = (status: GrpcStatus): void => this.#ended(call, status);
+    return new RequestFeed(
+      this.#encoding.slices,
+      socket,
+      (source) => new GatewayStream(call, handle, descriptor, [source, sink, replies], onEnd),
+    );
+  }
+
+  #ended(call: GatewayCall, status: GrpcStatus): void {
     call.ended();
     this.#options.onCallEnd(call.path, status, call.elapsedMs);
   }
 
   #call(target: GatewayTarget, request: DoorRequest): DoorReply | Promise<DoorReply> {
     const { path, handler, descriptor } = target;
-    let messages: Uint8Array[];
-    let call: GatewayCall;
+    const newCall = (): GatewayCall => new GatewayCall(path, request, timeoutOf(request));
     try {
-      messages = messagesFrom(textOf(request), descriptor);
-      call = new GatewayCall(path, request, timeoutOf(request));
+      if (handler.kind === "unary") {
+        const message = messageFrom(textOf(request), descriptor);
+        return this.unary(newCall(), handler.handle, descriptor, message);
+      }
+      const unchecked = messagesFrom(textOf(request), descriptor);
+      const messages = request.body.length > checkedBytesMax ? unchecked : [...unchecked];
+      const call = newCall();
+      return {
+        stream: (sink) => this.stream(call, handler.handle, descriptor, sink).add(messages),
+      };
     } catch (error) {
       return failureReply(failureOf(error));
     }
-    if (handler.kind === "unary") {
-      return this.unary(call, handler.handle, descriptor, messages[0] ?? new Uint8Array(0));
-    }
-    const { handle } = handler;
-    return {
-      stream: (sink) => {
-        const ends = [wholeBody, sink] as const;
-        const stream = new GatewayStream(call, handle, descriptor, ends, (status) =>
-          this.ended(call, status),
-        );
-        stream.begin();
-        for (const message of messages) {
-          stream.receive(message);
-        }
-        stream.halfClose();
-      },
-    };
   }
 }
 

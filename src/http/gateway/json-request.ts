@@ -143,18 +143,23 @@ function asObject(value: JsonValue, name: string): JsonObject {
 const base64Text = /^(?:[A-Za-z0-9+/]*|[A-Za-z0-9_-]*)={0,2}$/;
 
 function asBytes(value: JsonValue, name: string): Uint8Array {
-  if (typeof value !== "string" || !isBase64(value)) {
-    throw new JsonError(`${name} must be base64`);
+  if (typeof value === "string") {
+    const bytes = Buffer.from(value, "base64");
+    // Node.js skips what is no digit. Encoding it again is far faster than a look at each one.
+    if (bytes.toString("base64") === value || isBase64(value)) {
+      return bytes;
+    }
   }
-  return Buffer.from(value, "base64");
+  throw new JsonError(`${name} must be base64`);
 }
 
-function isBase64(text: string): boolean {
-  const digits = text.indexOf("=") === -1 ? text.length : text.indexOf("=");
-  // Padding fills the last four characters; one digit alone is no byte.
-  return (
-    base64Text.test(text) && digits % 4 !== 1 && (digits === text.length || text.length % 4 === 0)
-  );
+/** Go skips line breaks, but counts them when it decides whether to expect padding. */
+function isBase64(lines: string): boolean {
+  const text = lines.replace(/[\r\n]+/g, "");
+  // One digit alone is no byte.
+  const isWhole =
+    lines.length % 4 === 0 ? text.length % 4 === 0 : text.length % 4 !== 1 && !text.endsWith("=");
+  return isWhole && base64Text.test(text);
 }
 
 function asInteger(value: JsonValue, { name, type }: FieldDescriptor): bigint {

@@ -3,9 +3,7 @@
 import { type FieldDescriptor, messageDescriptors } from "../../wire/index.ts";
 
 export interface Message {
-  readonly fields: readonly FieldDescriptor[];
   readonly byName: ReadonlyMap<string, FieldDescriptor>;
-  readonly byNumber: ReadonlyMap<number, FieldDescriptor>;
 }
 
 const messages = new Map<string, Message>();
@@ -15,14 +13,12 @@ export function messageOf(type: string): Message {
   if (message === undefined) {
     const fields = messageDescriptors[type]?.fields ?? [];
     message = {
-      fields,
       byName: new Map(
         fields.flatMap((field) => [
           [field.name, field],
           [field.jsonName, field],
         ]),
       ),
-      byNumber: new Map(fields.map((field) => [field.number, field])),
     };
     messages.set(type, message);
   }

@@ -178,7 +178,10 @@ function headOf(bytes: Buffer): FrameHead | undefined {
 
 /** One frame from the server: whole, without a mask. */
 export function encodeFrame(code: number, body: Uint8Array): Buffer {
-  const { length } = body;
+  return Buffer.concat([frameHead(code, body.length), body]);
+}
+
+export function frameHead(code: number, length: number): Buffer {
   const head = Buffer.alloc(length > 0xffff ? 10 : length > controlBytesMax ? 4 : 2);
   head.writeUInt8(0x80 | code, 0);
   if (length > 0xffff) {
@@ -190,5 +193,5 @@ export function encodeFrame(code: number, body: Uint8Array): Buffer {
   } else {
     head.writeUInt8(length, 1);
   }
-  return Buffer.concat([head, body]);
+  return head;
 }

@@ -2,11 +2,13 @@
 
 import { createHash } from "node:crypto";
 import type { Duplex } from "node:stream";
-import { utf8 } from "../../base/index.ts";
+import { totalLength, utf8 } from "../../base/index.ts";
+import type { HttpText } from "../../grpc/contract.ts";
 import type { PiecewiseWriter } from "../piecewise-writer.ts";
 import {
   closeCode,
   encodeFrame,
+  frameHead,
   opcode,
   WebSocketError,
   type WebSocketEvent,
@@ -76,13 +78,27 @@ export class WebSocket {
     }
   }
 
+  get isOpen(): boolean {
+    return !this.#isClosing && this.#socket.writable;
+  }
+
   get queuedBytes(): number {
     return this.#writer.queuedBytes;
   }
 
   /** False asks to wait for `onDrain`. */
-  send(text: string): boolean {
-    return this.#isClosing || this.#writer.write(encodeFrame(opcode.text, utf8(text)));
+  send(text: HttpText): boolean {
+    if (this.#isClosing) {
+      return true;
+    }
+    return typeof text === "string"
+      ? this.#writer.write(encodeFrame(opcode.text, utf8(text)))
+      : this.#writer.writeAll([frameHead(opcode.text, totalLength(text)), ...text]);
+  }
+
+  /** As that of PiecewiseWriter. */
+  hold(bytes: number): void {
+    this.#writer.hold(bytes);
   }
 
   onDrain(callback: () => void): void {

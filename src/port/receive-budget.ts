@@ -1,4 +1,4 @@
-// Bounds the large requests of all connections together, from when they get their window until
+// Bounds the large requests of all connections together, from when they may be sent until
 // they are answered (docs/decisions/bursts.md). The others wait in their clients.
 
 const budgetBytes = 32 * 1024 * 1024;
@@ -35,7 +35,7 @@ export class ReceiveBudget {
     this.#waiting.delete(grant);
   }
 
-  /** A message has got its window. It counts until `release`. */
+  /** A request may be sent now. It counts until `release`. */
   countArriving(stream: object, sizeBytes: number): void {
     this.#count(stream, sizeBytes, "arriving");
   }
