@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { must, utf8 } from "../../src/base/index.ts";
 import { gatewayRoutes } from "../../src/http/gateway/gateway-routes.ts";
+import { JsonReply } from "../../src/http/gateway/json-reply.ts";
 import { jsonToMessage } from "../../src/http/gateway/json-request.ts";
 import { JsonReader, type JsonValue, wholeNumber } from "../../src/http/gateway/json-text.ts";
 import {
@@ -161,6 +162,13 @@ describe("protobuf to JSON", () => {
       });
       fc.assert(agrees, { numRuns: 20 });
     }
+  });
+
+  it("keeps no view of many small parts", () => {
+    const part = RangeResponse.encode(RangeResponse.create({ kvs: [KeyValue.create()] }));
+    const reply = new JsonReply("etcdserverpb.RangeResponse", Array<Uint8Array>(100).fill(part));
+    part.fill(0);
+    expect(reply.takePiece()).toBe(`{"kvs":[${"{},".repeat(99)}{}]}`);
   });
 
   it("writes a long reply in pieces of less than 64 KiB", () => {

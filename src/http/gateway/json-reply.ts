@@ -15,6 +15,9 @@ const pieceLength = 60 * 1024;
 const windowBytes = 32 * 1024;
 /** A tag, and a number or length. */
 const fieldHeadBytesMax = 20;
+/** More and smaller parts are joined at once, since each may keep a block of history in memory. */
+const keptPartsMax = 64;
+const keptPartBytesMin = 8 * 1024;
 const noBytes: Buffer = Buffer.alloc(0);
 
 interface OpenMessage {
@@ -44,8 +47,10 @@ export class JsonReply {
 
   /** `type` is the full name of the message. Its text stands between `prefix` and `suffix`. */
   constructor(type: string, reply: ReplyBytes, prefix = "", suffix = "") {
-    this.#parts = reply instanceof Uint8Array ? [reply] : reply;
-    this.sizeBytes = totalLength(this.#parts);
+    const parts = reply instanceof Uint8Array ? [reply] : reply;
+    this.sizeBytes = totalLength(parts);
+    const isScattered = parts.length > Math.max(keptPartsMax, this.sizeBytes / keptPartBytesMin);
+    this.#parts = isScattered ? [Buffer.concat(parts)] : parts;
     this.#text = prefix;
     this.#suffix = suffix;
     this.#enter(replyMessageOf(type), this.sizeBytes);
