@@ -1,5 +1,6 @@
 // The rows of the comparison.
 
+import { RangeRequestSortOrder, RangeRequestSortTarget } from "../src/wire/index.ts";
 import { closedLoop, type LoadResult } from "./load/closed-loop.ts";
 import type { Credentials } from "./load/connection.ts";
 import {
@@ -49,6 +50,13 @@ function loop(
 
 const inFlight = [1, 100, 1000];
 
+/** What locks and elections ask for. */
+const oldest = {
+  limit: 1,
+  sortTarget: RangeRequestSortTarget.CREATE,
+  sortOrder: RangeRequestSortOrder.ASCEND,
+};
+
 const longRange = (name: string): Row => loop(name, 10, (keys) => scan(keys, 1000));
 
 export const rows: readonly Row[] = [
@@ -59,6 +67,8 @@ export const rows: readonly Row[] = [
   ...inFlight.map((n) => loop(`serializable range, ${n}`, n, (keys) => range(keys, true))),
   ...[100, 1000].map((n) => loop(`20% put 80% range, ${n}`, n, mixed)),
   longRange("range of 1000 keys after random puts, 10"),
+  loop("range of 1000 keys without values, 10", 10, (keys) => scan(keys, 1000, { keysOnly: true })),
+  loop("oldest of 1000 keys, 10", 10, (keys) => scan(keys, 1000, oldest)),
   loop("txn compare and put, 100", 100, compareAndPut),
   // Those of all rounds stay, and a member takes 500,000.
   loop("lease grant, 100", 100, leaseGrant, 25_000),

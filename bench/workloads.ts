@@ -98,12 +98,13 @@ export function mixed(keys: number): Request {
   return Math.random() < 0.2 ? put(keys) : range(keys, false);
 }
 
-export function scan(keys: number, length: number): Request {
+export function scan(keys: number, length: number, options?: Partial<RangeRequest>): Request {
   const first = random(Math.max(1, keys - length));
   const request = RangeRequest.create({
     key: keyOf(first),
     rangeEnd: keyOf(first + length),
     limit: length,
+    ...options,
   });
   return { path: `${kv}Range`, message: RangeRequest.encode(request) };
 }

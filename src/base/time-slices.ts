@@ -47,9 +47,12 @@ export class TimeSlices {
     this.#watch();
   }
 
-  /** Called by enqueued work for what it leaves to run after the slice. */
-  charge(estimatedMs: number): void {
-    this.#sliceEndMs -= estimatedMs;
+  /** As `enqueue`, for work that runs later than `wake`, where it cannot be timed. */
+  enqueueAwaited(wake: () => void, estimatedMs: number): void {
+    this.enqueue(() => {
+      this.#sliceEndMs -= estimatedMs;
+      wake();
+    });
   }
 
   /** Does the work that has waited longest, whatever the time. */

@@ -144,13 +144,13 @@ export class Page {
     return this.#prefixBytes + getU24(this.bytes, this.#entryAt(slot));
   }
 
-  /** Writes an entry's key to the start of `key`, which is long enough. */
-  copyKey(slot: number, key: Uint8Array): void {
+  /** Writes an entry's key into `key`, which is long enough. */
+  copyKey(slot: number, key: Uint8Array, at = 0): void {
     const b = this.bytes;
     const entry = this.#entryAt(slot);
     const prefix = this.#prefixBytes;
-    putPart(key, 0, b, headerBytes, prefix);
-    putPart(key, prefix, b, this.#suffixAt(entry), getU24(b, entry));
+    putPart(key, at, b, headerBytes, prefix);
+    putPart(key, at + prefix, b, this.#suffixAt(entry), getU24(b, entry));
   }
 
   /** Bytes that an entry would take with its whole key; the page's prefix makes no difference. */

@@ -7,7 +7,8 @@ import type { RangeQuery, RangeResult, StoredKeyValue } from "./contract.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import { eventSizeAt, isDeletedAt, modRevisionAt, modSubAt } from "./key-entry.ts";
 import type { JoinedPairs } from "./joined-pairs.ts";
-import { encodeKeyOnly, splitPairs } from "./key-value-codec.ts";
+import { KeyOnlyPairs } from "./key-only-pairs.ts";
+import { splitPairs } from "./key-value-codec.ts";
 import { visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
 import type { StoreState } from "./state.ts";
@@ -60,7 +61,7 @@ class Fields {
   readonly #revision: number;
   readonly #max: number;
   readonly #bytesMax: number;
-  readonly #keysOnly: boolean;
+  readonly #keysOnly: KeyOnlyPairs | undefined;
   readonly list: Uint8Array[] = [];
   /** Where the last pair was found. */
   #last: HistoryBlock | undefined;
@@ -76,7 +77,7 @@ class Fields {
     this.#revision = revision;
     this.#max = query.limit > 0 ? query.limit : Number.POSITIVE_INFINITY;
     this.#bytesMax = query.sizeBytesMax ?? Number.POSITIVE_INFINITY;
-    this.#keysOnly = query.keysOnly;
+    this.#keysOnly = query.keysOnly ? new KeyOnlyPairs(this.list) : undefined;
   }
 
   /** What was gathered stops short of the limit. */
@@ -97,12 +98,13 @@ class Fields {
       },
       this.#revision,
     );
+    this.#keysOnly?.flush();
   }
 
   #addSpan(page: Page, from: number, to: number): boolean {
     const { pager } = this.#state;
     const { joined } = page;
-    const wantsPairs = !this.#keysOnly;
+    const wantsPairs = this.#keysOnly === undefined;
     if (wantsPairs && joined?.covers(from, to) === true && joined.newest <= this.#revision) {
       this.#addJoined(joined, from, to);
       return !this.more;
@@ -133,7 +135,7 @@ class Fields {
     for (; slot < to; slot++) {
       const length = joined.lengthAt(slot);
       if (length > 0) {
-        if (this.#isFull) {
+        if (this.#isFull()) {
           this.more = true;
           break;
         }
@@ -147,7 +149,8 @@ class Fields {
     }
   }
 
-  get #isFull(): boolean {
+  /** No getter, since V8 does not inline private ones. */
+  #isFull(): boolean {
     return this.#found >= this.#max || this.#eventBytes >= this.#bytesMax;
   }
 
@@ -157,16 +160,16 @@ class Fields {
     if (isNow && isDeletedAt(page, slot)) {
       return;
     }
-    const isFull = this.#isFull;
+    const isFull = this.#isFull();
     if (isNow && isFull) {
       this.more = true;
       return;
     }
     const { history, entry, pair } = this.#state;
-    if (this.#keysOnly && isNow) {
+    if (this.#keysOnly !== undefined && isNow) {
       entry.read(page, slot);
       this.#found++;
-      this.#push(encodeKeyOnly(page.keyAt(slot), entry).field);
+      this.#eventBytes += this.#keysOnly.add(page, slot, entry);
       return;
     }
     const result = isNow ? this.#seek(mod, modSubAt(page, slot)) : this.#seekOld(page, slot);
@@ -183,16 +186,13 @@ class Fields {
       return;
     }
     const { block, index } = history;
-    if (this.#keysOnly) {
+    if (this.#keysOnly !== undefined) {
       pair.read(block.bytes, block.fieldAt(index));
-      this.#push(encodeKeyOnly(page.keyAt(slot), pair).field);
+      this.#eventBytes += this.#keysOnly.add(page, slot, pair);
       return;
     }
     this.#last = block;
-    this.#push(block.bytes.subarray(block.fieldAt(index), block.endAt(index)));
-  }
-
-  #push(field: Uint8Array): void {
+    const field = block.bytes.subarray(block.fieldAt(index), block.endAt(index));
     this.#eventBytes += field.length;
     this.list.push(field);
   }

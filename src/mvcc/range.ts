@@ -18,7 +18,7 @@ import type { HistoryBlock } from "./history-block.ts";
 import { existenceAt, isDeletedAt, modRevisionAt, modSubAt } from "./key-entry.ts";
 import type { KeyEntry } from "./key-entry.ts";
 import { isSingleKey, toBounds } from "./key-range.ts";
-import { encodeKeyOnly, PairView } from "./key-value-codec.ts";
+import { encodeKeyOnly, type PairNumbers, PairView } from "./key-value-codec.ts";
 import { countVisible, visitEntries } from "./page-walk.ts";
 import type { Page } from "./page.ts";
 import { plainRange } from "./plain-range.ts";
@@ -222,6 +222,8 @@ class Collector {
   readonly #plain: boolean;
   readonly #max: number;
   readonly rows: Row[] = [];
+  /** Rows that do not come before it are of no use. */
+  #lastKept: Row | undefined;
   /** Keys that existed, filtered out or not, and those that a missing page may hold. */
   found = 0;
 
@@ -277,7 +279,25 @@ class Collector {
     } else {
       sort(this.#state, rows, sortTarget, sortOrder === "none" ? "ascend" : sortOrder);
       rows.length = limit + 1;
+      this.#lastKept = rows[limit];
     }
+  }
+
+  /** Whether a pair passes the filters, and may come before the limit. */
+  #wants(pair: PairNumbers): boolean {
+    if (this.#filtered && !passes(this.#query, pair.mod, pair.create)) {
+      return false;
+    }
+    const { sortTarget, sortOrder } = this.#query;
+    if (this.#lastKept === undefined) {
+      return true;
+    }
+    const difference = sortedBy(pair, sortTarget) - sortedBy(this.#lastKept, sortTarget);
+    return sortOrder === "descend" ? difference > 0 : difference < 0;
+  }
+
+  #keyAt(page: Page, slot: number): Uint8Array | undefined {
+    return this.#query.keysOnly ? page.keyAt(slot) : undefined;
   }
 
   add(page: Page, slot: number): void {
@@ -294,22 +314,22 @@ class Collector {
       return;
     }
     entry.read(page, slot);
-    const key = this.#query.keysOnly ? page.keyAt(slot) : undefined;
     if (entry.mod > this.#revision) {
-      this.#addOld(entry, key);
+      this.#addOld(entry, page, slot);
       return;
     }
     if (entry.deleted) {
       return;
     }
     this.found++;
-    const { mod, sub, create, version, lease } = entry;
-    if (!this.#filtered || passes(this.#query, mod, create)) {
+    if (this.#wants(entry)) {
+      const { mod, sub, create, version, lease } = entry;
+      const key = this.#keyAt(page, slot);
       this.rows.push({ key, mod, sub, create, version, lease, block: undefined, index: 0 });
     }
   }
 
-  #addOld(entry: KeyEntry, key: Uint8Array | undefined): void {
+  #addOld(entry: KeyEntry, page: Page, slot: number): void {
     const { history, pair } = this.#state;
     const result = seekVersion(this.#state, entry, this.#revision);
     if (result === "none") {
@@ -321,8 +341,9 @@ class Collector {
     }
     const { block, index } = history;
     pair.read(block.bytes, block.fieldAt(index));
-    const { mod, create, version, lease } = pair;
-    if (!this.#filtered || passes(this.#query, mod, create)) {
+    if (this.#wants(pair)) {
+      const { mod, create, version, lease } = pair;
+      const key = this.#keyAt(page, slot);
       this.rows.push({ key, mod, sub: 0, create, version, lease, block, index });
     }
   }
@@ -409,13 +430,27 @@ function sort(
   rows.sort(order === "ascend" ? compare : (a, b) => compare(b, a));
 }
 
+/** All pairs are equal by a target that is no number. */
+function sortedBy(pair: PairNumbers, target: RangeQuery["sortTarget"]): number {
+  switch (target) {
+    case "version":
+      return pair.version;
+    case "create":
+      return pair.create;
+    case "mod":
+      return pair.mod;
+    default:
+      return 0;
+  }
+}
+
 function comparator(
   state: StoreState,
   rows: readonly Row[],
   target: "version" | "create" | "mod" | "value",
 ): (a: Row, b: Row) => number {
   if (target !== "value") {
-    return (a, b) => a[target] - b[target];
+    return (a, b) => sortedBy(a, target) - sortedBy(b, target);
   }
   const values = new Map<Row, Uint8Array>();
   for (const row of rows) {

@@ -15,7 +15,7 @@ const connectionBytesMax = 256 * 1024;
 const totalBytesMax = 32 * 1024 * 1024;
 /** About what the object of a chunk takes. */
 const chunkOverheadBytes = 128;
-/** About what an HTTP request takes. It runs behind a promise, where it cannot be timed. */
+/** About what an HTTP request takes. */
 const awaitedRequestMs = 0.25;
 
 interface Input {
@@ -65,15 +65,9 @@ export class InputQueue {
 
   /** For a door that reads its sockets by itself: what a request must wait for, if anything. */
   turn(): Promise<void> | undefined {
-    if (this.#slices.admits()) {
-      return undefined;
-    }
-    return new Promise((resolve) => {
-      this.#slices.enqueue(() => {
-        this.#slices.charge(awaitedRequestMs);
-        resolve();
-      });
-    });
+    return this.#slices.admits()
+      ? undefined
+      : new Promise((resolve) => this.#slices.enqueueAwaited(resolve, awaitedRequestMs));
   }
 
   #add(input: Input, chunk: Buffer): void {

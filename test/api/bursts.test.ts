@@ -200,3 +200,25 @@ describe("RangeStream", () => {
     },
   );
 });
+
+test("a turn of the event loop reads pieces of only some long ranges", async () => {
+  for (let i = 0; i < 2_100; i++) {
+    world.node.store.put(utf8(`key${i}`), key, 0n);
+  }
+  world.node.commit();
+  const due: (() => void)[] = [];
+  vi.spyOn(world.clock, "soon").mockImplementation((callback) => void due.push(callback));
+  const request = RangeRequest.create({ key, rangeEnd: utf8("z"), minModRevision: 1, limit: 1 });
+  let answered = 0;
+  const all = Array.from({ length: 40 }, () =>
+    ask("Range", RangeRequest.encode(request)).then(() => answered++),
+  );
+  await settled();
+  const read = vi.spyOn(world.node, "read");
+  while (answered < all.length) {
+    read.mockClear();
+    due.splice(0).forEach((callback) => callback());
+    await settled();
+    expect(read.mock.calls.length).toBeLessThanOrEqual(10);
+  }
+});

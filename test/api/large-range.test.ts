@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { AnswerBudget, answerLimits } from "../../src/api/range/answer-budget.ts";
 import type { ApiContext } from "../../src/api/call/context.ts";
 import { type LargeRange, readOn, readSelected } from "../../src/api/range/large-range.ts";
+import { PairCursor } from "../../src/api/range/pair-keys.ts";
 import { isLargeSelection, RangeSelection } from "../../src/api/range/range-selection.ts";
 import { rangeReply } from "../../src/api/kv/replies.ts";
 import { type Caller, nobody, type Revision, SeededRng, utf8 } from "../../src/base/index.ts";
@@ -56,8 +57,13 @@ function apiOver(cold: ColdStore, pieceBytes: number): ApiContext {
     work: (state: StateReader) => unknown,
   ): unknown => cold.attempt(() => work(state as unknown as StateReader));
   const answers = new AnswerBudget(answerLimits);
-  const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-  return { handle: { read }, answers, turn, headerField: () => header } as unknown as ApiContext;
+  const pieceTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  return {
+    handle: { read },
+    answers,
+    pieceTurn,
+    headerField: () => header,
+  } as unknown as ApiContext;
 }
 
 function drawPlain(rng: SeededRng, revision: number): RangeQuery {
@@ -137,7 +143,9 @@ describe(`ranges read in pieces (SEED=${seed})`, () => {
     let peakBytes = 0;
     for (let n = 0; n < 100; n++) {
       const value = new Uint8Array(200_000).fill(100 - n);
-      selection.add(stored(KeyValue.create({ key: utf8(`k${n}`), value })).field);
+      const pair = new PairCursor(stored(KeyValue.create({ key: utf8(`k${n}`), value })).field);
+      pair.next();
+      selection.add(pair);
       peakBytes = Math.max(peakBytes, selection.sizeBytes);
     }
     expect(peakBytes).toBeLessThan(5_000_000);

@@ -131,3 +131,13 @@ it("deletes the keys of a lease in their order and in steps, and none of the nex
     250,
   ]);
 });
+
+it("lists keys of any length without an array for each", () => {
+  const cold = filled();
+  for (let length = 16_360; length < 16_390; length += 3) {
+    cold.put(keyOf(length % 100).padEnd(length, "x"), "long");
+  }
+  expect(keysOf(cold, { keysOnly: true })).toEqual(keysOf(cold, {}));
+  const query = { ...plainQuery, ...everything, keysOnly: true };
+  expect(cold.attempt(() => cold.store.range(query)).fields?.length).toBeLessThan(40);
+});

@@ -1,6 +1,6 @@
 // What every service of the API gets: the node, the clock, limits and the request layer.
 
-import { type Caller, type Clock, type Counter, nobody } from "../../base/index.ts";
+import { type Caller, type Clock, type Counter, nobody, TimeSlices } from "../../base/index.ts";
 import type { Logger, MetricsRegistry, Rng } from "../../base/index.ts";
 import type { NodeHandle } from "../../node/handle.ts";
 import type { CallContext } from "../../grpc/index.ts";
@@ -8,6 +8,9 @@ import type { Client, Requests } from "../../requests/index.ts";
 import { HeaderEncoder, type ResponseHeader } from "../../wire/index.ts";
 import { AnswerBudget, answerLimits } from "../range/answer-budget.ts";
 import type { WatchLimits } from "../watch/watch-table.ts";
+
+/** About what reading a piece of a range takes. */
+const pieceMs = 1;
 
 export interface ApiOptions {
   /** What all front doors of the member share. */
@@ -59,6 +62,7 @@ export class ApiContext {
   readonly answers = new AnswerBudget(answerLimits);
   /** Streams that this member ended because of what they said or because it could not serve on. */
   readonly streamFailures: { readonly watch: Counter; readonly leaseKeepAlive: Counter };
+  readonly #pieces: TimeSlices;
   readonly #clusterId: bigint;
   readonly #memberId: bigint;
 
@@ -68,6 +72,7 @@ export class ApiContext {
     this.handle = requests.handle;
     this.requests = requests;
     this.clock = options.clock;
+    this.#pieces = new TimeSlices(this.clock);
     this.rng = options.rng;
     this.logger = options.logger;
     this.options = options;
@@ -88,6 +93,11 @@ export class ApiContext {
   /** Lets others have a turn in the middle of long work. */
   turn(): Promise<void> {
     return new Promise((resolve) => this.clock.soon(resolve));
+  }
+
+  /** The same for a piece of a long range. Of a thousand such ranges, a turn takes only some. */
+  pieceTurn(): Promise<void> {
+    return new Promise((resolve) => this.#pieces.enqueueAwaited(resolve, pieceMs));
   }
 
   /** Who calls; `nobody` while authentication is off. Throws for a token that is not good. */

@@ -9,7 +9,7 @@ import { type CallContext, type ReplyBytes, RpcError } from "../../grpc/index.ts
 import type { RangeQuery, RangeResult } from "../../node/handle.ts";
 import type { UnfinishedAnswer } from "./answer-budget.ts";
 import type { ApiContext } from "../call/context.ts";
-import { countPairs, keyOf, messageOfPair } from "./pair-keys.ts";
+import { countPairs, keyOf, messageOfPair, PairCursor } from "./pair-keys.ts";
 import { pieceBytesOf } from "../kv/range-query.ts";
 import { RangeSelection, takesLastKeys } from "./range-selection.ts";
 import { rangeReply } from "../kv/replies.ts";
@@ -128,12 +128,14 @@ async function select(range: LargeRange, pieces: Pieces): Promise<RangeSelection
   while (more && !selection.isFull) {
     await pieces.turn(range);
     const result = await readPiece(range, { ...everything, key });
-    const fields = fieldsOf(result);
-    for (const field of fields) {
-      selection.add(field);
+    let pair: PairCursor | undefined;
+    for (const fields of joinedFieldsOf(result)) {
+      for (pair = new PairCursor(fields); pair.next(); ) {
+        selection.add(pair);
+      }
     }
     pieces.besides(selection.sizeBytes);
-    const last = fields.at(-1);
+    const last = pair?.field;
     more = result.more && last !== undefined;
     key = last === undefined ? key : keyBehind(last);
   }
@@ -250,7 +252,7 @@ function keyBehind(field: Uint8Array): Uint8Array {
 
 /** Lets others have a turn. Throws when nobody waits for the answer any more. */
 export async function aTurn({ api, call }: Pick<LargeRange, "api" | "call">): Promise<void> {
-  await api.turn();
+  await api.pieceTurn();
   if (call.cancelled) {
     throw new RpcError(grpcStatus.cancelled, "context canceled");
   }

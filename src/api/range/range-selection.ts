@@ -5,7 +5,7 @@
 import { compareBytes, copyBytes } from "../../base/index.ts";
 import type { RangeQuery, KeyReader } from "../../node/handle.ts";
 import { KeyValue } from "../../wire/index.ts";
-import { messageOfPair } from "./pair-keys.ts";
+import { messageOfPair, type PairCursor } from "./pair-keys.ts";
 
 /** What a pair costs besides its bytes while it is kept, roughly. */
 const rowOverheadBytes = 200;
@@ -51,7 +51,7 @@ export class RangeSelection {
   readonly #query: RangeQuery;
   readonly #limit: number;
   readonly #isFirstEnough: boolean;
-  readonly #compare: (a: Row, b: Row) => number;
+  readonly #compare: typeof compare;
   readonly #rows: Row[] = [];
   /** Rows that do not come before it are of no use, once there are enough. */
   #last: Row | undefined;
@@ -84,19 +84,20 @@ export class RangeSelection {
     return this.#bytes;
   }
 
-  /** Takes the field of the next pair, with its value if it is sorted by that. */
-  add(field: Uint8Array): void {
-    const pair = KeyValue.decode(messageOfPair(field));
+  /** Takes the next pair, with its value if it is sorted by that. */
+  add(pair: PairCursor): void {
     if (this.isFull || !passes(this.#query, pair)) {
       return;
     }
     this.#chosen++;
-    const row = { field, by: this.#sortedBy(pair) };
-    if (this.#last !== undefined && this.#compare(row, this.#last) >= 0) {
+    const by = this.#sortedBy(pair);
+    if (this.#last !== undefined && this.#compare(by, this.#last.by) >= 0) {
       return;
     }
+    // The store gives views of larger arrays.
+    const field = copyBytes(pair.field);
     this.#bytes += field.length + rowOverheadBytes;
-    this.#rows.push(this.#query.sortTarget === "value" ? copyOf(field) : row);
+    this.#rows.push({ field, by: typeof by === "number" ? by : valueOf(field) });
     const rows = this.#rows.length;
     const isHeavy = rows > this.#limit && this.#bytes > this.#keptBytes + slackBytes;
     if (isHeavy || rows > this.#limit * 2 + slackRows) {
@@ -110,7 +111,7 @@ export class RangeSelection {
     return this.#rows.map(({ field }) => field);
   }
 
-  #sortedBy(pair: KeyValue): Row["by"] {
+  #sortedBy(pair: PairCursor): Row["by"] {
     switch (this.#query.sortTarget) {
       case "key":
         // They come in key order.
@@ -122,14 +123,14 @@ export class RangeSelection {
       case "mod":
         return pair.modRevision;
       case "value":
-        return pair.value;
+        return valueOf(pair.field);
     }
   }
 
   /** Keeps the best. Equal ones stay in the order of their keys: those kept before come first. */
   #choose(): void {
     const rows = this.#rows;
-    rows.sort(this.#compare);
+    rows.sort((a, b) => this.#compare(a.by, b.by));
     for (const { field } of rows.splice(this.#limit)) {
       this.#bytes -= field.length + rowOverheadBytes;
     }
@@ -138,13 +139,11 @@ export class RangeSelection {
   }
 }
 
-/** A row sorted by value, with bytes of its own: the store gives views of cached blocks. */
-function copyOf(field: Uint8Array): Row {
-  const copy = copyBytes(field);
-  return { field: copy, by: KeyValue.decode(messageOfPair(copy)).value };
+function valueOf(field: Uint8Array): Uint8Array {
+  return KeyValue.decode(messageOfPair(field)).value;
 }
 
-function compare({ by: a }: Row, { by: b }: Row): number {
+function compare(a: Row["by"], b: Row["by"]): number {
   return typeof a === "number" ? a - (b as number) : compareBytes(a, b as Uint8Array);
 }
 
@@ -157,7 +156,7 @@ function isFiltered(query: RangeQuery): boolean {
   );
 }
 
-function passes(query: RangeQuery, { modRevision, createRevision }: KeyValue): boolean {
+function passes(query: RangeQuery, { modRevision, createRevision }: PairCursor): boolean {
   return (
     (query.maxModRevision === 0 || modRevision <= query.maxModRevision) &&
     (query.minModRevision === 0 || modRevision >= query.minModRevision) &&
