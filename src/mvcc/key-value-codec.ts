@@ -5,7 +5,7 @@
 //
 // The KeyValue of a delete event has only key and mod_revision.
 
-import { noLease } from "../base/index.ts";
+import { newOffHeapBytes, noLease } from "../base/index.ts";
 import type { LeaseId } from "../base/index.ts";
 import type { StoredKeyValue } from "./contract.ts";
 import {
@@ -162,7 +162,7 @@ export function keyStart(bytes: Uint8Array, start: number, keyBytes: number): nu
 /** A pair without its value, made from what the index knows. */
 export function encodeKeyOnly(key: Uint8Array, pair: PairNumbers): StoredKeyValue {
   const length = pairLength(key.length, pair.create, pair.mod, pair.version, 0, pair.lease);
-  const field = new Uint8Array(1 + varintLength(length) + length);
+  const field = newOffHeapBytes(1 + varintLength(length) + length);
   field[0] = pairFieldTag;
   const start = putVarint(field, 1, length);
   putPair(field, start, key, pair.create, pair.mod, pair.version, noBytes, pair.lease);

@@ -132,6 +132,23 @@ describe(`ranges read in pieces (SEED=${seed})`, () => {
     }
   });
 
+  it("keep few values while they sort a very large range", async () => {
+    const cold = new ColdStore();
+    for (let n = 0; n < 30; n++) {
+      cold.put(`k${n}`, new Uint8Array(1_000_000).fill(n));
+    }
+    const api = apiOver(cold, 1_000_000);
+    const held: number[] = [];
+    api.pieceTurn = async () => void held.push(api.answers.heldBytes);
+    await expectSame(
+      cold,
+      api,
+      { ...plainQuery, ...everything, sortOrder: "descend" },
+      readSelected,
+    );
+    expect(Math.max(...held)).toBeLessThan(35_000_000);
+  });
+
   it("keep little more of large values than is asked for", () => {
     const selection = new RangeSelection({
       ...plainQuery,

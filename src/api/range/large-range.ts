@@ -11,13 +11,16 @@ import type { UnfinishedAnswer } from "./answer-budget.ts";
 import type { ApiContext } from "../call/context.ts";
 import { countPairs, keyOf, messageOfPair, PairCursor } from "./pair-keys.ts";
 import { pieceBytesOf } from "../kv/range-query.ts";
-import { RangeSelection, takesLastKeys } from "./range-selection.ts";
+import { RangeSelection, takesAll, takesLastKeys } from "./range-selection.ts";
 import { rangeReply } from "../kv/replies.ts";
 
 /** An answer that grows larger is refused: it would have to be in memory as a whole. */
 const answerBytesMax = 512 * 1024 * 1024;
 /** Pairs read one by one and then joined. */
 const keysPerPieceMax = 1_000;
+
+/** Values that are read before they are sorted are in memory twice in the end. */
+const readAheadBytesMax = 16 * 1024 * 1024;
 
 /** Without order and filters. */
 const inKeyOrder = {
@@ -102,9 +105,9 @@ export async function readSelected(range: LargeRange): Promise<ReplyBytes> {
   const memory = range.api.answers.open(range.call);
   try {
     const pieces = new Pieces(memory);
-    const selection = await select(range, pieces);
+    const { selection, keysOnly } = await select(range, pieces, takesAll(range.query));
     const fields = selection.finish();
-    const isWhole = (range.query.sortTarget !== "value") === range.query.keysOnly;
+    const isWhole = keysOnly === range.query.keysOnly;
     for (let from = 0; from < fields.length; ) {
       const some = fields.slice(from, from + pieces.keysPerPiece);
       await pieces.turn(range);
@@ -117,29 +120,36 @@ export async function readSelected(range: LargeRange): Promise<ReplyBytes> {
   }
 }
 
-async function select(range: LargeRange, pieces: Pieces): Promise<RangeSelection> {
+/** `readsAhead`: with the values of the answer while they are few, which saves a search for each. */
+async function select(
+  range: LargeRange,
+  pieces: Pieces,
+  readsAhead: boolean,
+): Promise<{ readonly selection: RangeSelection; readonly keysOnly: boolean }> {
   const { query } = range;
   const selection = new RangeSelection(query);
-  const keysOnly = query.sortTarget !== "value";
+  const needsValues = query.sortTarget === "value";
+  const keysOnly = !needsValues && (query.keysOnly || !readsAhead);
   const sizeBytesMax = pieceBytesOf(keysOnly);
   const everything: RangeQuery = { ...query, ...inKeyOrder, limit: 0, keysOnly, sizeBytesMax };
   let key = takesLastKeys(query) ? await startOfLast(range) : query.key;
   let more = true;
   while (more && !selection.isFull) {
+    if (!keysOnly && !needsValues && selection.sizeBytes > readAheadBytesMax) {
+      return select(range, pieces, false);
+    }
     await pieces.turn(range);
     const result = await readPiece(range, { ...everything, key });
-    let pair: PairCursor | undefined;
-    for (const fields of joinedFieldsOf(result)) {
-      for (pair = new PairCursor(fields); pair.next(); ) {
-        selection.add(pair);
-      }
+    // A copy, since the store gives views of cached blocks.
+    const pair = new PairCursor(concatBytes(joinedFieldsOf(result)));
+    while (pair.next()) {
+      selection.add(pair);
     }
     pieces.besides(selection.sizeBytes);
-    const last = pair?.field;
-    more = result.more && last !== undefined;
-    key = last === undefined ? key : keyBehind(last);
+    more = result.more && pair.field.length > 0;
+    key = more ? keyBehind(pair.field) : key;
   }
-  return selection;
+  return { selection, keysOnly };
 }
 
 /** Of the keys that it wants, and one before them that tells whether there are more. */

@@ -47,10 +47,17 @@ export function takesLastKeys(query: RangeQuery): boolean {
   return isBackwards && limit > 0 && limit <= lastKeysMax;
 }
 
+/** Whether a range is only sorted. */
+export function takesAll(query: RangeQuery): boolean {
+  return query.limit === 0 && !isFiltered(query);
+}
+
 export class RangeSelection {
   readonly #query: RangeQuery;
   readonly #limit: number;
   readonly #isFirstEnough: boolean;
+  /** Otherwise pairs are copied, since each would keep those around it in memory. */
+  readonly #keepsAll: boolean;
   readonly #compare: typeof compare;
   readonly #rows: Row[] = [];
   /** Rows that do not come before it are of no use, once there are enough. */
@@ -62,6 +69,7 @@ export class RangeSelection {
 
   constructor(query: RangeQuery) {
     this.#query = query;
+    this.#keepsAll = takesAll(query);
     this.#compare = query.sortOrder === "descend" ? (a, b) => compare(b, a) : compare;
     this.#limit = query.limit === 0 ? Number.POSITIVE_INFINITY : query.limit;
     const { sortTarget, sortOrder } = query;
@@ -94,10 +102,9 @@ export class RangeSelection {
     if (this.#last !== undefined && this.#compare(by, this.#last.by) >= 0) {
       return;
     }
-    // The store gives views of larger arrays.
-    const field = copyBytes(pair.field);
+    const field = this.#keepsAll ? pair.field : copyBytes(pair.field);
     this.#bytes += field.length + rowOverheadBytes;
-    this.#rows.push({ field, by: typeof by === "number" ? by : valueOf(field) });
+    this.#rows.push({ field, by: this.#keepsAll || typeof by === "number" ? by : valueOf(field) });
     const rows = this.#rows.length;
     const isHeavy = rows > this.#limit && this.#bytes > this.#keptBytes + slackBytes;
     if (isHeavy || rows > this.#limit * 2 + slackRows) {
