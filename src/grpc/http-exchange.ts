@@ -7,6 +7,8 @@ import type { HttpAnswer, HttpReply, HttpRequest, HttpSink } from "./contract.ts
 import { rpcErrorFrom } from "./handler-error.ts";
 import { headerValue } from "./request-head.ts";
 
+/** Of a body that is refused. curl 7 shows no answer that comes while it still sends. */
+const skippedBytesMax = 64 * 1024 * 1024;
 const noBody = new Uint8Array(0);
 const tooLarge: HttpReply = { status: 413, headers: [], body: noBody };
 const tooManyWait: HttpReply = { status: 503, headers: [], body: noBody };
@@ -24,17 +26,26 @@ export class HttpExchange extends Call {
 
   open(): void {
     const { contentLength } = this.head;
-    if (contentLength > this.owner.bodyBytesMax) {
+    if (!this.#isTooLarge) {
+      this.owner.messageBegun(this, contentLength);
+    } else if (contentLength > skippedBytesMax) {
       this.#answer(tooLarge);
     } else {
-      this.owner.messageBegun(this, contentLength);
+      this.owner.consumed(this, contentLength);
     }
+  }
+
+  get #isTooLarge(): boolean {
+    return this.head.contentLength > this.owner.bodyBytesMax;
   }
 
   /** Plain HTTP has no deadlines. */
   override watchUnanswered(): void {}
 
   protected input(bytes: Uint8Array, start: number, end: number): void {
+    if (this.#isTooLarge) {
+      return;
+    }
     if (this.#bodyBytes + end - start > this.owner.bodyBytesMax) {
       this.#answer(tooLarge);
       return;
@@ -68,6 +79,10 @@ export class HttpExchange extends Call {
   }
 
   protected inputEnded(): void {
+    if (this.#isTooLarge) {
+      this.#answer(tooLarge);
+      return;
+    }
     const { answerHttp } = this.owner;
     if (answerHttp === undefined) {
       this.#answer({ status: 404, headers: [], body: noBody });

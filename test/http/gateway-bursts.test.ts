@@ -170,6 +170,12 @@ describe.for(Object.entries(transports))("over %s", ([, open]) => {
     await until(() => buffered.freeBytes === memoryBytes);
   });
 
+  test("a body beyond the limit is refused", async () => {
+    expect((await post("{}".padEnd(bodyBytesMax + 1)).answer).status).toBe(413);
+    expect(range).not.toHaveBeenCalled();
+    await until(() => buffered.freeBytes === memoryBytes);
+  });
+
   test("a stream gets the requests of a long body only as it takes them", async () => {
     await expectPaced((requests) => post(requests, "/v3/watch"));
   });
