@@ -32,3 +32,4 @@ export * from "./text-file.ts";
 export * from "./time-slices.ts";
 export * from "./token-bucket.ts";
 export { Semaphore } from "./semaphore.ts";
+export * from "./wait-meter.ts";

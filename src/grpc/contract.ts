@@ -2,7 +2,7 @@
 // bytes. Both servers (server.ts, grpc-js-server.ts) implement it. Nothing here knows of the
 // store.
 
-import type { GrpcStatus, Logger } from "../base/index.ts";
+import type { GrpcStatus, Logger, WaitMeter } from "../base/index.ts";
 import type { BufferedTotal, LargeReplies, PeerInfo, ProtocolDoor } from "../port/index.ts";
 import type { ConnectionLimits } from "./limits.ts";
 
@@ -186,6 +186,8 @@ export interface GrpcServerOptions {
   readonly buffered?: BufferedTotal | undefined;
   /** Where calls that may be repeated wait while that is full. Without it they are refused. */
   readonly largeReplies?: LargeReplies | undefined;
+  /** Counts the time for which large requests wait. */
+  readonly requestWaits?: WaitMeter | undefined;
   /**
    * Answers requests whose content-type is not gRPC's; without it they get 415, as from grpc-go.
    * Only the direct implementation has it.

@@ -250,7 +250,7 @@ export class DirectServer implements GrpcServer {
     const limits = { ...connectionLimits, ...options.limits };
     const buffered = options.buffered ?? new BufferedTotal(limits.serverBufferedBytesMax);
     const extraStreams = { freeCount: options.extraStreamsMax ?? 0 };
-    const receiveBudget = new ReceiveBudget();
+    const receiveBudget = new ReceiveBudget(options.requestWaits);
     this.#shared = { options, limits, router: new Router(), buffered, receiveBudget, extraStreams };
     this.#timer = setInterval(() => this.#tick(), tickMs(options, limits));
     this.#timer.unref();

@@ -7,7 +7,7 @@
 import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
-import type { Logger } from "../base/index.ts";
+import type { Logger, WaitMeter } from "../base/index.ts";
 import type { HttpReply } from "../grpc/contract.ts";
 import {
   type BufferedTotal,
@@ -26,6 +26,7 @@ const tooManyWait = errorReply(503, "too many bytes of replies wait for clients 
 
 export interface ConnectionBounds {
   readonly buffered: BufferedTotal;
+  readonly requestWaits?: WaitMeter | undefined;
   readonly limits?: Partial<UnreadLimits> | undefined;
 }
 

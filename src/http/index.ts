@@ -20,7 +20,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import type { Server } from "node:http";
-import type { Logger, MetricsRegistry } from "../base/index.ts";
+import type { Logger, MetricsRegistry, WaitMeter } from "../base/index.ts";
 import type { HttpReply, HttpRequest } from "../grpc/contract.ts";
 import type { NodeHandle } from "../node/handle.ts";
 import { BufferedTotal, type UnreadLimits } from "../port/index.ts";
@@ -66,6 +66,8 @@ export interface HttpOptions {
   readonly dashboard?: DashboardOptions | undefined;
   /** What is shared with the gRPC server. */
   readonly buffered?: BufferedTotal | undefined;
+  /** Counts the time for which large requests wait. */
+  readonly requestWaits?: WaitMeter | undefined;
   /** Bounds of a connection other than the defaults. */
   readonly limits?: Partial<UnreadLimits> | undefined;
   /** Everybody unless told. */
@@ -128,7 +130,7 @@ export function createHttpDoor(options: HttpOptions): HttpDoor {
 
 function entrance(
   handlers: DoorHandlers,
-  { bodyBytesMax, logger, buffered = new BufferedTotal(), limits }: HttpOptions,
+  { bodyBytesMax, logger, buffered = new BufferedTotal(), requestWaits, limits }: HttpOptions,
 ): HttpEntrance {
   return {
     handle: async (request) => {
@@ -139,7 +141,7 @@ function entrance(
         return errorReply(500, "Internal Server Error");
       }
     },
-    server: createHttpServer(handlers, bodyBytesMax, logger, { buffered, limits }),
+    server: createHttpServer(handlers, bodyBytesMax, logger, { buffered, requestWaits, limits }),
   };
 }
 

@@ -41,7 +41,11 @@ export function createHttpServer(
   logger: Logger,
   bounds: ConnectionBounds,
 ): Server {
-  const bodies = new RequestBodies(bodyBytesMax, bounds.buffered, new ReceiveBudget());
+  const bodies = new RequestBodies(
+    bodyBytesMax,
+    bounds.buffered,
+    new ReceiveBudget(bounds.requestWaits),
+  );
   const answer = (request: IncomingMessage, response: ServerResponse): void => {
     const fail = (error: unknown): void => {
       logger.error({ err: error, path: request.url }, "an HTTP request failed unexpectedly");

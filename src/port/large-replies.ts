@@ -4,7 +4,7 @@
 // room is dropped, and the read is repeated in its turn. Most clients do not try again after an
 // error, so it is refused only if its turn does not come.
 
-import type { Clock, Timer } from "../base/index.ts";
+import { type Clock, type Timer, WaitingSet, type WaitMeter } from "../base/index.ts";
 import { type BufferedTotal, countedBytesMin } from "./buffered-total.ts";
 import { unreadLimits } from "./unread-limits.ts";
 
@@ -27,13 +27,17 @@ interface Waiter {
 export class LargeReplies {
   readonly #total: BufferedTotal;
   readonly #clock: Pick<Clock, "after" | "monotonicMs" | "soon">;
-  /** In the order in which they came. */
-  readonly #waiting = new Set<Waiter>();
+  readonly #waiting: WaitingSet<Waiter>;
   #timer: Timer | undefined;
   /** Of replies that no connection counts yet. */
   #promisedBytes = 0;
 
-  constructor(total: BufferedTotal, clock: Pick<Clock, "after" | "monotonicMs" | "soon">) {
+  constructor(
+    total: BufferedTotal,
+    clock: Pick<Clock, "after" | "monotonicMs" | "soon">,
+    meter?: WaitMeter,
+  ) {
+    this.#waiting = new WaitingSet(meter);
     this.#total = total;
     this.#clock = clock;
   }

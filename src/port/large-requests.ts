@@ -3,7 +3,7 @@
 // One is admitted before most of it is read, and counts until it is answered. The others wait in
 // the buffers of the system, which slows their clients down.
 
-import type { Clock, Timer } from "../base/index.ts";
+import { type Clock, type Timer, WaitingSet, type WaitMeter } from "../base/index.ts";
 
 /** Smaller requests never wait for larger ones. */
 export const largeRequestBytesMin: number = 1024 * 1024;
@@ -28,11 +28,11 @@ export class Admission {
 
 export class LargeRequests {
   readonly #clock: Pick<Clock, "after" | "soon">;
-  /** In the order in which they came. */
-  readonly #waiting = new Set<Admission>();
+  readonly #waiting: WaitingSet<Admission>;
   #admittedBytes = 0;
 
-  constructor(clock: Pick<Clock, "after" | "soon">) {
+  constructor(clock: Pick<Clock, "after" | "soon">, meter?: WaitMeter) {
+    this.#waiting = new WaitingSet(meter);
     this.#clock = clock;
   }
 

@@ -1,6 +1,8 @@
 // Bounds the large requests of all connections together, from when they may be sent until
 // they are answered (docs/decisions/bursts.md). The others wait in their clients.
 
+import { WaitingSet, type WaitMeter } from "../base/index.ts";
+
 const budgetBytes = 32 * 1024 * 1024;
 
 /** For how long a request counts at most, from the first tick that finds it. */
@@ -21,9 +23,13 @@ interface Counted {
 export class ReceiveBudget {
   readonly #counted = new Map<object, Counted>();
   /** One for each connection, so that they take turns. */
-  readonly #waiting = new Set<() => void>();
+  readonly #waiting: WaitingSet<() => void>;
   #countedBytes = 0;
   #isGranting = false;
+
+  constructor(meter?: WaitMeter) {
+    this.#waiting = new WaitingSet(meter);
+  }
 
   /** Calls `grant` once there is room for one more request, perhaps at once. */
   ask(grant: () => void): void {

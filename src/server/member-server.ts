@@ -20,10 +20,11 @@ import { AutoCompaction, openMember, peerMetrics, QuorateNode, realClock } from 
 import type { NodeConfig, NodeStatus, OpenedMember } from "../node/index.ts";
 import { TcpPeerNetwork } from "../peer/index.ts";
 import type { PeerTransport } from "../peer/index.ts";
-import { BufferedTotal, LargeReplies } from "../port/index.ts";
+import { type BufferedTotal } from "../port/index.ts";
 import { Requests } from "../requests/index.ts";
 import { diskAt, type MemberDisk, MemoryDisk } from "../storage/index.ts";
 import { type HeldPeerPort, holdPeerPort, withBoundPorts } from "./bound-urls.ts";
+import { makeClientMemory } from "./client-memory.ts";
 import { ClientPorts, isSplit } from "./client-ports.ts";
 import { makeDataDoors } from "./data-doors.ts";
 import { readLateFiles } from "./late-files.ts";
@@ -217,11 +218,11 @@ export class MemberServer {
     this.#network = this.#makeNetwork(member, rng, registry, security);
     this.#node = this.#makeNode(member, rng, registry, fail);
     this.#requests = this.#makeRequests(security);
-    const buffered = new BufferedTotal();
-    const largeReplies = new LargeReplies(buffered, this.#clock);
+    const { buffered, largeReplies, requestWaits } = makeClientMemory(registry, this.#clock);
     this.#api = this.#makeApi(rng, registry, buffered);
     this.#http = createHttpDoor({
       buffered,
+      requestWaits,
       handle: this.#node,
       metrics: registry,
       logger,
@@ -233,7 +234,7 @@ export class MemberServer {
       dashboard: dashboardOptions(config, this.#node, this.#requests, this.#clock, rng),
       access: { corsOrigins: config.corsOrigins, hostNames: config.hostNamesAllowed },
     });
-    const grpcOptions = { ...this.#grpcOptions(), buffered, largeReplies };
+    const grpcOptions = { ...this.#grpcOptions(), buffered, largeReplies, requestWaits };
     this.#grpc = createGrpcServer(config.grpcServer, grpcOptions);
     this.#api.registerOn(this.#grpc);
     const { clientTls: tls } = security;

@@ -80,7 +80,7 @@ class Kv {
     this.#api = api;
     this.#quota = api.requests.quota;
     this.#timed = new TimedPuts(api);
-    this.#largeWrites = new LargeWrites(api.clock);
+    this.#largeWrites = new LargeWrites(api.clock, api.options.metrics);
     this.#clock = api.clock;
     const seconds = api.options.metrics.histogramFamily(
       "etcd_server_range_duration_seconds",

@@ -4,6 +4,7 @@
 // here instead, where small writes and reads pass them.
 
 import { type Clock, copyBytes, grpcStatus, QuorateError, type Timer } from "../../base/index.ts";
+import { type MetricsRegistry, WaitMeter } from "../../base/index.ts";
 import { type CallContext, type ReplyBytes, RpcError } from "../../grpc/index.ts";
 import type { UnaryHandler } from "../../grpc/index.ts";
 
@@ -24,12 +25,19 @@ interface Waiting {
 
 export class LargeWrites {
   readonly #clock: Pick<Clock, "after">;
+  readonly #meter: WaitMeter;
   /** In the order in which they came. */
   readonly #waiting = new Map<CallContext, Waiting>();
   #waitingBytes = 0;
   #runningBytes = 0;
 
-  constructor(clock: Pick<Clock, "after">) {
+  constructor(clock: Clock, registry: MetricsRegistry) {
+    this.#meter = new WaitMeter(
+      registry,
+      clock,
+      "quorate_large_write_wait_seconds_total",
+      "Time for which large puts and transactions have waited to be proposed.",
+    );
     this.#clock = clock;
   }
 
@@ -55,6 +63,7 @@ export class LargeWrites {
       this.#waiting.set(call, { write, request, resolve, timer: this.#expiryOf(call) });
     });
     this.#waitingBytes += request.length;
+    this.#meter.add(1);
     this.#watchCancel(call);
     return reply;
   }
@@ -82,6 +91,7 @@ export class LargeWrites {
     timer.cancel();
     this.#waiting.delete(call);
     this.#waitingBytes -= request.length;
+    this.#meter.add(-1);
   }
 
   #begin(write: UnaryHandler, request: Uint8Array, call: CallContext): Promise<ReplyBytes> {

@@ -1,6 +1,6 @@
 // What all Memcached connections of a member share.
 
-import type { Clock, MetricsRegistry } from "../../base/index.ts";
+import { type Clock, type MetricsRegistry, WaitMeter } from "../../base/index.ts";
 import {
   type BufferedTotal,
   type ConnectionBound,
@@ -45,7 +45,13 @@ export class MemcachedMember {
     this.data = data;
     this.requests = requests;
     this.clock = clock;
-    this.mediumRequests = new LargeRequests(clock);
+    const waits = new WaitMeter(
+      registry,
+      clock,
+      "quorate_memcached_large_request_wait_seconds_total",
+      "Time for which Memcached clients have waited to send a large request.",
+    );
+    this.mediumRequests = new LargeRequests(clock, waits);
     this.buffered = buffered;
     this.connections = parts.connections;
     this.metrics = new CommandMetrics(registry, requests.slow);

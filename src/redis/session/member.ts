@@ -1,7 +1,7 @@
 // What all Redis connections of a member share.
 
 import { randomBytes } from "node:crypto";
-import type { Clock, MetricsRegistry } from "../../base/index.ts";
+import { type Clock, type MetricsRegistry, WaitMeter } from "../../base/index.ts";
 import { type ConnectionBound, Departures, InputQueue, LargeRequests } from "../../port/index.ts";
 import { RenewedWrites, type Requests } from "../../requests/index.ts";
 import { databasesMax } from "../../types/index.ts";
@@ -131,8 +131,14 @@ export class RedisMember {
     this.metrics = new CommandMetrics(registry, requests.slow);
     this.commands = new CommandTable(commands.values(), sessionCommands);
     this.sinceMs = clock.monotonicMs();
-    this.largeRequests = new LargeRequests(clock);
-    this.mediumRequests = new LargeRequests(clock);
+    const waits = new WaitMeter(
+      registry,
+      clock,
+      "quorate_redis_large_request_wait_seconds_total",
+      "Time for which Redis clients have waited to send a large request.",
+    );
+    this.largeRequests = new LargeRequests(clock, waits);
+    this.mediumRequests = new LargeRequests(clock, waits);
     this.blocked = new BlockedClients(data, clock, () => this.pause.forWrites());
     this.tracking = new Tracking(data, requests.handle, this.settings, clock);
     this.missingKeys = new MissingKeys(data);

@@ -1,0 +1,32 @@
+// What bounds the memory for the clients of all ports, with its metrics.
+
+import { type Clock, type MetricsRegistry, WaitMeter } from "../base/index.ts";
+import { BufferedTotal, LargeReplies, unreadLimits } from "../port/index.ts";
+
+export interface ClientMemory {
+  readonly buffered: BufferedTotal;
+  readonly largeReplies: LargeReplies;
+  readonly requestWaits: WaitMeter;
+}
+
+export function makeClientMemory(registry: MetricsRegistry, clock: Clock): ClientMemory {
+  const buffered = new BufferedTotal();
+  const held = registry.gauge(
+    "quorate_client_buffer_bytes",
+    "Unread replies and unfinished requests of all clients.",
+  );
+  registry.onCollect(() => held.set(unreadLimits.serverBufferedBytesMax - buffered.freeBytes));
+  const replyWaits = new WaitMeter(
+    registry,
+    clock,
+    "quorate_large_reply_wait_seconds_total",
+    "Time for which reads have waited for memory for their replies.",
+  );
+  const requestWaits = new WaitMeter(
+    registry,
+    clock,
+    "quorate_large_request_wait_seconds_total",
+    "Time for which gRPC and HTTP connections have waited to send a large request.",
+  );
+  return { buffered, largeReplies: new LargeReplies(buffered, clock, replyWaits), requestWaits };
+}
