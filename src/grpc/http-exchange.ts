@@ -2,6 +2,7 @@
 // pieces.
 
 import { grpcStatus } from "../base/index.ts";
+import { countedBytesMin } from "../port/index.ts";
 import { Call } from "./call.ts";
 import type { HttpAnswer, HttpReply, HttpRequest, HttpSink } from "./contract.ts";
 import { rpcErrorFrom } from "./handler-error.ts";
@@ -16,7 +17,7 @@ const tooManyWait: HttpReply = { status: 503, headers: [], body: noBody };
 export class HttpExchange extends Call {
   #body: Uint8Array[] = [];
   #bodyBytes = 0;
-  /** By the writer of the answer. */
+  /** By the handler: a large body, and what it has yet to write. */
   #heldBytes = 0;
   #onDrain: (() => void) | undefined;
 
@@ -100,6 +101,8 @@ export class HttpExchange extends Call {
     } catch (error) {
       this.#failed(error);
     }
+    // Not as an unfinished request, for which a quiet watch would be closed.
+    this.#hold(this.#bodyBytes > countedBytesMin ? this.#bodyBytes : 0);
     this.#dropBody();
     if (this.granted > 0) {
       this.owner.messageComplete(this);

@@ -7,7 +7,7 @@ import type { Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { silentLogger } from "../../src/base/index.ts";
+import { must, silentLogger } from "../../src/base/index.ts";
 import type { StreamCall, StreamHandler, UnaryHandler } from "../../src/grpc/index.ts";
 import { createHttpDoor } from "../../src/http/index.ts";
 import type { BufferedTotal } from "../../src/port/index.ts";
@@ -51,7 +51,12 @@ beforeEach(async () => {
     limits: { shedStalledMs: 3_000 },
     gateway: { ...memory, services, onCallEnd: () => undefined },
   });
-  const options = { onHttpRequest: door.handle, buffered, httpBodyBytesMax: bodyBytesMax };
+  const options = {
+    onHttpRequest: door.handle,
+    buffered,
+    httpBodyBytesMax: bodyBytesMax,
+    limits: { stalledAnyTimeoutMs: 5_000 },
+  };
   const server = await startServer("direct", options, { http: door.server });
   port = Number(server.address.split(":")[1]);
   session = connectHttp2(`http://${server.address}`, { maxSessionMemory: 1_000 });
@@ -232,6 +237,44 @@ test("clients that stop half-way are counted and closed, and others get their tu
   await until(() => stalled.some((socket) => socket.destroyed));
   stalled.forEach((socket) => socket.destroy());
   await until(() => buffered.freeBytes === memoryBytes);
+});
+
+describe("streams of one HTTP/2 connection", () => {
+  function open(body = "{}"): Readable {
+    const stream = session.request({ ":method": "POST", ":path": "/v3/watch" });
+    return stream.on("error", () => undefined).end(body);
+  }
+
+  test("may be quiet for longer than a request may take", async () => {
+    const stream = open();
+    await until(() => watch.mock.calls.length === 1);
+    const other = connectHttp2(`http://127.0.0.1:${port}`).on("error", () => undefined);
+    const unfinished = other.request({ ":method": "POST", ":path": "/v3/watch" });
+    unfinished.on("error", () => undefined).write("{");
+    await until(() => other.destroyed, 20_000);
+    sendEvents(must(watch.mock.calls[0])[0]);
+    expect(await lengthOf(stream)).toBeGreaterThan(eventText.length);
+  });
+
+  test("count with a large body, until the connection is gone", async () => {
+    open("{}".padEnd(1_000_000));
+    await until(() => watch.mock.calls.length === 1);
+    await until(() => memoryBytes - buffered.freeBytes >= 1_000_000);
+    session.destroy();
+    await until(() => watch.mock.calls[0]?.[0].cancelled === true);
+    await until(() => buffered.freeBytes === memoryBytes);
+  });
+
+  test("are asked to wait while others fill it", async () => {
+    const [unread] = [open(), open()];
+    await until(() => watch.mock.calls.length === 2);
+    const [first, second] = watch.mock.calls.flat() as [StreamCall, StreamCall];
+    const drained = new Promise<void>((resolve) => second.onDrain(resolve));
+    first.write(Array<Uint8Array>(40).fill(event));
+    await until(() => second.hasRoom?.() === false);
+    unread.resume();
+    await drained;
+  });
 });
 
 describe("over a WebSocket", () => {

@@ -312,6 +312,9 @@ export class GatewayStream implements StreamCall {
   onDrain(callback: () => void): void {
     this.#replies.onDrain(callback);
   }
+  hasRoom(): boolean {
+    return this.#ended || this.#replies.hasRoom();
+  }
   pause(): void {
     this.#source.pause();
   }

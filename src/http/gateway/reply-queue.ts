@@ -61,6 +61,16 @@ export class ReplyQueue {
     return !this.#isDrainDue;
   }
 
+  /** The same before a write, if other answers fill the connection. */
+  hasRoom(): boolean {
+    const hasRoom = this.#sink.hasRoom();
+    if (!hasRoom) {
+      this.#isDrainDue = true;
+      this.#waitsFor ??= "sink";
+    }
+    return hasRoom;
+  }
+
   /** Ends the answer behind all replies, and `lastText`. */
   end(lastText?: string): void {
     const end = (): void => {
