@@ -181,6 +181,14 @@ describe.for(Object.entries(transports))("over %s", ([, open]) => {
     await until(() => buffered.freeBytes === memoryBytes);
   });
 
+  test("the service hears when a bad request in a long body ends its stream", async () => {
+    const onCancel = vi.fn<() => void>();
+    watch.mockImplementation((call) => call.onCancel(onCancel));
+    const { body } = await post(`${"{}".padEnd(20_000)}{bad`, "/v3/watch").answer;
+    expect(JSON.parse(await text(body))).toMatchObject({ code: 3 });
+    expect(onCancel).toHaveBeenCalledOnce();
+  });
+
   test("a stream gets the requests of a long body only as it takes them", async () => {
     await expectPaced((requests) => post(requests, "/v3/watch"));
   });

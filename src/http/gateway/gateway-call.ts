@@ -137,7 +137,7 @@ export class GatewayCall implements CallContext {
   constructor(path: string, request: DoorRequest, timeoutMs?: number) {
     this.path = path;
     this.#request = request;
-    request.onClosed?.(() => this.#cancel());
+    request.onClosed?.(() => this.cancel());
     if (timeoutMs !== undefined) {
       this.deadlineMs = this.#startedMs + timeoutMs;
       if (timeoutMs < 0) {
@@ -153,7 +153,7 @@ export class GatewayCall implements CallContext {
     return this.#isExpired;
   }
 
-  #cancel(): void {
+  cancel(): void {
     this.ended();
     if (!this.#cancelled) {
       this.#cancelled = true;
@@ -165,7 +165,7 @@ export class GatewayCall implements CallContext {
 
   #expire(): void {
     this.#isExpired = true;
-    this.#cancel();
+    this.cancel();
   }
 
   allowRepeat(handle: UnaryHandler, request: Uint8Array): void {
@@ -335,7 +335,7 @@ export class GatewayStream implements StreamCall {
     this.fail(error);
   }
 
-  /** The same for any error. */
+  /** The same for an error that the service does not know of. It hears of it as a cancellation. */
   failWith(error: unknown): void {
     try {
       this.fail(failureOf(error));
@@ -343,6 +343,7 @@ export class GatewayStream implements StreamCall {
       this.#finish(grpcStatus.internal);
       this.#replies.abort(unexpected);
     }
+    this.#call.cancel();
   }
 
   /** Ends the call from this side, as the service does with `end`. */
