@@ -2,7 +2,7 @@
 // and bounds what one part of an operation may do: until it ends, the member does nothing else.
 
 import type { LeaseId } from "../base/index.ts";
-import type { KeyMeta, Presence, ReadAhead, ValueRow } from "../mvcc/contract.ts";
+import type { KeyMeta, Presence, ReadAhead, RowVisitor, ValueRow } from "../mvcc/contract.ts";
 import { TooMuchWork } from "../types/index.ts";
 import type { DataTransaction } from "./operation.ts";
 
@@ -212,12 +212,19 @@ export class GuardedTransaction implements DataTransaction {
   }
 
   #visit(...query: Parameters<NonNullable<DataTransaction["visit"]>>): void {
-    const [start, end, limit] = query;
+    const [start, end, limit, isReverse, wantsValues, visitor] = query;
     this.#spend(1 + Math.min(limit, this.#countUnbound(start, end)));
+    let isInVisitor = false;
+    const show: RowVisitor = (key, keyStart, keyEnd, value, valueStart, valueEnd) => {
+      isInVisitor = true;
+      visitor(key, keyStart, keyEnd, value, valueStart, valueEnd);
+      isInVisitor = false;
+    };
     try {
-      this.#inner.visit?.(...query);
+      this.#inner.visit?.(start, end, limit, isReverse, wantsValues, show);
     } catch (error) {
-      throw this.#noted(error);
+      // The visitor belongs to the operation. As an error of the store it would stop all members.
+      throw isInVisitor ? error : this.#noted(error);
     }
   }
 

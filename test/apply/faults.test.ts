@@ -177,6 +177,16 @@ it("refuses a part that would keep the member busy for long, which is no fault",
   expect(world.keys).toEqual(["a", "b"]);
 });
 
+it("does not take what a visitor of rows throws for an error of the store", () => {
+  const fault = new TypeError("x is undefined");
+  const visiting = (error: Error) => (transaction: DataTransaction) =>
+    transaction.visit?.(utf8(" "), utf8("~"), 9, false, true, throwing(error));
+  const world = new World({ bad: visiting(fault), long: visiting(new TooMuchWork("too many")) });
+  const value = ["a", "fault", "tooLarge", "b"];
+  expect(world.apply("a bad long b")).toEqual({ value, faults: [fault] });
+  expect(world.keys).toEqual(["a", "b"]);
+});
+
 it("postpones the last parts when those before them take long", () => {
   const world = new World({
     long: (transaction) => {

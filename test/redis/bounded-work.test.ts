@@ -167,6 +167,15 @@ describe("the work of commands", () => {
     }
   });
 
+  it.each(["'zadd', 'z', i", "'sadd', 'z'"])("is bounded in a union of long members: %s", (add) => {
+    const world = new CommandWorld();
+    world.run("EVAL", `for i = 1, 200 do redis.call(${add}, ('x'):rep(2e4) .. i) end`, 0);
+    const commands = [`ZUNIONSTORE u 120${" z".repeat(120)}`, "EXISTS u"].map((line) =>
+      commandOf(line),
+    );
+    expect(apply(world, { commands }).replies).toEqual([tooLarge, 0]);
+  });
+
   it("is bounded in a read", () => {
     const world = new CommandWorld();
     world.run("SETBIT b 500000000 1");

@@ -12,7 +12,7 @@ import type { CommandLine } from "./connection.ts";
 import { isComparedEvent, judge } from "./differences.ts";
 import { families, keyNames, readers, values } from "./families.ts";
 import type { RedisServer } from "./redis-server.ts";
-import { Template } from "./templates.ts";
+import { templatesOf } from "./templates.ts";
 
 /** How a sequence is executed. */
 interface Way {
@@ -32,7 +32,7 @@ const sequenceLength = 40;
 
 const templates = families.map(({ prefix, texts }) => ({
   prefix,
-  templates: texts.flatMap(spread).map((text) => new Template(text)),
+  templates: texts.flatMap(templatesOf),
 }));
 
 /** What is there in the end. */
@@ -43,12 +43,6 @@ function questionsOn(names: readonly string[]): CommandLine[] {
       return [`TYPE ${name}`, `TTL ${name}`, read.replace("KEY", name)];
     })
     .map((text) => text.split(" "));
-}
-
-/** "{A|B} ..." is one template for each name. */
-function spread(text: string): string[] {
-  const names = /^\{([A-Z|]+)\}(.*)$/.exec(text);
-  return names === null ? [text] : (names[1] as string).split("|").map((name) => name + names[2]);
 }
 
 /** Commands of two families, and some that suit all keys. */

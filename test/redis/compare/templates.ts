@@ -32,6 +32,12 @@ export class Template {
   }
 }
 
+/** "{A|B} ..." is one template for each name. */
+export function templatesOf(text: string): Template[] {
+  const [, names, rest = text] = /^\{([A-Z_|]+)\}(.*)$/.exec(text) ?? [];
+  return (names ?? "").split("|").map((name) => new Template(name + rest));
+}
+
 /** `rest` is reversed. */
 function parse(rest: string[], isOptional: boolean, close: string): Group {
   const choices: Node[][] = [[]];
