@@ -36,13 +36,12 @@ export class Replica {
   readonly disk: ColdStore;
   /** Loads what a command misses while it runs. Else the command is taken back and repeated. */
   isLoadingAtOnce = false;
+  level: number = newestFeatureLevel;
   readonly #operation = redisTransactionWith(new LuaEngine());
-  readonly #level: number;
   #clockMs = 1_700_000_000_000;
 
-  constructor(config: Partial<StoreConfig> = {}, level: number = newestFeatureLevel) {
+  constructor(config: Partial<StoreConfig> = {}) {
     this.disk = new ColdStore({ ...config, records: dataRecords });
-    this.#level = level;
     this.pass(0);
   }
 
@@ -81,7 +80,7 @@ export class Replica {
             records = recordsMax - recordsLeft(transaction);
             end();
           };
-          return operation.execute(transaction, request, parts, contextAt(this.#level));
+          return operation.execute(transaction, request, parts, contextAt(this.level));
         },
         (failure) => operation.failed(request, failure, 0),
         sink,
@@ -101,7 +100,7 @@ export class Replica {
   pass(milliseconds: number): void {
     this.#clockMs += milliseconds;
     const work = { term: 1, clockMs: this.#clockMs, expiredMax: 3, sweptMax: 200, compact: true };
-    const parts = { data: this.disk.store, features: { value: this.#level } };
+    const parts = { data: this.disk.store, features: { value: this.level } };
     this.#loading(() =>
       maintainData(parts as never, DataMaintenance.create(work), sink as never, work as never),
     );

@@ -85,16 +85,16 @@ export function inScript(lines: readonly CommandLine[]): CommandLine {
   return ["EVAL", caller, "0", ...lines.flatMap((line) => [String(line.length), ...line])];
 }
 
-/** By the letter of a key: how it gets its element `i`. */
+/** By the letter of a key: how it gets its element `i`, which has a `name`. */
 const additions: Readonly<Record<string, string>> = {
-  s: "'append', key, ('m' .. i):rep(4)",
-  h: "'hset', key, 'm' .. i, i",
-  l: "'rpush', key, i % 3 == 0 and i % 4 or 'm' .. i",
-  u: "'sadd', key, 'm' .. i",
-  z: "'zadd', key, i % 5, 'm' .. i",
+  s: "'append', key, name:rep(4)",
+  h: "'hset', key, name, i",
+  l: "'rpush', key, i % 3 == 0 and i % 4 or name",
+  u: "'sadd', key, name",
+  z: "'zadd', key, i % 5, name",
   p: "'pfadd', key, i, -i, 'a' .. i, 'b' .. i",
-  g: "'geoadd', key, 13 + i / 200, 38 - i / 900, 'm' .. i",
-  x: "'xadd', key, math.ceil(i / 100) .. '-*', 'm' .. i, i",
+  g: "'geoadd', key, 13 + i / 200, 38 - i / 900, name",
+  x: "'xadd', key, math.ceil(i / 100) .. '-*', name, i",
 };
 /** By its number. */
 const sizes = [20, 256, 600];
@@ -107,7 +107,10 @@ export function fillingsOf(line: CommandLine): CommandLine[] {
     .filter((key) => line.includes(key))
     .map((key) => {
       const script = `local key, size = KEYS[1], ARGV[1] + 0 redis.call('del', key)
-        for i = 1, size do redis.call(${additions[key.charAt(0)]}) end
+        for i = 1, size do
+          local name = ('m' .. i):rep(i % 7 == 0 and 9 or 1)
+          redis.call(${additions[key.charAt(0)]})
+        end
         ${key.startsWith("x") ? delivery : ""}`;
       return ["EVAL", script, "1", key, String(sizes[Number(key.charAt(1)) - 1])];
     });
