@@ -176,10 +176,8 @@ export class Page {
     for (let i = 0; i < imageBytes; i++) {
       b[at++] = image[i] as number;
     }
-    for (let i = 0; i < length; i++) {
-      b[at++] = key[prefix + i] as number;
-    }
-    this.#heapEnd = at;
+    putPart(b, at, key, prefix, length);
+    this.#heapEnd = at + length;
     const slots = b.length - this.count * slotBytes;
     b.copyWithin(slots - slotBytes, slots, slots + slot * slotBytes);
     this.count++;
@@ -379,8 +377,10 @@ export class Page {
     return this.#suffixAt(entry) - entry + getU24(this.bytes, entry);
   }
 
+  /** None where no offset reaches, as behind a very long entry and its garbage. */
   #freeBytes(): number {
-    return this.bytes.length - this.count * slotBytes - this.#heapEnd;
+    const start = this.#heapEnd;
+    return start >= 2 ** 24 ? 0 : this.bytes.length - this.count * slotBytes - start;
   }
 
   #hasPrefix(key: Uint8Array): boolean {

@@ -70,6 +70,11 @@ export abstract class Collector {
     this.#found += visible;
   }
 
+  /** It is not in memory. */
+  skipPage(ref: PageRef): void {
+    this.skip(ref.visible);
+  }
+
   add(page: Page, slot: number): void {
     this.#isChanged = this.revision !== latest && modRevisionAt(page, slot) > this.revision;
     if (this.#isChanged ? !this.#findPast(page, slot) : isDeletedAt(page, slot)) {
@@ -184,7 +189,7 @@ function walkGroup(
     const { page } = ref;
     if (page === undefined) {
       pager.wantPage(ref);
-      rows.skip(ref.visible);
+      rows.skipPage(ref);
     } else {
       page.touched = true;
       const from = i === first && start !== undefined ? page.lowerBound(start) : 0;

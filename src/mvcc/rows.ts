@@ -1,6 +1,7 @@
 // Reading ranges of values, in either direction. Values are views of their blocks.
 
 import type { ReadAhead, RowVisitor, ValueRow } from "./contract.ts";
+import type { PageRef } from "./directory.ts";
 import { FoundBlocks } from "./found-blocks.ts";
 import type { PairReader } from "./key-value-codec.ts";
 import type { Page } from "./page.ts";
@@ -60,10 +61,22 @@ export function visitRows(
 class KeyCollector extends Collector {
   readonly list: Uint8Array[] = [];
   #bytesLeft: number;
+  /** Of missing pages that have one key, which may be of any length. */
+  #missingBytes = 0;
 
   constructor(state: StoreState, limit: number, revision: number, bytesMax: number) {
     super(state, limit, revision);
     this.#bytesLeft = bytesMax;
+  }
+
+  override skipPage({ total, visible, weight }: PageRef): void {
+    this.#missingBytes += total === 1 ? weight : 0;
+    this.skip(this.#missingBytes > this.#bytesLeft ? Number.POSITIVE_INFINITY : visible);
+  }
+
+  override goBack(): Uint8Array | undefined {
+    this.#missingBytes = 0;
+    return super.goBack();
   }
 
   protected take(page: Page, slot: number): void {

@@ -24,6 +24,22 @@ it("takes a request of the largest size, which is a third larger in base64", asy
   expect(await put(4_001_000)).toMatchObject({ message: "etcdserver: request is too large" });
 });
 
+it("refuses a key that the index cannot hold, whatever size requests may have", async () => {
+  const config = { ...configOf({ memory: true }), requestSizeBytesMax: 20_000_000 };
+  await using node = new EmbeddedNode(config.name, await startServer(config, silentLogger));
+  const key = Buffer.alloc(17_000_000).toString("base64");
+  const requests = {
+    "kv/put": { key },
+    "kv/txn": { success: [{ request_txn: { success: [{ request_put: { key } }] } }] },
+    "lock/lock": { name: key },
+    "election/campaign": { name: key },
+  };
+  for (const [path, request] of Object.entries(requests)) {
+    const { message } = (await call(node.clientUrl, path, request)) as { message?: string };
+    expect(message, path).toBe("etcdserver: request is too large");
+  }
+});
+
 it("Hash stays the same until something changes", async () => {
   await using node = await startNode({ memory: true });
   const hash = async (): Promise<unknown> =>

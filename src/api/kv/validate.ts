@@ -2,7 +2,7 @@
 // errors (api/v3rpc/key.go). Only the request itself is checked here. Whatever depends on the
 // state, such as revisions, leases and existing keys, is checked against the state.
 
-import { QuorateError } from "../../base/index.ts";
+import { QuorateError, storedKeyBytesMax } from "../../base/index.ts";
 import type {
   Compare,
   DeleteRangeRequest,
@@ -30,11 +30,19 @@ export function checkPut(request: PutRequest): void {
   if (request.key.length === 0) {
     throw new QuorateError("emptyKey");
   }
+  checkKeyLength(request.key);
   if (request.ignoreValue && request.value.length !== 0) {
     throw new QuorateError("valueProvided");
   }
   if (request.ignoreLease && request.lease !== 0n) {
     throw new QuorateError("leaseProvided");
+  }
+}
+
+/** For a key that is to be stored. etcd has no such limit. */
+export function checkKeyLength(key: Uint8Array): void {
+  if (key.length > storedKeyBytesMax) {
+    throw new QuorateError("requestTooLarge");
   }
 }
 

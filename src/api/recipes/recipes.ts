@@ -43,6 +43,7 @@ import type { ApiContext } from "../call/context.ts";
 import { randomLeaseId } from "../kv/lease.ts";
 import { txnCost } from "../kv/quota-cost.ts";
 import { rangeQuery } from "../kv/range-query.ts";
+import { checkKeyLength } from "../kv/validate.ts";
 
 /** Granted when the client brings no lease; nobody keeps it alive. */
 const sessionTtlSeconds = 60;
@@ -283,7 +284,9 @@ export function getOp(request: Partial<RangeRequest>): RequestOp {
 }
 
 export function putOp(request: Partial<PutRequest>): RequestOp {
-  return { request: { kind: "requestPut", value: PutRequest.create(request) } };
+  const value = PutRequest.create(request);
+  checkKeyLength(value.key);
+  return { request: { kind: "requestPut", value } };
 }
 
 export function deleteOp(key: Uint8Array): RequestOp {
