@@ -17,6 +17,7 @@ const system = [
   "test/{apply/differential,node/fault-matrix,sdk/faults,sim/checkers,watch/model}.test.ts",
   "test/raft/{cluster,search}.test.ts",
   "test/{memcached,redis}/compare*.test.ts",
+  "test/redis/replicas/agreement.test.ts",
   "test/storage/{level-engine,value-log,wal-crash,wal-power}.test.ts",
   "test/tls/{cluster,documented}.test.ts",
 ];

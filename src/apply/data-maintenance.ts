@@ -7,6 +7,7 @@ import {
   KeySpace,
   moveClock,
   readClock,
+  removedBytesMax,
   removeExpired,
   resumedClockMs,
   type StateClock,
@@ -22,7 +23,7 @@ import type {
 } from "./command.ts";
 import { transactInParts } from "./data-operation.ts";
 import type { Position, ReplicatedParts, TrialTransaction } from "./definition.ts";
-import { correctedDateLevel, pacedRemovalLevel } from "./feature-level.ts";
+import { boundedRemovalLevel, correctedDateLevel, pacedRemovalLevel } from "./feature-level.ts";
 import { tryOut } from "./recording-transaction.ts";
 
 /** The date may be off by so much. Each correction changes what EXPIRETIME answers. */
@@ -100,14 +101,19 @@ export function maintainData(
         isComplete = false;
         return otherwise;
       };
-      const expired = part(() => removeExpired(transaction, transaction, keySpace, expiredMax), []);
+      const bytesLeft =
+        features.value >= boundedRemovalLevel ? removedBytesMax : Number.POSITIVE_INFINITY;
+      const expired = part(
+        () => removeExpired(transaction, transaction, keySpace, expiredMax, { bytesLeft }),
+        [],
+      );
       const chosenAt = request.evictedRevision as Revision;
       const evicted = part(
         () => evict(transaction, transaction, keySpace, request.evicted, chosenAt),
         [],
       );
       const sweepStep = features.value >= pacedRemovalLevel ? sweep : sweepFirst;
-      const swept = part(() => sweepStep(transaction, transaction, sweptMax), 0);
+      const swept = part(() => sweepStep(transaction, transaction, sweptMax, { bytesLeft }), 0);
       parts.end();
       return {
         ...clock,

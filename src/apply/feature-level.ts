@@ -29,6 +29,9 @@
 //  15  pcall, pairs, rawget and math.randomseed work as in Redis (redis/scripts/prelude.ts)
 //  16  the commands and options that streams have got from Redis 8.2 to 8.8
 //  17  users of Redis' ACL SETUSER (auth/acl-changes.ts), and their rules in scripts
+//  18  keys and elements are no longer than the index can hold, and long ones count as work where
+//      they are only looked for (types/work.ts); a write begins a search with a few elements;
+//      a step of removal is bounded by bytes (types/removal-budget.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -57,8 +60,11 @@ export const correctedDateLevel = 14;
 export const completeLuaLevel = 15;
 export const extendedStreamsLevel = 16;
 export const aclUsersLevel = 17;
+export const boundedKeysLevel = 18;
+export const shortWalksLevel = 18;
+export const boundedRemovalLevel = 18;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 17;
+export const newestFeatureLevel = 18;
 
 /** The record that holds the level. */
 export const featureLevelKey: Uint8Array = Uint8Array.of(0x66);

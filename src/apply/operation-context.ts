@@ -1,6 +1,7 @@
 // What a feature level means for operations on the data store.
 
 import {
+  boundedKeysLevel,
   boundedWorkLevel,
   checkedLengthsLevel,
   completeLuaLevel,
@@ -12,6 +13,7 @@ import {
   laterDumpsLevel,
   measuredUsageLevel,
   patchedLuaLevel,
+  shortWalksLevel,
 } from "./feature-level.ts";
 import type { OperationContext } from "./operation.ts";
 
@@ -32,6 +34,8 @@ export function contextAt(
     isLuaPatched: level >= patchedLuaLevel,
     isLuaComplete: level >= completeLuaLevel,
     areStreamsExtended: level >= extendedStreamsLevel,
+    areKeysBounded: level >= boundedKeysLevel,
+    areWalksShort: level >= shortWalksLevel,
     rights: level >= exactRightsLevel ? rights : undefined,
   };
 }

@@ -113,6 +113,10 @@ export interface OperationContext {
   readonly isLuaComplete: boolean;
   /** `extendedStreamsLevel` is in force. */
   readonly areStreamsExtended: boolean;
+  /** `boundedKeysLevel` is in force. */
+  readonly areKeysBounded: boolean;
+  /** `shortWalksLevel` is in force. */
+  readonly areWalksShort: boolean;
   /**
    * Of the caller, for keys that the request does not name. Undefined while authentication is off,
    * and below `exactRightsLevel`.

@@ -24,7 +24,7 @@ import type { Work } from "./work.ts";
 
 /** Elements that are read together where not all may be needed. */
 const walkedRows = 256;
-/** A read begins with so few, as it may end soon. What writes must read alike in all versions. */
+/** A walk begins with so few, as it may end soon. */
 const firstWalkedRows = 8;
 
 export interface CollectionStore {
@@ -124,7 +124,11 @@ export class Collection {
     if (this.#packed !== undefined) {
       return this.#packed.isEmpty;
     }
-    this.#isFilled ||= this.#store.reader.keyAt(this.#prefix, this.#end, 0) !== undefined;
+    if (!this.#isFilled) {
+      const first = this.#store.reader.keyAt(this.#prefix, this.#end, 0);
+      this.#store.work.readKey(first);
+      this.#isFilled = first !== undefined;
+    }
     return !this.#isFilled;
   }
 
@@ -151,6 +155,7 @@ export class Collection {
 
   /** Returns whether the key is new. Bytes are copied. */
   set(key: Uint8Array, value: Uint8Array): boolean {
+    this.#store.work.checkKey(key);
     this.#store.work.keep(1, key.length + value.length);
     this.isChanged = true;
     if (this.#packed !== undefined) {
@@ -275,20 +280,22 @@ export class Collection {
     return rows.map((row) => new ElementRow(row, this.#prefix.length, work));
   }
 
-  /** The keys of `rows`. Values are not read. */
+  /** The keys of `rows`. Values are not read. Of a large one, few more than `bytesMax`. */
   keys(
     limit: number,
     start: Uint8Array = emptyBytes,
     end?: Uint8Array,
     isReverse = false,
+    bytesMax: number = Number.POSITIVE_INFINITY,
   ): readonly Uint8Array[] {
     const { reader, work } = this.#store;
     if (this.#packed !== undefined) {
       return packedPart(this.#packed, work, limit, start, end, isReverse, keyAt);
     }
     const from = this.#recordOf(start);
-    const keys = reader.keys(from, this.#endOf(end), limit, isReverse, work.readableBytes);
-    // Throws if they were cut short.
+    const readBytesMax = Math.min(bytesMax, work.readableBytes);
+    const keys = reader.keys(from, this.#endOf(end), limit, isReverse, readBytesMax);
+    // Throws if the bound on work has cut them short.
     work.read(1 + keys.length, totalLength(keys));
     return keys.map((key) => partOf(key, this.#prefix.length));
   }
@@ -330,10 +337,14 @@ export class Collection {
   }
 
   /** The same without the values. */
-  walkKeys(start?: Uint8Array, end?: Uint8Array): Iterable<Uint8Array> {
+  walkKeys(
+    start?: Uint8Array,
+    end?: Uint8Array,
+    firstLimit: number = this.#firstWalked,
+  ): Iterable<Uint8Array> {
     return walk(
       (limit, from, to) => this.keys(limit, from, to),
-      this.#firstWalked,
+      firstLimit,
       (key) => key,
       start,
       end,
@@ -345,7 +356,7 @@ export class Collection {
   visitKeys(take: TakePart, start?: Uint8Array, end?: Uint8Array): void {
     const { reader, writer } = this.#store;
     if (this.#packed !== undefined || reader.visit === undefined) {
-      for (const key of this.walkKeys(start, end)) {
+      for (const key of this.walkKeys(start, end, walkedRows)) {
         take(key, 0, key.length);
       }
       return;
@@ -361,7 +372,8 @@ export class Collection {
   }
 
   get #firstWalked(): number {
-    return this.#store.isReadOnly ? firstWalkedRows : walkedRows;
+    const { isReadOnly, work } = this.#store;
+    return isReadOnly || work.areWalksShort ? firstWalkedRows : walkedRows;
   }
 
   /** Its small form, behind `headBytes` bytes to fill in; undefined for a large one. */

@@ -88,6 +88,10 @@ export class Database {
     this.#store.work.keep(1, key.length);
     const head = headKey(this.space, hash, key);
     const made = new KeyEntry(this.#store, head, this.#expiredMs, wantsValue);
+    if (!made.mayExist && !this.#store.isReadOnly) {
+      // Not when it is written: that is after the command, and would fail the whole entry.
+      this.#store.work.checkKey(key);
+    }
     this.#onUse?.(hash, made.mayExist);
     made.next = first;
     this.#entries.set(hash, made);
@@ -316,6 +320,7 @@ export class Database {
     const [start, end] = [headBound(this.space, 0), headBound(this.space, hashEnd)];
     const head = this.#reader.keyAt(start, end, rank);
     this.#store.work.read(1, 0);
+    this.#store.work.readKey(head);
     return head === undefined ? undefined : this.#alive(head);
   }
 

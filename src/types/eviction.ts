@@ -20,6 +20,7 @@ import {
   parseDeadline,
   spaceOfHead,
 } from "./records.ts";
+import { removedBytesMax } from "./removal-budget.ts";
 
 /** By Redis' names; those after the first evict. Their order is stored. */
 export const evictionPolicies = [
@@ -47,6 +48,8 @@ export interface EvictedKey {
 const runOfHeads = 64;
 const runOfDeadlines = 8;
 const runsMin = 2;
+/** Very long keys make shorter runs. */
+const runBytesMax = 1024 * 1024;
 /** So many keys are looked at for each one that is evicted. */
 const sampledShare = 4;
 /** Names of evicted keys in one command, bytes; one key at least. */
@@ -118,7 +121,7 @@ function headsFor(
         sample(reader, deadlinesRange, places, keysMax * sampledShare, runOfDeadlines),
       );
     case "volatile-ttl":
-      return headsOf(reader.keys(...deadlinesRange, keysMax, false));
+      return headsOf(reader.keys(...deadlinesRange, keysMax, false, runBytesMax));
   }
 }
 
@@ -143,14 +146,14 @@ function sample(
   const count = reader.count(...range);
   const runs = Math.min(places.length, Math.max(runsMin, Math.ceil(wanted / runLength)));
   if (count <= runs * runLength) {
-    return reader.keys(...range, count, false);
+    return reader.keys(...range, count, false, runBytesMax);
   }
   const starts = new Set(
     places.slice(0, runs).map((place) => Math.floor((place * count) / runLength) * runLength),
   );
   return [...starts].flatMap((rank) => {
     const first = reader.keyAt(...range, rank);
-    return first === undefined ? [] : reader.keys(first, range[1], runLength, false);
+    return first === undefined ? [] : reader.keys(first, range[1], runLength, false, runBytesMax);
   });
 }
 
@@ -168,14 +171,17 @@ function take(
   const taken: Uint8Array[] = [];
   let freedBytes = 0;
   let nameBytes = 0;
+  let readBytes = 0;
   for (const { head } of candidates) {
     nameBytes += head.length;
-    const isEnough = freedBytes >= wantedBytes || nameBytes > nameBytesMax;
+    const isEnough =
+      freedBytes >= wantedBytes || nameBytes > nameBytesMax || readBytes >= removedBytesMax;
     if (taken.length > 0 && (isEnough || taken.length === keysMax)) {
       break;
     }
     const recordBytes = reader.rangeSizeBytes({ key: head, rangeEnd: successor(head) }, 1, 0);
     freedBytes += Math.max(recordBytes, averageBytes);
+    readBytes += recordBytes;
     taken.push(head);
   }
   return taken;

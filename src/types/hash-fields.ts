@@ -18,6 +18,7 @@ import {
 } from "../base/index.ts";
 import type { RowVisitor } from "../mvcc/contract.ts";
 import type { Collection } from "./collection.ts";
+import { type RemovalBudget, removeWithin } from "./removal-budget.ts";
 import type { TakePart } from "./data-store.ts";
 import { nameAt, nameOfRow, scanScattered, scatteredKey, scatteredName } from "./scattered.ts";
 import { readVarint, varintBytes, writeVarint } from "./varint.ts";
@@ -235,21 +236,24 @@ export class HashFields {
   }
 
   /** Removes up to `limit` fields whose deadline has passed; returns how many. */
-  removeExpired(limit: number = removedMax): number {
+  removeExpired(
+    limit: number = removedMax,
+    budget: RemovalBudget = { bytesLeft: Number.POSITIVE_INFINITY },
+  ): number {
     if (!this.#hasExpired) {
       return 0;
     }
-    const keys = this.#collection.keys(limit, emptyBytes, deadlineBound(this.#expiredMs + 1));
-    for (const key of keys) {
+    const end = deadlineBound(this.#expiredMs + 1);
+    const keys = this.#collection.keys(limit, emptyBytes, end, false, budget.bytesLeft);
+    return removeWithin(budget, keys, (key) => {
       this.#collection.delete(key);
       this.#collection.delete(concatBytes([fieldStart, partOf(key, 9)]));
-    }
-    return keys.length;
+    });
   }
 
   /** The same for the sweep; the collection tells then when it is due again. */
-  sweep(limit: number): number {
-    const removed = this.removeExpired(limit);
+  sweep(limit: number, budget: RemovalBudget): number {
+    const removed = this.removeExpired(limit, budget);
     const first = this.#collection.keyAt(0);
     this.#collection.dueMs = first?.[0] === deadlineTag ? readU64(first, 1) : 0;
     return removed;

@@ -62,5 +62,6 @@ export {
 } from "./stream-ids.ts";
 export * from "./stream-producers.ts";
 export type { Visit } from "./visit.ts";
+export { removedBytesMax } from "./removal-budget.ts";
 export { TooMuchWork, Work } from "./work.ts";
 export { noMarks, type StringMarks } from "./string-marks.ts";

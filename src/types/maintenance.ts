@@ -14,12 +14,15 @@ import {
   fieldDeadlineRange,
   hashEnd,
   headBound,
+  isHead,
   nameOfHead,
   parseAbandoned,
   parseDeadline,
   readU48,
   spaceOfHead,
 } from "./records.ts";
+import { type RemovalBudget, removeWithin } from "./removal-budget.ts";
+import { marksSize } from "./string-marks.ts";
 import { Work } from "./work.ts";
 
 type Range = readonly [start: Uint8Array, end: Uint8Array];
@@ -84,9 +87,10 @@ export function removeExpired(
   writer: DataWriter,
   keySpace: KeySpace,
   limit: number,
+  budget: RemovalBudget,
 ): ExpiredKey[] {
-  const keys = removeExpiredKeys(reader, writer, keySpace, limit);
-  return [...keys, ...removeExpiredFields(reader, writer, keySpace, limit - keys.length)];
+  const keys = removeExpiredKeys(reader, writer, keySpace, limit, budget);
+  return [...keys, ...removeExpiredFields(reader, writer, keySpace, limit - keys.length, budget)];
 }
 
 function removeExpiredKeys(
@@ -94,10 +98,12 @@ function removeExpiredKeys(
   writer: DataWriter,
   keySpace: KeySpace,
   keysMax: number,
+  budget: RemovalBudget,
 ): ExpiredKey[] {
   const expiredMs = keySpace.clockMs - roundingMs;
   const expired: ExpiredKey[] = [];
-  for (const row of reader.keys(...deadlineRange(expiredMs + 1), keysMax, false)) {
+  const rows = reader.keys(...deadlineRange(expiredMs + 1), keysMax, false, budget.bytesLeft);
+  removeWithin(budget, rows, (row) => {
     const { head } = parseDeadline(row);
     // Also where its database was emptied meanwhile, and the key itself is gone.
     writer.delete(row, false);
@@ -105,8 +111,8 @@ function removeExpiredKeys(
     if (databaseIndex !== undefined) {
       expired.push({ databaseIndex, key: nameOfHead(head), part: "key" });
     }
-    removeKey(reader, writer, head);
-  }
+    budget.bytesLeft -= removeKey(reader, writer, head);
+  });
   return expired;
 }
 
@@ -116,11 +122,13 @@ function removeExpiredFields(
   writer: DataWriter,
   keySpace: KeySpace,
   fieldsMax: number,
+  budget: RemovalBudget,
 ): ExpiredKey[] {
   const expired: ExpiredKey[] = [];
   let left = fieldsMax;
   const due = fieldDeadlineRange(keySpace.clockMs - roundingMs + 1);
-  for (const row of reader.keys(...due, Math.max(0, fieldsMax), false)) {
+  const rows = reader.keys(...due, Math.max(0, fieldsMax), false, budget.bytesLeft);
+  removeWithin(budget, rows, (row) => {
     const { head } = parseDeadline(row);
     const databaseIndex = keySpace.indexOf(spaceOfHead(head));
     if (databaseIndex === undefined) {
@@ -129,78 +137,95 @@ function removeExpiredFields(
     } else if (left > 0) {
       const database = keySpace.database(databaseIndex);
       const key = nameOfHead(head);
-      const removed = database.hash(key).sweep(left);
+      const removed = database.hash(key).sweep(left, budget);
       left -= Math.max(1, removed);
       if (removed > 0) {
         expired.push({ databaseIndex, key, part: database.has(key) ? "fields" : "allFields" });
       }
     }
-  }
+  });
   keySpace.flush();
   return expired;
 }
 
 /** Removes about `recordsMax` records that nothing refers to any more; returns how many. */
-export function sweep(reader: DataReader, writer: DataWriter, recordsMax: number): number {
+export function sweep(
+  reader: DataReader,
+  writer: DataWriter,
+  recordsMax: number,
+  budget: RemovalBudget,
+): number {
   let swept = 0;
   for (let count = 1; count > 0 && swept < recordsMax; swept += count) {
-    count = sweepFirst(reader, writer, recordsMax - swept);
+    count = sweepFirst(reader, writer, recordsMax - swept, budget);
   }
   return swept;
 }
 
 /** The same for one collection or database. */
-export function sweepFirst(reader: DataReader, writer: DataWriter, recordsMax: number): number {
-  if (recordsMax === 0) {
+export function sweepFirst(
+  reader: DataReader,
+  writer: DataWriter,
+  recordsMax: number,
+  budget: RemovalBudget,
+): number {
+  if (recordsMax === 0 || budget.bytesLeft <= 0) {
     return 0;
   }
+  const leftover = firstLeftover(reader);
+  if (leftover === undefined) {
+    return 0;
+  }
+  const { reason, start, end } = leftover;
+  const keys = reader.keys(start, end, recordsMax, false, budget.bytesLeft);
+  const count = removeWithin(budget, keys, (key) => {
+    if (isHead(key)) {
+      budget.bytesLeft -= removeKey(reader, writer, key);
+    } else {
+      writer.delete(key, false);
+    }
+  });
+  if (count < recordsMax && budget.bytesLeft > 0) {
+    writer.delete(reason, false);
+  }
+  return count + 1;
+}
+
+interface Leftover {
+  /** The record that says that the others can go. */
+  readonly reason: Uint8Array;
+  readonly start: Uint8Array;
+  readonly end: Uint8Array;
+}
+
+function firstLeftover(reader: DataReader): Leftover | undefined {
   const dropped = reader.keyAt(...droppedRange, 0);
   if (dropped !== undefined) {
     const id = readU64(dropped, 1);
-    const range = { start: elementBound(id), end: elementBound(id + 1) };
-    return sweepElements(reader, writer, dropped, range, recordsMax);
+    return { reason: dropped, start: elementBound(id), end: elementBound(id + 1) };
   }
   const [abandoned] = reader.rows(...abandonedRange, 1, false);
   if (abandoned !== undefined) {
     const { key, value } = abandoned;
-    return sweepElements(reader, writer, key, parseAbandoned(key, value), recordsMax);
+    return { reason: key, ...parseAbandoned(key, value) };
   }
   const emptied = reader.keyAt(...emptiedRange, 0);
   if (emptied === undefined) {
-    return 0;
+    return undefined;
   }
   const space = readU48(emptied, 1);
-  const end = headBound(space, hashEnd);
-  const heads = reader.keys(headBound(space, 0), end, recordsMax, false);
-  heads.forEach((head) => removeKey(reader, writer, head));
-  if (heads.length < recordsMax) {
-    writer.delete(emptied, false);
-  }
-  return heads.length + 1;
+  return { reason: emptied, start: headBound(space, 0), end: headBound(space, hashEnd) };
 }
 
-/** `reason` is the record that says that they can go. */
-function sweepElements(
-  reader: DataReader,
-  writer: DataWriter,
-  reason: Uint8Array,
-  { start, end }: { readonly start: Uint8Array; readonly end: Uint8Array },
-  recordsMax: number,
-): number {
-  const elements = reader.keys(start, end, recordsMax, false);
-  elements.forEach((key) => writer.delete(key, false));
-  if (elements.length < recordsMax) {
-    writer.delete(reason, false);
-  }
-  return elements.length + 1;
-}
-
-/** By its record. */
-export function removeKey(reader: DataReader, writer: DataWriter, head: Uint8Array): void {
+/** By its record. Returns how many bytes of a string every member has read for that. */
+export function removeKey(reader: DataReader, writer: DataWriter, head: Uint8Array): number {
   const store = { reader, writer, isReadOnly: false, work: new Work(), nextId: noId };
   const entry = new KeyEntry(store, head, 0);
+  const isRead = marksSize(entry.marks) > 0 && entry.elementsId === 0;
+  const readBytes = isRead ? entry.textBytes : 0;
   entry.remove();
   entry.flush();
+  return readBytes;
 }
 
 function noId(): never {

@@ -5,6 +5,8 @@
 // The unit is a step, some 10 nanoseconds. All members must count the same for a command of the
 // log, so nothing is counted that depends on what a member has cached.
 
+import { storedKeyBytesMax } from "../base/index.ts";
+
 /** To find an element or a key, and to hand it out. */
 const stepsPerElement = 20;
 /** Bytes that are compared, hashed or copied in a step. */
@@ -29,6 +31,10 @@ export class Work {
   areLengthsChecked = true;
   /** False while a member may refuse the dumps of Redis 8.6 and Valkey 9. */
   areLaterDumpsRead = true;
+  /** Only for Redis commands, and not while a member may take keys of any length. */
+  areKeysBounded = false;
+  /** Likewise, and not while a member may begin each walk of a write with 256 elements. */
+  areWalksShort = false;
   #stepsMax = Number.POSITIVE_INFINITY;
   readonly #onWork: (() => void) | undefined;
   #unreportedSteps = 0;
@@ -84,7 +90,21 @@ export class Work {
     }
   }
 
-  /** The same for what is written, or becomes part of a reply. */
+  /** A key that was copied out of the index only to see that it is there. */
+  readKey(key: Uint8Array | undefined): void {
+    if (this.areKeysBounded && key !== undefined) {
+      this.read(0, key.length);
+    }
+  }
+
+  /** For a key or an element that may get a record. */
+  checkKey(key: Uint8Array): void {
+    if (key.length > storedKeyBytesMax && this.areKeysBounded && this.isBounded) {
+      throw new TooMuchWork("a key is too long");
+    }
+  }
+
+  /** As `read`, for what is written or becomes part of a reply. */
   keep(elements: number, bytes: number): void {
     this.spend(elements * stepsPerElement + Math.floor(bytes / keptBytesPerStep));
   }

@@ -10,7 +10,7 @@ function sweepAt({ store }: TypeWorld, clockMs: number, limit = 1000): string[] 
   return store.transact((transaction) => {
     moveClock(transaction, transaction, clockMs);
     const keySpace = new KeySpace(transaction, transaction);
-    return removeExpired(transaction, transaction, keySpace, limit).map(
+    return removeExpired(transaction, transaction, keySpace, limit, { bytesLeft: 1e9 }).map(
       ({ key, part }) => `${fromUtf8(key)}: ${part}`,
     );
   }).value;

@@ -35,7 +35,9 @@ export class TypeWorld {
   /** Sweeps all leftovers; returns how many records are there then, the clock and ids included. */
   countRecords(): number {
     while (hasLeftovers(this.store)) {
-      this.store.transact((transaction) => sweep(transaction, transaction, 1000));
+      this.store.transact((transaction) =>
+        sweep(transaction, transaction, 1000, { bytesLeft: 1e9 }),
+      );
     }
     return this.store.count(Uint8Array.of(0), Uint8Array.of(0xff));
   }

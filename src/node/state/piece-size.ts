@@ -2,9 +2,9 @@
 // are in memory together.
 
 import type { KeyRange, Store, ValueStore } from "../../mvcc/contract.ts";
+import { removedBytesMax } from "../../types/index.ts";
 
 const pieceBytesMax = 4 * 1024 * 1024;
-const removedBytesMax = 16 * 1024 * 1024;
 
 /** Of the first `keysMax` keys of `range` so many as fit, or one. Throws MissingRecords. */
 export function keysInPiece(

@@ -60,6 +60,8 @@ interface Limits {
   readonly isLuaPatched?: boolean;
   readonly isLuaComplete?: boolean;
   readonly areStreamsExtended?: boolean;
+  readonly areKeysBounded?: boolean;
+  readonly areWalksShort?: boolean;
   readonly rights?: KeyRights | undefined;
   readonly acl?: ScriptSurroundings["acl"];
   /** Given by a read that goes on with what its commands defer. */
@@ -131,6 +133,8 @@ export class Execution implements ScriptSurroundings, Deferring {
       isLuaPatched = true,
       isLuaComplete = true,
       areStreamsExtended = true,
+      areKeysBounded = true,
+      areWalksShort = true,
       rights,
       acl,
       elementsAtOnceMax,
@@ -149,6 +153,8 @@ export class Execution implements ScriptSurroundings, Deferring {
     keySpace.work.isUnpackingCounted = isUnpackingCounted;
     keySpace.work.areLengthsChecked = areLengthsChecked;
     keySpace.work.areLaterDumpsRead = areLaterDumpsRead;
+    keySpace.work.areKeysBounded = areKeysBounded;
+    keySpace.work.areWalksShort = areWalksShort;
     this.nowMs = nowMs;
     this.areScriptsExact = areScriptsExact;
     this.isUsageMeasured = isUsageMeasured;

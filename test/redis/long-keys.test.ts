@@ -1,0 +1,52 @@
+// Keys, fields and members lie in the index of the store, which has a limit on their length.
+
+import { expect, it } from "vitest";
+import { storedKeyBytesMax, utf8 } from "../../src/base/index.ts";
+import { tooLarge } from "../../src/redis/commands/limits.ts";
+import { apply } from "./apply-entry.ts";
+import { CommandWorld, type Plain, plain } from "./command-world.ts";
+import { commandOf } from "./redis-cluster.ts";
+
+/** A word of so many bytes stands for "#". Another client's command shares the entry. */
+function run(world: CommandWorld, line: string, lengthBytes: number, earlier = {}): Plain {
+  const [name = "", ...words] = line.split(" ");
+  const args = words.map((word) => (word === "#" ? new Uint8Array(lengthBytes) : utf8(word)));
+  const commands = [{ databaseIndex: 0, name, args }, commandOf("SET other 1")];
+  const { replies } = apply(world, { commands }, earlier);
+  expect(replies[1]).toBe("OK");
+  return plain(replies[0] ?? null);
+}
+
+it.each([
+  ["set # v ex 100", "exists #"],
+  ["rpush # v", "llen #"],
+  ["rename other #", "exists #"],
+  ["hset h # v", "hexists h #"],
+  ["sadd s #", "sismember s #"],
+  ["zadd z 1 #", "zrem z #"],
+  ["xgroup create x # 0 mkstream", "xgroup destroy x #"],
+])("refuses a name that is too long, and keeps one just below: %s", (write, question) => {
+  const world = new CommandWorld();
+  world.run("SET other 1");
+  expect(run(world, write, 17_000_000)).toBe(tooLarge.message);
+  expect(world.run("KEYS *")).toEqual(["other"]);
+  run(world, write, storedKeyBytesMax - 32);
+  expect(run(world, question, storedKeyBytesMax - 32)).toBe(1);
+});
+
+it("goes on to use a longer key that an earlier version has stored", () => {
+  const world = new CommandWorld();
+  const lengthBytes = storedKeyBytesMax + 1;
+  expect(run(world, "incr #", lengthBytes, { areKeysBounded: false })).toBe(1);
+  expect(run(world, "incr #", lengthBytes)).toBe(2);
+  expect(run(world, "del #", lengthBytes)).toBe(1);
+});
+
+it.each([
+  ["set # v", "redis.call('del','other')redis.call('randomkey')"],
+  ["sadd s #", "redis.call('sadd','s',1)redis.call('srem','s',1)"],
+])("counts a long name that is read on the way: %s", (write, calls) => {
+  const world = new CommandWorld();
+  run(world, write, 1_000_000);
+  expect(run(world, `eval for\ti=1,600\tdo\t${calls}end 0`, 0)).toBe(tooLarge.message);
+});
