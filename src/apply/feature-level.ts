@@ -31,7 +31,8 @@
 //  17  users of Redis' ACL SETUSER (auth/acl-changes.ts), and their rules in scripts
 //  18  keys and elements are no longer than the index can hold, and long ones count as work where
 //      they are only looked for (types/work.ts); a write begins a search with a few elements;
-//      a step of removal is bounded by bytes (types/removal-budget.ts)
+//      a step of removal is bounded by bytes (types/removal-budget.ts), and so is what a txn of
+//      etcd's clients reads (txn-reads.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -62,6 +63,7 @@ export const extendedStreamsLevel = 16;
 export const aclUsersLevel = 17;
 export const boundedKeysLevel = 18;
 export const shortWalksLevel = 18;
+export const boundedTxnLevel = 18;
 export const boundedRemovalLevel = 18;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 18;

@@ -6,7 +6,7 @@ import { toLeaseId } from "../base/index.ts";
 import type { StoreReader } from "../mvcc/contract.ts";
 import { RangeRequest, toRangeQuery } from "../wire/index.ts";
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../wire/index.ts";
-import { holds } from "./compare.ts";
+import { TxnReads } from "./txn-reads.ts";
 
 /** Looked at for a deletion, which may be of a million keys: it names the rest itself, in steps. */
 const deletedKeysMax = 1_000;
@@ -26,7 +26,7 @@ export function touchDeleteRange(
     touchKey(reader, key, prevKv);
   } else {
     const limit = deletedKeysMax;
-    touchRange(reader, RangeRequest.create({ key, rangeEnd, keysOnly: !prevKv, limit }));
+    reader.range(toRangeQuery(RangeRequest.create({ key, rangeEnd, keysOnly: !prevKv, limit })));
   }
 }
 
@@ -37,18 +37,28 @@ export function touchLease(reader: StoreReader, id: bigint): void {
   }
 }
 
-export function touchTxn(reader: StoreReader, { compare, success, failure }: TxnRequest): void {
+export function touchTxn(reader: StoreReader, request: TxnRequest): void {
+  touchBranches(reader, new TxnReads(), request);
+}
+
+function touchBranches(
+  reader: StoreReader,
+  reads: TxnReads,
+  { compare, success, failure }: TxnRequest,
+): void {
   for (const comparison of compare) {
-    holds(reader, comparison);
+    if (!reads.areUsedUp) {
+      reads.holds(reader, comparison);
+    }
   }
   // Which branch will run is not known before the comparisons can be read; the usual txn touches
   // the same few keys in both.
   for (const operation of [...success, ...failure]) {
-    touchOperation(reader, operation);
+    touchOperation(reader, reads, operation);
   }
 }
 
-function touchOperation(reader: StoreReader, { request }: RequestOp): void {
+function touchOperation(reader: StoreReader, reads: TxnReads, { request }: RequestOp): void {
   switch (request?.kind) {
     case "requestPut":
       touchPut(reader, request.value);
@@ -57,11 +67,11 @@ function touchOperation(reader: StoreReader, { request }: RequestOp): void {
       touchDeleteRange(reader, request.value);
       return;
     case "requestTxn":
-      touchTxn(reader, request.value);
+      touchBranches(reader, reads, request.value);
       return;
     case "requestRange":
-      if (isReadable(reader, request.value.revision)) {
-        touchRange(reader, request.value);
+      if (!reads.areUsedUp && isReadable(reader, request.value.revision)) {
+        reads.range(reader, request.value);
       }
       return;
     default:
@@ -74,10 +84,6 @@ function touchKey(reader: StoreReader, key: Uint8Array, needsValue: boolean): vo
   } else {
     reader.meta(key);
   }
-}
-
-function touchRange(reader: StoreReader, request: RangeRequest): void {
-  reader.range(toRangeQuery(request));
 }
 
 /** The store reads only revisions that its caller has checked. */

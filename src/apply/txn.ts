@@ -14,8 +14,8 @@ import type {
   Transacted,
   WriteTransaction,
 } from "../mvcc/contract.ts";
-import { KeyValue, toRangeQuery, TxnRequest } from "../wire/index.ts";
-import type { PutRequest, RequestOp } from "../wire/index.ts";
+import { KeyValue, TxnRequest } from "../wire/index.ts";
+import type { PutRequest, RangeRequest, RequestOp } from "../wire/index.ts";
 import type { CallerRights } from "./caller-rights.ts";
 import type {
   CommitSink,
@@ -26,9 +26,10 @@ import type {
   TxnOpResult,
   TxnResult,
 } from "./command.ts";
-import { holds } from "./compare.ts";
 import type { ReplicatedParts } from "./definition.ts";
+import { boundedTxnLevel } from "./feature-level.ts";
 import { checkTxnRevision } from "./range.ts";
+import { TxnReads } from "./txn-reads.ts";
 
 /** Which branch of a txn runs, and of those inside it. */
 interface Path {
@@ -44,7 +45,7 @@ export interface LeaseLookup {
 
 const noLeases: LeaseLookup = { has: () => false };
 
-/** Leaves a write transaction that must not happen. */
+/** Leaves a txn that must not happen. */
 class Refusal extends Error {
   readonly code: ErrorCode;
 
@@ -58,11 +59,19 @@ function refuse(code: ErrorCode): ErrorResult {
   return { kind: "error", code };
 }
 
-function choose(reader: StoreReader, request: TxnRequest): Path {
-  const succeeded = request.compare.every((compare) => holds(reader, compare));
+/** Throws a refusal if they are used up. */
+function further(reads: TxnReads): TxnReads {
+  if (reads.areUsedUp) {
+    throw new Refusal("tooManyOps");
+  }
+  return reads;
+}
+
+function choose(reader: StoreReader, reads: TxnReads, request: TxnRequest): Path {
+  const succeeded = request.compare.every((compare) => further(reads).holds(reader, compare));
   const operations = succeeded ? request.success : request.failure;
   const nested = operations.map(({ request: operation }) =>
-    operation?.kind === "requestTxn" ? choose(reader, operation.value) : undefined,
+    operation?.kind === "requestTxn" ? choose(reader, reads, operation.value) : undefined,
   );
   return { succeeded, operations, nested };
 }
@@ -142,10 +151,17 @@ function deletesRanges(path: Path): boolean {
 class Run {
   readonly #reader: StoreReader;
   readonly #transaction: WriteTransaction | undefined;
+  readonly #reads: TxnReads;
   readonly #before: number;
   #changed = false;
 
-  constructor(reader: StoreReader, transaction: WriteTransaction | undefined, before: Revision) {
+  constructor(
+    reader: StoreReader,
+    reads: TxnReads,
+    transaction: WriteTransaction | undefined,
+    before: Revision,
+  ) {
+    this.#reads = reads;
     this.#reader = transaction ?? reader;
     this.#transaction = transaction;
     this.#before = before;
@@ -212,9 +228,9 @@ class Run {
     return { kind: "deleteRange", revision: this.revision, deleted, previous };
   }
 
-  #range(request: Parameters<typeof toRangeQuery>[0]): RangeOpResult {
+  #range(request: RangeRequest): RangeOpResult {
     const { revision } = this;
-    return { kind: "range", revision, range: this.#reader.range(toRangeQuery(request)) };
+    return { kind: "range", revision, range: further(this.#reads).range(this.#reader, request) };
   }
 
   #writer(): WriteTransaction {
@@ -275,43 +291,45 @@ export function executePut(
 
 /** A Txn from the log; in steps when it deletes ranges. */
 export function executeTxn(
-  { store, lessor }: ReplicatedParts,
+  { store, lessor, features }: ReplicatedParts,
   request: TxnRequest,
   commits: CommitSink,
 ): TxnResult | ErrorResult | Steps<TxnResult | ErrorResult> {
-  const path = choose(store, request);
-  const code = check(store, lessor, path);
-  if (code !== undefined) {
-    return refuse(code);
-  }
-  if (!writes(path)) {
-    return runReads(store, path);
-  }
-  return deletesRanges(path) ? runInSteps(store, path, commits) : runAtOnce(store, path, commits);
-}
-
-function runAtOnce(store: Store, path: Path, commits: CommitSink): TxnResult | ErrorResult {
-  const before = store.revision;
+  const reads = new TxnReads(features.value >= boundedTxnLevel);
   try {
-    const transacted = store.transact((transaction) => {
-      const run = new Run(store, transaction, before);
-      return resultOf(run, path, run.operations(path));
-    });
-    return committed(transacted, commits);
+    const path = choose(store, reads, request);
+    const code = check(store, lessor, path);
+    if (code !== undefined) {
+      return refuse(code);
+    }
+    if (!writes(path)) {
+      return runReads(store, reads, path);
+    }
+    return (deletesRanges(path) ? runInSteps : runAtOnce)(store, reads, path, commits);
   } catch (error) {
     return refusalOf(error);
   }
 }
 
+function runAtOnce(store: Store, reads: TxnReads, path: Path, commits: CommitSink): TxnResult {
+  const before = store.revision;
+  const transacted = store.transact((transaction) => {
+    const run = new Run(store, reads, transaction, before);
+    return resultOf(run, path, run.operations(path));
+  });
+  return committed(transacted, commits);
+}
+
 function* runInSteps(
   store: Store,
+  reads: TxnReads,
   path: Path,
   commits: CommitSink,
 ): Steps<TxnResult | ErrorResult> {
   const before = store.revision;
   try {
     const transacted = yield* store.transactInSteps(function* (transaction) {
-      const run = new Run(store, transaction, before);
+      const run = new Run(store, reads, transaction, before);
       return resultOf(run, path, yield* run.steps(path));
     });
     return committed(transacted, commits);
@@ -331,8 +349,8 @@ function refusalOf(error: unknown): ErrorResult {
   throw error;
 }
 
-function runReads(reader: StoreReader, path: Path): TxnResult {
-  const run = new Run(reader, undefined, reader.revision);
+function runReads(reader: StoreReader, reads: TxnReads, path: Path): TxnResult {
+  const run = new Run(reader, reads, undefined, reader.revision);
   return resultOf(run, path, run.operations(path));
 }
 
@@ -351,7 +369,12 @@ export function readTxn(
   if (refusal !== undefined) {
     return refuse(refusal);
   }
-  const path = choose(reader, request);
-  const code = check(reader, noLeases, path);
-  return code === undefined ? runReads(reader, path) : refuse(code);
+  const reads = new TxnReads();
+  try {
+    const path = choose(reader, reads, request);
+    const code = check(reader, noLeases, path);
+    return code === undefined ? runReads(reader, reads, path) : refuse(code);
+  } catch (error) {
+    return refusalOf(error);
+  }
 }

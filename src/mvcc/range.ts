@@ -194,7 +194,7 @@ export function countAt(
   });
 }
 
-function hasFilter(query: RangeQuery): boolean {
+export function hasFilter(query: RangeQuery): boolean {
   return (
     query.minModRevision !== 0 ||
     query.maxModRevision !== 0 ||

@@ -28,7 +28,7 @@ export function checkDeleteResult(store: KeyReader, request: DeleteRangeRequest)
   new ResultSize(store).addDelete(request);
 }
 
-/** Sums up what operations return. Single keys are bounded by their number. */
+/** Sums up what operations return. Single keys are left to apply/txn-reads.ts. */
 class ResultSize {
   readonly #store: KeyReader;
   #bytes = 0;
