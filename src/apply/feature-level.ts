@@ -30,7 +30,7 @@
 //  16  the commands and options that streams have got from Redis 8.2 to 8.8
 //  17  users of Redis' ACL SETUSER (auth/acl-changes.ts), and their rules in scripts
 //  18  keys and elements are no longer than the index can hold, and long ones count as work where
-//      they are only looked for (types/work.ts); a write begins a search with a few elements;
+//      they are copied on the way (types/work.ts); a write begins a search with a few elements;
 //      a step of removal is bounded by bytes (types/removal-budget.ts), and so is what a txn of
 //      etcd's clients reads (txn-reads.ts)
 //

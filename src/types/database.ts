@@ -71,6 +71,10 @@ export class Database {
       this.#last = this.#find(key, wantsValue);
       this.#lastKey = key;
     }
+    if (!this.#last.isStored && !this.#store.isReadOnly) {
+      // Not when it is written: that is after the command, and would fail the whole entry.
+      this.#store.work.checkKey(key);
+    }
     return this.#last;
   }
 
@@ -88,10 +92,6 @@ export class Database {
     this.#store.work.keep(1, key.length);
     const head = headKey(this.space, hash, key);
     const made = new KeyEntry(this.#store, head, this.#expiredMs, wantsValue);
-    if (!made.mayExist && !this.#store.isReadOnly) {
-      // Not when it is written: that is after the command, and would fail the whole entry.
-      this.#store.work.checkKey(key);
-    }
     this.#onUse?.(hash, made.mayExist);
     made.next = first;
     this.#entries.set(hash, made);

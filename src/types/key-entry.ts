@@ -141,6 +141,11 @@ export class KeyEntry {
     return this.#type !== undefined;
   }
 
+  /** Whether it has a record. */
+  get isStored(): boolean {
+    return this.#isStored;
+  }
+
   hasAppeared(): boolean {
     const wasThere = this.#wasThere;
     this.#wasThere = this.type !== undefined;

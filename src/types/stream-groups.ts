@@ -203,6 +203,12 @@ export class StreamGroup {
     this.#collection.delete(this.#consumerKey(name));
   }
 
+  /** For a name that was read once, and stands in a reply again and again. */
+  repeated(name: Uint8Array): Uint8Array {
+    this.#collection.work.readKey(name);
+    return name;
+  }
+
   nameOfConsumer(number: number): Uint8Array {
     return number === noConsumer
       ? emptyBytes

@@ -90,7 +90,7 @@ export class Work {
     }
   }
 
-  /** A key that was copied out of the index only to see that it is there. */
+  /** A key or name that is copied on the way, which earlier versions do not count. */
   readKey(key: Uint8Array | undefined): void {
     if (this.areKeysBounded && key !== undefined) {
       this.read(0, key.length);

@@ -8,6 +8,7 @@ import { LocalLine } from "../../src/redis/blocking/lines.ts";
 import type { Wait } from "../../src/redis/commands/command.ts";
 import { wrongType } from "../../src/redis/commands/execution.ts";
 import { commands } from "../../src/redis/commands/index.ts";
+import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { Turns } from "../../src/redis/commands/turns.ts";
 import { type DataCommand, MemberData } from "../../src/redis/index.ts";
 import type { Reply } from "../../src/redis/reply.ts";
@@ -300,6 +301,10 @@ it("waits on a connection as Redis does", async () => {
     ["BLPOP k 0.01;PING", "*-1;+PONG;"],
     ["MULTI;BLPOP k 0;BLMOVE k l LEFT LEFT 0;EXEC", "+OK;+QUEUED;+QUEUED;*2;*-1;$-1;"],
     ["SET s 1;BLPOP k s 0;BLMPOP 0 1 k UP", `+OK;-${wrongType.message};-ERR syntax error;`],
+    [
+      `XREADGROUP GROUP ${"g".repeat(9_000)} c BLOCK 1 STREAMS${" k".repeat(900)}${" >".repeat(900)}`,
+      `-${tooLarge.message};`,
+    ],
   ]);
   const waiting = world.connect().send("CLIENT ID\r\n");
   const id = (await waiting.line()).slice(1);

@@ -34,6 +34,15 @@ it.each([
   expect(run(world, question, storedKeyBytesMax - 32)).toBe(1);
 });
 
+it("refuses it also where WATCH has looked for it", () => {
+  const key = new Uint8Array(17_000_000);
+  const { replies } = apply(new CommandWorld(), {
+    watched: [{ databaseIndex: 0, key, revision: 0, missingUntil: 1 }],
+    commands: [{ databaseIndex: 0, name: "incr", args: [key] }],
+  });
+  expect(replies).toEqual([tooLarge]);
+});
+
 it("goes on to use a longer key that an earlier version has stored", () => {
   const world = new CommandWorld();
   const lengthBytes = storedKeyBytesMax + 1;

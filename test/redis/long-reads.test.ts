@@ -454,6 +454,19 @@ it("refuses a reply beyond the bound of one command", async () => {
   expect(await redis.on(leader, (data) => ask(data, line, 1_000))).toBe(tooLarge);
 });
 
+it("counts the name of a consumer for each of its pending entries", async () => {
+  const redis = await filled("stream");
+  const { leader } = redis.cluster;
+  const claim = "redis.call('xautoclaim','stream','group',('c'):rep(9e6),0,'-','count',500)";
+  await redis.run(leader, `EVAL ${claim} 0`);
+  for (const line of ["XPENDING stream group - + 500", "XINFO STREAM stream FULL COUNT 0"]) {
+    for (const atOnceMax of [400, 10_000]) {
+      const reply = await redis.on(leader, (data) => ask(data, line, atOnceMax));
+      expect(reply === tooLarge, `${line}, ${atOnceMax}`).toBe(true);
+    }
+  }
+});
+
 it("keeps an element once that it draws again and again, and refuses too many bytes", async () => {
   const redis = await RedisCluster.start(1, { memoryBudgetBytes: 1 << 28 });
   const { leader } = redis.cluster;

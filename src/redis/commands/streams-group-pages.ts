@@ -107,6 +107,9 @@ export class GroupPages {
         const named = numbers.map((number) => [number, group.nameOfConsumer(number)] as const);
         return { page: entries, names: new Map(named) };
       });
+      // The reply has a name once for each entry. The read may be refused before it is made.
+      page.forEach(({ consumer }) => this.#moment.work.keep(0, names.get(consumer)?.length ?? 0));
+      yield;
       const isOver = page.some((entry) => take(entry, names.get(entry.consumer) as Uint8Array));
       if (isOver || page.length < limit) {
         return;

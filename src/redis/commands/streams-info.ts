@@ -107,7 +107,8 @@ function listPending(
 ): Reply {
   const rows: Reply[] = [];
   for (const entry of group.walkPending(0n, consumer)) {
-    if (rows.push(pendingRow(clock, entry, names?.get(entry.consumer))) === limit) {
+    const owner = names?.get(entry.consumer);
+    if (rows.push(pendingRow(clock, entry, owner && group.repeated(owner))) === limit) {
       break;
     }
   }

@@ -138,7 +138,7 @@ function listAtOnce(group: StreamGroup, search: Search, lookedAtMax: number): Re
     if (isWanted(search, entry)) {
       const owner = names.get(entry.consumer) ?? group.nameOfConsumer(entry.consumer);
       names.set(entry.consumer, owner);
-      if (rows.push(rowOf(entry, owner, nowMs)) === search.count) {
+      if (rows.push(rowOf(entry, group.repeated(owner), nowMs)) === search.count) {
         break;
       }
     }

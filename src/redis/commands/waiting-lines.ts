@@ -10,7 +10,16 @@
 // happens when the member has been started again, and when others have found that it does not take
 // what is there for its clients (../blocking). If it lives it asks for the same places again.
 
-import { emptyBytes, fromUtf8, readU64, utf8, writeU32, writeU64 } from "../../base/index.ts";
+import {
+  emptyBytes,
+  fromUtf8,
+  readU64,
+  storedKeyBytesMax,
+  totalLength,
+  utf8,
+  writeU32,
+  writeU64,
+} from "../../base/index.ts";
 import {
   type Collection,
   type KeySpace,
@@ -62,6 +71,11 @@ export function purposeOf({ type, consumerGroup }: Wait): string | undefined {
     return type;
   }
   return consumerGroup === undefined ? undefined : `${streamPurpose}${consumerGroup}`;
+}
+
+/** To be asked before the log. Each place has the name of the group, in up to twice its bytes. */
+export function arePlacesTooLarge({ keys, consumerGroup = "" }: Wait): boolean {
+  return totalLength(keys) + keys.length * 2 * consumerGroup.length > storedKeyBytesMax;
 }
 
 function isOfStream({ purpose }: Line): boolean {

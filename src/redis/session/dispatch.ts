@@ -3,8 +3,10 @@
 
 import { fromUtf8, totalLength } from "../../base/index.ts";
 import type { Command } from "../commands/command.ts";
+import { tooLarge } from "../commands/limits.ts";
 import { isPublishing } from "../commands/publishing.ts";
 import { parseSubcommand } from "../commands/subcommands.ts";
+import { arePlacesTooLarge } from "../commands/waiting-lines.ts";
 import type { DataCommand } from "../data-access.ts";
 import { abortedBy, errorReplyOf, notLoggedIn } from "../errors.ts";
 import {
@@ -125,6 +127,9 @@ function turnOfWaiting(
 ): DataCommand | Turn {
   try {
     const wait = waits(command.args);
+    if (wait !== undefined && arePlacesTooLarge(wait)) {
+      throw tooLarge;
+    }
     return wait === undefined
       ? command
       : new Waiting(
