@@ -1,16 +1,25 @@
 // Sends a whole state to another member: a consistent view of the engine as a series of chunks.
 //
 //   chunk  := crc u32 of what follows, continuing from the crc of the chunk before | type u8 | body
-//   stream := header rows* end
+//   stream := header (part* rows)* end
 //   header := "QRATESNP" | format u8 | cluster id u64 | snapshot meta
 //   rows   := (key length u32 | value length u32 | key | value)*
+//   part   := a piece of the next body of rows, where that is too long for one chunk
 //   end    := number of rows u64
 //
 // Each crc continues the one before, so a lost, repeated, altered or misplaced chunk is noticed on
 // arrival, and the last crc covers the whole stream. Values are verified when they are read from
 // the engine.
 
-import { DecodeError, assert, readU32, readU64, writeU32, writeU64 } from "../base/index.ts";
+import {
+  DecodeError,
+  assert,
+  concatBytes,
+  readU32,
+  readU64,
+  writeU32,
+  writeU64,
+} from "../base/index.ts";
 import type { ClusterId, SnapshotMeta } from "../base/index.ts";
 import { checksum } from "./checksum.ts";
 import type { BatchOperation, Engine, EngineReader, Row } from "./engine.ts";
@@ -18,9 +27,14 @@ import { decodeMeta, encodeMetaBody, metaBodyBytes } from "./wal-records.ts";
 
 const chunkHeadBytes = 5;
 const chunkBytesTarget = 256 * 1024;
+/**
+ * What fits into a frame between members (peer/framing.ts). Nothing shorter is sent in parts, since
+ * earlier versions do not know them.
+ */
+const chunkBytesMax = 64 * 1024 * 1024 - 5;
 const batchBytesTarget = 1024 * 1024;
 const rowHeadBytes = 8;
-const chunkTypes = { header: 1, rows: 2, end: 3 } as const;
+const chunkTypes = { header: 1, rows: 2, end: 3, part: 4 } as const;
 /** "QRATESNP" and the format's version. */
 const magic = new Uint8Array([0x51, 0x52, 0x41, 0x54, 0x45, 0x53, 0x4e, 0x50, 1]);
 const headerFixedBytes = magic.length + 8;
@@ -77,7 +91,9 @@ async function* encodeChunks(
   for await (const rows of reader.scan({ from: new Uint8Array(0), to: undefined })) {
     rowCount += rows.length;
     for (const group of groupRows(rows)) {
-      yield seal(encodeRows(group));
+      for (const chunk of inParts(encodeRows(group))) {
+        yield seal(chunk);
+      }
     }
   }
   const end = newChunk(chunkTypes.end, 8);
@@ -137,6 +153,20 @@ function encodeRows(rows: readonly Row[]): Uint8Array {
   return chunk;
 }
 
+function* inParts(rows: Uint8Array): Generator<Uint8Array> {
+  if (rows.length <= chunkBytesMax) {
+    yield rows;
+    return;
+  }
+  for (let start = chunkHeadBytes; start < rows.length; start += chunkBytesTarget) {
+    const body = rows.subarray(start, start + chunkBytesTarget);
+    const isLast = start + body.length === rows.length;
+    const chunk = newChunk(isLast ? chunkTypes.rows : chunkTypes.part, body.length);
+    chunk.set(body, chunkHeadBytes);
+    yield chunk;
+  }
+}
+
 /**
  * Writes a received state into `engine`, which must be empty, and makes it durable. Throws
  * DecodeError when the stream is damaged, ends early, or is not the state that `expected` names.
@@ -159,6 +189,7 @@ class SnapshotFiller {
   #crc = 0;
   #stage: "header" | "rows" | "ended" = "header";
   #rowCount = 0;
+  readonly #parts: Uint8Array[] = [];
   #batch: BatchOperation[] = [];
   #batchBytes = 0;
 
@@ -180,8 +211,12 @@ class SnapshotFiller {
     if (this.#stage === "header" && type === chunkTypes.header) {
       this.#checkHeader(body);
       this.#stage = "rows";
+    } else if (this.#stage === "rows" && type === chunkTypes.part) {
+      this.#parts.push(body);
     } else if (this.#stage === "rows" && type === chunkTypes.rows) {
-      this.#takeRows(body);
+      this.#takeRows(
+        this.#parts.length === 0 ? body : concatBytes([...this.#parts.splice(0), body]),
+      );
       if (this.#batchBytes >= batchBytesTarget) {
         await this.#write(false);
       }
