@@ -20,8 +20,7 @@ import type { ByteSource } from "./bytes.ts";
 
 /** Deeper trees than this are none that bbolt made. */
 const depthMax = 24;
-/** Keys as bbolt allows them; values are bounded by what a page can be read at once. */
-const keySizeBytesMax = 32 * 1024;
+/** It also bounds keys: the name of a user or role may be longer than the 32 KiB of bbolt. */
 const pageReadBytesMax = 512 * 1024 * 1024;
 
 export interface Pair {
@@ -221,8 +220,8 @@ function leafElements(bytes: Uint8Array, header: PageHeader, walk: Walk): LeafEl
     const at = pageHeaderBytes + i * elementBytes;
     const keyBytes = view.getUint32(at + 8, true);
     const valueBytes = view.getUint32(at + 12, true);
-    if (keyBytes === 0 || keyBytes > keySizeBytesMax) {
-      throw new DecodeError(`bbolt: page ${header.id}: a key of ${keyBytes} bytes`);
+    if (keyBytes === 0) {
+      throw new DecodeError(`bbolt: page ${header.id}: an empty key`);
     }
     const position = view.getUint32(at + 4, true);
     const both = elementAt(bytes, header, i, position, keyBytes + valueBytes);

@@ -160,7 +160,8 @@ class TreeWriter {
     this.#levels[at] = level;
     const size = elementBytes + element.key.length + element.value.length;
     const isFull = level.sizeBytes + size > pageSizeBytes || level.elements.length === elementsMax;
-    if (isFull && level.elements.length > 0) {
+    // With one element in each branch, every level would need another one above it.
+    if (isFull && level.elements.length >= (at === 0 ? 1 : 2)) {
       this.#passUp(at, level);
     }
     level.elements.push(element);

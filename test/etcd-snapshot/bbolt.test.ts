@@ -117,3 +117,15 @@ test("one meta page is enough", async () => {
   file.bytes.fill(0xff, pageBytes + pageHeaderBytes, pageBytes + pageHeaderBytes + 16);
   await expect(readAll(file)).rejects.toThrow("neither meta page is valid");
 });
+
+// Names of users and roles are keys.
+test.each([2_100, 40_000])(
+  "keys of %i bytes, of which no two fit a page, are kept",
+  async (length) => {
+    const pairs = Array.from({ length: 9 }, (_, at) => ({
+      key: new Uint8Array(length).fill(at),
+      value: utf8("v"),
+    }));
+    expect(asText(await readAll(await writeAll({ pairs })))).toBe(asText({ pairs }));
+  },
+);
