@@ -5,7 +5,7 @@
 //   "r" name    a role (authpb.Role)
 //   "u" name    a user (authpb.User, then quoratepb.UserExtension)
 
-import { concatBytes, CorruptionError, equalBytes, fromUtf8, utf8 } from "../base/index.ts";
+import { concatBytes, CorruptionError, equalBytes, fromUtf8Exactly, utf8 } from "../base/index.ts";
 import { AuthRecord, Role as WireRole, User as WireUser, UserExtension } from "../wire/index.ts";
 import type { AclUser, Permission } from "../wire/index.ts";
 
@@ -91,7 +91,7 @@ function checkKey(what: string, expected: Uint8Array, key: Uint8Array): void {
 
 export function decodeRole(key: Uint8Array, value: Uint8Array): Role {
   const { name, keyPermission } = parsed("a role", () => WireRole.decode(value));
-  const role = { name: fromUtf8(name), permissions: keyPermission };
+  const role = { name: fromUtf8Exactly(name), permissions: keyPermission };
   checkKey("a role", roleKey(role.name), key);
   return role;
 }
@@ -99,7 +99,7 @@ export function decodeRole(key: Uint8Array, value: Uint8Array): Role {
 export function decodeUser(key: Uint8Array, value: Uint8Array): User {
   const { name, password, roles, options } = parsed("a user", () => WireUser.decode(value));
   const user = {
-    name: fromUtf8(name),
+    name: fromUtf8Exactly(name),
     passwordHash: password,
     noPassword: options?.noPassword ?? false,
     roles,

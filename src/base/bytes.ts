@@ -6,6 +6,7 @@ export const emptyBytes = new Uint8Array(0);
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
+const exactDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** TextEncoder takes a microsecond for a text of any length, and loops are slow for long ones. */
 const shortTextLength = 64;
@@ -88,9 +89,14 @@ export function utf8(text: string): Uint8Array {
   return bytes;
 }
 
-/** Decodes UTF-8; malformed sequences become U+FFFD. */
+/** Decodes UTF-8; malformed sequences become U+FFFD, and a leading byte order mark is dropped. */
 export function fromUtf8(bytes: Uint8Array): string {
   return decoder.decode(bytes);
+}
+
+/** Keeps that mark: for names, passwords and values, of which it is a part. */
+export function fromUtf8Exactly(bytes: Uint8Array): string {
+  return exactDecoder.decode(bytes);
 }
 
 export function copyBytes(bytes: Uint8Array): Uint8Array {

@@ -17,7 +17,7 @@
 
 import {
   DecodeError,
-  fromUtf8,
+  fromUtf8Exactly,
   newBytes,
   putBytes,
   readU32,
@@ -153,7 +153,7 @@ export function encodeConf(conf: SnapshotConf): Uint8Array {
   return utf8(`{${lists}"auto_leave":${conf.autoLeave}}`);
 }
 
-/** Bucket names as text, for messages and for finding them. */
+/** Names of buckets and keys as text, for messages and for finding them. */
 export function nameOf(bytes: Uint8Array): string {
-  return fromUtf8(bytes);
+  return fromUtf8Exactly(bytes);
 }

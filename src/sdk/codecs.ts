@@ -2,7 +2,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { isUint8Array } from "node:util/types";
-import { copyBytes, fromUtf8, utf8 } from "../base/index.ts";
+import { copyBytes, fromUtf8, fromUtf8Exactly, utf8 } from "../base/index.ts";
 import { describe, printed } from "./describe.ts";
 import { InvalidValueError } from "./errors.ts";
 import {
@@ -13,13 +13,6 @@ import {
   type StandardResult,
   type StandardSchema,
 } from "./standard-schema.ts";
-
-const exactDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
-
-/** With a byte order mark at its beginning, which is part of a key or a text. */
-export function exactText(stored: Uint8Array): string {
-  return exactDecoder.decode(stored);
-}
 
 /** A value, or a promise of it. */
 export type Awaitable<T> = T | Promise<T>;
@@ -68,7 +61,7 @@ export const text: Codec<string> = {
     }
     return utf8(written);
   },
-  decode: exactText,
+  decode: fromUtf8Exactly,
 };
 
 /** Bytes without a conversion. */

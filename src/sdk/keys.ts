@@ -1,7 +1,6 @@
 // Converts keys and ranges of keys between a namespace and the whole store.
 
-import { concatBytes, emptyBytes, utf8 } from "../base/index.ts";
-import { exactText } from "./codecs.ts";
+import { concatBytes, emptyBytes, fromUtf8Exactly, utf8 } from "../base/index.ts";
 import { describe, printed } from "./describe.ts";
 import { EmptyKeyError, openEnd, optionCheck, prefixEnd } from "../client/index.ts";
 
@@ -43,7 +42,7 @@ export class Keyspace {
 
   /** Bytes that are no UTF-8 become U+FFFD. */
   fromWire(key: Uint8Array): string {
-    return exactText(key.subarray(this.prefix.length));
+    return fromUtf8Exactly(key.subarray(this.prefix.length));
   }
 
   /** Throws EmptyKeyError for "", TypeError for what is no range. */

@@ -94,6 +94,18 @@ describe("records", () => {
     ]);
   });
 
+  it("keep a byte order mark at the start of a name", () => {
+    const auth = new AuthStore();
+    for (const name of ["a", "\ufeffa", "\ufeff"]) {
+      auth.addUser(name, emptyBytes, true);
+      auth.addRole(name);
+      auth.grantRole(name, name);
+    }
+    const records = new Records();
+    records.write(auth.collectDirty());
+    expect(shown(records.open())).toBe(shown(auth));
+  });
+
   it("that were damaged are not taken, and what they hold is not shown", () => {
     const auth = new AuthStore();
     auth.addUser("alice", utf8("$2a$10$secret"), false);

@@ -85,7 +85,7 @@ async function restore(file: Uint8Array, options: Partial<RestoreOptions> = {}):
   return dataDirectory;
 }
 
-async function pointOf(dataDirectory: string): Promise<Written> {
+async function stateOf(dataDirectory: string) {
   const { disk, opened } = await openMember(
     diskAt(dataDirectory),
     "default",
@@ -102,10 +102,30 @@ async function pointOf(dataDirectory: string): Promise<Written> {
       rng: new SeededRng(1),
     },
   );
-  const { revision, compactedRevision } = opened.state.store;
   await disk.close();
+  return opened.state;
+}
+
+async function pointOf(dataDirectory: string): Promise<Written> {
+  const { revision, compactedRevision } = (await stateOf(dataDirectory)).store;
   return { revision, compacted: compactedRevision };
 }
+
+test("restores names as they are, and refuses one of etcd that is not UTF-8", async () => {
+  const roles = ["miller", "\ufeffmiller"];
+  await using cluster = await ClusterProcesses.start(1);
+  const endpoint = cluster.endpoints[0] as string;
+  for (const name of roles) {
+    const body = JSON.stringify({ name });
+    await fetch(`http://${endpoint}/v3/auth/role/add`, { method: "POST", body });
+  }
+  const file = await download(endpoint);
+  expect((await stateOf(await restore(file))).auth.roleNames()).toEqual(roles);
+  const inLatin1 = Buffer.from(file.toString("latin1").replaceAll("miller", "müller"), "latin1");
+  await expect(restore(inLatin1, { skipHashCheck: true })).rejects.toThrow(
+    'the name "m\ufffdller" of a user or role is not UTF-8',
+  );
+});
 
 test("no member starts on a restore that was killed, until it is repeated", async () => {
   const [dataDirectory, killed] = [join(directory, "restored"), join(directory, "killed")];

@@ -313,3 +313,13 @@ test("a broadcast of changes names to each user the keys that it may read", asyn
   await Promise.all(clients.map((client) => client.send("GET app:told")));
   expect(heard.toSorted()).toEqual(["app app:told", "root app:told,secret"]);
 });
+
+test("a byte order mark is part of a name or password", async () => {
+  token = (await call("authenticate", { name: "root", password: "rootpass" })).token ?? "";
+  await call("user/add", { name: "\ufeffapp", password: "\ufeffpass" });
+  const [name, password] = ["app", "pass"].map((word) => `"\\xef\\xbb\\xbf${word}"`);
+  await talk(connect(), [
+    [`AUTH ${name} ${password}`, `${greeting}+OK;`],
+    [`AUTH ${name} apppass`, "-WRONGPASS invalid username-password pair or user is disabled.;"],
+  ]);
+});

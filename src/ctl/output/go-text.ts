@@ -1,6 +1,6 @@
 // Formats values as Go does, so that the output equals that of etcdctl byte for byte.
 
-import { bytesToHex } from "../../base/index.ts";
+import { bytesToHex, fromUtf8Exactly } from "../../base/index.ts";
 import { bytesOf, sequenceLength, textOfBytes } from "../terminal/raw-text.ts";
 
 const escapes: Readonly<Record<string, string>> = {
@@ -21,7 +21,7 @@ export function goQuote(bytes: Uint8Array): string {
   for (let at = 0; at < bytes.length; ) {
     const length = sequenceLength(bytes, at);
     const piece = bytes.subarray(at, at + Math.max(length, 1));
-    text += length === 0 ? `\\x${bytesToHex(piece)}` : quoteCharacter(decoder.decode(piece));
+    text += length === 0 ? `\\x${bytesToHex(piece)}` : quoteCharacter(fromUtf8Exactly(piece));
     at += piece.length;
   }
   return `"${text}"`;
@@ -31,8 +31,6 @@ export function goQuote(bytes: Uint8Array): string {
 export function goQuoteText(text: string): string {
   return goQuote(bytesOf(text));
 }
-
-const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 function quoteCharacter(character: string): string {
   const escape = escapes[character];

@@ -1,7 +1,7 @@
 // Logging in over the text protocol, as Memcached has it: the first command of a connection stores
 // "user password" under any key.
 
-import { fromUtf8, QuorateError } from "../../base/index.ts";
+import { fromUtf8Exactly, QuorateError } from "../../base/index.ts";
 import { answerOnly, Turn } from "./request.ts";
 import { splitLine } from "./words.ts";
 
@@ -19,7 +19,7 @@ export function logIn(value: Buffer): Turn {
       return;
     }
     try {
-      await session.logIn(fromUtf8(name), fromUtf8(password));
+      await session.logIn(fromUtf8Exactly(name), fromUtf8Exactly(password));
       output.ascii("STORED\r\n");
     } catch (error) {
       if (!(error instanceof QuorateError)) {

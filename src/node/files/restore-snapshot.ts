@@ -9,6 +9,8 @@ import {
   compareBytes,
   concatBytes,
   DecodeError,
+  equalBytes,
+  fromUtf8Exactly,
   toLeaseId,
   utf8,
   writeU32,
@@ -289,6 +291,14 @@ function sortedByBytes(names: readonly string[]): string[] {
 }
 
 function named(prefix: Uint8Array, name: Uint8Array, value: Uint8Array): Put {
+  const text = fromUtf8Exactly(name);
+  // etcd takes any bytes. No member would start on them.
+  if (!equalBytes(utf8(text), name)) {
+    throw new DecodeError(
+      `snapshot: the name ${JSON.stringify(text)} of a user or role is not UTF-8; ` +
+        "replace it in etcd, and save again",
+    );
+  }
   const key = new Uint8Array(prefix.length + name.length);
   key.set(prefix);
   key.set(name, prefix.length);

@@ -1,7 +1,7 @@
 // ACL SETUSER and DELUSER: each is one entry of the log.
 
 import { isUtf8 } from "node:buffer";
-import { fromUtf8 } from "../../base/index.ts";
+import { fromUtf8Exactly } from "../../base/index.ts";
 import type { CommandResult } from "../../node/handle.ts";
 import { expectKind } from "../../requests/index.ts";
 import { AclChange, AclDeletion } from "../../wire/index.ts";
@@ -31,7 +31,7 @@ function parseName(bytes: Uint8Array): string {
   if (bytes.length === 0 || bytes.length > nameBytesMax || !isUtf8(bytes)) {
     throw new ErrorReply(`ERR Usernames must be 1 to ${nameBytesMax} bytes of UTF-8`);
   }
-  const name = fromUtf8(bytes);
+  const name = fromUtf8Exactly(bytes);
   if (hasBlanks(name)) {
     throw new ErrorReply("ERR Usernames can't contain spaces or null characters");
   }
@@ -76,7 +76,7 @@ export async function setUser(session: Session, args: readonly Uint8Array[]): Pr
 
 export async function deleteUsers(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
   const { requests, sessions } = session.member;
-  const names = args.filter((name) => isUtf8(name)).map((name) => fromUtf8(name));
+  const names = args.filter((name) => isUtf8(name)).map((name) => fromUtf8Exactly(name));
   if (names.includes(defaultUser)) {
     throw new ErrorReply("ERR The 'default' user cannot be removed");
   }

@@ -1,7 +1,7 @@
 // ACL: who the client is, which users there are and what they may do.
 
 import { randomBytes } from "node:crypto";
-import { concatBytes, fromUtf8, nobody, utf8 } from "../../base/index.ts";
+import { concatBytes, fromUtf8Exactly, nobody, utf8 } from "../../base/index.ts";
 import type { AuthReader } from "../../node/handle.ts";
 import { aclOf } from "../commands/acl.ts";
 import { optionOf, parseCount } from "../commands/arguments.ts";
@@ -28,14 +28,14 @@ async function currentUsers(session: Session, subcommand: string): Promise<AuthR
 }
 
 async function getUser(session: Session, [name]: readonly Uint8Array[]): Promise<Answer> {
-  const user = userOf(await currentUsers(session, "getuser"), fromUtf8(name as Uint8Array));
+  const user = userOf(await currentUsers(session, "getuser"), fromUtf8Exactly(name as Uint8Array));
   return user === undefined ? null : describeUser(user);
 }
 
 async function dryRun(session: Session, words: readonly Uint8Array[]): Promise<Answer> {
   const [userName, name, ...args] = words as [Uint8Array, Uint8Array, ...Uint8Array[]];
   const auth = await currentUsers(session, "dryrun");
-  const user = fromUtf8(userName);
+  const user = fromUtf8Exactly(userName);
   if (userOf(auth, user) === undefined) {
     throw notFound("User", userName);
   }
@@ -73,7 +73,7 @@ function listCategory({ member }: Session, [category]: readonly Uint8Array[]): A
   }
   const asked = optionOf(category).toLowerCase();
   if (!allCategories.has(asked)) {
-    throw new ErrorReply(`ERR Unknown category '${fromUtf8(category)}'`);
+    throw new ErrorReply(`ERR Unknown category '${fromUtf8Exactly(category)}'`);
   }
   const names = member.commands.entries.flatMap(namesOf);
   return names.filter((name) => categoriesOf(name).includes(asked)).map(utf8);

@@ -1,6 +1,6 @@
 // Commands about the connection itself: who the client is and how it speaks.
 
-import { fromUtf8, QuorateError, utf8 } from "../../base/index.ts";
+import { fromUtf8Exactly, QuorateError, utf8 } from "../../base/index.ts";
 import {
   integerOf,
   notAnInteger,
@@ -32,7 +32,7 @@ async function logIn(session: Session, name: string, password: Uint8Array): Prom
   try {
     const { address } = session.link;
     const isWanted = () => session.member.sessions.has(session.id);
-    const attempt = { name, password: fromUtf8(password), address, isWanted };
+    const attempt = { name, password: fromUtf8Exactly(password), address, isWanted };
     session.logIn(await logins.logInToRedis(attempt, passwordHashOf(password)));
   } catch (error) {
     const code = error instanceof QuorateError ? error.code : undefined;
@@ -48,7 +48,7 @@ function authenticate(session: Session, args: readonly Uint8Array[]): Promise<An
   if (second === undefined && !session.member.requests.handle.auth.enabled) {
     throw new ErrorReply(noPassword);
   }
-  const name = second === undefined ? defaultUser : fromUtf8(first);
+  const name = second === undefined ? defaultUser : fromUtf8Exactly(first);
   return logIn(session, name, second ?? first).then(() => "OK");
 }
 
@@ -74,13 +74,13 @@ function parseGreeting([version, ...options]: readonly Uint8Array[]): Greeting {
     const option = optionOf(options[at]);
     const [first, second] = options.slice(at + 1, at + 3);
     if (option === "AUTH" && first !== undefined && second !== undefined) {
-      greeting.login = [fromUtf8(first), second];
+      greeting.login = [fromUtf8Exactly(first), second];
       at += 2;
     } else if (option === "SETNAME" && first !== undefined) {
       greeting.clientName = parseClientName(first);
       at++;
     } else {
-      const typed = fromUtf8(options[at] as Uint8Array);
+      const typed = fromUtf8Exactly(options[at] as Uint8Array);
       throw new ErrorReply(`ERR Syntax error in HELLO option '${typed}'`);
     }
   }
