@@ -29,10 +29,10 @@
 //  15  pcall, pairs, rawget and math.randomseed work as in Redis (redis/scripts/prelude.ts)
 //  16  the commands and options that streams have got from Redis 8.2 to 8.8
 //  17  users of Redis' ACL SETUSER (auth/acl-changes.ts), and their rules in scripts
-//  18  keys and elements are no longer than the index can hold, and long ones count as work where
-//      they are copied on the way (types/work.ts); a write begins a search with a few elements;
-//      a step of removal is bounded by bytes (types/removal-budget.ts), and so is what a txn of
-//      etcd's clients reads (txn-reads.ts)
+//  18  bounds on the length of keys and elements (types/work.ts), on the bytes of a step of removal
+//      (types/removal-budget.ts), and on what a txn reads (txn-reads.ts); long names and more of
+//      Lua's libraries count as work; a write begins a search with a few elements; string.find does
+//      not fail at the end of a text (redis/scripts/string-library.ts)
 //
 // Level 0 has no record, so the state equals that of members of the first release.
 
@@ -63,6 +63,7 @@ export const extendedStreamsLevel = 16;
 export const aclUsersLevel = 17;
 export const boundedKeysLevel = 18;
 export const shortWalksLevel = 18;
+export const countedLuaLevel = 18;
 export const boundedTxnLevel = 18;
 export const boundedRemovalLevel = 18;
 /** The highest level that this version knows. */

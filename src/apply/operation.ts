@@ -111,6 +111,8 @@ export interface OperationContext {
   readonly isLuaPatched: boolean;
   /** `completeLuaLevel` is in force. */
   readonly isLuaComplete: boolean;
+  /** `countedLuaLevel` is in force. */
+  readonly isLuaCounted: boolean;
   /** `extendedStreamsLevel` is in force. */
   readonly areStreamsExtended: boolean;
   /** `boundedKeysLevel` is in force. */

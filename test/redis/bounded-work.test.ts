@@ -6,6 +6,7 @@ import { contextAt } from "../../src/apply/operation-context.ts";
 import { nobody, utf8 } from "../../src/base/index.ts";
 import { Execution } from "../../src/redis/commands/execution.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
+import { editions } from "../../src/redis/commands/script-engine.ts";
 import { postponed } from "../../src/redis/commands/transaction.ts";
 import { LuaEngine, luaEngine } from "../../src/redis/scripts/engine.ts";
 import { KeySpace, Work } from "../../src/types/index.ts";
@@ -95,6 +96,21 @@ describe("what Lua does within one instruction", () => {
 
   it("is not bounded while a member may be of a version that does not count it", () => {
     expect(run(new LuaEngine(1_000_000), comparing, false)[0]).toBe(1);
+  });
+
+  it.each([
+    ["a long set", "string.match(('x'):rep(500), '[' .. ('a'):rep(1e5) .. ']')"],
+    ["a long set that is repeated", "string.match(('x'):rep(500), '[^' .. ('a'):rep(1e5) .. ']*')"],
+    [
+      "a long set that matches at once",
+      "string.gsub(('a'):rep(500), '[' .. ('a'):rep(1e5) .. ']', '')",
+    ],
+    ["empty captures in a replacement", "string.gsub(('x'):rep(20), '', ('%0'):rep(1e4))"],
+    ["a long text to find", "string.find('', ('x'):rep(3e6))"],
+    ["JSON that fails in the end", "pcall(cjson.encode, {('/'):rep(1e6), type})"],
+  ])("is counted from feature level 18 on: %s", (_, call) => {
+    const engines = [new LuaEngine(1_000_000, editions.complete), new LuaEngine(1_000_000)];
+    expect(engines.map((engine) => run(engine, `${call} return 1`)[0])).toEqual([1, stopped]);
   });
 
   it("counts the same whatever ran before", () => {

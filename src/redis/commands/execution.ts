@@ -59,6 +59,7 @@ interface Limits {
   readonly isLagCounted?: boolean;
   readonly isLuaPatched?: boolean;
   readonly isLuaComplete?: boolean;
+  readonly isLuaCounted?: boolean;
   readonly areStreamsExtended?: boolean;
   readonly areKeysBounded?: boolean;
   readonly areWalksShort?: boolean;
@@ -77,11 +78,19 @@ export interface DeferredRead {
   readonly touches: boolean;
 }
 
-function editionOf(isExact: boolean, isPatched: boolean, isComplete: boolean): Edition {
+function editionOf(
+  isExact: boolean,
+  isPatched: boolean,
+  isComplete: boolean,
+  isCounted: boolean,
+): Edition {
   if (!isExact || !isPatched) {
     return isExact ? editions.exact : editions.first;
   }
-  return isComplete ? editions.complete : editions.patched;
+  if (!isComplete) {
+    return editions.patched;
+  }
+  return isCounted ? editions.counted : editions.complete;
 }
 
 export class Execution implements ScriptSurroundings, Deferring {
@@ -132,6 +141,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       isLagCounted = true,
       isLuaPatched = true,
       isLuaComplete = true,
+      isLuaCounted = true,
       areStreamsExtended = true,
       areKeysBounded = true,
       areWalksShort = true,
@@ -158,7 +168,9 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.nowMs = nowMs;
     this.areScriptsExact = areScriptsExact;
     this.isUsageMeasured = isUsageMeasured;
-    this.engine = engine.inEdition(editionOf(areScriptsExact, isLuaPatched, isLuaComplete));
+    this.engine = engine.inEdition(
+      editionOf(areScriptsExact, isLuaPatched, isLuaComplete, isLuaCounted),
+    );
     this.areStreamsExtended = areStreamsExtended;
     this.commands = areStreamsExtended ? commands : earlierCommands;
     this.#sender = sender;

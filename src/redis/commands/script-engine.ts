@@ -48,7 +48,7 @@ export interface ScriptHost {
 }
 
 /** What a script computes must not depend on a member's version. These are their feature levels. */
-export const editions = { first: 1, exact: 3, patched: 13, complete: 15 } as const;
+export const editions = { first: 1, exact: 3, patched: 13, complete: 15, counted: 18 } as const;
 export type Edition = (typeof editions)[keyof typeof editions];
 
 export interface ScriptEngine {

@@ -86,7 +86,7 @@ export class LuaEngine implements ScriptEngine {
   readonly #edition: Edition;
   readonly #others: Partial<Record<Edition, LuaEngine>> = {};
 
-  constructor(stepsMax: number = commonStepsMax, edition: Edition = editions.complete) {
+  constructor(stepsMax: number = commonStepsMax, edition: Edition = editions.counted) {
     this.#stepsMax = stepsMax;
     this.#edition = edition;
   }
@@ -280,7 +280,7 @@ export class LuaEngine implements ScriptEngine {
     const isLoaded = lua.load(preludeOf(isComplete), "=prelude");
     pushHost(
       lua,
-      isComplete,
+      this.#edition,
       () => this.#run as Run,
       (steps) => this.#count(steps),
     );

@@ -1,6 +1,7 @@
 // All that scripts find beside the libraries of Lua itself.
 
 import { createHash } from "node:crypto";
+import { type Edition, editions } from "../commands/script-engine.ts";
 import { redisVersion } from "../session/version.ts";
 import { bitLibrary } from "./bit-library.ts";
 import { register } from "./function-registration.ts";
@@ -85,14 +86,23 @@ function choice<Name extends "encodedInvalid" | "decodedInvalid" | "keepsBuffer"
   };
 }
 
-function jsonLibrary(settingsOf: () => JsonSettings): Readonly<Record<string, HostFunction>> {
+/** `onVainBytes` hears how much an encoding has written before it failed. */
+function jsonLibrary(
+  settingsOf: () => JsonSettings,
+  onVainBytes?: (bytes: number) => void,
+): Readonly<Record<string, HostFunction>> {
   return {
     encode: (lua) => {
       if (lua.top !== 1) {
         throw new LuaError("bad argument #1 to 'encode' (expected 1 argument)");
       }
       const encoder = new JsonEncoder(lua, settingsOf());
-      encoder.encode();
+      try {
+        encoder.encode();
+      } catch (error) {
+        onVainBytes?.(encoder.output.length);
+        throw error;
+      }
       lua.pushBytes(encoder.output.written);
       return 1;
     },
@@ -158,10 +168,11 @@ const packLibrary: Readonly<Record<string, HostFunction>> = {
  */
 export function pushHost(
   lua: LuaState,
-  isComplete: boolean,
+  edition: Edition,
   runOf: () => Run,
   onSteps: (steps: number) => void,
 ): void {
+  const isCounted = edition >= editions.counted;
   const functions = (library: Readonly<Record<string, HostFunction>>): void => {
     for (const [name, callee] of Object.entries(library)) {
       lua.pushText(name);
@@ -196,7 +207,7 @@ export function pushHost(
     functions(charged({ sha1hex }, onSteps));
   });
   table("cjson", () => {
-    functions(charged(jsonLibrary(settingsOf), onSteps));
+    functions(charged(jsonLibrary(settingsOf, isCounted ? onSteps : undefined), onSteps));
     lua.pushText("null");
     lua.pushNull();
     lua.set(-3);
@@ -204,9 +215,9 @@ export function pushHost(
   table("cmsgpack", () => functions(charged(packLibrary, onSteps)));
   table("bit", () => functions(bitLibrary));
   table("struct", () => functions(charged(structLibrary, onSteps)));
-  functions(ofRun(isComplete ? completeFunctions : mathFunctions));
+  functions(ofRun(edition >= editions.complete ? completeFunctions : mathFunctions));
   functions(ofRun({ register }));
-  table("string", () => functions(stringLibrary(heapBytesMax, onSteps)));
+  table("string", () => functions(stringLibrary(heapBytesMax, onSteps, isCounted)));
   functions({
     charge: (state) => {
       onSteps(state.top === 0 ? stepsPerCall : state.numberAt(1));

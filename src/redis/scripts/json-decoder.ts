@@ -1,6 +1,7 @@
 // cjson.decode: pushes what a JSON text says as a value of Lua.
 
-import { concatBytes, utf8 } from "../../base/index.ts";
+import { utf8 } from "../../base/index.ts";
+import { ByteWriter } from "../byte-writer.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { JsonSettings } from "./json-encoder.ts";
 import { LuaError } from "./lua-error.ts";
@@ -50,6 +51,8 @@ export class JsonDecoder {
   readonly #depthMax: number;
   readonly #takesAll: boolean;
   #at = 0;
+  /** The strings that had escapes, one after the other. There may be millions of escapes. */
+  #unescaped: ByteWriter | undefined;
 
   constructor(
     lua: LuaState,
@@ -218,7 +221,7 @@ export class JsonDecoder {
   #string(): Uint8Array {
     const bytes = this.#bytes;
     const start = this.#at;
-    const parts: Uint8Array[] = [];
+    const unescapedAt = this.#unescaped?.length;
     let from = start;
     for (;;) {
       const byte = bytes[this.#at];
@@ -227,15 +230,21 @@ export class JsonDecoder {
         this.#at = start - 1;
         this.#fail("value", byte === undefined ? "unexpected end of string" : "invalid token");
       } else if (byte === quote) {
-        parts.push(bytes.subarray(from, this.#at++));
-        return parts.length === 1 ? (parts[0] as Uint8Array) : concatBytes(parts);
+        const rest = bytes.subarray(from, this.#at++);
+        return from === start ? rest : this.#add(rest).written.subarray(unescapedAt);
       } else if (byte === backslash) {
-        parts.push(bytes.subarray(from, this.#at++), this.#escaped());
+        this.#add(bytes.subarray(from, this.#at++)).bytes(this.#escaped());
         from = this.#at;
       } else {
         this.#at++;
       }
     }
+  }
+
+  #add(part: Uint8Array): ByteWriter {
+    this.#unescaped ??= new ByteWriter();
+    this.#unescaped.bytes(part);
+    return this.#unescaped;
   }
 
   /** What follows a backslash. */

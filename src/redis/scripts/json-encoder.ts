@@ -102,12 +102,12 @@ export class JsonEncoder {
     for (let at = 0; at < bytes.length; at++) {
       const escape = escapes[bytes[at] as number];
       if (escape !== undefined) {
-        output.bytes(bytes.subarray(from, at));
+        output.bytes(bytes, from, at);
         output.ascii(escape);
         from = at + 1;
       }
     }
-    output.bytes(from === 0 ? bytes : bytes.subarray(from));
+    output.bytes(bytes, from);
     output.byte(0x22);
   }
 

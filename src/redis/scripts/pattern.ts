@@ -7,6 +7,8 @@ const percent = 0x25;
 const stepsPerReport = 1000;
 /** A step takes as long as so many instructions of Lua. */
 const stepWeight = 10;
+/** Of a set, which is read anew for each byte of the text. */
+const setBytesPerStep = 32;
 const capturesMax = 32;
 /** Patterns within each other, by which this calls itself. */
 const depthMax = 200;
@@ -73,12 +75,19 @@ export class Matcher {
   readonly text: Uint8Array;
   readonly #pattern: Uint8Array;
   readonly #onSteps: (steps: number) => void;
+  readonly #areSetsCounted: boolean;
   captures: Capture[] = [];
   #steps = 0;
   #depth = 0;
 
   /** `onSteps` is told how much work it is, and may throw. */
-  constructor(text: Uint8Array, pattern: Uint8Array, onSteps: (steps: number) => void) {
+  constructor(
+    text: Uint8Array,
+    pattern: Uint8Array,
+    onSteps: (steps: number) => void,
+    areSetsCounted: boolean,
+  ) {
+    this.#areSetsCounted = areSetsCounted;
     this.text = text;
     this.#pattern = pattern;
     this.#onSteps = onSteps;
@@ -100,6 +109,12 @@ export class Matcher {
   #count(): void {
     if (++this.#steps === stepsPerReport) {
       this.#report();
+    }
+  }
+
+  #countSet(lengthBytes: number): void {
+    if (lengthBytes >= setBytesPerStep && this.#areSetsCounted) {
+      this.#onSteps((lengthBytes / setBytesPerStep) * stepWeight);
     }
   }
 
@@ -298,6 +313,7 @@ export class Matcher {
       }
       at += pattern[at] === percent ? 2 : 1;
     } while (pattern[at] !== bracketEnd);
+    this.#countSet(at - place);
     return at + 1;
   }
 
@@ -319,6 +335,7 @@ export class Matcher {
   /** The set begins at `place` with its bracket and ends before `setEnd`. */
   #isInSet(byte: number, place: number, setEnd: number): boolean {
     const pattern = this.#pattern;
+    this.#countSet(setEnd - place);
     const last = setEnd - 1;
     const isNegated = pattern[place + 1] === caret;
     let at = place + (isNegated ? 2 : 1);

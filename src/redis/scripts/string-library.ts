@@ -13,6 +13,8 @@ const beginningBytes = 8;
 
 /** Node's own functions on bytes take a while to begin. */
 const stepsPerBuffer = 100;
+/** For each `%` of a replacement, which may stand for nothing. */
+const stepsPerEscape = 10;
 
 type OnSteps = (steps: number) => void;
 
@@ -66,12 +68,22 @@ function pushCapture(
 }
 
 /** Searches for the beginning first: what is compared beyond it is counted. */
-function indexOf(text: Uint8Array, wanted: Uint8Array, from: number, onSteps: OnSteps): number {
+function indexOf(
+  text: Uint8Array,
+  wanted: Uint8Array,
+  from: number,
+  onSteps: OnSteps,
+  isEndChecked: boolean,
+): number {
   const bytes = Buffer.from(text.buffer, text.byteOffset, text.length);
   const beginning = wanted.subarray(0, beginningBytes);
   for (let at = bytes.indexOf(beginning, from); at !== -1; at = bytes.indexOf(beginning, at + 1)) {
     if (wanted.length <= beginningBytes) {
       return at;
+    }
+    // Unchecked, the comparison throws there.
+    if (isEndChecked && at + wanted.length > text.length) {
+      return -1;
     }
     onSteps(4 + wanted.length / 64);
     if (bytes.compare(wanted, 0, wanted.length, at, at + wanted.length) === 0) {
@@ -81,17 +93,18 @@ function indexOf(text: Uint8Array, wanted: Uint8Array, from: number, onSteps: On
   return -1;
 }
 
-function search(name: "find" | "match", onSteps: OnSteps): HostFunction {
+function search(name: "find" | "match", onSteps: OnSteps, isCounted: boolean): HostFunction {
   return (lua) => {
     const text = stringArgument(lua, 1, name);
     const pattern = stringArgument(lua, 2, name);
     const start = startOf(lua, name, text.length);
+    onSteps(isCounted && name === "find" ? pattern.length / 2 : 0);
     const isPlain =
       name === "find" &&
       ((lua.top >= 4 && lua.booleanAt(4)) || !pattern.some((byte) => specials.has(byte)));
     if (isPlain) {
       onSteps(stepsPerBuffer + (text.length >> 4));
-      const at = pattern.length === 0 ? start : indexOf(text, pattern, start, onSteps);
+      const at = pattern.length === 0 ? start : indexOf(text, pattern, start, onSteps, isCounted);
       if (at === -1) {
         lua.pushNil();
         return 1;
@@ -101,7 +114,7 @@ function search(name: "find" | "match", onSteps: OnSteps): HostFunction {
       return 2;
     }
     const isAnchored = pattern[0] === caret;
-    const matcher = new Matcher(text, pattern, onSteps);
+    const matcher = new Matcher(text, pattern, onSteps, isCounted);
     for (let at = start; at <= text.length; at++) {
       const end = matcher.matchAt(at, isAnchored ? 1 : 0);
       if (end !== undefined) {
@@ -122,10 +135,10 @@ function search(name: "find" | "match", onSteps: OnSteps): HostFunction {
 }
 
 /** A step of gmatch: where the next one begins, and the captures; nothing after the last match. */
-function nextMatch(onSteps: OnSteps): HostFunction {
+function nextMatch(onSteps: OnSteps, isCounted: boolean): HostFunction {
   return (lua) => {
     const text = stringArgument(lua, 1, "gmatch");
-    const matcher = new Matcher(text, stringArgument(lua, 2, "gmatch"), onSteps);
+    const matcher = new Matcher(text, stringArgument(lua, 2, "gmatch"), onSteps, isCounted);
     for (let at = lua.numberAt(3); at <= text.length; at++) {
       const end = matcher.matchAt(at, 0);
       if (end !== undefined) {
@@ -196,7 +209,15 @@ function expand(
   }
 }
 
-function substitute(onSteps: OnSteps): HostFunction {
+function countEscapes(replacement: Uint8Array): number {
+  let count = 0;
+  for (let at = 0; at < replacement.length; at++) {
+    count += replacement[at] === percent ? 1 : 0;
+  }
+  return count;
+}
+
+function substitute(onSteps: OnSteps, isCounted: boolean): HostFunction {
   return (lua) => {
     const text = stringArgument(lua, 1, "gsub");
     const pattern = stringArgument(lua, 2, "gsub");
@@ -207,13 +228,16 @@ function substitute(onSteps: OnSteps): HostFunction {
       throw new LuaError("bad argument #3 to 'gsub' (string/function/table expected)");
     }
     const output = new ByteOutput();
-    const matcher = new Matcher(text, pattern, onSteps);
+    const matcher = new Matcher(text, pattern, onSteps, isCounted);
+    const isExpanded = isCounted && lua.typeAt(3) === luaTypes.string;
+    const escapeSteps = isExpanded ? countEscapes(lua.bytesAt(3)) * stepsPerEscape : 0;
     let at = 0;
     let count = 0;
     while (count < limit) {
       const end = matcher.matchAt(at, isAnchored ? 1 : 0);
       if (end !== undefined) {
         count++;
+        onSteps(escapeSteps);
         const { length } = output;
         replace(lua, matcher, at, end, output);
         onSteps((output.length - length) / 16);
@@ -252,15 +276,17 @@ function repeat(lengthMax: number, onSteps: OnSteps): HostFunction {
   };
 }
 
+/** `isCounted` is false for the functions as they are below `editions.counted`. */
 export function stringLibrary(
   lengthMax: number,
   onSteps: OnSteps,
+  isCounted: boolean,
 ): Readonly<Record<string, HostFunction>> {
   return {
-    find: search("find", onSteps),
-    match: search("match", onSteps),
-    nextMatch: nextMatch(onSteps),
-    gsub: substitute(onSteps),
+    find: search("find", onSteps, isCounted),
+    match: search("match", onSteps, isCounted),
+    nextMatch: nextMatch(onSteps, isCounted),
+    gsub: substitute(onSteps, isCounted),
     rep: repeat(lengthMax, onSteps),
   };
 }

@@ -122,6 +122,7 @@ const calls = [
   "cmsgpack.unpack_limit(cmsgpack.pack(1, 'a', 3), <small>, <small>)",
   "string.find(<text>, <pattern!>, <small>)",
   "string.find(<text>, <text>, <small>, <any>)",
+  "string.find(<text!> .. 'long start' .. <text!>, 'long start' .. <text!>, <small>, true)",
   "string.match(<text>, <pattern!>, <small>)",
   "string.gsub(<text>, <pattern!>, <replacement!>, <small>)",
   "string.gmatch(<text>, <pattern!>)()",
