@@ -86,10 +86,10 @@ function choice<Name extends "encodedInvalid" | "decodedInvalid" | "keepsBuffer"
   };
 }
 
-/** `onVainBytes` hears how much an encoding has written before it failed. */
+/** `onFailed` hears how much an encoding has written before it failed. */
 function jsonLibrary(
   settingsOf: () => JsonSettings,
-  onVainBytes?: (bytes: number) => void,
+  onFailed?: (writtenBytes: number) => void,
 ): Readonly<Record<string, HostFunction>> {
   return {
     encode: (lua) => {
@@ -100,7 +100,10 @@ function jsonLibrary(
       try {
         encoder.encode();
       } catch (error) {
-        onVainBytes?.(encoder.output.length);
+        // Counting may throw, which must not hide an error that this member alone has.
+        if (error instanceof LuaError) {
+          onFailed?.(encoder.output.length);
+        }
         throw error;
       }
       lua.pushBytes(encoder.output.written);

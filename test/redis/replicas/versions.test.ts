@@ -3,7 +3,8 @@
 //
 // A line of versions.txt has a command, and for each level that has changed its outcome: the steps,
 // the records, and a checksum of its reply and writes. `vitest -u` fills in new commands and new
-// levels. If it changes anything else, the change needs a level.
+// levels. If it changes anything else, the change needs a level. Scripts tell the steps of Lua by
+// `os.clock`.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
