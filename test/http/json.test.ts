@@ -63,6 +63,13 @@ describe("JSON to protobuf", () => {
     expect(range({ key: null })).toEqual(RangeRequest.create());
   });
 
+  it("reads and writes signed numbers of 32 bits", () => {
+    const type = "grpc.reflection.v1.ErrorResponse";
+    const json = { error_code: -(2 ** 31) };
+    expect(messageToJson(type, toMessage(type, json))).toEqual(json);
+    expect(() => toMessage(type, { error_code: 2 ** 31 })).toThrow("out of range");
+  });
+
   it("writes nested and repeated messages in order", () => {
     const json = {
       compare: [{ key: "YQ==", target: "VERSION", version: "0", result: "NOT_EQUAL" }],

@@ -91,6 +91,7 @@ function writeField(field: FieldDescriptor, value: JsonValue, depth: number): vo
       return;
     case "int64":
     case "uint64":
+    case "int32":
     case "uint32":
       writer.big64(asInteger(value, field));
       writer.tag(number * 8);
@@ -168,11 +169,9 @@ function asInteger(value: JsonValue, { name, type }: FieldDescriptor): bigint {
   if (integer === undefined) {
     throw new JsonError(`${name} must be a whole number`);
   }
-  const fits =
-    type === "int64"
-      ? BigInt.asIntN(64, integer) === integer
-      : BigInt.asUintN(type === "uint32" ? 32 : 64, integer) === integer;
-  if (!fits) {
+  const bits = type.endsWith("32") ? 32 : 64;
+  const cut = type.startsWith("int") ? BigInt.asIntN(bits, integer) : BigInt.asUintN(bits, integer);
+  if (cut !== integer) {
     throw new JsonError(`${name} is out of range`);
   }
   return integer;

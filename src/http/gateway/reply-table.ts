@@ -61,6 +61,7 @@ function fieldOf({ name, type, repeated }: FieldDescriptor, bit: number): ReplyF
 
 const scalarTexts: Readonly<Record<string, ReplyField["textOf"]>> = {
   bool: (reader) => String(reader.bool()),
+  int32: (reader) => String(reader.int32()),
   uint32: (reader) => String(reader.uint32()),
   int64: (reader) => `"${readSmall(reader) ?? reader.int64Big()}"`,
   uint64: (reader) => `"${readSmall(reader) ?? reader.uint64Big()}"`,
