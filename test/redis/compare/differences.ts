@@ -184,13 +184,6 @@ function isKnown(name: string, expected: Answer, actual: Answer): boolean {
   );
 }
 
-/** With its 80 bits Redis has made a sum that is refused here, as of "1e3" with "10" appended. */
-function isSumBeyondDoubles(expected: Answer, actual: Answer): boolean {
-  const sum = Number(/^\$-?(\d+)$/.exec(String(expected))?.[1]);
-  const isRefused = String(actual).startsWith("-ERR increment would produce NaN or Infinity");
-  return isRefused && sum === Number.POSITIVE_INFINITY;
-}
-
 /** Events on consumers, which come earlier since 7.2. */
 export function isComparedEvent(event: string): boolean {
   return !/^xgroup-(create|del)consumer /.test(event);
@@ -212,9 +205,6 @@ export function judge(line: CommandLine, expected: Answer, actual: Answer): Verd
     isKnown(name, expected, actual)
   ) {
     return "same";
-  }
-  if (isSumBeyondDoubles(expected, actual)) {
-    return "apart";
   }
   return diverging[name] !== undefined && areSame(diverging[name]) ? "apart" : "different";
 }
