@@ -1,7 +1,7 @@
 // Finds the definition of a command: a kind from the table in commands.ts, or a registered
 // operation.
 
-import { assert } from "../base/index.ts";
+import { assert, exactRightsLevel } from "../base/index.ts";
 import type { WriteTransaction } from "../mvcc/contract.ts";
 import { commandFieldOf, encodeRawCommand, OperationCall, setTaken } from "../wire/index.ts";
 import type { CommandEnvelope, RawCommand } from "../wire/index.ts";
@@ -9,8 +9,7 @@ import type { CommandKind } from "./command.ts";
 import { commands } from "./commands.ts";
 import { transactInParts, tryOnData } from "./data-operation.ts";
 import type { CommandDefinition } from "./definition.ts";
-import { checkLevelIsKnown, exactRightsLevel } from "./feature-level.ts";
-import { contextAt } from "./operation-context.ts";
+import { checkLevelIsKnown } from "./feature-level.ts";
 import type { AnyOperation, DataOperation, Operation } from "./operation.ts";
 import { tryOut } from "./recording-transaction.ts";
 import { UnknownCommandError } from "./unknown-command.ts";
@@ -85,7 +84,12 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
     isOnData: true,
     touch: (trial, request, part) => tryOut(() => tryOnData(operation, trial, request, part)),
     execute({ data, features }, request, sink, { part = 0, clockAgeMs, rights }) {
-      const context = contextAt(features.value, clockAgeMs, rights);
+      const featureLevel = features.value;
+      const context = {
+        featureLevel,
+        clockAgeMs,
+        rights: featureLevel >= exactRightsLevel ? rights : undefined,
+      };
       const { value, next } = transactInParts(
         data,
         (transaction, parts) => operation.execute(transaction, request, parts, context),

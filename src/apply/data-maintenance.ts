@@ -1,5 +1,6 @@
 // Executes the maintenance of the data store that the leader proposes.
 
+import { boundedRemovalLevel, correctedDateLevel, pacedRemovalLevel } from "../base/index.ts";
 import type { Revision } from "../base/index.ts";
 import {
   evict,
@@ -23,7 +24,6 @@ import type {
 } from "./command.ts";
 import { transactInParts } from "./data-operation.ts";
 import type { Position, ReplicatedParts, TrialTransaction } from "./definition.ts";
-import { boundedRemovalLevel, correctedDateLevel, pacedRemovalLevel } from "./feature-level.ts";
 import { tryOut } from "./recording-transaction.ts";
 
 /** The date may be off by so much. Each correction changes what EXPIRETIME answers. */

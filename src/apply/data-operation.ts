@@ -10,15 +10,13 @@
 // taken back whole, and the operation is executed anew without this part. Where they take long, the
 // operation may leave the rest to further transactions, and others have their turn between.
 
-import { ReadError, StorageError } from "../base/index.ts";
+import { newestFeatureLevel, ReadError, StorageError } from "../base/index.ts";
 import type { ValueStore } from "../mvcc/contract.ts";
 import { MissingRecords } from "../mvcc/index.ts";
 import { TooMuchWork } from "../types/index.ts";
 import type { CommitSink } from "./command.ts";
 import { GuardedTransaction } from "./guarded-transaction.ts";
-import { newestFeatureLevel } from "./feature-level.ts";
 import type { DataOperation, DataTransaction, Failure, OperationParts } from "./operation.ts";
-import { contextAt } from "./operation-context.ts";
 
 /** Parts that may fail. Each costs another execution, so with one more everything fails. */
 const failedPartsMax = 8;
@@ -150,5 +148,5 @@ export function tryOnData(
 ): void {
   const guard = new GuardedTransaction(trial);
   const parts = new Parts(guard, noFailures, first);
-  operation.execute(guard, request, parts, contextAt(newestFeatureLevel));
+  operation.execute(guard, request, parts, { featureLevel: newestFeatureLevel, clockAgeMs: 0 });
 }

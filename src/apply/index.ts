@@ -38,21 +38,6 @@ export { isOfThisMember } from "./data-operation.ts";
 export { correctedDateMs, type DateBounds, isOfDataStore } from "./data-maintenance.ts";
 export { encodeSettings, readSettings } from "./data-settings.ts";
 export type { ReplicatedParts } from "./definition.ts";
-export {
-  FeatureLevel,
-  featureLevelKey,
-  exactRightsLevel,
-  aclUsersLevel,
-  extendedStreamsLevel,
-  leaseReadsLevel,
-  frequencyEvictionLevel,
-  mixedPipelinesLevel,
-  scriptReceiversLevel,
-  correctedDateLevel,
-  newestFeatureLevel,
-  operationsLevel,
-  pacedRemovalLevel,
-  repeatedCommandsLevel,
-} from "./feature-level.ts";
+export { FeatureLevel, featureLevelKey } from "./feature-level.ts";
 export { readTogether, readTogetherFrom } from "./recording-transaction.ts";
 export { readTxn } from "./txn.ts";

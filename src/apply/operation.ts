@@ -93,32 +93,8 @@ export interface OperationParts {
 export interface OperationContext {
   /** It is so much later than the clock of the store tells. */
   readonly clockAgeMs: number;
-  /** All members end a command whose steps are too many (types/work.ts). */
-  readonly isWorkBounded: boolean;
-  /** `exactScriptsLevel` is in force. */
-  readonly areScriptsExact: boolean;
-  /** `measuredUsageLevel` is in force. */
-  readonly isUsageMeasured: boolean;
-  /** `countedUnpackingLevel` is in force. */
-  readonly isUnpackingCounted: boolean;
-  /** `checkedLengthsLevel` is in force. */
-  readonly areLengthsChecked: boolean;
-  /** `laterDumpsLevel` is in force. */
-  readonly areLaterDumpsRead: boolean;
-  /** `countedLagLevel` is in force. */
-  readonly isLagCounted: boolean;
-  /** `patchedLuaLevel` is in force. */
-  readonly isLuaPatched: boolean;
-  /** `completeLuaLevel` is in force. */
-  readonly isLuaComplete: boolean;
-  /** `countedLuaLevel` is in force. */
-  readonly isLuaCounted: boolean;
-  /** `extendedStreamsLevel` is in force. */
-  readonly areStreamsExtended: boolean;
-  /** `boundedKeysLevel` is in force. */
-  readonly areKeysBounded: boolean;
-  /** `shortWalksLevel` is in force. */
-  readonly areWalksShort: boolean;
+  /** The operation does what it did in the versions that know no higher one. */
+  readonly featureLevel: number;
   /**
    * Of the caller, for keys that the request does not name. Undefined while authentication is off,
    * and below `exactRightsLevel`.

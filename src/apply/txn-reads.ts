@@ -5,9 +5,8 @@
 // puts nor old revisions. Here members must count alike, so only requests and results are used:
 // how far the store had to look depends on what it has in memory.
 
-import { totalLength } from "../base/index.ts";
+import { hasFilter, totalLength } from "../base/index.ts";
 import type { KeyRange, RangeQuery, RangeResult, StoreReader } from "../mvcc/contract.ts";
-import { hasFilter } from "../mvcc/index.ts";
 import { type Compare, RangeRequest, toRangeQuery } from "../wire/index.ts";
 import { holds } from "./compare.ts";
 

@@ -4,7 +4,7 @@
 // transactions. If a check fails, nothing is written. Only the ranges and puts that run afterwards
 // see earlier writes of the same transaction.
 
-import { assert, AssertionError, emptyBytes, toLeaseId } from "../base/index.ts";
+import { assert, AssertionError, boundedTxnLevel, emptyBytes, toLeaseId } from "../base/index.ts";
 import type { ErrorCode, LeaseId, Revision, Steps } from "../base/index.ts";
 import type {
   Deletion,
@@ -27,7 +27,6 @@ import type {
   TxnResult,
 } from "./command.ts";
 import type { ReplicatedParts } from "./definition.ts";
-import { boundedTxnLevel } from "./feature-level.ts";
 import { checkTxnRevision } from "./range.ts";
 import { TxnReads } from "./txn-reads.ts";
 

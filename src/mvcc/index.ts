@@ -61,4 +61,3 @@ export { Recovery } from "./recovery.ts";
 export { type RedoPart, RedoPlan } from "./redo-plan.ts";
 export { dataRecords, isDataRecord, mainRecords, nameOfRecord } from "./record-keys.ts";
 export { storeConfigDefault, type StoreConfig } from "./state.ts";
-export { hasFilter } from "./range.ts";

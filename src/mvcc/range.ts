@@ -10,7 +10,7 @@
 // The directory counts the keys between the two pages at the borders. Keys are read up to the
 // limit, and values only for the returned pairs.
 
-import { CorruptionError, compareBytes, noLease, successor } from "../base/index.ts";
+import { compareBytes, CorruptionError, hasFilter, noLease, successor } from "../base/index.ts";
 import type { LeaseId } from "../base/index.ts";
 import type { KeyMeta, RangeQuery, RangeResult, StoredKeyValue } from "./contract.ts";
 import type { Group, PageRef } from "./directory.ts";
@@ -192,15 +192,6 @@ export function countAt(
     }
     return sum;
   });
-}
-
-export function hasFilter(query: RangeQuery): boolean {
-  return (
-    query.minModRevision !== 0 ||
-    query.maxModRevision !== 0 ||
-    query.minCreateRevision !== 0 ||
-    query.maxCreateRevision !== 0
-  );
 }
 
 /** Whether keys alone decide what is returned, in their order. */

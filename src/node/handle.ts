@@ -205,7 +205,7 @@ export interface DataHandle {
   follow(listener: (result: DataResult, isLate?: boolean) => void): () => void;
   /** To be called often while many clients are told of a command: sends overdue heartbeats. */
   keepAlive(): void;
-  /** Whether members check each key that a command uses, named or not (apply/feature-level.ts). */
+  /** Whether members check each key that a command uses, named or not (base/feature-levels.ts). */
   readonly areRightsExact: boolean;
   /** Whether members know transactions and messages within a pipeline. */
   readonly mixesPipelines: boolean;

@@ -1,6 +1,6 @@
 // Creates the services around the core of a member and gives each only what it needs.
 
-import { idToHex, type MemberId, system } from "../base/index.ts";
+import { idToHex, type MemberId, newestFeatureLevel, system } from "../base/index.ts";
 import { ElectionPromise } from "./loop/election-promise.ts";
 import { Leadership } from "./loop/leadership.ts";
 import type { DataClock } from "./duties/data-clock.ts";
@@ -16,7 +16,6 @@ import { Introductions } from "./peers/introductions.ts";
 import { LaggingMembers } from "./peers/lagging-members.ts";
 import { SnapshotExchange } from "./peers/snapshot-exchange.ts";
 import { FeatureAgreement } from "./duties/feature-agreement.ts";
-import { newestFeatureLevel } from "../apply/index.ts";
 import { FeatureLevelRecord } from "../wire/index.ts";
 import type { ComparedStore } from "./duties/compared-stores.ts";
 import { CorruptionCheck } from "./duties/corruption-check.ts";

@@ -5,14 +5,16 @@
 import {
   adviceToRejoin,
   CorruptionError,
+  newestFeatureLevel,
   nobody,
   noMember,
+  operationsLevel,
   permit,
   QuorateError,
   system,
 } from "../base/index.ts";
 import type { Caller, LeaseId, MemberId, MetricsRegistry, Revision } from "../base/index.ts";
-import { encodeOperation, newestFeatureLevel, operationsLevel } from "../apply/index.ts";
+import { encodeOperation } from "../apply/index.ts";
 import type { RaftStatus } from "../raft/index.ts";
 import { makeBackup } from "./state/backup.ts";
 import { CatchUp } from "./loop/catch-up.ts";

@@ -174,7 +174,6 @@ export class MemberReads {
     const keySpace = new KeySpace(data, undefined, uses.add, places);
     const clockMs = Math.max(nowMs, keySpace.clockMs);
     const limits = {
-      isWorkBounded: true,
       rights: auth.enabled ? rightsOf(auth, caller) : undefined,
       acl: aclOf(auth, caller.user),
       elementsAtOnceMax: isLatest ? this.#limits.elementsAtOnceMax : undefined,

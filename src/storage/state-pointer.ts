@@ -5,7 +5,7 @@
 // It is read before anything else in the directory. A version refuses the formats that it does not
 // know:
 //   1  what the first release reads
-//   2  the same with a feature level above 0 (src/apply/feature-level.ts). The first release would
+//   2  the same with a feature level above 0 (src/base/feature-levels.ts). The first release would
 //      not notice the level; every later version checks it.
 // A change of any format in the directory (log, records of the engine) that earlier versions cannot
 // read must add a format here, still read the earlier ones, and be listed in docs/operations.md.

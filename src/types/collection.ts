@@ -11,6 +11,7 @@ import {
   noLease,
   partOf,
   putBytes,
+  shortWalksLevel,
   successor,
   totalLength,
 } from "../base/index.ts";
@@ -373,7 +374,7 @@ export class Collection {
 
   get #firstWalked(): number {
     const { isReadOnly, work } = this.#store;
-    return isReadOnly || work.areWalksShort ? firstWalkedRows : walkedRows;
+    return isReadOnly || work.featureLevel >= shortWalksLevel ? firstWalkedRows : walkedRows;
   }
 
   /** Its small form, behind `headBytes` bytes to fill in; undefined for a large one. */

@@ -5,7 +5,7 @@
 // The unit is a step, some 10 nanoseconds. All members must count the same for a command of the
 // log, so nothing is counted that depends on what a member has cached.
 
-import { storedKeyBytesMax } from "../base/index.ts";
+import { boundedKeysLevel, countedUnpackingLevel, storedKeyBytesMax } from "../base/index.ts";
 
 /** To find an element or a key, and to hand it out. */
 const stepsPerElement = 20;
@@ -25,16 +25,8 @@ export class TooMuchWork extends Error {
 export class Work {
   /** Of all commands so far. */
   steps = 0;
-  /** False while a member may be of a version that does not count it. */
-  isUnpackingCounted = true;
-  /** False while a member may count the length that a damaged dump claims. */
-  areLengthsChecked = true;
-  /** False while a member may refuse the dumps of Redis 8.6 and Valkey 9. */
-  areLaterDumpsRead = true;
-  /** Only for Redis commands, and not while a member may take keys of any length. */
-  areKeysBounded = false;
-  /** Likewise, and not while a member may begin each walk of a write with 256 elements. */
-  areWalksShort = false;
+  /** The one at which Redis commands are executed; 0 for all other work. */
+  featureLevel = 0;
   #stepsMax = Number.POSITIVE_INFINITY;
   readonly #onWork: (() => void) | undefined;
   #unreportedSteps = 0;
@@ -83,7 +75,7 @@ export class Work {
 
   /** The same for what is made of far fewer bytes: of a dump, or of an entry of a stream. */
   unpack(elements: number, bytes: number): void {
-    if (this.isUnpackingCounted) {
+    if (this.featureLevel >= countedUnpackingLevel) {
       this.read(elements, bytes);
     } else {
       this.report(elements * stepsPerElement);
@@ -92,14 +84,14 @@ export class Work {
 
   /** A key or name that is copied on the way, which earlier versions do not count. */
   readKey(key: Uint8Array | undefined): void {
-    if (this.areKeysBounded && key !== undefined) {
+    if (this.featureLevel >= boundedKeysLevel && key !== undefined) {
       this.read(0, key.length);
     }
   }
 
   /** For a key or an element that may get a record. */
   checkKey(key: Uint8Array): void {
-    if (key.length > storedKeyBytesMax && this.areKeysBounded && this.isBounded) {
+    if (key.length > storedKeyBytesMax && this.featureLevel >= boundedKeysLevel && this.isBounded) {
       throw new TooMuchWork("a key is too long");
     }
   }

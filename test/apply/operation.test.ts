@@ -7,14 +7,14 @@ import {
   encodeCommand,
   encodeOperation,
   FeatureLevel,
-  newestFeatureLevel,
 } from "../../src/apply/index.ts";
 import type { CommandResult, Operation } from "../../src/apply/index.ts";
 import { AuthStore } from "../../src/auth/index.ts";
 import {
-  LaterVersionError,
   DecodeError,
   emptyBytes,
+  LaterVersionError,
+  newestFeatureLevel,
   noLease,
   system,
   toClusterId,

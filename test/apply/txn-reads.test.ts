@@ -2,10 +2,9 @@
 // one step, and again at each start.
 
 import { expect, it, vi } from "vitest";
-import { boundedTxnLevel } from "../../src/apply/feature-level.ts";
 import { touchTxn } from "../../src/apply/touch.ts";
 import { executeTxn, readTxn } from "../../src/apply/txn.ts";
-import { finish, noLease, utf8 } from "../../src/base/index.ts";
+import { boundedTxnLevel, finish, noLease, utf8 } from "../../src/base/index.ts";
 import {
   Compare,
   DeleteRangeRequest,

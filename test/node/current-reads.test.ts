@@ -2,8 +2,13 @@
 
 import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { type FeatureLevel, leaseReadsLevel, newestFeatureLevel } from "../../src/apply/index.ts";
-import { type LogIndex, system } from "../../src/base/index.ts";
+import { type FeatureLevel } from "../../src/apply/index.ts";
+import {
+  leaseReadsLevel,
+  type LogIndex,
+  newestFeatureLevel,
+  system,
+} from "../../src/base/index.ts";
 import { CurrentReads, type CurrentReadsNode } from "../../src/node/loop/current-reads.ts";
 import { doNothing, type SimMember } from "../sim/member.ts";
 import { ManualLoop } from "../support/manual-loop.ts";

@@ -1,25 +1,22 @@
 // Executes the first transaction of an entry of the log, as apply does it.
 
 import { expect } from "vitest";
+import { newestFeatureLevel } from "../../src/base/index.ts";
 import { transactInParts } from "../../src/apply/data-operation.ts";
-import { newestFeatureLevel } from "../../src/apply/feature-level.ts";
-import { contextAt } from "../../src/apply/operation-context.ts";
-import type { OperationContext } from "../../src/apply/operation.ts";
 import type { ValueStore } from "../../src/mvcc/contract.ts";
 import { redisTransactionWith } from "../../src/redis/commands/transaction.ts";
 import type { Reply } from "../../src/redis/reply.ts";
 import { luaEngine } from "../../src/redis/scripts/engine.ts";
 import { RedisTransaction } from "../../src/wire/index.ts";
 
-/** `earlier` is what differs from the newest feature level. */
 export function apply(
   { store }: { readonly store: ValueStore },
   given: Partial<RedisTransaction>,
-  earlier: Partial<OperationContext> = {},
+  featureLevel: number = newestFeatureLevel,
 ): { replies: readonly Reply[]; next: number | undefined } {
   const request = RedisTransaction.create(given);
   const operation = redisTransactionWith(luaEngine);
-  const context = { ...contextAt(newestFeatureLevel), ...earlier };
+  const context = { featureLevel, clockAgeMs: 0 };
   const { value, next } = transactInParts(
     store,
     (transaction, parts) => operation.execute(transaction, request, parts, context),

@@ -2,7 +2,6 @@
 // more memory than there is, would end the cluster for good.
 
 import { describe, expect, it } from "vitest";
-import { contextAt } from "../../src/apply/operation-context.ts";
 import { nobody, utf8 } from "../../src/base/index.ts";
 import { Execution } from "../../src/redis/commands/execution.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
@@ -14,7 +13,7 @@ import { apply } from "./apply-entry.ts";
 import { CommandWorld, plain } from "./command-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
-const level1 = contextAt(1);
+const level1 = 1;
 const stopped = "ERR the script was stopped: it takes too many steps";
 
 function evalOf(script: string, name = "eval") {

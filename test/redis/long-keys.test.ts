@@ -1,18 +1,18 @@
 // Keys, fields and members lie in the index of the store, which has a limit on their length.
 
 import { expect, it } from "vitest";
-import { storedKeyBytesMax, utf8 } from "../../src/base/index.ts";
+import { boundedKeysLevel, storedKeyBytesMax, utf8 } from "../../src/base/index.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { apply } from "./apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "./command-world.ts";
 import { commandOf } from "./redis-cluster.ts";
 
 /** A word of so many bytes stands for "#". Another client's command shares the entry. */
-function run(world: CommandWorld, line: string, lengthBytes: number, earlier = {}): Plain {
+function run(world: CommandWorld, line: string, lengthBytes: number, level?: number): Plain {
   const [name = "", ...words] = line.split(" ");
   const args = words.map((word) => (word === "#" ? new Uint8Array(lengthBytes) : utf8(word)));
   const commands = [{ databaseIndex: 0, name, args }, commandOf("SET other 1")];
-  const { replies } = apply(world, { commands }, earlier);
+  const { replies } = apply(world, { commands }, level);
   expect(replies[1]).toBe("OK");
   return plain(replies[0] ?? null);
 }
@@ -46,7 +46,7 @@ it("refuses it also where WATCH has looked for it", () => {
 it("goes on to use a longer key that an earlier version has stored", () => {
   const world = new CommandWorld();
   const lengthBytes = storedKeyBytesMax + 1;
-  expect(run(world, "incr #", lengthBytes, { areKeysBounded: false })).toBe(1);
+  expect(run(world, "incr #", lengthBytes, boundedKeysLevel - 1)).toBe(1);
   expect(run(world, "incr #", lengthBytes)).toBe(2);
   expect(run(world, "del #", lengthBytes)).toBe(1);
 });

@@ -2,7 +2,6 @@
 // Lua has allocated: what lies beyond them is left from other scripts.
 
 import { expect, it } from "vitest";
-import { contextAt } from "../../src/apply/operation-context.ts";
 import { bytesToHex, utf8 } from "../../src/base/index.ts";
 import { apply } from "./apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "./command-world.ts";
@@ -93,7 +92,7 @@ it("grows the stack as older members do below level 13, since scripts can see th
     return coroutine.wrap(function() f() return gcinfo() end)()`;
   const commands = [{ databaseIndex: 0, name: "eval", args: [utf8(script), utf8("0")] }];
   const usedKibibytesAt = (level: number): Plain =>
-    plain(apply(new CommandWorld(), { commands }, contextAt(level)).replies[0] ?? null);
+    plain(apply(new CommandWorld(), { commands }, level).replies[0] ?? null);
   // As the last version without that level answers.
   expect(usedKibibytesAt(12)).toBe(48);
   expect(usedKibibytesAt(13)).toBeGreaterThan(usedKibibytesAt(12) as number);

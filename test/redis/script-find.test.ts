@@ -1,15 +1,14 @@
 // string.find without a pattern looks for the first bytes of a text, and then compares the rest.
 
 import { expect, it } from "vitest";
-import { countedLuaLevel } from "../../src/apply/feature-level.ts";
-import { contextAt } from "../../src/apply/operation-context.ts";
+import { countedLuaLevel } from "../../src/base/index.ts";
 import { apply } from "./apply-entry.ts";
 import { CommandWorld, plain } from "./command-world.ts";
 import { commandOf } from "./redis-cluster.ts";
 
 function find(text: string, wanted: string, level: number = countedLuaLevel): unknown {
   const commands = [commandOf(`EVAL return{ARGV[1]:find(ARGV[2])} 0 ${text} ${wanted}`)];
-  return plain(apply(new CommandWorld(), { commands }, contextAt(level)).replies[0] ?? null);
+  return plain(apply(new CommandWorld(), { commands }, level).replies[0] ?? null);
 }
 
 it("finds nothing where the text ends within what is wanted", () => {

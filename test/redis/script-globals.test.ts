@@ -1,15 +1,13 @@
 // The globals that Redis has changed in Lua, or that it protects. Expected are its answers.
 
 import { expect, it } from "vitest";
-import { newestFeatureLevel } from "../../src/apply/index.ts";
-import { contextAt } from "../../src/apply/operation-context.ts";
-import { utf8 } from "../../src/base/index.ts";
+import { newestFeatureLevel, utf8 } from "../../src/base/index.ts";
 import { apply } from "./apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "./command-world.ts";
 
 function evalOf(script: string, level = newestFeatureLevel): Plain {
   const commands = [{ databaseIndex: 0, name: "eval", args: [utf8(script), utf8("0")] }];
-  return plain(apply(new CommandWorld(), { commands }, contextAt(level)).replies[0] ?? null);
+  return plain(apply(new CommandWorld(), { commands }, level).replies[0] ?? null);
 }
 
 const draws = "return { math.random(1000), math.random(1000) }";

@@ -3,7 +3,6 @@
 
 import { expect, it } from "vitest";
 import { transactInParts } from "../../src/apply/data-operation.ts";
-import { contextAt } from "../../src/apply/operation-context.ts";
 import { nobody, utf8 } from "../../src/base/index.ts";
 import { redisTransaction } from "../../src/redis/index.ts";
 import type { Reply } from "../../src/redis/reply.ts";
@@ -23,7 +22,7 @@ function apply(
   ...line: [string, ...string[]]
 ): Plain {
   const request = RedisTransaction.create({ commands: [commandOf(...line)] });
-  const context = contextAt(areScriptsExact ? 3 : 2);
+  const context = { featureLevel: areScriptsExact ? 3 : 2, clockAgeMs: 0 };
   const { value } = transactInParts(
     world.store,
     (transaction, parts) => redisTransaction.execute(transaction, request, parts, context),

@@ -1,9 +1,7 @@
 import { expect, it } from "vitest";
-import { newestFeatureLevel } from "../../src/apply/feature-level.ts";
-import { contextAt } from "../../src/apply/operation-context.ts";
 import type { DataTransaction, OperationParts } from "../../src/apply/operation.ts";
 import { RecordingTransaction } from "../../src/apply/recording-transaction.ts";
-import { emptyBytes, utf8 } from "../../src/base/index.ts";
+import { emptyBytes, newestFeatureLevel, utf8 } from "../../src/base/index.ts";
 import { MissingRecords } from "../../src/mvcc/index.ts";
 import { ErrorReply, type Reply } from "../../src/redis/reply.ts";
 import { redisTransactionWith } from "../../src/redis/commands/transaction.ts";
@@ -376,8 +374,10 @@ it("runs a script as it is after a trial run that missed its text", () => {
   const execute = (engine: LuaEngine, on: DataTransaction, name: string, text: string) => {
     const commands = [{ databaseIndex: 0, name, args: [utf8(text), utf8("0")] }];
     const request = RedisTransaction.create({ commands });
-    return redisTransactionWith(engine).execute(on, request, parts, contextAt(newestFeatureLevel))
-      .replies;
+    return redisTransactionWith(engine).execute(on, request, parts, {
+      featureLevel: newestFeatureLevel,
+      clockAgeMs: 0,
+    }).replies;
   };
   const engine = new LuaEngine();
   store.transact((transaction) => execute(engine, transaction, "eval", "return 7"));

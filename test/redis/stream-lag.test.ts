@@ -21,15 +21,11 @@ it.each(["XDEL s 2", "XTRIM s MAXLEN 1"])(
     world.run("XREADGROUP GROUP g c COUNT 1 STREAMS s >");
     world.run(removal);
     world.run("XREADGROUP GROUP g c STREAMS s >");
-    const lagInLog = (isLagCounted: boolean) => {
-      const { replies } = apply(
-        world,
-        { commands: [commandOf("XINFO GROUPS s")] },
-        { isLagCounted },
-      );
+    const lagInLog = (level: number) => {
+      const { replies } = apply(world, { commands: [commandOf("XINFO GROUPS s")] }, level);
       return factOf(plain(replies[0] ?? null), "lag");
     };
-    expect([lagInLog(true), lagInLog(false)]).toEqual([0, 1]);
+    expect([lagInLog(12), lagInLog(11)]).toEqual([0, 1]);
   },
 );
 

@@ -1,13 +1,13 @@
 // What streams have from feature level 16 on must do nothing that an earlier version would not.
 
 import { expect, it } from "vitest";
-import { nobody } from "../../src/base/index.ts";
+import { extendedStreamsLevel, nobody } from "../../src/base/index.ts";
 import type { SimMember } from "../sim/member.ts";
 import { apply } from "./apply-entry.ts";
 import { CommandWorld, plain } from "./command-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
-const earlier = { areStreamsExtended: false };
+const earlier = extendedStreamsLevel - 1;
 
 it.each([
   ["XADD s ACKED * a b", "Invalid stream ID"],

@@ -3,7 +3,7 @@
 
 import { execFileSync } from "node:child_process";
 import { expect, it } from "vitest";
-import { concatBytes, utf8 } from "../../src/base/index.ts";
+import { concatBytes, newestFeatureLevel, utf8 } from "../../src/base/index.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { libraryMark } from "../../src/redis/rdb/libraries.ts";
 import { lengthBytes } from "../../src/redis/rdb/strings.ts";
@@ -15,7 +15,7 @@ import { CommandWorld } from "./command-world.ts";
 
 type Word = string | number | Uint8Array;
 
-const level7 = { isUnpackingCounted: false };
+const level7 = 7;
 /** What one reference back of LZF repeats at most. */
 const runBytes = 264;
 
@@ -53,7 +53,7 @@ it("reads five million elements with 64 MB of memory", () => {
   expect(Number(printed)).toBe(5_280_001);
 });
 
-it.each([{}, level7])(
+it.each([newestFeatureLevel, level7])(
   "restores a long list, and leaves it for one that is too long: %o",
   (level) => {
     const world = new CommandWorld();
@@ -84,7 +84,7 @@ it("refuses to uncompress a library of 500 MB", () => {
 it("takes a length that no compressed string can reach for damage, from level 10 on", () => {
   const text = concatBytes([Uint8Array.of(0xc3, 2), lengthBytes(2 ** 31), Uint8Array.of(0, 7)]);
   const dumped = (kind: number) => dumpOf(concatBytes([Uint8Array.of(kind), text]), 10);
-  const replies = (level = {}) =>
+  const replies = (level?: number) =>
     [
       entryOf("restore", "k", 0, dumped(kinds.string)),
       entryOf("function", "restore", dumped(libraryMark)),
@@ -93,7 +93,7 @@ it("takes a length that no compressed string can reach for damage, from level 10
     { message: "ERR Bad data format" },
     { message: "ERR a compressed string cannot become so long" },
   ]);
-  expect(replies({ areLengthsChecked: false })).toEqual([tooLarge, tooLarge]);
+  expect(replies(9)).toEqual([tooLarge, tooLarge]);
 });
 
 it.each([
@@ -103,7 +103,7 @@ it.each([
   const world = new CommandWorld();
   world.run("XADD", "s", "1-1", ...new Array(20_000).fill(""));
   world.run("XGROUP CREATE s g 0");
-  const isRefused = (level = {}) =>
+  const isRefused = (level?: number) =>
     apply(world, entryOf(name, ...words), level).replies[0] === tooLarge;
   expect([isRefused(), isRefused(level7)]).toEqual([true, false]);
 });

@@ -3,8 +3,7 @@
 
 import { expect, it, vi } from "vitest";
 import { maintainData } from "../../src/apply/data-maintenance.ts";
-import { boundedRemovalLevel } from "../../src/apply/feature-level.ts";
-import { utf8 } from "../../src/base/index.ts";
+import { boundedRemovalLevel, utf8 } from "../../src/base/index.ts";
 import { findEvictable, KeySpace, noMarks } from "../../src/types/index.ts";
 import { DataMaintenance } from "../../src/wire/index.ts";
 import { CommandWorld } from "../redis/command-world.ts";

@@ -2,7 +2,7 @@
 // only those that may be part of the answer. The rules are the same as in mvcc/range.ts, which
 // handles smaller ranges in one step.
 
-import { compareBytes, copyBytes } from "../../base/index.ts";
+import { compareBytes, copyBytes, hasFilter } from "../../base/index.ts";
 import type { RangeQuery, KeyReader } from "../../node/handle.ts";
 import { KeyValue } from "../../wire/index.ts";
 import { messageOfPair, type PairCursor } from "./pair-keys.ts";
@@ -28,7 +28,7 @@ interface Row {
 /** Whether a range is sorted or filtered, and too large for one go. */
 export function isLargeSelection(store: KeyReader, query: RangeQuery): boolean {
   const { rangeEnd, countOnly, sortTarget, sortOrder } = query;
-  const isSelective = sortTarget !== "key" || sortOrder === "descend" || isFiltered(query);
+  const isSelective = sortTarget !== "key" || sortOrder === "descend" || hasFilter(query);
   if (!isSelective || countOnly || rangeEnd.length === 0) {
     return false;
   }
@@ -43,13 +43,13 @@ export function isLargeSelection(store: KeyReader, query: RangeQuery): boolean {
 /** Whether a range wants its last keys, and so few that the store finds them in one go. */
 export function takesLastKeys(query: RangeQuery): boolean {
   const { sortTarget, sortOrder, limit } = query;
-  const isBackwards = sortTarget === "key" && sortOrder === "descend" && !isFiltered(query);
+  const isBackwards = sortTarget === "key" && sortOrder === "descend" && !hasFilter(query);
   return isBackwards && limit > 0 && limit <= lastKeysMax;
 }
 
 /** Whether a range is only sorted. */
 export function takesAll(query: RangeQuery): boolean {
-  return query.limit === 0 && !isFiltered(query);
+  return query.limit === 0 && !hasFilter(query);
 }
 
 export class RangeSelection {
@@ -75,7 +75,7 @@ export class RangeSelection {
     const { sortTarget, sortOrder } = query;
     const isInKeyOrder = sortTarget === "key" && sortOrder !== "descend";
     // etcd's quirk: without an order, it is the first keys that are sorted by another target.
-    this.#isFirstEnough = isInKeyOrder || (sortOrder === "none" && !isFiltered(query));
+    this.#isFirstEnough = isInKeyOrder || (sortOrder === "none" && !hasFilter(query));
   }
 
   /** Nothing that comes later can matter. */
@@ -152,15 +152,6 @@ function valueOf(field: Uint8Array): Uint8Array {
 
 function compare(a: Row["by"], b: Row["by"]): number {
   return typeof a === "number" ? a - (b as number) : compareBytes(a, b as Uint8Array);
-}
-
-function isFiltered(query: RangeQuery): boolean {
-  return (
-    query.minModRevision !== 0 ||
-    query.maxModRevision !== 0 ||
-    query.minCreateRevision !== 0 ||
-    query.maxCreateRevision !== 0
-  );
 }
 
 function passes(query: RangeQuery, { modRevision, createRevision }: PairCursor): boolean {

@@ -10,11 +10,17 @@
 // - No client asks for old revisions of this store. They are compacted once they may take a third
 //   as much space as what is current, and some time after the last change.
 
-import { type Clock, type Logger, StorageError, type Term, type Timer } from "../../base/index.ts";
+import {
+  type Clock,
+  correctedDateLevel,
+  type Logger,
+  StorageError,
+  type Term,
+  type Timer,
+} from "../../base/index.ts";
 import {
   clockAgeMsMax,
   type CommandResult,
-  correctedDateLevel,
   correctedDateMs,
   type DataMaintenanceResult,
   isOperation,

@@ -1,5 +1,5 @@
 // Lets the members agree on a feature level before they use what earlier versions do not know
-// (apply/feature-level.ts).
+// (base/feature-levels.ts).
 //
 // Members tell each other the highest level that they know when they introduce themselves. Members
 // of the first release do not, and know level 0. The level is raised when a request first needs it,

@@ -1,7 +1,7 @@
 // Fills the data store of a new member with what a snapshot has of the other protocols' data.
 
-import { noLease } from "../../base/index.ts";
-import { FeatureLevel, operationsLevel } from "../../apply/index.ts";
+import { noLease, operationsLevel } from "../../base/index.ts";
+import { FeatureLevel } from "../../apply/index.ts";
 import type { EtcdSnapshot } from "../../etcd-snapshot/index.ts";
 import { dataRecords } from "../../mvcc/index.ts";
 import type { Engine, Row } from "../../storage/engine.ts";

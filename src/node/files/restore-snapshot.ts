@@ -6,6 +6,7 @@
 // causes are checked again.
 
 import {
+  aclUsersLevel,
   compareBytes,
   concatBytes,
   DecodeError,
@@ -16,7 +17,7 @@ import {
   writeU32,
 } from "../../base/index.ts";
 import type { LeaseId, Rng } from "../../base/index.ts";
-import { aclUsersLevel, featureLevelKey } from "../../apply/index.ts";
+import { featureLevelKey } from "../../apply/index.ts";
 import { authKey, roleRange, userRange } from "../../auth/index.ts";
 import { countingReads, EtcdSnapshot } from "../../etcd-snapshot/index.ts";
 import type { SnapshotEvent, SnapshotLease } from "../../etcd-snapshot/index.ts";

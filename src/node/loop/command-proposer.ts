@@ -18,9 +18,9 @@
 // error, and their connections bring nothing further until they have their answers. A flood of
 // their operations waits before it gets numbers, so other commands pass it (operation-window.ts).
 
-import { encodeCommand, repeatedCommandsLevel } from "../../apply/index.ts";
+import { encodeCommand } from "../../apply/index.ts";
 import type { FeatureLevel } from "../../apply/index.ts";
-import { must, QuorateError } from "../../base/index.ts";
+import { must, QuorateError, repeatedCommandsLevel } from "../../base/index.ts";
 import type { Caller, Clock, ErrorCode, Term } from "../../base/index.ts";
 import type { RaftStatus } from "../../raft/index.ts";
 import { withLastTerm } from "../../wire/index.ts";

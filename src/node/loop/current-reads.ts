@@ -6,8 +6,14 @@
 // right for the moment at which the clock was read, however long the process stands still before or
 // after it: the state may be newer by then, but not older.
 
-import { leaseReadsLevel, type FeatureLevel } from "../../apply/index.ts";
-import { type Clock, type LogIndex, QuorateError, TimeSlices } from "../../base/index.ts";
+import { type FeatureLevel } from "../../apply/index.ts";
+import {
+  type Clock,
+  leaseReadsLevel,
+  type LogIndex,
+  QuorateError,
+  TimeSlices,
+} from "../../base/index.ts";
 import type { ClockReading, RaftCore } from "../../raft/index.ts";
 
 export interface CurrentReadsNode {

@@ -3,7 +3,7 @@
 // --election-timeout or with --lease-reads=false. Therefore it is on the disk before it is told. A
 // member with that flag promises nothing, and neither writes nor waits for this.
 
-import { leaseReadsLevel } from "../../apply/index.ts";
+import { leaseReadsLevel } from "../../base/index.ts";
 import type { Incarnations } from "../../storage/index.ts";
 import type { NodeConfig } from "../devices.ts";
 

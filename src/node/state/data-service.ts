@@ -5,28 +5,28 @@ import {
   type DataMaintenanceResult,
   type DataStoreSettings,
   encodeSettings,
-  exactRightsLevel,
-  aclUsersLevel,
-  extendedStreamsLevel,
   isOfThisMember,
-  frequencyEvictionLevel,
-  mixedPipelinesLevel,
-  scriptReceiversLevel,
-  operationsLevel,
-  pacedRemovalLevel,
   readSettings,
   readTogether,
 } from "../../apply/index.ts";
 import type { AuthReader } from "../../auth/index.ts";
 import {
+  aclUsersLevel,
   type Caller,
   type Clock,
   emptyBytes,
+  exactRightsLevel,
+  extendedStreamsLevel,
+  frequencyEvictionLevel,
   greatestOf,
   InternalError,
+  mixedPipelinesLevel,
+  operationsLevel,
+  pacedRemovalLevel,
   permit,
   type Revision,
   type Rng,
+  scriptReceiversLevel,
 } from "../../base/index.ts";
 import type { KeyRange, PinnedReader, ReadSteps } from "../../mvcc/contract.ts";
 import { MissingRecords } from "../../mvcc/index.ts";

@@ -52,10 +52,8 @@ export interface CommandContext {
   readonly random: () => number;
   /** As streams-trimming.ts takes it. */
   readonly streamNodeEntries: number;
-  /** False in the log below feature level 12. */
-  readonly isLagCounted: boolean;
-  /** False below feature level 16, where the options of Redis 8 must fail as unknown ones. */
-  readonly areStreamsExtended: boolean;
+  /** That of the cluster in the log, and the newest one in reads. */
+  readonly featureLevel: number;
   /**
    * A key was changed: subscribers of keyspace events hear of it, and clients that wait for the
    * key. To be called once the command has succeeded, for each key and event as Redis does.
@@ -135,7 +133,7 @@ export interface Command {
   readonly waits?: (args: readonly Uint8Array[]) => Wait | undefined;
   /**
    * What its caller needs the rights to, where that is not just its keys in the selected database.
-   * Takes effect with exact rights only (apply/feature-level.ts). Must not throw.
+   * Takes effect with exact rights only (base/feature-levels.ts). Must not throw.
    */
   readonly rangesOf?: (databaseIndex: number, args: readonly Uint8Array[]) => readonly KeyRange[];
   /** Whether it reads keys that its arguments do not name. */

@@ -1,5 +1,6 @@
 // DUMP and RESTORE: a value as bytes that other Redis servers understand.
 
+import { laterDumpsLevel } from "../../base/index.ts";
 import {
   fromUnixMs,
   ListElements,
@@ -134,7 +135,7 @@ function store(context: CommandContext, key: Uint8Array, value: RdbValue): void 
         keySpace,
         streamOf(database, key),
         value,
-        work.areLaterDumpsRead ? nowMs : Infinity,
+        work.featureLevel >= laterDumpsLevel ? nowMs : Infinity,
       );
       return;
     default: {

@@ -1,6 +1,6 @@
 // HSCAN, SSCAN and ZSCAN.
 
-import { utf8 } from "../../base/index.ts";
+import { exactScriptsLevel, utf8 } from "../../base/index.ts";
 import { allScores, SetMembers } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
 import { doubleBytes, optionOf } from "./arguments.ts";
@@ -26,7 +26,7 @@ function hscan(context: CommandContext, args: Args): Reply {
   const { options, hasFlag: isNamesOnly } = takeFlag(rest, "NOVALUES");
   const { limit, matches } = parseScanOptions(options, context.work);
   // What a script does may depend on the order.
-  const keepsOrder = !context.isInScript || context.scripts.areScriptsExact;
+  const keepsOrder = !context.isInScript || context.featureLevel >= exactScriptsLevel;
   const { cursor: next, fields } = hash.scan(Number(cursor), limit, keepsOrder);
   const found = fields.filter(({ field }) => matches(field));
   return [

@@ -1,5 +1,6 @@
 // Executes commands on the keys of one transaction or read, one after the other.
 
+import { boundedWorkLevel, extendedStreamsLevel, newestFeatureLevel } from "../../base/index.ts";
 import { type KeySpace, TooMuchWork, type Work, WrongTypeError } from "../../types/index.ts";
 import type { RedisMessage, RedisTransaction } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
@@ -11,7 +12,7 @@ import { readStepsMax, stepsMax, tooLarge } from "./limits.ts";
 import type { Deferring, LongRead } from "./long-reads.ts";
 import { channelKey } from "./publishing.ts";
 import type { KeyRights } from "./rights.ts";
-import { type Edition, editions, type ScriptEngine } from "./script-engine.ts";
+import { editionAt, type ScriptEngine } from "./script-engine.ts";
 import type { ScriptSurroundings } from "./script-runner.ts";
 import { seededRandom } from "./seeded-random.ts";
 
@@ -50,19 +51,8 @@ export const usualSender: Sender = {
 
 /** As in `OperationContext`. */
 interface Limits {
-  readonly isWorkBounded: boolean;
-  readonly areScriptsExact?: boolean;
-  readonly isUsageMeasured?: boolean;
-  readonly isUnpackingCounted?: boolean;
-  readonly areLengthsChecked?: boolean;
-  readonly areLaterDumpsRead?: boolean;
-  readonly isLagCounted?: boolean;
-  readonly isLuaPatched?: boolean;
-  readonly isLuaComplete?: boolean;
-  readonly isLuaCounted?: boolean;
-  readonly areStreamsExtended?: boolean;
-  readonly areKeysBounded?: boolean;
-  readonly areWalksShort?: boolean;
+  /** The newest one unless given. */
+  readonly featureLevel?: number;
   readonly rights?: KeyRights | undefined;
   readonly acl?: ScriptSurroundings["acl"];
   /** Given by a read that goes on with what its commands defer. */
@@ -78,21 +68,6 @@ export interface DeferredRead {
   readonly touches: boolean;
 }
 
-function editionOf(
-  isExact: boolean,
-  isPatched: boolean,
-  isComplete: boolean,
-  isCounted: boolean,
-): Edition {
-  if (!isExact || !isPatched) {
-    return isExact ? editions.exact : editions.first;
-  }
-  if (!isComplete) {
-    return editions.patched;
-  }
-  return isCounted ? editions.counted : editions.complete;
-}
-
 export class Execution implements ScriptSurroundings, Deferring {
   readonly events: KeyEvent[] = [];
   readonly messages: PlacedMessage[] = [];
@@ -100,9 +75,6 @@ export class Execution implements ScriptSurroundings, Deferring {
   readonly keySpace: KeySpace;
   readonly nowMs: number;
   readonly engine: ScriptEngine;
-  readonly areScriptsExact: boolean;
-  readonly isUsageMeasured: boolean;
-  readonly areStreamsExtended: boolean;
   readonly rights: KeyRights | undefined;
   readonly acl: ScriptSurroundings["acl"];
   /** Is told of keys by the key space, and here of the commands that use them. */
@@ -118,11 +90,10 @@ export class Execution implements ScriptSurroundings, Deferring {
   /** Lua's, which it counts by itself. */
   #scriptSteps = 0;
   readonly #isWorkBounded: boolean;
-  readonly #isLagCounted: boolean;
   readonly random: () => number;
 
   /**
-   * `nowMs` is the clock of the state, or later in a read. Without `isWorkBounded` only the steps
+   * `nowMs` is the clock of the state, or later in a read. Below `boundedWorkLevel` only the steps
    * of scripts count.
    */
   constructor(
@@ -131,48 +102,19 @@ export class Execution implements ScriptSurroundings, Deferring {
     seed: number,
     engine: ScriptEngine,
     sender: Sender = usualSender,
-    {
-      isWorkBounded,
-      areScriptsExact = true,
-      isUsageMeasured = true,
-      isUnpackingCounted = true,
-      areLengthsChecked = true,
-      areLaterDumpsRead = true,
-      isLagCounted = true,
-      isLuaPatched = true,
-      isLuaComplete = true,
-      isLuaCounted = true,
-      areStreamsExtended = true,
-      areKeysBounded = true,
-      areWalksShort = true,
-      rights,
-      acl,
-      elementsAtOnceMax,
-    }: Limits = {
-      isWorkBounded: true,
-    },
+    { featureLevel = newestFeatureLevel, rights, acl, elementsAtOnceMax }: Limits = {},
     uses: KeyUses = new KeyUses(),
   ) {
     this.uses = uses;
     this.rights = rights;
     this.acl = acl;
     this.elementsAtOnceMax = elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
-    this.#isWorkBounded = isWorkBounded;
-    this.#isLagCounted = isLagCounted;
+    this.#isWorkBounded = featureLevel >= boundedWorkLevel;
     this.keySpace = keySpace;
-    keySpace.work.isUnpackingCounted = isUnpackingCounted;
-    keySpace.work.areLengthsChecked = areLengthsChecked;
-    keySpace.work.areLaterDumpsRead = areLaterDumpsRead;
-    keySpace.work.areKeysBounded = areKeysBounded;
-    keySpace.work.areWalksShort = areWalksShort;
+    keySpace.work.featureLevel = featureLevel;
     this.nowMs = nowMs;
-    this.areScriptsExact = areScriptsExact;
-    this.isUsageMeasured = isUsageMeasured;
-    this.engine = engine.inEdition(
-      editionOf(areScriptsExact, isLuaPatched, isLuaComplete, isLuaCounted),
-    );
-    this.areStreamsExtended = areStreamsExtended;
-    this.commands = areStreamsExtended ? commands : earlierCommands;
+    this.engine = engine.inEdition(editionAt(featureLevel));
+    this.commands = featureLevel >= extendedStreamsLevel ? commands : earlierCommands;
     this.#sender = sender;
     this.random = seededRandom(seed);
   }
@@ -344,8 +286,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       nowMs: this.nowMs,
       random: this.random,
       streamNodeEntries: this.#sender.streamNodeEntries,
-      isLagCounted: this.#isLagCounted,
-      areStreamsExtended: this.areStreamsExtended,
+      featureLevel: this.work.featureLevel,
       notify,
       isInScript,
       deferring: isInScript || !Number.isFinite(this.elementsAtOnceMax) ? undefined : this,

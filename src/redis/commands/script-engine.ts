@@ -1,6 +1,13 @@
 // What commands need of an engine for scripts. The engine is given to them from outside: it uses
 // WebAssembly, which may not be loaded here. Every member must have the same one.
 
+import {
+  completeLuaLevel,
+  countedLuaLevel,
+  exactScriptsLevel,
+  operationsLevel,
+  patchedLuaLevel,
+} from "../../base/index.ts";
 import type { Work } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
 
@@ -47,9 +54,24 @@ export interface ScriptHost {
   took(steps: number): void;
 }
 
-/** What a script computes must not depend on a member's version. These are their feature levels. */
-export const editions = { first: 1, exact: 3, patched: 13, complete: 15, counted: 18 } as const;
-export type Edition = (typeof editions)[keyof typeof editions];
+/** A feature level at which Lua has changed. */
+export type Edition = number;
+type EditionName = "first" | "exact" | "patched" | "complete" | "counted";
+
+/** What a script computes must not depend on a member's version. */
+export const editions: Readonly<Record<EditionName, Edition>> = {
+  first: operationsLevel,
+  exact: exactScriptsLevel,
+  patched: patchedLuaLevel,
+  complete: completeLuaLevel,
+  counted: countedLuaLevel,
+};
+
+const editionsInOrder = Object.values(editions);
+
+export function editionAt(featureLevel: number): Edition {
+  return editionsInOrder.findLast((edition) => edition <= featureLevel) ?? editions.first;
+}
 
 export interface ScriptEngine {
   /** Computes what members do that know no later one. */

@@ -1,6 +1,12 @@
 // Runs scripts inside of an execution: what they call are commands of the same transaction.
 
-import { emptyBytes, totalLength, utf8 } from "../../base/index.ts";
+import {
+  emptyBytes,
+  exactScriptsLevel,
+  measuredUsageLevel,
+  totalLength,
+  utf8,
+} from "../../base/index.ts";
 import { type Database, type KeySpace, toUnixMs, type Work } from "../../types/index.ts";
 import type { RedisMessage } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
@@ -67,10 +73,6 @@ export interface ScriptAcl {
 /** What scripts share with the commands before and after them. */
 export interface ScriptSurroundings {
   readonly engine: ScriptEngine;
-  /** Whether feature level 3 is in force. */
-  readonly areScriptsExact: boolean;
-  /** Whether feature level 7 is. */
-  readonly isUsageMeasured: boolean;
   readonly keySpace: KeySpace;
   readonly nowMs: number;
   readonly random: () => number;
@@ -352,14 +354,15 @@ function usageOrError(database: Database, key: Uint8Array, options: readonly Uin
 const memoryUsage: OwnEntry = {
   parameters: 4,
   optional: 2,
-  isAllowed: ({ areScriptsExact }, [name]) => areScriptsExact && optionOf(name) === "USAGE",
+  isAllowed: ({ work }, [name]) =>
+    work.featureLevel >= exactScriptsLevel && optionOf(name) === "USAGE",
   execute(calls, [, key = emptyBytes, ...options]) {
     const type = options.length === 1 ? new ErrorReply(syntaxError) : calls.call("type", [key]);
     if (type instanceof ErrorReply) {
       return type;
     }
-    const { isUsageMeasured, keySpace } = calls.surroundings;
-    if (isUsageMeasured) {
+    const { work, keySpace } = calls.surroundings;
+    if (work.featureLevel >= measuredUsageLevel) {
       return usageOrError(keySpace.database(calls.databaseIndex), key, options);
     }
     const estimate = estimateOf(key, type);

@@ -1,7 +1,7 @@
 // IDMP and IDMPAUTO of XADD, by which a producer can repeat a message whose answer it has lost, and
 // their settings.
 
-import { compareBytes, concatBytes, utf8 } from "../../base/index.ts";
+import { compareBytes, concatBytes, extendedStreamsLevel, utf8 } from "../../base/index.ts";
 import {
   encodeFields,
   type ProducedMessage,
@@ -62,10 +62,13 @@ export function messageOf(
 
 /** For XINFO. Only of streams that use it, since clients of Redis 7.4 may refuse further fields. */
 export function producerFacts(
-  { areStreamsExtended, nowMs }: CommandContext,
+  { featureLevel, nowMs }: CommandContext,
   { collection }: Stream,
 ): Record<string, Reply> {
-  const facts = areStreamsExtended ? new StreamProducers(collection, nowMs).facts() : undefined;
+  const facts =
+    featureLevel >= extendedStreamsLevel
+      ? new StreamProducers(collection, nowMs).facts()
+      : undefined;
   return facts === undefined
     ? {}
     : {

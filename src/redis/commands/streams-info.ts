@@ -1,6 +1,6 @@
 // XINFO: what a stream, its groups and their consumers are.
 
-import { emptyBytes, fromUtf8 } from "../../base/index.ts";
+import { countedLagLevel, emptyBytes, fromUtf8 } from "../../base/index.ts";
 import type { ReadSteps } from "../../mvcc/contract.ts";
 import {
   type ClockOffset,
@@ -80,7 +80,7 @@ function progressOf({ name, position }: StreamGroup, lagOf: LagOf) {
 }
 
 function groupsOf(context: CommandContext, { entries, groups }: Stream): Reply {
-  const lagOf = lagsIn(entries, context.isLagCounted);
+  const lagOf = lagsIn(entries, context.featureLevel >= countedLagLevel);
   return groups.all().map((group) => {
     const { name, ...progress } = progressOf(group, lagOf);
     const [consumers, pending] = [group.consumerCount, group.pendingCount()];
@@ -239,7 +239,7 @@ function streamFacts(context: CommandContext, stream: Stream, args: Args): Reply
       "last-entry": last?.[0] ?? null,
     });
   }
-  const lagOf = lagsIn(entries, context.isLagCounted);
+  const lagOf = lagsIn(entries, context.featureLevel >= countedLagLevel);
   const { reply, visits } = listEntries(context, entries, 0n, streamIdMax, shown, false);
   const all = groups.all();
   const { deferring, keySpace: clock } = context;

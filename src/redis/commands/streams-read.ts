@@ -1,7 +1,7 @@
 // XREAD and XREADGROUP. Waiting with BLOCK is not done here: a command that finds nothing answers
 // as after the time. `waits` says how ../blocking runs it again.
 
-import { fromUtf8, utf8 } from "../../base/index.ts";
+import { extendedStreamsLevel, fromUtf8, utf8 } from "../../base/index.ts";
 import {
   type Consumer,
   type Database,
@@ -147,7 +147,7 @@ function refuseToWait({ isInScript }: CommandContext, { blockMs }: StreamRead, n
 
 function xread(context: CommandContext, args: Args): Reply {
   const { database } = context;
-  const read = parseStreamRead(args, false, context.areStreamsExtended);
+  const read = parseStreamRead(args, false, context.featureLevel >= extendedStreamsLevel);
   refuseToWait(context, read, "xread");
   const parts = read.keys.map((key, at) => {
     const { entries } = streamOf(database, key);
@@ -202,7 +202,7 @@ function groupPartOf(
 
 function xreadgroup(context: CommandContext, args: Args): Reply {
   const { database, nowMs, notify } = context;
-  const read = parseStreamRead(args, true, context.areStreamsExtended);
+  const read = parseStreamRead(args, true, context.featureLevel >= extendedStreamsLevel);
   refuseToWait(context, read, "xreadgroup");
   const { name, consumer } = read.group as NonNullable<StreamRead["group"]>;
   // A stream may be named twice: the second time finds what the first one has left.

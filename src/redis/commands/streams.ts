@@ -1,6 +1,6 @@
 // Streams: adding, reading and deleting entries. Groups are in the other files of this family.
 
-import { emptyBytes } from "../../base/index.ts";
+import { emptyBytes, extendedStreamsLevel } from "../../base/index.ts";
 import {
   type StreamId,
   streamId,
@@ -119,7 +119,7 @@ function parseAddition(args: Args, isExtended: boolean): Addition {
 
 function xadd(context: CommandContext, args: Args): Reply {
   const key = args[0] as Uint8Array;
-  const addition = parseAddition(args, context.areStreamsExtended);
+  const addition = parseAddition(args, context.featureLevel >= extendedStreamsLevel);
   const stream = streamOf(context.database, key);
   if (!stream.entries.exists && !addition.mayCreate) {
     return null;
@@ -164,7 +164,7 @@ function addEntry(
 function xtrim(context: CommandContext, args: Args): Reply {
   const { database, streamNodeEntries, notify } = context;
   const key = args[0] as Uint8Array;
-  const parser = new TrimmingParser(context.areStreamsExtended);
+  const parser = new TrimmingParser(context.featureLevel >= extendedStreamsLevel);
   for (let at = 1; at < args.length; ) {
     const next = parser.take(args, at);
     if (next === at) {

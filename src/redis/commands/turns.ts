@@ -1,6 +1,7 @@
 // Commands of clients that wait when nothing is there: what a try does in the log. It takes only
 // what it is the client's turn for (waiting-lines.ts).
 
+import { extendedStreamsLevel } from "../../base/index.ts";
 import type { KeySpace } from "../../types/index.ts";
 import type { RedisCommand, RedisTransaction, RedisWaiter } from "../../wire/index.ts";
 import { ErrorReply, NullArray, nullArray, type Reply } from "../reply.ts";
@@ -120,7 +121,7 @@ export class Turns {
       const run = (some: readonly Line[]): Reply =>
         this.#execution.run(databaseIndex, name, wait.argsFor(some.map(({ key }) => key)));
       const { wanted = 1, idleMsMin } = wait;
-      if (idleMsMin !== undefined && !this.#execution.areStreamsExtended) {
+      if (idleMsMin !== undefined && this.#execution.work.featureLevel < extendedStreamsLevel) {
         throw new ErrorReply(syntaxError);
       }
       const attempt = { lines: this.#lines, own, ticket, wanted, run };

@@ -7,10 +7,8 @@ export class RdbFormatError extends Error {
 
 /** Hears of what is about to be unpacked, and may throw to end that. */
 export interface UnpackingMeter {
-  /** False below feature level 10: then `unpack` is called for impossible lengths too. */
-  readonly areLengthsChecked: boolean;
-  /** False below feature level 11. */
-  readonly areLaterDumpsRead: boolean;
+  /** Lower ones know fewer formats, and call `unpack` for impossible lengths too. */
+  readonly featureLevel: number;
   unpack(elements: number, bytes: number): void;
 }
 

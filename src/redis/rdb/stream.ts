@@ -1,6 +1,6 @@
 // Streams as DUMP holds them: nodes of entries, then what the stream and its groups are.
 
-import { concatBytes, emptyBytes } from "../../base/index.ts";
+import { concatBytes, emptyBytes, laterDumpsLevel } from "../../base/index.ts";
 import {
   type Consumer,
   deliveriesOf,
@@ -84,7 +84,7 @@ function safe(value: bigint): number {
 
 /** Clients can set a count to 2^63 - 1, and XNACK does so for an entry that cannot be processed. */
 function countOf(value: bigint, { meter }: ByteReader): number {
-  return meter?.areLaterDumpsRead === false
+  return meter !== undefined && meter.featureLevel < laterDumpsLevel
     ? safe(value)
     : Math.min(Number(value), Number.MAX_SAFE_INTEGER);
 }

@@ -1,6 +1,12 @@
 // Lengths and strings, which all values in the format of Redis consist of.
 
-import { utf8, writeU32, writeU64 } from "../../base/index.ts";
+import {
+  checkedLengthsLevel,
+  newestFeatureLevel,
+  utf8,
+  writeU32,
+  writeU64,
+} from "../../base/index.ts";
 import { ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { decompress, isPossibleLength } from "./compression.ts";
 
@@ -53,7 +59,10 @@ export function readString(reader: ByteReader): Uint8Array {
   const packedLength = readLength(reader);
   const length = readLength(reader);
   const packed = reader.bytes(packedLength);
-  if (isPossibleLength(packed, length) || reader.meter?.areLengthsChecked === false) {
+  if (
+    isPossibleLength(packed, length) ||
+    (reader.meter?.featureLevel ?? newestFeatureLevel) < checkedLengthsLevel
+  ) {
     reader.meter?.unpack(0, length);
   }
   return decompress(packed, length);

@@ -7,10 +7,11 @@ import {
   concatBytes,
   emptyBytes,
   equalBytes,
+  finish,
+  laterDumpsLevel,
+  type Steps,
   utf8,
   writeU32,
-  finish,
-  type Steps,
 } from "../../base/index.ts";
 import type { HashField, ScoredMember } from "../../types/index.ts";
 import { floatOf } from "../commands/arguments.ts";
@@ -72,7 +73,7 @@ export function isKindOfVersion(kind: number, version: number): boolean {
 }
 
 function isReadable(kind: number, version: number, { meter }: ByteReader): boolean {
-  return meter?.areLaterDumpsRead === false
+  return meter !== undefined && meter.featureLevel < laterDumpsLevel
     ? kind !== kinds.valkeyHashWithDeadlines && kind < streamKinds.withProducers
     : isKindOfVersion(kind, version);
 }

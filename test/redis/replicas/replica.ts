@@ -2,11 +2,10 @@
 // work it has counted for them.
 
 import { expect, vi } from "vitest";
+import { newestFeatureLevel } from "../../../src/base/index.ts";
 import { maintainData } from "../../../src/apply/data-maintenance.ts";
 import { transactInParts, tryOnData } from "../../../src/apply/data-operation.ts";
-import { newestFeatureLevel } from "../../../src/apply/feature-level.ts";
 import { readRecordsMax } from "../../../src/apply/guarded-transaction.ts";
-import { contextAt } from "../../../src/apply/operation-context.ts";
 import type { DataTransaction } from "../../../src/apply/operation.ts";
 import { RecordingTransaction, tryOut } from "../../../src/apply/recording-transaction.ts";
 import { dataRecords, type StoreConfig } from "../../../src/mvcc/index.ts";
@@ -80,7 +79,10 @@ export class Replica {
             records = recordsMax - recordsLeft(transaction);
             end();
           };
-          return operation.execute(transaction, request, parts, contextAt(this.level));
+          return operation.execute(transaction, request, parts, {
+            featureLevel: this.level,
+            clockAgeMs: 0,
+          });
         },
         (failure) => operation.failed(request, failure, 0),
         sink,

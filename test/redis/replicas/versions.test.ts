@@ -10,7 +10,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { expect, it } from "vitest";
-import { newestFeatureLevel } from "../../../src/apply/feature-level.ts";
+import { newestFeatureLevel } from "../../../src/base/index.ts";
 import type { Revision } from "../../../src/base/index.ts";
 import { loggedCommands } from "../../../src/redis/commands/index.ts";
 import type { CommandLine } from "../compare/connection.ts";

@@ -1,0 +1,63 @@
+// The feature level: which features beyond the first release the cluster may use. A feature that
+// earlier versions do not know, such as a new kind of command, belongs to a level. It can be used
+// once a command has raised the level. The level never falls.
+//
+//   0  everything that the first release knows
+//   1  registered operations (apply/operation.ts) and the data store; members can promise to elect
+//      nobody else, so that a leader may read without asking them (raft/vote-promise.ts); a command
+//      may be valid up to a term only, so it can be proposed again (node/loop/command-proposer.ts)
+//   2  a Redis command is bounded by the bytes and elements that it uses, too (types/work.ts), and
+//      a script by what Lua does within its instructions (redis/scripts/loop-counter.ts);
+//      rights are checked for each call of a script, and for the target of MOVE and COPY
+//   3  the libraries of Lua have integers of 64 bits (redis/scripts/long-integers.ts), and take
+//      their arguments as in Redis; scripts may call MEMORY USAGE, and get a small hash from
+//      HSCAN in its order
+//   4  a pipeline of Redis commands may have transactions and messages in it (redis/batch.ts)
+//   5  the settings may name a policy that evicts by frequency (types/eviction.ts)
+//   6  PUBLISH in a script tells how many have heard it (redis/pubsub/script-receivers.ts)
+//   7  MEMORY USAGE in a script looks at the elements (redis/commands/memory-usage.ts)
+//   8  what a command unpacks from a dump or from entries of a stream is work (types/work.ts)
+//   9  a step of the sweep goes on to further collections (types/maintenance.ts), and writes may
+//      wait for it (node/state/removal-debt.ts)
+//  10  an impossible length in a dump is damage, and no work (redis/rdb/strings.ts)
+//  11  RESTORE reads dumps of Redis 8.6 and Valkey 9, and counts of any size (redis/rdb/value.ts),
+//      and leaves no delivery in the future (redis/commands/streams-dump.ts)
+//  12  XINFO counts the entries that a group has still to read (redis/commands/streams-reads.ts)
+//  13  scripts stay within the memory that they have allocated, cannot be bytecode, and write NaN
+//      alike on all processors (redis/scripts/lua-patches.ts)
+//  14  the date of the data store follows the wall clocks (types/clock.ts)
+//  15  pcall, pairs, rawget and math.randomseed work as in Redis (redis/scripts/prelude.ts)
+//  16  the commands and options that streams have got from Redis 8.2 to 8.8
+//  17  users of Redis' ACL SETUSER (auth/acl-changes.ts), and their rules in scripts
+//  18  bounds on the length of keys and elements (types/work.ts), on the bytes of a step of removal
+//      (types/removal-budget.ts), and on what a txn reads (apply/txn-reads.ts); long names and more
+//      of Lua's libraries count as work; a write begins a search with a few elements; string.find
+//      does not fail at the end of a text (redis/scripts/string-library.ts)
+
+export const operationsLevel = 1;
+export const leaseReadsLevel = 1;
+export const repeatedCommandsLevel = 1;
+export const boundedWorkLevel = 2;
+export const exactRightsLevel = 2;
+export const exactScriptsLevel = 3;
+export const mixedPipelinesLevel = 4;
+export const frequencyEvictionLevel = 5;
+export const scriptReceiversLevel = 6;
+export const measuredUsageLevel = 7;
+export const countedUnpackingLevel = 8;
+export const pacedRemovalLevel = 9;
+export const checkedLengthsLevel = 10;
+export const laterDumpsLevel = 11;
+export const countedLagLevel = 12;
+export const patchedLuaLevel = 13;
+export const correctedDateLevel = 14;
+export const completeLuaLevel = 15;
+export const extendedStreamsLevel = 16;
+export const aclUsersLevel = 17;
+export const boundedKeysLevel = 18;
+export const shortWalksLevel = 18;
+export const countedLuaLevel = 18;
+export const boundedTxnLevel = 18;
+export const boundedRemovalLevel = 18;
+/** The highest level that this version knows. */
+export const newestFeatureLevel = 18;

@@ -1,0 +1,18 @@
+// The bounds on revisions that a range may have, for the store and for ranges read in pieces.
+
+/** 0 stands for no bound. */
+interface RevisionFilter {
+  readonly minModRevision: number;
+  readonly maxModRevision: number;
+  readonly minCreateRevision: number;
+  readonly maxCreateRevision: number;
+}
+
+export function hasFilter(query: RevisionFilter): boolean {
+  return (
+    query.minModRevision !== 0 ||
+    query.maxModRevision !== 0 ||
+    query.minCreateRevision !== 0 ||
+    query.maxCreateRevision !== 0
+  );
+}
