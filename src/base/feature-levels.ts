@@ -33,6 +33,8 @@
 //      (types/removal-budget.ts), and on what a txn reads (apply/txn-reads.ts); long names and more
 //      of Lua's libraries count as work; a write begins a search with a few elements; string.find
 //      does not fail at the end of a text (redis/scripts/string-library.ts)
+//  19  compiling scripts counts as work (redis/commands/script-loads.ts); INCRBYFLOAT has the range
+//      of a long double (redis/commands/decimal.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -59,5 +61,7 @@ export const shortWalksLevel = 18;
 export const countedLuaLevel = 18;
 export const boundedTxnLevel = 18;
 export const boundedRemovalLevel = 18;
+export const countedLoadsLevel = 19;
+export const longDoublesLevel = 19;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 18;
+export const newestFeatureLevel = 19;

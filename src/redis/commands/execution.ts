@@ -1,6 +1,11 @@
 // Executes commands on the keys of one transaction or read, one after the other.
 
-import { boundedWorkLevel, extendedStreamsLevel, newestFeatureLevel } from "../../base/index.ts";
+import {
+  boundedWorkLevel,
+  countedLoadsLevel,
+  extendedStreamsLevel,
+  newestFeatureLevel,
+} from "../../base/index.ts";
 import { type KeySpace, TooMuchWork, type Work, WrongTypeError } from "../../types/index.ts";
 import type { RedisMessage, RedisTransaction } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
@@ -13,6 +18,7 @@ import type { Deferring, LongRead } from "./long-reads.ts";
 import { channelKey } from "./publishing.ts";
 import type { KeyRights } from "./rights.ts";
 import { editionAt, type ScriptEngine } from "./script-engine.ts";
+import { ScriptLoads } from "./script-loads.ts";
 import type { ScriptSurroundings } from "./script-runner.ts";
 import { seededRandom } from "./seeded-random.ts";
 
@@ -86,6 +92,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   /** Of the last command; the next one mostly finds the same. */
   #context: CommandContext | undefined;
   #called: CalledCommands | undefined;
+  #loads: ScriptLoads | undefined;
   #receivers: ReadonlyMap<string, number> | undefined;
   /** Lua's, which it counts by itself. */
   #scriptSteps = 0;
@@ -137,6 +144,13 @@ export class Execution implements ScriptSurroundings, Deferring {
     return this.#called;
   }
 
+  get loads(): ScriptLoads | undefined {
+    if (this.work.featureLevel >= countedLoadsLevel) {
+      this.#loads ??= new ScriptLoads();
+    }
+    return this.#loads;
+  }
+
   publish(message: RedisMessage): void {
     this.messages.push({ ...message, eventCount: this.events.length });
   }
@@ -167,7 +181,8 @@ export class Execution implements ScriptSurroundings, Deferring {
   }
 
   get #steps(): number {
-    return Math.max(this.#scriptSteps, this.#isWorkBounded ? this.work.steps : 0);
+    const workSteps = this.#isWorkBounded ? this.work.steps : 0;
+    return Math.max(this.#scriptSteps, workSteps, this.#loads?.steps ?? 0);
   }
 
   /** Whether commands have taken so long that others should have their turn. */

@@ -34,7 +34,7 @@ export function loadLibrary(scripts: ScriptSurroundings, code: Uint8Array): NewL
 function load(scripts: ScriptSurroundings, library: Library): LoadedLibrary {
   let steps = failedSteps;
   try {
-    const loaded = scripts.engine.load(library);
+    const loaded = scripts.engine.load(library, scripts.loads);
     steps = loaded.steps;
     return loaded;
   } finally {

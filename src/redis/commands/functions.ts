@@ -188,7 +188,7 @@ function restore(
   const restored = parseDump(dumped as Uint8Array, keySpace.work).map((code) => {
     const library = loadLibrary(scripts, code);
     steps += library.steps;
-    if (steps > restoreStepsMax) {
+    if (Math.max(steps, scripts.loads?.steps ?? 0) > restoreStepsMax) {
       throw new ErrorReply("ERR loading the libraries takes too many steps; restore fewer at once");
     }
     return library;

@@ -10,6 +10,7 @@ import {
 } from "../../base/index.ts";
 import type { Work } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
+import type { ScriptLoads } from "./script-loads.ts";
 
 export interface Script {
   /** In hexadecimal digits. */
@@ -44,6 +45,7 @@ export interface ScriptHost {
   readonly random: () => number;
   /** Of the command that runs the script. */
   readonly work: Work;
+  readonly loads?: ScriptLoads | undefined;
   /** Whether there is a command of that name that scripts may call. */
   knows(name: Uint8Array): boolean;
   /** Whether the caller of the script has the rights for a command that is known. */
@@ -78,7 +80,7 @@ export interface ScriptEngine {
   inEdition(edition: Edition): ScriptEngine;
   sha1Of(text: Uint8Array): string;
   /** Throws ErrorReply for a text that does not compile. */
-  check(script: Script): void;
+  check(script: Script, loads?: ScriptLoads): void;
   /**
    * Runs a script from the beginning, with nothing left of those before it. Throws ErrorReply when
    * it fails or needs too many steps or too much memory; what its commands did by then stays done.
@@ -91,7 +93,7 @@ export interface ScriptEngine {
     host: ScriptHost,
   ): Reply;
   /** Executes a library, which registers its functions. Throws ErrorReply. */
-  load(library: Library): LoadedLibrary;
+  load(library: Library, loads?: ScriptLoads): LoadedLibrary;
   /**
    * Runs a function of a library that can be loaded, as `run` does a script. `name` is in lower
    * case.

@@ -24,6 +24,7 @@ import { estimateOf, parseSamples, usageOf } from "./memory-usage.ts";
 import { numberedKeysAt } from "./numbered-keys.ts";
 import { type KeyRights, rangeOfChannel, rangesOfKeys, refusalOf } from "./rights.ts";
 import type { ScriptEngine, ScriptHost } from "./script-engine.ts";
+import type { ScriptLoads } from "./script-loads.ts";
 
 const notAllowed = new ErrorReply("ERR This Redis command is not allowed from script");
 const unknown = new ErrorReply("ERR Unknown Redis command called from script");
@@ -73,6 +74,8 @@ export interface ScriptAcl {
 /** What scripts share with the commands before and after them. */
 export interface ScriptSurroundings {
   readonly engine: ScriptEngine;
+  /** Undefined below `countedLoadsLevel`. */
+  readonly loads: ScriptLoads | undefined;
   readonly keySpace: KeySpace;
   readonly nowMs: number;
   readonly random: () => number;
@@ -214,6 +217,10 @@ class ScriptCalls implements ScriptHost {
 
   get work(): Work {
     return this.surroundings.work;
+  }
+
+  get loads(): ScriptLoads | undefined {
+    return this.surroundings.loads;
   }
 
   knows(name: Uint8Array): boolean {

@@ -61,8 +61,8 @@ function store(context: CommandContext, sha1: string, text: Uint8Array, isLoaded
   const stored = context.keySpace.database(scriptDatabase);
   const key = utf8(sha1);
   if (!stored.has(key)) {
-    const { engine } = context.scripts;
-    engine.check({ sha1, text: text.subarray(scriptHeaderOf(text).sizeBytes) });
+    const { engine, loads } = context.scripts;
+    engine.check({ sha1, text: text.subarray(scriptHeaderOf(text).sizeBytes) }, loads);
     if (!isLoaded && stored.keyCount >= executedMax) {
       forgetOne(stored, context.random);
     }

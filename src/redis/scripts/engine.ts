@@ -16,6 +16,11 @@ import {
   type ScriptEngine,
   type ScriptHost,
 } from "../commands/script-engine.ts";
+import {
+  cachedStatesBytesMax,
+  type LoadedState,
+  type ScriptLoads,
+} from "../commands/script-loads.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { pushHost, sha1Of, stepsPerCall } from "./host-libraries.ts";
 import { countLibraries } from "./library-costs.ts";
@@ -38,8 +43,6 @@ const stepsPerByte = 2;
 const stepsPerCommand = 400;
 /** Of Lua's own loops. An ordinary instruction takes fewer, so its steps are used up first. */
 const iterationsPerStep = 8;
-/** Of states with a compiled script. */
-const copiesBytesMax = 32 * 1024 * 1024;
 /** A state that has grown beyond is given back. */
 const keptBytesMax = 8 * 1024 * 1024;
 
@@ -54,11 +57,12 @@ const preludeCount = 5;
 const scriptTooLong = "ERR the script was stopped: it takes too many steps";
 const loadingTooLong = "ERR FUNCTION LOAD timeout: loading the library takes too many steps";
 
-const scriptName = "@user_script";
-const libraryName = "@user_function";
+const scriptCode = { name: "@user_script", noun: "script (new function)", tooLong: scriptTooLong };
+const libraryCode = { name: "@user_function", noun: "function", tooLong: loadingTooLong };
+type CodeKind = typeof scriptCode;
 
 /** A state with something compiled in it. */
-interface Prepared {
+interface Prepared extends LoadedState {
   readonly copy: StateCopy;
   /** For a library. */
   readonly loaded: LoadedLibrary | undefined;
@@ -104,8 +108,8 @@ export class LuaEngine implements ScriptEngine {
     return sha1Of(text);
   }
 
-  check(script: Script): void {
-    this.#prepare(script);
+  check(script: Script, loads?: ScriptLoads): void {
+    this.#prepare(script, loads);
   }
 
   run(
@@ -114,7 +118,7 @@ export class LuaEngine implements ScriptEngine {
     args: readonly Uint8Array[],
     host: ScriptHost,
   ): Reply {
-    const lua = this.#prepare(script);
+    const lua = this.#prepare(script, host.loads);
     return this.#execute(lua, host, script.sha1, () => {
       setGlobal(lua, "KEYS", keys);
       setGlobal(lua, "ARGV", args);
@@ -122,8 +126,8 @@ export class LuaEngine implements ScriptEngine {
     });
   }
 
-  load(library: Library): LoadedLibrary {
-    return (this.#taken(keyOf(library)) ?? this.#loadLibrary(library)).loaded as LoadedLibrary;
+  load(library: Library, loads?: ScriptLoads): LoadedLibrary {
+    return this.#prepareLibrary(library, loads).loaded as LoadedLibrary;
   }
 
   call(
@@ -133,7 +137,7 @@ export class LuaEngine implements ScriptEngine {
     args: readonly Uint8Array[],
     host: ScriptHost,
   ): Reply {
-    const { copy, loaded } = this.#taken(keyOf(library)) ?? this.#loadLibrary(library);
+    const { copy, loaded } = this.#prepareLibrary(library, host.loads);
     const lua = this.#lua ?? this.#open();
     lua.restore(copy);
     const shownName = loaded?.functions.get(name)?.name ?? name;
@@ -191,28 +195,27 @@ export class LuaEngine implements ScriptEngine {
   }
 
   /** A state with the compiled script on its stack. */
-  #prepare(script: Script): LuaState {
+  #prepare({ sha1, text }: Script, loads?: ScriptLoads): LuaState {
     const lua = this.#lua ?? this.#open();
-    const kept = this.#taken(script.sha1);
-    lua.restore(kept?.copy ?? (this.#start as StateCopy));
-    if (kept !== undefined) {
-      return lua;
-    }
-    if (!within(lua, this.#stepsMax, scriptTooLong, () => lua.load(script.text, scriptName))) {
-      throw new ErrorReply(`ERR Error compiling script (new function): ${lua.textAt(-1)}`);
-    }
-    this.#keep(script.sha1, { copy: lua.copy(), loaded: undefined });
+    let prepared = this.#taken(sha1);
+    lua.restore(prepared?.copy ?? (this.#start as StateCopy));
+    prepared ??= this.#keep(sha1, lua, compile(lua, text, scriptCode, this.#stepsMax, loads));
+    loads?.addUse(prepared);
     return lua;
   }
 
+  #prepareLibrary(library: Library, loads?: ScriptLoads): Prepared {
+    const prepared = this.#taken(keyOf(library)) ?? this.#loadLibrary(library, loads);
+    loads?.addUse(prepared);
+    return prepared;
+  }
+
   /** Leaves the functions of the library in the state, and a copy of that. */
-  #loadLibrary(library: Library): Prepared {
+  #loadLibrary(library: Library, loads?: ScriptLoads): Prepared {
     const text = library.readText();
     const lua = this.#lua ?? this.#open();
     lua.restore(this.#start as StateCopy);
-    if (!within(lua, this.#stepsMax, loadingTooLong, () => lua.load(text, libraryName))) {
-      throw new ErrorReply(`ERR Error compiling function: ${lua.textAt(-1)}`);
-    }
+    const compilingSteps = compile(lua, text, libraryCode, this.#stepsMax, loads);
     const run = new Run(noHost);
     const functions = new Map<string, LibraryFunction>();
     run.functions = functions;
@@ -230,9 +233,10 @@ export class LuaEngine implements ScriptEngine {
       showGlobals(lua, globalsAt);
       const counted = run.steps - first + stepsPerLibrary + text.length * stepsPerByte;
       const steps = Math.max(counted, stepsOfLoops(lua));
-      const prepared = { copy: lua.copy(), loaded: { functions, steps } };
-      this.#keep(keyOf(library), prepared);
-      return prepared;
+      return this.#keep(keyOf(library), lua, compilingSteps + steps, { functions, steps });
+    } catch (error) {
+      loads?.addFailure(compilingSteps);
+      throw error;
     } finally {
       this.#end(lua);
     }
@@ -248,16 +252,19 @@ export class LuaEngine implements ScriptEngine {
     return kept;
   }
 
-  #keep(key: string, prepared: Prepared): void {
+  #keep(key: string, lua: LuaState, steps: number, loaded?: LoadedLibrary): Prepared {
+    const copy = lua.copy();
+    const prepared = { key, steps, sizeBytes: sizeOfCopy(copy.heap), copy, loaded };
     this.#copies.set(key, prepared);
-    this.#copiesBytes += sizeOfCopy(prepared.copy.heap);
-    for (const [oldest, { copy }] of this.#copies) {
-      if (this.#copiesBytes <= copiesBytesMax) {
+    this.#copiesBytes += prepared.sizeBytes;
+    for (const [oldest, { sizeBytes }] of this.#copies) {
+      if (this.#copiesBytes <= cachedStatesBytesMax) {
         break;
       }
       this.#copies.delete(oldest);
-      this.#copiesBytes -= sizeOfCopy(copy.heap);
+      this.#copiesBytes -= sizeBytes;
     }
+    return prepared;
   }
 
   #open(): LuaState {
@@ -303,6 +310,26 @@ function within<T>(lua: LuaState, steps: number | undefined, refusal: string, ru
     throw error instanceof wasm.RuntimeError && loops.isExceeded ? new ErrorReply(refusal) : error;
   } finally {
     loops.lift();
+  }
+}
+
+/** Leaves the compiled text on the stack, and returns the steps that it took. Throws ErrorReply. */
+function compile(
+  lua: LuaState,
+  text: Uint8Array,
+  kind: CodeKind,
+  stepsMax: number,
+  loads?: ScriptLoads,
+): number {
+  const steps = (): number => stepsOfLoops(lua) + text.length * stepsPerByte;
+  try {
+    if (!within(lua, stepsMax, kind.tooLong, () => lua.load(text, kind.name))) {
+      throw new ErrorReply(`ERR Error compiling ${kind.noun}: ${lua.textAt(-1)}`);
+    }
+    return steps();
+  } catch (error) {
+    loads?.addFailure(steps());
+    throw error;
   }
 }
 

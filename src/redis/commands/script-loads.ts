@@ -1,0 +1,49 @@
+// Counts what it takes to get the scripts of one transaction ready: to compile them, to execute
+// their libraries, and to copy the resulting state for each call.
+//
+// Members must count alike, whatever their engines have cached. So this counts for an engine whose
+// cache is empty when the transaction begins.
+
+/** What an engine keeps at least, of the states that it has used last. */
+export const cachedStatesBytesMax: number = 32 * 1024 * 1024;
+/** Ordinary scripts stay below these two, so they do not shorten the turns of a pipeline. */
+const freeSteps = 2_000_000;
+const freeCopyBytes = 512 * 1024;
+const copiedBytesPerStep = 64;
+
+/** A state of Lua with a script or library in it. */
+export interface LoadedState {
+  readonly key: string;
+  /** To make it. */
+  readonly steps: number;
+  readonly sizeBytes: number;
+}
+
+export class ScriptLoads {
+  readonly #cachedKeys = new Set<string>();
+  #cachedBytes = 0;
+  #steps = 0;
+
+  get steps(): number {
+    return Math.max(0, this.#steps - freeSteps);
+  }
+
+  addUse({ key, steps, sizeBytes }: LoadedState): void {
+    this.#steps += Math.floor(Math.max(0, sizeBytes - freeCopyBytes) / copiedBytesPerStep);
+    if (this.#cachedKeys.has(key)) {
+      return;
+    }
+    this.#steps += steps;
+    this.#cachedKeys.add(key);
+    this.#cachedBytes += sizeBytes;
+    if (this.#cachedBytes > cachedStatesBytesMax) {
+      this.#cachedKeys.clear();
+      this.#cachedBytes = 0;
+    }
+  }
+
+  /** What does not compile or load is never cached. */
+  addFailure(steps: number): void {
+    this.#steps += steps;
+  }
+}
