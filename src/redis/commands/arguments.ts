@@ -160,16 +160,16 @@ export function parseCount(arg: Uint8Array, fault: string = notAnInteger): numbe
 }
 
 /** A number with or without a fraction, or an infinity; undefined for anything else. */
-export function floatOf(bytes: Uint8Array): number | undefined {
+export function floatOf(bytes: Uint8Array, bytesMax: number = numberBytesMax): number | undefined {
   const short = shortIntegerOf(bytes);
   if (short !== undefined) {
     return short;
   }
-  if (bytes.length === 0 || bytes.length > numberBytesMax) {
+  if (bytes.length === 0 || bytes.length > bytesMax) {
     return undefined;
   }
   const text = latin1(bytes);
-  if (/^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/.test(text)) {
+  if (/^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/.test(text)) {
     return Number(text);
   }
   const infinity = /^([+-]?)inf(?:inity)?$/i.exec(text);

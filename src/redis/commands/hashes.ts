@@ -4,16 +4,9 @@ import { utf8 } from "../../base/index.ts";
 import type { HashField, HashFields, TakePart, Visit } from "../../types/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, MapReply, PairsReply, type Reply } from "../reply.ts";
-import {
-  floatOf,
-  integerOf,
-  optionOf,
-  parseDouble,
-  parseInteger,
-  syntaxError,
-} from "./arguments.ts";
+import { integerOf, notAFloat, optionOf, parseInteger, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
-import { addDecimals } from "./decimal.ts";
+import { addSummands, parseSummand, zeroSummand } from "./decimal.ts";
 import { changedHash, hashOf, notifyRemoval } from "./hash-access.ts";
 import { fieldExpiryCommands } from "./hashes-expiry.ts";
 import { type Sample, sampleLong } from "./random-long.ts";
@@ -80,15 +73,18 @@ function hincrby(context: CommandContext, args: Args): Reply {
 
 function hincrbyfloat(context: CommandContext, args: Args): Reply {
   const [key, field, delta] = args as [Uint8Array, Uint8Array, Uint8Array];
-  if (!Number.isFinite(parseDouble(delta))) {
+  const { work } = context;
+  const increment = parseSummand(delta, notAFloat, work);
+  if (increment.exact === undefined) {
     throw new ErrorReply("ERR value is NaN or Infinity");
   }
   const hash = changedHash(context, key);
   const old = hash.get(field);
-  if (old !== undefined && floatOf(old.value) === undefined) {
-    throw new ErrorReply("ERR hash value is not a float");
-  }
-  const value = addDecimals(old?.value ?? utf8("0"), delta);
+  const current =
+    old === undefined
+      ? zeroSummand
+      : parseSummand(old.value, "ERR hash value is not a float", work);
+  const value = addSummands(current, increment, work);
   hash.set(field, value, old?.deadlineMs ?? 0);
   context.notify("h", "hincrbyfloat", key);
   return value;

@@ -3,19 +3,17 @@
 import { emptyBytes, utf8 } from "../../base/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import {
-  floatOf,
   integerOf,
   notAFloat,
   notAnInteger,
   optionOf,
   parseCount,
-  parseDouble,
   parseInteger,
   syntaxError,
 } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { positiveDeadlineOf, timeOptions } from "./deadline.ts";
-import { addDecimals } from "./decimal.ts";
+import { addSummands, parseSummand, zeroSummand } from "./decimal.ts";
 import { digestOf, isValueCondition, meets, type ValueCondition } from "./value-conditions.ts";
 import { inSlices } from "./long-reads.ts";
 
@@ -225,14 +223,11 @@ function decrby(context: CommandContext, [key, delta]: Args): Reply {
   return add(context, key as Uint8Array, -value);
 }
 
-function incrbyfloat({ database, notify }: CommandContext, args: Args): Reply {
+function incrbyfloat({ database, notify, work }: CommandContext, args: Args): Reply {
   const [key, delta] = args as [Uint8Array, Uint8Array];
   const old = database.string(key);
-  if (old !== undefined && floatOf(old) === undefined) {
-    throw new ErrorReply(notAFloat);
-  }
-  parseDouble(delta);
-  const value = addDecimals(old ?? utf8("0"), delta);
+  const current = old === undefined ? zeroSummand : parseSummand(old, notAFloat, work);
+  const value = addSummands(current, parseSummand(delta, notAFloat, work), work);
   database.setString(key, value, old === undefined ? 0 : undefined);
   notify("$", "incrbyfloat", key);
   return value;
