@@ -1,10 +1,10 @@
 // What the commands of one read have left for later steps (commands/long-reads.ts).
 
 import type { PinnedReader, ReadSteps } from "../mvcc/contract.ts";
-import type { DataReader } from "../types/index.ts";
+import type { DataReader, Work } from "../types/index.ts";
 import type { DeferredRead, Execution } from "./commands/execution.ts";
 import type { KeyUses } from "./commands/key-uses.ts";
-import { readStepsMax, tooLarge } from "./commands/limits.ts";
+import { exhausted, readStepsMax, tooLarge } from "./commands/limits.ts";
 import { ErrorReply, type Reply } from "./reply.ts";
 
 const cancelled = new ErrorReply(
@@ -30,15 +30,22 @@ export function* completeReplies<T extends Reply[] | undefined>(
   parts: StepParts,
 ): ReadSteps<T> {
   parts.onUsed(execution.uses);
+  const { work } = execution;
+  const stepsEnd = work.steps + readStepsMax;
   for (const deferred of execution.deferred ?? []) {
-    (replies as Reply[])[deferred.at] = yield* replyOf(execution, deferred, parts);
+    (replies as Reply[])[deferred.at] =
+      work.steps > stepsEnd ? exhausted : yield* replyOf(work, stepsEnd, deferred, parts);
   }
   return replies;
 }
 
-function* replyOf({ work }: Execution, deferred: DeferredRead, parts: StepParts): ReadSteps<Reply> {
+function* replyOf(
+  work: Work,
+  stepsEnd: number,
+  deferred: DeferredRead,
+  parts: StepParts,
+): ReadSteps<Reply> {
   const { read, databaseIndex, touches } = deferred;
-  const stepsEnd = work.steps + readStepsMax;
   function* step<T>(call: (execution: Execution) => T | ErrorReply): ReadSteps<T> {
     let last: { readonly execution: Execution; readonly result: T | ErrorReply } | undefined;
     yield (reader) => {

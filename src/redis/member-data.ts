@@ -186,7 +186,8 @@ export class MemberData implements DataAccess {
       return wait.then(() => this.run(caller, commands, onExecuted, readsMsMax, onReplies));
     }
     if (refusals !== noRefusals) {
-      return this.#runPermitted(caller, commands, withTransactions(commands, refusals), onExecuted);
+      const all = withTransactions(commands, refusals);
+      return this.#runPermitted(caller, commands, all, onExecuted, readsMsMax);
     }
     if (!commands.some(changesData)) {
       return this.#read(caller, commands, onExecuted, readsMsMax);
@@ -294,14 +295,18 @@ export class MemberData implements DataAccess {
     commands: readonly DataCommand[],
     refusals: Refusals,
     onExecuted: OnExecuted | undefined,
+    readsMsMax: number,
   ): Promise<readonly Reply[]> {
     const places = [...commands.keys()].filter((at) => refusals[at] === undefined);
     const permitted = places.map((at) => commands[at] as DataCommand);
     const onPermitted: OnExecuted | undefined =
       onExecuted && ((at, ...rest) => onExecuted(places[at] as number, ...rest));
     const replies =
-      permitted.length === 0 ? [] : [...(await this.run(caller, permitted, onPermitted))];
-    return refusals.map((refusal) => refusal ?? (replies.shift() as Reply));
+      permitted.length === 0
+        ? []
+        : [...(await this.run(caller, permitted, onPermitted, readsMsMax))];
+    const answered = refusals.slice(0, places[replies.length]);
+    return answered.map((refusal) => refusal ?? (replies.shift() as Reply));
   }
 
   #read(

@@ -7,6 +7,7 @@ import { type DataReader, KeySpace, KnownPlaces, notPlain } from "../types/index
 import { aclOf } from "./commands/acl.ts";
 import { Execution, usualSender } from "./commands/execution.ts";
 import { KeyUses } from "./commands/key-uses.ts";
+import { exhausted } from "./commands/limits.ts";
 import type { Deferring } from "./commands/long-reads.ts";
 import { everything, rangeOfKey, rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
@@ -220,7 +221,7 @@ export function runAll(
       break;
     }
     execution.uses.touches = touches !== false;
-    replies.push(execution.run(databaseIndex, name, args));
+    replies.push(execution.hasTime ? execution.run(databaseIndex, name, args) : exhausted);
     onExecuted?.(at, undefined, 0, execution.calledByScripts);
   }
   return replies;

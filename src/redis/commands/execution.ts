@@ -13,7 +13,7 @@ import { CalledCommands } from "./called-commands.ts";
 import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
 import { commands, earlierCommands, loggedCommands } from "./index.ts";
 import { KeyUses, type UseKind, useKindOf } from "./key-uses.ts";
-import { readStepsMax, stepsMax, tooLarge } from "./limits.ts";
+import { readStepsMax, readTransactionStepsMax, stepsMax, tooLarge } from "./limits.ts";
 import type { Deferring, LongRead } from "./long-reads.ts";
 import { channelKey } from "./publishing.ts";
 import type { KeyRights } from "./rights.ts";
@@ -197,7 +197,7 @@ export class Execution implements ScriptSurroundings, Deferring {
 
   /** Whether they have left time for further ones. */
   get hasTime(): boolean {
-    return this.#steps < stepsMax;
+    return this.#steps < (this.keySpace.isReadOnly ? readTransactionStepsMax : stepsMax);
   }
 
   /**

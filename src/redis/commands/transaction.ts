@@ -18,7 +18,7 @@ import { Acl } from "./acl.ts";
 import type { Command } from "./command.ts";
 import type { CalledCommands } from "./called-commands.ts";
 import { Execution, type KeyEvent, type PlacedMessage } from "./execution.ts";
-import { tooLarge } from "./limits.ts";
+import { exhausted, tooLarge } from "./limits.ts";
 import { loggedCommands } from "./index.ts";
 import { KeyUses } from "./key-uses.ts";
 import { refusalOf, refusalOfMessages } from "./rights.ts";
@@ -32,13 +32,9 @@ const argumentOverheadBytes = 6;
 
 /**
  * Of a command in a pipeline that is to be sent to the log again (../postponed-writes.ts); in a
- * transaction, the answer.
+ * transaction, the answer. One that has begun within a pipeline gets `exhausted` instead.
  */
-export const postponed: ErrorReply = new ErrorReply(
-  "ERR too much work for one transaction, and this command was not executed",
-);
-/** The same where a transaction within a pipeline has begun: it is not sent again. */
-const exhausted = new ErrorReply(postponed.message);
+export const postponed: ErrorReply = new ErrorReply(exhausted.message);
 const failures: Readonly<Record<Failure, ErrorReply>> = {
   fault: new ErrorReply("ERR internal error, and nothing was changed"),
   tooLarge,

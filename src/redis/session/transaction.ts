@@ -2,10 +2,12 @@
 // and messages published in it; all others are executed when it is done.
 
 import { commands } from "../commands/index.ts";
+import { exhausted } from "../commands/limits.ts";
 import { isPublishing } from "../commands/publishing.ts";
 import type { DataCommand, Message } from "../data-access.ts";
 import { reachOf } from "../reach.ts";
 import { ErrorReply, nullArray, type Reply } from "../reply.ts";
+import { sizeOfReply } from "../reply-size.ts";
 import { errorReplyOf } from "../errors.ts";
 import { recordAnswered, ScriptCalls } from "./answered.ts";
 import { type Answer, Pushes, type SessionCommand } from "./command.ts";
@@ -26,6 +28,11 @@ export class QueuedCommands {
   isBroken = false;
   sizeBytes = 0;
 }
+
+/** Of the commands that are not on data. In memory they take up to fifteen times as much. */
+const sessionRepliesBytesMax = 32 * 1024 * 1024;
+/** For which those hold the member. What they wait for does not count. */
+const sessionCommandsMsMax = 2_000;
 
 const aborted = "EXECABORT Transaction discarded because of previous errors.";
 
@@ -150,10 +157,20 @@ async function repliesOf(
 ): Promise<readonly Reply[]> {
   const all: Reply[] = [];
   let next = 0;
+  let leftBytes = sessionRepliesBytesMax;
+  let leftMs = sessionCommandsMsMax;
   for (const queued of transaction.commands) {
     if ("command" in queued) {
-      const answer = chosen.has(queued) ? chosen.get(queued) : await run(session, queued);
-      const answers = answer instanceof Pushes ? answer.messages : [answer ?? null];
+      let answer = chosen.get(queued);
+      if (answer === undefined && leftBytes > 0 && leftMs > 0) {
+        const sinceMs = performance.now();
+        const running = run(session, queued);
+        leftMs -= performance.now() - sinceMs;
+        answer = (await running) ?? null;
+      }
+      const answers =
+        answer instanceof Pushes ? answer.messages : [answer === undefined ? exhausted : answer];
+      leftBytes -= sizeOfReply(answers);
       // One by one: there may be more than a function takes arguments.
       answers.forEach((each) => all.push(each));
     } else {
