@@ -4,7 +4,7 @@ import type { Clock, Timer } from "../../base/index.ts";
 import { RedisSubscribers } from "../../wire/index.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { Message } from "../data-access.ts";
-import { Glob } from "../glob.ts";
+import { PatternIndex } from "./pattern-index.ts";
 import { newsIntervalMs } from "./subscriber-news.ts";
 import { type SubscriptionKind, subscriptionKinds } from "./subscription-kinds.ts";
 
@@ -20,7 +20,7 @@ class MemberCounts {
     patterns: new Map<string, number>(),
     shardChannels: new Map<string, number>(),
   } as const satisfies Record<SubscriptionKind, unknown>;
-  readonly globs = new Map<string, Glob>();
+  readonly patterns = new PatternIndex();
 
   set(kind: SubscriptionKind, name: Uint8Array, count: number): void {
     const text = latin1(name);
@@ -30,9 +30,9 @@ class MemberCounts {
       this.counts[kind].set(text, count);
     }
     if (kind === "patterns" && count === 0) {
-      this.globs.delete(text);
-    } else if (kind === "patterns" && !this.globs.has(text)) {
-      this.globs.set(text, new Glob(name));
+      this.patterns.delete(text);
+    } else if (kind === "patterns") {
+      this.patterns.add(text);
     }
   }
 }
@@ -101,9 +101,9 @@ export class RemoteSubscribers {
       return this.count("shardChannels", channel);
     }
     let count = this.count("channels", channel);
-    for (const { counts, globs } of this.#members.values()) {
-      for (const [text, glob] of globs) {
-        count += glob.matches(channel) ? (counts.patterns.get(text) as number) : 0;
+    for (const { counts, patterns } of this.#members.values()) {
+      for (const text of patterns.matching(channel)) {
+        count += counts.patterns.get(text) as number;
       }
     }
     return count;

@@ -12,6 +12,7 @@ import type { Session } from "../session/session.ts";
 import { invalidationChannel } from "../tracking/invalidation.ts";
 import { FanOut } from "./fan-out.ts";
 import { isKeyspaceChannel, type KeyspaceEvents, keyspaceMessages } from "./keyspace-events.ts";
+import { PatternIndex } from "./pattern-index.ts";
 import { RemoteSubscribers } from "./remote-subscribers.ts";
 import { SubscriberNews } from "./subscriber-news.ts";
 import { type SubscriptionKind, subscriptionKinds } from "./subscription-kinds.ts";
@@ -19,8 +20,6 @@ import { type SubscriptionKind, subscriptionKinds } from "./subscription-kinds.t
 interface Audience {
   readonly name: Uint8Array;
   readonly sessions: Set<Session>;
-  /** Of a pattern. */
-  readonly glob: Glob | undefined;
 }
 
 export class Subscriptions {
@@ -38,6 +37,8 @@ export class Subscriptions {
   } as const satisfies Record<SubscriptionKind, unknown>;
   /** Channels and patterns for changes of keys. Others cost a write nothing, however many. */
   readonly #askers = new Set<Audience>();
+  readonly #patterns = new PatternIndex();
+  readonly #askerPatterns = new PatternIndex();
   readonly #fanOut = new FanOut();
   #stopFollowing: (() => void) | undefined;
   /** Of users and roles, when subscribers were last checked; 0 while there are none. */
@@ -69,11 +70,13 @@ export class Subscriptions {
     let audience = audiences.get(text);
     if (audience === undefined) {
       const own = Uint8Array.from(name);
-      const glob = kind === "patterns" ? new Glob(own) : undefined;
-      audience = { name: own, sessions: new Set(), glob };
+      audience = { name: own, sessions: new Set() };
       audiences.set(text, audience);
       if (isKeyspaceChannel(own)) {
         this.#askers.add(audience);
+      }
+      if (kind === "patterns") {
+        this.#indexOf(audience).add(text);
       }
     }
     audience.sessions.add(session);
@@ -131,10 +134,20 @@ export class Subscriptions {
       return this.count("shardChannels", channel);
     }
     let count = this.count("channels", channel);
-    for (const { glob, sessions } of this.#audiences.patterns.values()) {
-      count += glob?.matches(channel) === true ? sessions.size : 0;
+    for (const { sessions } of this.#matching(channel, false)) {
+      count += sessions.size;
     }
     return count;
+  }
+
+  #indexOf(pattern: Audience): PatternIndex {
+    return this.#askers.has(pattern) ? this.#askerPatterns : this.#patterns;
+  }
+
+  #matching(channel: Uint8Array, isForAskers: boolean): Audience[] {
+    const asked = this.#askerPatterns.matching(channel);
+    const texts = isForAskers ? asked : asked.concat(this.#patterns.matching(channel));
+    return texts.map((text) => this.#audiences.patterns.get(text) as Audience);
   }
 
   #remove(session: Session, kind: SubscriptionKind, text: string): void {
@@ -145,6 +158,9 @@ export class Subscriptions {
     }
     if (audience?.sessions.size === 0) {
       this.#audiences[kind].delete(text);
+      if (kind === "patterns") {
+        this.#indexOf(audience).delete(text);
+      }
       this.#askers.delete(audience);
     }
   }
@@ -233,10 +249,8 @@ export class Subscriptions {
       ]);
     }
     if (!isSharded) {
-      for (const pattern of isForAskers ? this.#askers : this.#audiences.patterns.values()) {
-        if (pattern.glob?.matches(channel) === true) {
-          this.#fanOut.add(pattern.sessions, [utf8("pmessage"), pattern.name, channel, text]);
-        }
+      for (const pattern of this.#matching(channel, isForAskers)) {
+        this.#fanOut.add(pattern.sessions, [utf8("pmessage"), pattern.name, channel, text]);
       }
     }
   }
