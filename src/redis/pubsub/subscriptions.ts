@@ -22,6 +22,15 @@ interface Audience {
   readonly sessions: Set<Session>;
 }
 
+/** For all subscriptions on a member. */
+const memoryBytesMax = 1024 * 1024 * 1024;
+const subscriberOverheadBytes = 100;
+
+/** About what a name takes, with the tables of a pattern that has been tried. */
+function audienceBytes(kind: SubscriptionKind, nameBytes: number): number {
+  return kind === "patterns" ? 3_000 + 48 * nameBytes : 600 + nameBytes;
+}
+
 export class Subscriptions {
   /** Those of the other members. */
   readonly remote: RemoteSubscribers;
@@ -40,6 +49,7 @@ export class Subscriptions {
   readonly #patterns = new PatternIndex();
   readonly #askerPatterns = new PatternIndex();
   readonly #fanOut = new FanOut();
+  #memoryBytes = 0;
   #stopFollowing: (() => void) | undefined;
   /** Of users and roles, when subscribers were last checked; 0 while there are none. */
   #checkedRevision = 0;
@@ -64,6 +74,15 @@ export class Subscriptions {
     this.#news.stop();
   }
 
+  hasRoomFor(kind: SubscriptionKind, names: readonly Uint8Array[]): boolean {
+    let bytes = this.#memoryBytes;
+    for (const name of names) {
+      bytes += subscriberOverheadBytes + name.length;
+      bytes += this.count(kind, name) === 0 ? audienceBytes(kind, name.length) : 0;
+    }
+    return bytes <= memoryBytesMax;
+  }
+
   add(session: Session, kind: SubscriptionKind, name: Uint8Array): void {
     const text = latin1(name);
     const audiences = this.#audiences[kind];
@@ -72,6 +91,7 @@ export class Subscriptions {
       const own = Uint8Array.from(name);
       audience = { name: own, sessions: new Set() };
       audiences.set(text, audience);
+      this.#memoryBytes += audienceBytes(kind, text.length);
       if (isKeyspaceChannel(own)) {
         this.#askers.add(audience);
       }
@@ -79,6 +99,7 @@ export class Subscriptions {
         this.#indexOf(audience).add(text);
       }
     }
+    this.#memoryBytes += audience.sessions.has(session) ? 0 : subscriberOverheadBytes + text.length;
     audience.sessions.add(session);
     session[kind].add(text);
     this.#news.changed(kind, text);
@@ -154,9 +175,11 @@ export class Subscriptions {
     const audience = this.#audiences[kind].get(text);
     session[kind].delete(text);
     if (audience?.sessions.delete(session) === true) {
+      this.#memoryBytes -= subscriberOverheadBytes + text.length;
       this.#news.changed(kind, text);
     }
     if (audience?.sessions.size === 0) {
+      this.#memoryBytes -= audienceBytes(kind, text.length);
       this.#audiences[kind].delete(text);
       if (kind === "patterns") {
         this.#indexOf(audience).delete(text);

@@ -21,6 +21,8 @@ import type { Session } from "./session.ts";
 
 const unknownCommand = "ERR Invalid command specified";
 const verticalBar = 0x7c;
+/** Far more than there are. The description of one takes kilobytes. */
+const describedMax = 4_096;
 
 function flagsOf({ onData, onSession }: CommandEntry): readonly string[] {
   return onData?.flags ?? onSession?.flags ?? [];
@@ -115,6 +117,9 @@ function describeMany({ member }: Session, names: readonly Uint8Array[]): Answer
   const { commands } = member;
   if (names.length === 0) {
     return commands.entries.map((entry) => describe(entry));
+  }
+  if (names.length > describedMax) {
+    throw new ErrorReply(`ERR more than ${describedMax} commands`);
   }
   return names.map((name) => describeNamed(commands, name));
 }

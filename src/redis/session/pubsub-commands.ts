@@ -38,6 +38,9 @@ function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
     if (!names.every((each) => session.mayHear(kind, each))) {
       throw new ErrorReply(channelRefused);
     }
+    if (!session.member.subscriptions.hasRoomFor(kind, names)) {
+      throw new ErrorReply("ERR this member has no memory for further subscriptions");
+    }
     const confirmations = names.map((each) => {
       session.member.subscriptions.add(session, kind, each);
       return [utf8(name), each, countOf(session, kind)];

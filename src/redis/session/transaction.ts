@@ -109,7 +109,7 @@ async function execute(session: Session): Promise<Answer> {
       chosen.set(queued, await run(session, queued));
     }
   }
-  const { all: keys, wasMade } = watched;
+  const { all: keys, isBroken } = watched;
   watched.clear();
   const published = messagesOf(session, transaction);
   const messages = [...published.values()];
@@ -120,7 +120,7 @@ async function execute(session: Session): Promise<Answer> {
   const sinceMs = performance.now();
   let replies: readonly Reply[] | undefined;
   try {
-    if (!wasMade) {
+    if (!isBroken) {
       const running = isEmpty
         ? []
         : data.transact(session.caller, onData, keys, onExecuted, messages);

@@ -4,8 +4,14 @@
 // be made and deleted again. So the member hears of all keys that are made, and notes those that a
 // client has found missing.
 
+import { totalLength } from "../../base/index.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { DataAccess, Happened, WatchedKey } from "../data-access.ts";
+import { ErrorReply } from "../reply.ts";
+
+/** Of one client. A key counts twice, as bytes and as a name. */
+const memoryBytesMax = 64 * 1024 * 1024;
+const keyOverheadBytes = 500;
 
 function nameOf(databaseIndex: number, key: Uint8Array): string {
   return `${databaseIndex} ${latin1(key)}`;
@@ -61,6 +67,9 @@ export class WatchedKeys {
   readonly #awaited = new Set<string>();
   /** Of these, those that were made, though they may be gone again. */
   readonly #made = new Set<string>();
+  #memoryBytes = 0;
+  /** The client may have sent EXEC before it reads the refusal. */
+  #hasRefused = false;
 
   constructor(missing: MissingKeys) {
     this.#missing = missing;
@@ -72,12 +81,12 @@ export class WatchedKeys {
   }
 
   get isEmpty(): boolean {
-    return this.#seen.size === 0;
+    return this.#seen.size === 0 && !this.#hasRefused;
   }
 
-  /** A key was missing and has been made since. */
-  get wasMade(): boolean {
-    return this.#made.size > 0;
+  /** A key was missing and has been made since, or could not be watched. */
+  get isBroken(): boolean {
+    return this.#made.size > 0 || this.#hasRefused;
   }
 
   made(name: string): void {
@@ -95,11 +104,17 @@ export class WatchedKeys {
         .map((key) => [nameOf(databaseIndex, key), Uint8Array.from(key)] as const)
         .filter(([name]) => !this.#seen.has(name)),
     );
+    const addedBytes = 2 * totalLength([...unseen.values()]) + unseen.size * keyOverheadBytes;
+    if (this.#memoryBytes + addedBytes > memoryBytesMax) {
+      this.#hasRefused = true;
+      throw new ErrorReply("ERR too many watched keys");
+    }
     // Before the look, so that nothing is made unheard after it.
     unseen.forEach((_, name) => this.#await(name));
     try {
       const found = await look([...unseen.values()]);
       found.forEach((key) => this.#see(key));
+      this.#memoryBytes += addedBytes;
     } catch (error) {
       unseen.forEach((_, name) => this.#forget(name));
       throw error;
@@ -129,6 +144,8 @@ export class WatchedKeys {
   }
 
   clear(): void {
+    this.#memoryBytes = 0;
+    this.#hasRefused = false;
     this.#seen.clear();
     this.#awaited.forEach((name) => this.#forget(name));
   }

@@ -1,0 +1,60 @@
+// What a connection makes its member remember is bounded, however many commands it takes.
+
+import { expect, it } from "vitest";
+import { DoorWorld, type RawClient, talk } from "./door-world.ts";
+
+function send(client: RawClient, name: string, words: readonly string[]): RawClient {
+  const lines = [name, ...words].map((word) => `$${word.length}\r\n${word}\r\n`);
+  return client.send(`*${lines.length}\r\n${lines.join("")}`);
+}
+
+function namesOf(prefix: string, count: number, lengthBytes: number): string[] {
+  return Array.from({ length: count }, (_, at) => `${prefix}${at}`.padEnd(lengthBytes, "x"));
+}
+
+it("refuses subscriptions beyond the memory for them, until others end", async () => {
+  await using world = await DoorWorld.open();
+  const [first, second] = [world.connect(), world.connect()];
+  const subscribe = async (client: RawClient, patterns: readonly string[]): Promise<void> => {
+    send(client, "PSUBSCRIBE", patterns);
+    for (let line = ""; line !== `:${patterns.length}`; line = await client.line()) {
+      expect(line).not.toMatch(/^-/);
+    }
+  };
+  const [some, others] = [namesOf("a", 3_000, 4_000), namesOf("b", 3_000, 4_000)];
+  await subscribe(first, some);
+  expect(await send(second, "PSUBSCRIBE", others).line()).toBe(
+    "-ERR this member has no memory for further subscriptions",
+  );
+  await talk(second, [["PUBSUB NUMPAT", ":3000;"]]);
+  await subscribe(second, some);
+  await talk(first, [["RESET", "+RESET;"]]);
+  await talk(second, [["RESET", "+RESET;"]]);
+  await subscribe(second, others);
+});
+
+it("refuses to watch too much, and then does not execute the transaction", async () => {
+  await using world = await DoorWorld.open();
+  const client = world.connect();
+  const watch = (prefix: string) => send(client, "WATCH", namesOf(prefix, 2_000, 10_000)).line();
+  expect([await watch("a"), await watch("a"), await watch("b")]).toEqual([
+    "+OK",
+    "+OK",
+    "-ERR too many watched keys",
+  ]);
+  await talk(client, [["MULTI;INCR n;EXEC", "+OK;+QUEUED;*-1;"]]);
+  expect(await watch("b")).toBe("+OK");
+  await talk(client, [["MULTI;INCR n;EXEC", "+OK;+QUEUED;*1;:1;"]]);
+});
+
+it("does not execute it either after the only WATCH was refused", async () => {
+  await using world = await DoorWorld.open();
+  const client = send(world.connect(), "WATCH", namesOf("k", 150_000, 8));
+  await talk(client, [["MULTI;INCR n;EXEC", "-ERR too many watched keys;+OK;+QUEUED;*-1;"]]);
+});
+
+it("describes a bounded number of commands", async () => {
+  await using world = await DoorWorld.open();
+  const client = send(world.connect(), "COMMAND", ["INFO", ...new Array(4_097).fill("get")]);
+  expect(await client.line()).toBe("-ERR more than 4096 commands");
+});
