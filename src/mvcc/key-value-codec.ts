@@ -204,6 +204,32 @@ export class PairReader {
     }
   }
 
+  /** As `read`, but only `key`, `value` and their positions are valid afterwards. */
+  readKeyAndValue(bytes: Uint8Array, start: number): void {
+    const reader = this.#reader;
+    this.bytes = reader.bytes = bytes;
+    reader.at = start + 1;
+    const end = reader.next() + reader.at;
+    this.keyStart = this.keyEnd = this.valueStart = this.valueEnd = start;
+    for (let at = reader.at; at < end; ) {
+      const tag = bytes[at];
+      const valueAt = messageStart(bytes, at);
+      if (tag !== keyTag && tag !== valueTag) {
+        at = valueAt;
+        continue;
+      }
+      reader.at = at + 1;
+      at = valueAt + reader.next();
+      if (tag === keyTag) {
+        this.keyStart = valueAt;
+        this.keyEnd = at;
+      } else {
+        this.valueStart = valueAt;
+        this.valueEnd = at;
+      }
+    }
+  }
+
   get key(): Uint8Array {
     return this.bytes.subarray(this.keyStart, this.keyEnd);
   }

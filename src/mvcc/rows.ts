@@ -176,7 +176,7 @@ abstract class PairCollector extends Collector {
     const found = this.#found;
     const isFound = found.find(this.revisionAt(page, slot), this.subAt(page, slot));
     if (isFound) {
-      this.state.pair.read(found.block.bytes, found.block.fieldAt(found.index));
+      this.state.pair.readKeyAndValue(found.block.bytes, found.block.fieldAt(found.index));
     }
     return isFound;
   }
@@ -204,18 +204,18 @@ class RowCollector extends PairCollector {
     return super.goBack();
   }
 
-  get #isBeyond(): boolean {
+  #isBeyond(): boolean {
     return this.#readAhead !== undefined && this.#foundBytes > this.#readAhead.bytesLeft;
   }
 
   protected override find(page: Page, slot: number): boolean {
     this.#foundBytes += this.sizeAt(page, slot);
-    return this.#isBeyond || super.find(page, slot);
+    return this.#isBeyond() || super.find(page, slot);
   }
 
   protected take(page: Page, slot: number): void {
     this.takenBytes = this.#foundBytes;
-    this.list.push(this.#isBeyond ? this.#unreadRow(page, slot) : new StoredRow(this.state.pair));
+    this.list.push(this.#isBeyond() ? this.#unreadRow(page, slot) : new StoredRow(this.state.pair));
   }
 
   #unreadRow(page: Page, slot: number): ValueRow {

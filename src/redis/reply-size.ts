@@ -20,7 +20,7 @@ export function sizeOfReply(reply: Reply | undefined): number {
   }
   let bytes = itemBytes;
   for (const item of "items" in reply ? reply.items : "length" in reply ? reply : []) {
-    bytes += sizeOfReply(item);
+    bytes += item instanceof Uint8Array ? itemBytes + item.length : sizeOfReply(item);
   }
   return bytes;
 }

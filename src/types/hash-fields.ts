@@ -150,7 +150,7 @@ export class HashFields {
         fields.push({ field: nameOfRow(row), value, deadlineMs, order });
       }
     }
-    return rows.length <= orderedMax ? fields.sort((a, b) => a.order - b.order) : fields;
+    return rows.length <= orderedMax ? inOrder(fields) : fields;
   }
 
   /** Whether `visitOf` can be called. */
@@ -270,6 +270,18 @@ function encode({ order, deadlineMs, value }: Stored): Uint8Array {
   }
   putBytes(record, at + deadlineBytes, value);
   return record;
+}
+
+/** Orders are consecutive unless fields were deleted, so mostly each tells its place. */
+function inOrder<T extends { readonly order: number }>(fields: T[]): T[] {
+  const places = new Array<T | undefined>(2 * fields.length);
+  for (const field of fields) {
+    if (field.order >= places.length || places[field.order] !== undefined) {
+      return fields.sort((a, b) => a.order - b.order);
+    }
+    places[field.order] = field;
+  }
+  return places.filter((field) => field !== undefined);
 }
 
 function orderIn(record: Uint8Array): number {
