@@ -14,6 +14,7 @@ import { KeyValue, LeaseRecord, Role, User } from "../../src/wire/index.ts";
 const usual = {
   index: 9,
   remainingTtlSeconds: 0,
+  key: "k",
   value: "v",
   lease: 7n,
   grantedTtlSeconds: 60,
@@ -29,7 +30,7 @@ async function* only<T>(row: T): AsyncGenerator<readonly T[]> {
 }
 
 function contentsOf(parts: typeof usual): SnapshotContents {
-  const [key, name] = [utf8("k"), utf8("root")];
+  const [key, name] = [utf8(parts.key), utf8("root")];
   const pair = { key, value: utf8(parts.value), createRevision: 2, modRevision: 2, version: 1 };
   const keyValue = KeyValue.encode({ ...pair, lease: parts.lease });
   return {
@@ -101,4 +102,11 @@ test.each([
   { bumpRevision: 1_000 },
 ])("is another with %o", async (changes) => {
   expect(await originOf(changes)).not.toBe(usualOrigin);
+});
+
+test("there is none for a snapshot of etcd with a key that the index would cut short", async () => {
+  await expect(originOf({ key: "k".repeat(15.9 * 2 ** 20) })).resolves.not.toBe(usualOrigin);
+  await expect(originOf({ key: "k".repeat(2 ** 24) })).rejects.toThrow(
+    "the key at revision 2.0 has 16777216 bytes",
+  );
 });

@@ -203,7 +203,16 @@ class HistoryRestore {
   }
 }
 
+/** What a page of the index can hold. The first release took keys beyond `storedKeyBytesMax`. */
+const restoredKeyBytesMax = 2 ** 24 - 64 * 1024;
+
 function checkEvent({ revision, sub, isTombstone, pair }: SnapshotEvent): void {
+  if (pair.key.length > restoredKeyBytesMax) {
+    throw new DecodeError(
+      `snapshot: the key at revision ${revision}.${sub} has ${pair.key.length} bytes, and ` +
+        `${restoredKeyBytesMax} can be stored; delete it, compact, and save another snapshot`,
+    );
+  }
   const isWhole =
     isTombstone ||
     (pair.modRevision === revision &&
