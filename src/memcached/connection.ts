@@ -10,6 +10,8 @@ import { QuorateError } from "../base/index.ts";
 import {
   type Admission,
   BufferedShare,
+  bulkBytesMin,
+  BulkWriter,
   countedBytesMin,
   type Holder,
   mediumRequestBytesMin,
@@ -62,6 +64,7 @@ export class Connection implements Holder, Sender {
   #admission: Admission | undefined;
   /** A request was executed since that was asked for, so the value is done with. */
   #isAdmissionUsed = false;
+  #writer: BulkWriter | undefined;
   #isWaiting = false;
   /** The client has closed its side. */
   #hasLeft = false;
@@ -170,7 +173,10 @@ export class Connection implements Holder, Sender {
       this.#isAdmissionUsed = false;
     }
     const waitingBytes = needsInput ? 0 : sizeBytes;
-    this.#pipeline.regulate(this.#isHeldBack ? Number.POSITIVE_INFINITY : waitingBytes);
+    const isThrottled = this.#writer?.isHeldBack === true && this.#admission === undefined;
+    this.#pipeline.regulate(
+      this.#isHeldBack || isThrottled ? Number.POSITIVE_INFINITY : waitingBytes,
+    );
   }
 
   get #isHeldBack(): boolean {
@@ -261,7 +267,11 @@ export class Connection implements Holder, Sender {
     const { accessTimes, metrics, statistics } = this.#member;
     const sinceMs = this.#nowMs;
     commands.forEach((command) => metrics.started(command));
-    this.#settle(this.#run(commands), (answers) => {
+    const running = this.#run(commands);
+    if (running instanceof Promise && this.#admission === undefined) {
+      this.#countWrites(commands, running);
+    }
+    this.#settle(running, (answers) => {
       this.#nowMs = performance.now();
       const elapsedMs = this.#nowMs - sinceMs;
       commands.forEach((command, at) => {
@@ -286,6 +296,14 @@ export class Connection implements Holder, Sender {
         }
       }
     });
+  }
+
+  #countWrites(commands: readonly MemcachedCommand[], answered: Promise<unknown>): void {
+    const sizeBytes = commands.reduce((sum, { value }) => sum + value.length, 0);
+    if (sizeBytes >= bulkBytesMin) {
+      this.#writer ??= new BulkWriter(this.#onRoom);
+      this.#member.writeBacklog.add(this.#writer, sizeBytes, answered);
+    }
   }
 
   #run(commands: readonly MemcachedCommand[]): readonly Answer[] | Promise<readonly Answer[]> {

@@ -23,6 +23,7 @@
 //   large-replies.ts    lets reads with large replies wait for memory
 //   large-requests.ts   lets large requests of Redis and Memcached take turns
 //   receive-budget.ts   the same for those of gRPC and HTTP
+//   write-backlog.ts    lets Redis and Memcached clients that write much wait to be read
 //   departures.ts       lets answers to several clients leave together
 //   close-socket.ts     ends a connection behind the last answer
 //   buffered-total.ts   memory that clients of all protocols together make a member hold
@@ -64,3 +65,4 @@ export type { ClientTls } from "./tls-handshakes.ts";
 export { type UnreadLimits, unreadLimits } from "./unread-limits.ts";
 export { UnreadWatch, type WatchedSocket } from "./unread-watch.ts";
 export { writeAtOnce } from "./write-at-once.ts";
+export { bulkBytesMin, BulkWriter, WriteBacklog } from "./write-backlog.ts";

@@ -13,6 +13,8 @@ import { onChunk } from "./chunks.ts";
 /** Beyond these a door gets the bytes at once. Only it can tell whether to read more. */
 const connectionBytesMax = 256 * 1024;
 const totalBytesMax = 32 * 1024 * 1024;
+/** In place of the first, while the door `isBehind`: one full read. */
+const connectionBytesMaxWhenBehind = 64 * 1024;
 /** About what the object of a chunk takes. */
 const chunkOverheadBytes = 128;
 /** About what an HTTP request takes. */
@@ -27,6 +29,8 @@ interface Input {
 }
 
 export class InputQueue {
+  /** Whether the door is likely to stop reading a client that sends much. */
+  isBehind: () => boolean = () => false;
   readonly #slices: TimeSlices;
   #sizeBytes = 0;
 
@@ -82,7 +86,7 @@ export class InputQueue {
         this.#deliver(input);
       });
     }
-    if (input.sizeBytes > connectionBytesMax) {
+    if (input.sizeBytes > (this.isBehind() ? connectionBytesMaxWhenBehind : connectionBytesMax)) {
       this.#deliver(input);
     }
     while (this.#sizeBytes > totalBytesMax) {

@@ -202,8 +202,8 @@ export class Connection implements Link, Holder {
     }
     this.#outgoing.depart();
     this.#finish();
-    const waitingBytes = requests.isHeldBack ? Number.POSITIVE_INFINITY : requests.waitingBytes;
-    pipeline.regulate(waitingBytes, this.#isHeld);
+    const isHeldBack = requests.isHeldBack || (requests.isThrottled && !this.#isHeld);
+    pipeline.regulate(isHeldBack ? Number.POSITIVE_INFINITY : requests.waitingBytes, this.#isHeld);
     this.#count();
   }
 
@@ -315,6 +315,7 @@ export class Connection implements Link, Holder {
       const observer = calls?.observe(onExecuted) ?? onExecuted;
       const replies = data.run(session.caller, commands, observer, turnMsMax, onReplies);
       blocked.supply(commands);
+      this.#requests.countWrites(commands, replies);
       return replies;
     };
     const answers = new BatchAnswers(session, batch, calls, sinceMs, this.#answer);
@@ -361,15 +362,7 @@ export class Connection implements Link, Holder {
 
   /** With the messages right behind it: they share an entry of the log. */
   #publish(first: Publishing, sinceMs: number): void {
-    const turns = [first];
-    while (turns.length < batchCommandsMax) {
-      const decided = this.#requests.next();
-      if (!(decided instanceof Publishing)) {
-        this.#requests.putBack(decided);
-        break;
-      }
-      turns.push(decided);
-    }
+    const turns = this.#requests.messagesFrom(first);
     const answers = turns.map(async ({ execute }) => {
       try {
         return await execute();

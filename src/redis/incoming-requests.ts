@@ -1,16 +1,21 @@
 // What a client has sent: parses its requests, and decides what each of them means.
 
+import { totalLength } from "../base/index.ts";
 import {
   type Admission,
+  bulkBytesMin,
+  BulkWriter,
   largeRequestBytesMin,
   type LargeRequests,
   mediumRequestBytesMin,
   readAheadBytesMin,
 } from "../port/index.ts";
+import { batchCommandsMax } from "./batch.ts";
+import { changesData } from "./command-kinds.ts";
 import type { DataCommand } from "./data-access.ts";
 import { ProtocolError, type Request, RequestParser } from "./protocol/request-parser.ts";
 import { ErrorReply } from "./reply.ts";
-import { dispatch, Queuing, Turn } from "./session/dispatch.ts";
+import { dispatch, Publishing, Queuing, Turn } from "./session/dispatch.ts";
 import type { Session } from "./session/session.ts";
 
 /** What counts for a transaction, or for a command of many arguments: their size is not told. */
@@ -27,6 +32,9 @@ export class IncomingRequests {
   #admission: Admission | undefined;
   /** Otherwise that request is of medium size. */
   #isLarge = false;
+  #writer: BulkWriter | undefined;
+  /** During its last commands, so what follows them may not have been read. */
+  #wasThrottled = false;
   /** Decided before. */
   #early: DataCommand | Turn | undefined;
   #hasDropped = false;
@@ -35,7 +43,7 @@ export class IncomingRequests {
 
   /**
    * `endConnection` is called where the bytes are no requests or the client is sent away,
-   * `onAdmitted` when a large request has its turn.
+   * `onAdmitted` when a large request, or a client that writes much, has its turn.
    */
   constructor(session: Session, endConnection: () => void, onAdmitted: () => void) {
     this.#onAdmitted = onAdmitted;
@@ -65,6 +73,23 @@ export class IncomingRequests {
   /** A large request has its turn, which ends with the first call of `next` after it is whole. */
   get isAdmitted(): boolean {
     return this.#admission?.isGranted === true;
+  }
+
+  /** The client writes much, and waits for its turn to send more. */
+  get isThrottled(): boolean {
+    return this.#writer?.isHeldBack === true && !this.isAdmitted;
+  }
+
+  /** For commands that are being executed. */
+  countWrites(commands: readonly DataCommand[], replies: unknown): void {
+    if (replies instanceof Promise && !this.isAdmitted) {
+      const sizeBytes = commands.reduce((sum, { args }) => sum + totalLength(args), 0);
+      if (sizeBytes >= bulkBytesMin && commands.some(changesData)) {
+        this.#writer ??= new BulkWriter(this.#onAdmitted);
+        this.#session.member.writeBacklog.add(this.#writer, sizeBytes, replies);
+      }
+    }
+    this.#wasThrottled = this.isThrottled;
   }
 
   endAdmission(): void {
@@ -129,7 +154,7 @@ export class IncomingRequests {
       session.isSentAway = false;
       this.#closesAtMs = undefined;
     } else {
-      const wasAllRead = this.waitingBytes <= readAheadBytesMin;
+      const wasAllRead = this.waitingBytes <= readAheadBytesMin && !this.#wasThrottled;
       this.#closesAtMs ??= clock.monotonicMs() + (wasAllRead ? 0 : pipelineGraceMs);
     }
   }
@@ -184,8 +209,17 @@ export class IncomingRequests {
     });
   }
 
-  /** `next` returns it once more. */
-  putBack(decided: DataCommand | Turn | undefined): void {
-    this.#early = decided;
+  /** `first` and the messages right behind it. */
+  messagesFrom(first: Publishing): Publishing[] {
+    const turns = [first];
+    while (turns.length < batchCommandsMax) {
+      const decided = this.next();
+      if (!(decided instanceof Publishing)) {
+        this.#early = decided;
+        break;
+      }
+      turns.push(decided);
+    }
+    return turns;
   }
 }

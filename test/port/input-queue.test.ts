@@ -81,6 +81,14 @@ it("keeps no more than 256 KiB of a connection, and 32 MiB of all", () => {
   expect(heard).toEqual(["b0", "b1"]);
 });
 
+it("keeps no full read of a connection while its door is behind", () => {
+  accepts.holdsRequests = true;
+  queue.isBehind = () => true;
+  send("a1");
+  send("b1".padEnd(64 * 1024));
+  expect(heard).toEqual(["b1"]);
+});
+
 it("lets no answer overtake those that wait for their turn after a drain", async () => {
   const socket = new PassThrough() as unknown as Socket;
   const watched = new UnreadWatch(new BufferedTotal()).watch(socket);

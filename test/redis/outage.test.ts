@@ -3,6 +3,7 @@
 import { Cluster, Redis } from "ioredis";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type MemberId, must, noMember } from "../../src/base/index.ts";
+import { WriteBacklog } from "../../src/port/index.ts";
 import { Outage } from "../../src/redis/session/outage.ts";
 import { startTestCluster } from "../../src/testing/index.ts";
 import { connectTo, portOf } from "../requests/secured-cluster.ts";
@@ -80,6 +81,22 @@ it("closes a connection after a timeout, when all is answered and nothing would 
   expect(await patient.send("UNWATCH")).toBe("OK");
   expect(await patient.send("GET k")).toBe("2");
   expect(await idle.send("PUBLISH news back")).toBe(1);
+}, 60_000);
+
+it("answers the whole pipeline of a client that was not read for a backlog", async () => {
+  const isFull = vi.spyOn(WriteBacklog.prototype, "isFull", "get").mockReturnValue(true);
+  onTestFinished(() => isFull.mockRestore());
+  const add = vi.spyOn(WriteBacklog.prototype, "add");
+  onTestFinished(() => add.mockRestore());
+  await using cluster = await startTestCluster(3, steady);
+  const leader = await cluster.leader();
+  const client = await connectTo(leader);
+  await client.send("SET k 1");
+  await cluster.isolate(leader);
+  const first = client.send(["SET", "k", "x".repeat(20_000)]);
+  await expect.poll(() => add).toHaveBeenCalled();
+  const unread = Promise.race([client.send("INCR n"), client.closed]);
+  expect(await Promise.all([first, unread])).toEqual([expect.stringMatching(/timed/), clusterDown]);
 }, 60_000);
 
 it("sends away clients that would wait for ever, and takes nothing for them", async () => {

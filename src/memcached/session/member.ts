@@ -7,6 +7,7 @@ import {
   Departures,
   InputQueue,
   LargeRequests,
+  WriteBacklog,
 } from "../../port/index.ts";
 import type { Requests } from "../../requests/index.ts";
 import type { DataAccess } from "../data-access.ts";
@@ -38,6 +39,7 @@ export class MemcachedMember {
   readonly departures = new Departures();
   readonly input = new InputQueue();
   readonly mediumRequests: LargeRequests;
+  readonly writeBacklog: WriteBacklog;
   readonly metrics: CommandMetrics;
 
   constructor(parts: MemcachedMemberParts) {
@@ -52,6 +54,8 @@ export class MemcachedMember {
       "Time for which Memcached clients have waited to send a large request.",
     );
     this.mediumRequests = new LargeRequests(clock, waits);
+    this.writeBacklog = new WriteBacklog(clock, waits);
+    this.input.isBehind = () => this.writeBacklog.isFull;
     this.buffered = buffered;
     this.connections = parts.connections;
     this.metrics = new CommandMetrics(registry, requests.slow);

@@ -2,7 +2,13 @@
 
 import { randomBytes } from "node:crypto";
 import { type Clock, type MetricsRegistry, WaitMeter } from "../../base/index.ts";
-import { type ConnectionBound, Departures, InputQueue, LargeRequests } from "../../port/index.ts";
+import {
+  type ConnectionBound,
+  Departures,
+  InputQueue,
+  LargeRequests,
+  WriteBacklog,
+} from "../../port/index.ts";
 import { RenewedWrites, type Requests } from "../../requests/index.ts";
 import { databasesMax } from "../../types/index.ts";
 import { BlockedClients } from "../blocking/blocked-clients.ts";
@@ -99,6 +105,7 @@ export class RedisMember {
   readonly largeRequests: LargeRequests;
   /** Apart from those, a single one of which may hold up the others for seconds. */
   readonly mediumRequests: LargeRequests;
+  readonly writeBacklog: WriteBacklog;
   readonly blocked: BlockedClients;
   readonly tracking: Tracking;
   readonly missingKeys: MissingKeys;
@@ -139,6 +146,8 @@ export class RedisMember {
     );
     this.largeRequests = new LargeRequests(clock, waits);
     this.mediumRequests = new LargeRequests(clock, waits);
+    this.writeBacklog = new WriteBacklog(clock, waits);
+    this.input.isBehind = () => this.writeBacklog.isFull;
     this.blocked = new BlockedClients(data, clock, () => this.pause.forWrites());
     this.tracking = new Tracking(data, requests.handle, this.settings, clock);
     this.missingKeys = new MissingKeys(data);
