@@ -3,9 +3,10 @@
 
 const lineFeed = 0x0a;
 const carriageReturn = 0x0d;
+const noBytes = Buffer.alloc(0);
 
 export class Input {
-  #buffer: Buffer = Buffer.alloc(0);
+  #buffer: Buffer = noBytes;
   #from = 0;
   #to = 0;
   /** No line ends before it. */
@@ -65,7 +66,7 @@ export class Input {
     const end = start + found;
     const isWindows = end > this.#from && this.#buffer[end - 1] === carriageReturn;
     const line = this.#buffer.subarray(this.#from, isWindows ? end - 1 : end);
-    this.#from = end + 1;
+    this.#advanceTo(end + 1);
     return line;
   }
 
@@ -82,14 +83,23 @@ export class Input {
     }
     this.#wantedBytes = 0;
     const taken = this.#buffer.subarray(this.#from, this.#from + bytes);
-    this.#from += bytes;
+    this.#advanceTo(this.#from + bytes);
     return taken;
   }
 
   /** Drops so many bytes, also those that are still to come. */
   skip(bytes: number): void {
     const here = Math.min(bytes, this.sizeBytes);
-    this.#from += here;
+    this.#advanceTo(this.#from + here);
     this.#skippedBytes += bytes - here;
+  }
+
+  /** Lets go of a buffer that is used up, since the connection may stay idle for long. */
+  #advanceTo(from: number): void {
+    this.#from = from;
+    if (from === this.#to) {
+      this.#buffer = noBytes;
+      this.#from = this.#to = this.#searchedTo = 0;
+    }
   }
 }

@@ -44,6 +44,7 @@ const dollar = 0x24;
 const zero = 0x30;
 const lineFeed = 0x0a;
 const carriageReturn = 0x0d;
+const noChunk = Buffer.alloc(0);
 
 export class RequestParser {
   /** The client may send requests of every size. */
@@ -55,7 +56,7 @@ export class RequestParser {
   /** Chunks behind the one that is being read. */
   readonly #chunks = new Fifo<Buffer>();
   #chunksBytes = 0;
-  #chunk: Buffer = Buffer.alloc(0);
+  #chunk: Buffer = noChunk;
   /** That of the chunk: V8 takes as long to tell it as to make a view of it. */
   #buffer: ArrayBufferLike | undefined;
   #at = 0;
@@ -361,6 +362,8 @@ export class RequestParser {
   #advance(): boolean {
     const chunk = this.#chunks.shift();
     if (chunk === undefined) {
+      // The connection may stay idle for long.
+      this.#turnTo(noChunk);
       return false;
     }
     this.#chunksBytes -= chunk.length;
