@@ -268,7 +268,7 @@ export class Connection implements Holder, Sender {
     const sinceMs = this.#nowMs;
     commands.forEach((command) => metrics.started(command));
     const running = this.#run(commands);
-    if (running instanceof Promise && this.#admission === undefined) {
+    if (running instanceof Promise) {
       this.#countWrites(commands, running);
     }
     this.#settle(running, (answers) => {

@@ -82,7 +82,7 @@ export class IncomingRequests {
 
   /** For commands that are being executed. */
   countWrites(commands: readonly DataCommand[], replies: unknown): void {
-    if (replies instanceof Promise && !this.isAdmitted) {
+    if (replies instanceof Promise) {
       const sizeBytes = commands.reduce((sum, { args }) => sum + totalLength(args), 0);
       if (sizeBytes >= bulkBytesMin && commands.some(changesData)) {
         this.#writer ??= new BulkWriter(this.#onAdmitted);

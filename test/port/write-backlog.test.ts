@@ -90,7 +90,8 @@ it.each([
   const held = holdWrites();
   const untilHeld = (count: number) =>
     expect.poll(() => held.length, { timeout: 20_000 }).toBe(count);
-  const backlog = Array.from({ length: 90 }, () => set(open(), 100_000));
+  // Half of these are so large that they have taken turns to arrive, too.
+  const backlog = Array.from({ length: 90 }, (_, at) => set(open(), at % 2 ? 50_000 : 150_000));
   await untilHeld(90);
   const setPastBacklog = async (socket: Socket, sizeBytes: number): Promise<void> => {
     const answer = set(socket, sizeBytes);
