@@ -40,6 +40,8 @@ describe("on three members", () => {
     await countOn(asking).toEqual(["news", 3]);
     expect(await asking.send("PUBSUB CHANNELS")).toEqual(["news", "sports"]);
     expect(await asking.send("PUBSUB CHANNELS s*")).toEqual(["sports"]);
+    expect(await asking.send("PUBSUB CHANNELS sports")).toEqual(["sports"]);
+    expect(await asking.send("PUBSUB CHANNELS sport")).toEqual([]);
     expect(await asking.send("PUBSUB NUMPAT")).toBe(1);
     expect(await asking.send("PUBSUB SHARDCHANNELS")).toEqual(["part"]);
     expect(await asking.send("INFO stats")).toContain("pubsub_channels:1\r\n");

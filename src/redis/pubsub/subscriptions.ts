@@ -124,9 +124,21 @@ export class Subscriptions {
   /** Those that have subscribers on any member, and match `pattern` if there is one. */
   names(kind: SubscriptionKind, pattern?: Uint8Array): Uint8Array[] {
     const glob = pattern === undefined ? undefined : new Glob(pattern);
-    const texts = new Set([...this.#audiences[kind].keys(), ...this.remote.names(kind)]);
-    const all = [...texts].map((text) => Buffer.from(text, "latin1"));
+    const literal = glob?.literal;
+    if (literal !== undefined) {
+      return this.count(kind, literal) + this.remote.count(kind, literal) > 0 ? [literal] : [];
+    }
+    const all = [...this.#texts(kind)].map((text) => Buffer.from(text, "latin1"));
     return glob === undefined ? all : all.filter((name) => glob.matches(name));
+  }
+
+  /** How many `names` returns without a pattern. */
+  distinctNameCount(kind: SubscriptionKind): number {
+    return this.remote.nameCount(kind) === 0 ? this.nameCount(kind) : this.#texts(kind).size;
+  }
+
+  #texts(kind: SubscriptionKind): Set<string> {
+    return new Set([...this.#audiences[kind].keys(), ...this.remote.names(kind)]);
   }
 
   /** How many have subscribers on this member. */

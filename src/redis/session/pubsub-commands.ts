@@ -161,7 +161,7 @@ export const pubsubCommands: readonly SessionCommand[] = [
         name: "numpat",
         arity: 2,
         doc: "Return how many patterns have subscribers.",
-        execute: ({ member }) => member.subscriptions.names("patterns").length,
+        execute: ({ member }) => member.subscriptions.distinctNameCount("patterns"),
       },
       {
         name: "shardchannels",
