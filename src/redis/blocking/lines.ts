@@ -1,6 +1,7 @@
 // The clients of this member that wait, by key. For each key there is a line for every purpose; the
 // line goes on over other members (../commands/waiting-lines.ts).
 
+import { NameMap } from "../name-map.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { Wait } from "../commands/command.ts";
 import { type Line, type LineState, purposeOf } from "../commands/waiting-lines.ts";
@@ -86,7 +87,7 @@ function nameOf(databaseIndex: number, key: Uint8Array): string {
 
 export class Lines<Waiter extends Waiting> {
   /** By database and key, then by purpose, or by the client that shares with nobody. */
-  readonly #lines = new Map<string, Map<string | Waiter, LocalLine<Waiter>>>();
+  readonly #lines = new NameMap<Map<string | Waiter, LocalLine<Waiter>>>();
 
   join(waiter: Waiter, databaseIndex: number, key: Uint8Array): LocalLine<Waiter> {
     const name = nameOf(databaseIndex, key);

@@ -1,5 +1,6 @@
 // Executes commands on the keys of one transaction or read, one after the other.
 
+import { NameMap } from "../name-map.ts";
 import {
   boundedWorkLevel,
   countedLoadsLevel,
@@ -160,7 +161,10 @@ export class Execution implements ScriptSurroundings, Deferring {
     if (receivers.length === 0) {
       return 0;
     }
-    this.#receivers ??= new Map(receivers.map((each) => [channelKey(each), each.count]));
+    this.#receivers ??= receivers.reduce(
+      (all, each) => all.set(channelKey(each), each.count),
+      new NameMap<number>(),
+    );
     return this.#receivers.get(channelKey(message)) ?? 0;
   }
 

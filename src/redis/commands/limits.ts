@@ -21,3 +21,6 @@ export const readStepsMax = 500_000_000;
  * meanwhile, unlike long reads: those of a transaction share `readStepsMax`.
  */
 export const readTransactionStepsMax = 100_000_000;
+
+/** No command has a longer name. */
+export const commandNameBytesMax = 32;

@@ -1,5 +1,6 @@
 // Runs scripts inside of an execution: what they call are commands of the same transaction.
 
+import { commandNameBytesMax } from "./limits.ts";
 import {
   emptyBytes,
   exactScriptsLevel,
@@ -224,7 +225,7 @@ class ScriptCalls implements ScriptHost {
   }
 
   knows(name: Uint8Array): boolean {
-    const text = latin1(name).toLowerCase();
+    const text = name.length > commandNameBytesMax ? "" : latin1(name).toLowerCase();
     return this.surroundings.commands.has(text) || ownCommands.has(text) || others.has(text);
   }
 

@@ -4,6 +4,7 @@
 // Arguments are views of the chunks that the socket gave. Only one that came in several chunks is
 // copied, once.
 
+import { commandNameBytesMax } from "../commands/limits.ts";
 import { emptyBytes, Fifo } from "../../base/index.ts";
 import { splitInline } from "./inline-request.ts";
 
@@ -35,9 +36,6 @@ export const limits = {
 export const requestBytesMax: number = 64 * 1024 * 1024;
 /** What an argument takes beside its bytes. */
 export const argumentOverheadBytes = 200;
-
-/** No command has a longer name. */
-const shortNameBytesMax = 32;
 
 const star = 0x2a;
 const dollar = 0x24;
@@ -208,7 +206,7 @@ export class RequestParser {
     const chunk = this.#chunk;
     if (!this.#isTooLarge && from + length + 2 <= chunk.length) {
       this.#take(
-        this.#name === undefined && length <= shortNameBytesMax
+        this.#name === undefined && length <= commandNameBytesMax
           ? this.#nameAt(from, length)
           : this.#view(from, length),
       );

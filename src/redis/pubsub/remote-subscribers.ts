@@ -1,5 +1,6 @@
 // How many subscribers the other members have, as they tell it (subscriber-news.ts).
 
+import { NameMap } from "../name-map.ts";
 import type { Clock, Timer } from "../../base/index.ts";
 import { RedisSubscribers } from "../../wire/index.ts";
 import { latin1 } from "../commands/arguments.ts";
@@ -16,9 +17,9 @@ class MemberCounts {
   timer: Timer | undefined;
   /** By name, with a character for each byte. */
   readonly counts = {
-    channels: new Map<string, number>(),
-    patterns: new Map<string, number>(),
-    shardChannels: new Map<string, number>(),
+    channels: new NameMap<number>(),
+    patterns: new NameMap<number>(),
+    shardChannels: new NameMap<number>(),
   } as const satisfies Record<SubscriptionKind, unknown>;
   readonly patterns = new PatternIndex();
 

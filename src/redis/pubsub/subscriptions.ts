@@ -3,6 +3,7 @@
 // reach whoever asks for such channels by name, since a setting of one member would not count on
 // the others.
 
+import { NameMap } from "../name-map.ts";
 import { type Clock, utf8 } from "../../base/index.ts";
 import type { NodeHandle } from "../../node/handle.ts";
 import { latin1 } from "../commands/arguments.ts";
@@ -40,9 +41,9 @@ export class Subscriptions {
   readonly #keyspaceEvents: KeyspaceEvents;
   /** By name, with a character for each byte. */
   readonly #audiences = {
-    channels: new Map<string, Audience>(),
-    patterns: new Map<string, Audience>(),
-    shardChannels: new Map<string, Audience>(),
+    channels: new NameMap<Audience>(),
+    patterns: new NameMap<Audience>(),
+    shardChannels: new NameMap<Audience>(),
   } as const satisfies Record<SubscriptionKind, unknown>;
   /** Channels and patterns for changes of keys. Others cost a write nothing, however many. */
   readonly #askers = new Set<Audience>();

@@ -2,6 +2,7 @@
 // one with what it was last time costs less than making another array, also for whoever looks up
 // the key.
 
+import { commandNameBytesMax } from "../commands/limits.ts";
 import { newBytes } from "../../base/index.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { LuaHeap } from "./lua-heap.ts";
@@ -18,8 +19,6 @@ import {
 const placesCount = 1024;
 /** Longer ones are mostly values. */
 const knownBytesMax = 64;
-/** No command has a longer name. */
-const nameBytesMax = 32;
 /** Beyond so many bytes equal arguments share a copy: a call may have one string 8,000 times. */
 const copiedBytesMax = 1024 * 1024;
 
@@ -91,7 +90,7 @@ export class KnownStrings {
     return list;
   }
 
-  /** A character for each byte of the string at an address, in lower case. */
+  /** The string at an address in lower case, a character for each byte; empty for a long one. */
   nameAt(heap: LuaHeap, address: number): string {
     const { words, bytes: memory } = heap;
     const length = words[(address + lengthOffset) >> 2] as number;
@@ -100,11 +99,12 @@ export class KnownStrings {
     if (known !== undefined && isAt(known.bytes, memory, address + textOffset, length)) {
       return known.text;
     }
+    if (length > commandNameBytesMax) {
+      return "";
+    }
     const bytes = this.at(heap, address);
     const text = latin1(bytes).toLowerCase();
-    if (length <= nameBytesMax) {
-      this.#names[place] = { bytes, text };
-    }
+    this.#names[place] = { bytes, text };
     return text;
   }
 }

@@ -4,6 +4,7 @@
 // be made and deleted again. So the member hears of all keys that are made, and notes those that a
 // client has found missing.
 
+import { NameMap } from "../name-map.ts";
 import { totalLength } from "../../base/index.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { DataAccess, Happened, WatchedKey } from "../data-access.ts";
@@ -21,7 +22,7 @@ function nameOf(databaseIndex: number, key: Uint8Array): string {
 export class MissingKeys {
   readonly #data: Pick<DataAccess, "follow">;
   /** By the name of the key. */
-  readonly #clients = new Map<string, Set<WatchedKeys>>();
+  readonly #clients = new NameMap<Set<WatchedKeys>>();
   #stopFollowing: (() => void) | undefined;
 
   constructor(data: Pick<DataAccess, "follow">) {

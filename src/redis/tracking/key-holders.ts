@@ -1,12 +1,14 @@
 // Which clients hold which keys. Most keys are held by one client, so there is a set of clients
 // only for those that several hold.
 
+import { NameMap } from "../name-map.ts";
+
 /** What a key and its holder take beside the name, bytes, about. */
 const pairOverheadBytes = 150;
 
 export class KeyHolders<Holder extends object> {
   /** In the order in which the keys came. */
-  readonly #holders = new Map<string, Holder | Set<Holder>>();
+  readonly #holders = new NameMap<Holder | Set<Holder>>();
   readonly #keys = new Map<Holder, Set<string>>();
   #pairs = 0;
   #nameBytes = 0;
