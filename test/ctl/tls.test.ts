@@ -1,7 +1,7 @@
 // Over TLS both programs read certificates from the same flags and variables, and end alike when
 // they do not fit.
 
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type Authority, CertificateFolder } from "../support/certificates.ts";
 import { freePorts } from "../support/ports.ts";
 import { MemberProcess } from "../support/processes.ts";
@@ -20,7 +20,7 @@ beforeAll(async () => {
   authority = folder.authority("ca");
   const server = authority.leaf("server");
   const client = authority.leaf("client");
-  const [clientPort = 0, peerPort = 0] = await freePorts(2);
+  const [clientPort = 0, peerPort = 0, metricsPort = 0] = await freePorts(3);
   endpoint = `https://127.0.0.1:${clientPort}`;
   member = new MemberProcess({
     name: "secure",
@@ -35,9 +35,13 @@ beforeAll(async () => {
       `--key-file=${server.keyFile}`,
       `--trusted-ca-file=${authority.caFile}`,
       "--client-cert-auth",
+      `--listen-metrics-urls=http://127.0.0.1:${metricsPort}`,
     ],
   });
   await member.start();
+  // A new cluster raises its feature level, and that entry must not come between the two programs.
+  const metrics = async () => (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
+  await vi.waitUntil(async () => /^quorate_feature_level [1-9]/m.test(await metrics()), 9_000);
   Object.assign(paths, {
     CA: authority.caFile,
     OTHER: folder.authority("other").caFile,
