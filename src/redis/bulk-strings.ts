@@ -10,6 +10,9 @@ type Item = Uint8Array | number | null | readonly Item[];
 /** How version 3 of the protocol tells them apart; in version 2 all are arrays. */
 export type Shape = "array" | "set" | "map" | "pairs" | "scores";
 
+/** Fewer strings are listed one by one. */
+export const listedMax = 256;
+
 const firstChunkBytes = 4 * 1024;
 const chunkBytes = 64 * 1024;
 /** Of a length, with the marker and the ends of both lines. */

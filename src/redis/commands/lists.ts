@@ -1,7 +1,7 @@
 // Lists: both ends, elements by index, and moves from one list to another.
 
 import { ListElements } from "../../types/index.ts";
-import { BulkStrings } from "../bulk-strings.ts";
+import { BulkStrings, listedMax } from "../bulk-strings.ts";
 import { ErrorReply, nullArray, type Reply } from "../reply.ts";
 import { mustBePositive, noSuchKey, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
@@ -80,9 +80,6 @@ function boundsOf([first, last]: Args, size: number): readonly [from: number, to
   const end = Math.min(size, (to < 0 ? size + to : to) + 1);
   return start < end ? [start, end] : [0, 0];
 }
-
-/** Up to so many are listed one by one, which saves a copy of long values. */
-const listedMax = 256;
 
 function lrange(context: CommandContext, [key, ...bounds]: Args): Reply {
   boundsOf(bounds, 0);

@@ -2,7 +2,7 @@
 // removed.
 
 import { allScores, type ScoredMembers } from "../../types/index.ts";
-import { BulkStrings } from "../bulk-strings.ts";
+import { BulkStrings, listedMax } from "../bulk-strings.ts";
 import type { Reply } from "../reply.ts";
 import { formatDouble } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
@@ -40,9 +40,6 @@ function rangeCommand(name: string, form: RangeForm): Command {
     },
   };
 }
-
-/** More members are written faster as `BulkStrings`. */
-const listedMax = 32;
 
 /** Undefined for a part that is small or must be listed. */
 function writePart(
