@@ -1,6 +1,7 @@
 // Compiling a script of 100 kB can take a second, and a transaction may name thousands of them.
 
 import { expect, it } from "vitest";
+import type { DataTransaction } from "../../src/apply/index.ts";
 import { countedLoadsLevel, utf8 } from "../../src/base/index.ts";
 import { Execution } from "../../src/redis/commands/execution.ts";
 import { postponed } from "../../src/redis/commands/transaction.ts";
@@ -71,16 +72,16 @@ it.each([
     world.run("FUNCTION", "LOAD", libraryOf(id, largeState));
   }
   const engine = new LuaEngine();
-  const countCalls = (): number => {
-    const execution = new Execution(new KeySpace(world.store), world.nowMs, 1, engine);
+  const countCalls = (transaction: DataTransaction): number => {
+    const execution = new Execution(new KeySpace(transaction, transaction), world.nowMs, 1, engine);
     let calls = 0;
     for (; execution.hasTime && calls < callsMax; calls++) {
       expect(execution.run(0, "fcall", [utf8(`f${calls % count}`), utf8("0")])).toBe(1);
     }
     return calls;
   };
-  const coldCalls = countCalls();
+  const coldCalls = world.store.transact(countCalls).value;
   expect(coldCalls).toBeGreaterThan(callsMin);
   expect(coldCalls).toBeLessThan(callsMax);
-  expect(countCalls()).toBe(coldCalls);
+  expect(world.store.transact(countCalls).value).toBe(coldCalls);
 });
