@@ -105,10 +105,54 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
+/** Fewer bytes are compared one by one. */
+const wordwiseBytesMin = 256;
+/** So are the first ones: most keys differ there, and views cost more than that. */
+const leadingBytes = 32;
+
+/**
+ * Where a loop may begin that compares `length` bytes from these offsets on: those before are the
+ * same. Long runs are passed several times as fast as by such a loop.
+ */
+export function skipEqual(
+  a: Uint8Array,
+  aAt: number,
+  b: Uint8Array,
+  bAt: number,
+  length: number,
+): number {
+  return length < wordwiseBytesMin ? 0 : skipEqualWords(a, aAt, b, bAt, length);
+}
+
+function skipEqualWords(
+  a: Uint8Array,
+  aAt: number,
+  b: Uint8Array,
+  bAt: number,
+  length: number,
+): number {
+  let at = 0;
+  for (; at < leadingBytes; at++) {
+    if (a[aAt + at] !== b[bAt + at]) {
+      return at;
+    }
+  }
+  const one = new DataView(a.buffer, a.byteOffset + aAt, length);
+  const other = new DataView(b.buffer, b.byteOffset + bAt, length);
+  while (
+    at + 8 <= length &&
+    one.getInt32(at, true) === other.getInt32(at, true) &&
+    one.getInt32(at + 4, true) === other.getInt32(at + 4, true)
+  ) {
+    at += 8;
+  }
+  return at;
+}
+
 /** Lexicographic order of unsigned bytes; negative, zero or positive. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = a.length < b.length ? a.length : b.length;
-  for (let i = 0; i < length; i++) {
+  for (let i = skipEqual(a, 0, b, 0, length); i < length; i++) {
     const difference = (a[i] as number) - (b[i] as number);
     if (difference !== 0) {
       return difference;
@@ -119,8 +163,9 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 
 /** How many bytes two keys have in common at their beginning. */
 export function commonLength(a: Uint8Array, b: Uint8Array): number {
-  let length = 0;
-  while (length < a.length && length < b.length && a[length] === b[length]) {
+  const end = a.length < b.length ? a.length : b.length;
+  let length = skipEqual(a, 0, b, 0, end);
+  while (length < end && a[length] === b[length]) {
     length++;
   }
   return length;
@@ -149,7 +194,7 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) {
     return false;
   }
-  for (let i = 0; i < a.length; i++) {
+  for (let i = skipEqual(a, 0, b, 0, a.length); i < a.length; i++) {
     if (a[i] !== b[i]) {
       return false;
     }

@@ -5,7 +5,7 @@
 //
 // The KeyValue of a delete event has only key and mod_revision.
 
-import { newOffHeapBytes, noLease } from "../base/index.ts";
+import { newOffHeapBytes, noLease, skipEqual } from "../base/index.ts";
 import type { LeaseId } from "../base/index.ts";
 import type { StoredKeyValue } from "./contract.ts";
 import {
@@ -248,7 +248,7 @@ export class PairReader {
     if (keyEnd - keyStart !== key.length) {
       return false;
     }
-    for (let i = 0; i < key.length; i++) {
+    for (let i = skipEqual(bytes, keyStart, key, 0, key.length); i < key.length; i++) {
       if (bytes[keyStart + i] !== key[i]) {
         return false;
       }

@@ -1,5 +1,6 @@
 // Sizes within a page record (page.ts draws it), its head, and whether its entries are in order.
 
+import { skipEqual } from "../base/index.ts";
 import { getU24, getU32, headOf, setU24, setU32 } from "./numbers.ts";
 
 export const format = 1;
@@ -77,24 +78,11 @@ function isBelow(
   highEnd: number,
 ): boolean {
   const common = Math.min(lowEnd - low, highEnd - high);
-  for (let i = 4; i < common; i++) {
+  for (let i = Math.max(4, skipEqual(b, low, b, high, common)); i < common; i++) {
     const order = (b[low + i] as number) - (b[high + i] as number);
     if (order !== 0) {
       return order < 0;
     }
   }
   return lowEnd - low < highEnd - high;
-}
-
-/** A loop copies a few bytes faster than a call. */
-export function copyShort(
-  from: Uint8Array,
-  start: number,
-  to: Uint8Array,
-  at: number,
-  length: number,
-): void {
-  for (let i = 0; i < length; i++) {
-    to[at + i] = from[start + i] as number;
-  }
 }

@@ -14,11 +14,10 @@
 // Flag bit 0 hides an entry from the `visible` count (a tombstone), 4 to 6 count extras, 1 and 2 are
 // free for the tree.
 
-import { commonLength, CorruptionError, putPart } from "../base/index.ts";
+import { commonLength, CorruptionError, putPart, skipEqual } from "../base/index.ts";
 import type { JoinedPairs } from "./joined-pairs.ts";
 import { getU24, getU32, getU48, headOf, setU24, setU32, setU48 } from "./numbers.ts";
 import {
-  copyShort,
   entriesAddUp,
   entryHeadBytes,
   extraBytes,
@@ -85,7 +84,7 @@ export class Page {
     const b = this.bytes;
     const prefix = this.#prefixBytes;
     const shared = key.length < prefix ? key.length : prefix;
-    for (let i = 0; i < shared; i++) {
+    for (let i = skipEqual(key, 0, b, headerBytes, shared); i < shared; i++) {
       const difference = (key[i] as number) - (b[headerBytes + i] as number);
       if (difference !== 0) {
         return difference < 0 ? -1 : -1 - this.count;
@@ -238,13 +237,13 @@ export class Page {
     const size = slots.reduce((sum, slot) => sum + this.#entryBytes(this.#entryAt(slot)), 0);
     const page = new Page(this.payloadBytes, heapStart + size + slots.length * slotBytes);
     const b = page.bytes;
-    copyShort(old, headerBytes, b, headerBytes, this.#prefixBytes);
+    putPart(b, headerBytes, old, headerBytes, this.#prefixBytes);
     let at = heapStart;
     let slotAt = heapStart + size;
     for (const slot of slots) {
       const entry = this.#entryAt(slot);
       const length = this.#entryBytes(entry);
-      copyShort(old, entry, b, at, length);
+      putPart(b, at, old, entry, length);
       setU24(b, slotAt, at);
       const oldSlot = old.length - (this.count - slot) * slotBytes;
       setU32(b, slotAt + 3, getU32(old, oldSlot + 3));
@@ -354,7 +353,7 @@ export class Page {
     const suffix = this.#suffixAt(entry);
     const rest = key.length - prefix;
     const common = rest < length ? rest : length;
-    for (let i = 0; i < common; i++) {
+    for (let i = skipEqual(key, prefix, b, suffix, common); i < common; i++) {
       const order = (key[prefix + i] as number) - (b[suffix + i] as number);
       if (order !== 0) {
         return order;
@@ -388,7 +387,7 @@ export class Page {
     if (key.length < prefix) {
       return false;
     }
-    for (let i = 0; i < prefix; i++) {
+    for (let i = skipEqual(key, 0, this.bytes, headerBytes, prefix); i < prefix; i++) {
       if (key[i] !== this.bytes[headerBytes + i]) {
         return false;
       }
@@ -488,7 +487,7 @@ export class Page {
 
   #commonPrefix(from: number, to: number, key: Uint8Array | undefined): Uint8Array {
     const first = this.keyAt(from);
-    let length = commonLength(first, this.keyAt(to - 1));
+    let length = to - from === 1 ? first.length : commonLength(first, this.keyAt(to - 1));
     if (key !== undefined) {
       length = Math.min(length, commonLength(first, key));
     }

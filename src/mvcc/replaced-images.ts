@@ -2,10 +2,10 @@
 // stack: each image is followed by its length, which is 0 for a key that had no entry. For most
 // deletions the first byte is enough, since their events tell the rest.
 
+import { putPart } from "../base/index.ts";
 import type { EventDraft } from "./history-block.ts";
 import { keyImageBytesMax, keyPayloadBytes } from "./key-entry.ts";
 import { imageLength, type Page } from "./page.ts";
-import { copyShort } from "./page-layout.ts";
 import type { StoreState } from "./state.ts";
 
 /** They are kept in pieces: to copy those of a million writes would take too long. */
@@ -61,7 +61,7 @@ export class ReplacedImages {
       const { bytes } = page;
       const at = page.imageAt(slot);
       length = imageLength(keyPayloadBytes, bytes[at] as number);
-      copyShort(bytes, at, piece, end, length);
+      putPart(piece, end, bytes, at, length);
     }
     piece[end + length] = length;
     this.#end = end + length + 1;

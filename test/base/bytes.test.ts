@@ -1,5 +1,12 @@
 import { expect, it } from "vitest";
-import { newBytes, partOf, prefixEnd } from "../../src/base/index.ts";
+import {
+  commonLength,
+  compareBytes,
+  equalBytes,
+  newBytes,
+  partOf,
+  prefixEnd,
+} from "../../src/base/index.ts";
 
 it("all keys with a prefix end before the least key above them", () => {
   const end = (...prefix: number[]): number[] | undefined => {
@@ -32,4 +39,25 @@ it("gives each its own zeros", () => {
     piece.fill(at);
   });
   expect(pieces.every((piece, at) => piece.every((byte) => byte === (at & 0xff)))).toBe(true);
+});
+
+it.each([255, 256, 301])("finds the first difference among %i bytes, wherever it is", (length) => {
+  // Views at odd addresses, with other bytes around them.
+  const viewAt = (offset: number): Uint8Array =>
+    new Uint8Array(length + 16)
+      .fill(offset)
+      .subarray(offset, offset + length)
+      .fill(0x80);
+  const [one, other] = [viewAt(1), viewAt(6)];
+  const compared = () => [
+    commonLength(one, other),
+    Math.sign(compareBytes(one, other)),
+    equalBytes(one, other),
+  ];
+  expect(compared()).toEqual([length, 0, true]);
+  expect(compareBytes(one.subarray(1), other)).toBeLessThan(0);
+  for (let at = length - 1; at >= 0; at--) {
+    other[at] = at % 2 === 0 ? 0x81 : 0x7f;
+    expect(compared()).toEqual([at, at % 2 === 0 ? -1 : 1, false]);
+  }
 });
