@@ -21,6 +21,8 @@ export type Reply =
   | readonly Reply[]
   | NullArray
   | ErrorReply
+  | BooleanReply
+  | BigNumberReply
   | DoubleReply
   | MapReply
   | SetReply
@@ -43,6 +45,26 @@ export class ErrorReply extends StacklessError {
   /** As INFO counts it: "WRONGTYPE". */
   get code(): string {
     return /^[A-Z][A-Z0-9_]*(?= |$)/.exec(this.message.slice(0, 64))?.[0] ?? "ERR";
+  }
+}
+
+/** 1 or 0 in RESP2. */
+export class BooleanReply {
+  readonly kind = "boolean";
+  readonly value: boolean;
+
+  constructor(value: boolean) {
+    this.value = value;
+  }
+}
+
+/** A bulk string in RESP2. */
+export class BigNumberReply {
+  readonly kind = "bigNumber";
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
   }
 }
 
@@ -100,9 +122,12 @@ export class KeyedReply {
 export class VerbatimReply {
   readonly kind = "verbatim";
   readonly text: string;
+  /** Three characters. */
+  readonly format: string;
 
-  constructor(text: string) {
+  constructor(text: string, format = "txt") {
     this.text = text;
+    this.format = format;
   }
 }
 

@@ -10,6 +10,8 @@ import { isWrite } from "../../src/redis/commands/rights.ts";
 import { Turns } from "../../src/redis/commands/turns.ts";
 import type { LineNews } from "../../src/redis/commands/waiting-lines.ts";
 import {
+  BigNumberReply,
+  BooleanReply,
   DoubleReply,
   ErrorReply,
   NullArray,
@@ -30,10 +32,10 @@ export function plain(reply: Reply): Plain {
   if (reply instanceof ErrorReply) {
     return reply.message;
   }
-  if (reply instanceof DoubleReply) {
-    return reply.value;
+  if (reply instanceof DoubleReply || reply instanceof BooleanReply) {
+    return Number(reply.value);
   }
-  if (reply instanceof VerbatimReply) {
+  if (reply instanceof VerbatimReply || reply instanceof BigNumberReply) {
     return reply.text;
   }
   if (reply === null || reply instanceof NullArray) {

@@ -5,7 +5,7 @@ import { utf8 } from "../../src/base/index.ts";
 import { LuaEngine } from "../../src/redis/scripts/engine.ts";
 import { Work } from "../../src/types/index.ts";
 
-it("runs a kept script that needs more memory than a new state of Lua has", () => {
+it("runs a kept script in a new state of Lua, after the last one was given back for its size", () => {
   const engine = new LuaEngine();
   const text = utf8(`return #{${"function()end,".repeat(95_000)}}`);
   const host = {

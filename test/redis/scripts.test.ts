@@ -21,13 +21,16 @@ class ScriptWorld extends CommandWorld {
 /** On an engine of its own, where commands do nothing but `call`. */
 function run(engine: LuaEngine, script: string, call: () => Reply = () => "OK"): Plain {
   const text = utf8(script);
+  const work = new Work();
+  // As for every command. Only then are the loops within Lua bounded.
+  work.allow(1e9);
   const host = {
     random: () => 0.25,
     knows: () => true,
     permits: () => true,
     call,
     took: () => undefined,
-    work: new Work(),
+    work,
   };
   return plain(engine.run({ sha1: engine.sha1Of(text), text }, [], [], host));
 }

@@ -5,6 +5,7 @@ import {
   completeLuaLevel,
   countedLuaLevel,
   exactScriptsLevel,
+  linearLuaLevel,
   operationsLevel,
   patchedLuaLevel,
 } from "../../base/index.ts";
@@ -58,7 +59,7 @@ export interface ScriptHost {
 
 /** A feature level at which Lua has changed. */
 export type Edition = number;
-type EditionName = "first" | "exact" | "patched" | "complete" | "counted";
+type EditionName = "first" | "exact" | "patched" | "complete" | "counted" | "linear";
 
 /** What a script computes must not depend on a member's version. */
 export const editions: Readonly<Record<EditionName, Edition>> = {
@@ -67,6 +68,7 @@ export const editions: Readonly<Record<EditionName, Edition>> = {
   patched: patchedLuaLevel,
   complete: completeLuaLevel,
   counted: countedLuaLevel,
+  linear: linearLuaLevel,
 };
 
 const editionsInOrder = Object.values(editions);

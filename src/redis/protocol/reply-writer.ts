@@ -4,6 +4,8 @@ import { Output } from "../../port/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
 import { formatDouble } from "../commands/arguments.ts";
 import {
+  type BigNumberReply,
+  type BooleanReply,
   DoubleReply,
   ErrorReply,
   KeyedReply,
@@ -12,7 +14,7 @@ import {
   PairsReply,
   type Reply,
   SetReply,
-  VerbatimReply,
+  type VerbatimReply,
 } from "../reply.ts";
 
 export type ProtocolVersion = 2 | 3;
@@ -85,13 +87,24 @@ export class ReplyWriter extends Output {
       } else {
         this.#pairs(reply.items, true);
       }
-    } else if (reply instanceof VerbatimReply) {
-      const text = Buffer.from(isNew ? `txt:${reply.text}` : reply.text);
-      this.#bulk(text, isNew ? markers.verbatim : markers.bulk);
     } else if (reply instanceof BulkStrings) {
       this.#strings(reply, isNew);
+    } else if ("kind" in reply) {
+      this.#writeScalar(reply, isNew);
     } else {
       this.#items(markers.array, reply.length, reply);
+    }
+  }
+
+  #writeScalar(reply: BooleanReply | BigNumberReply | VerbatimReply, isNew: boolean): void {
+    if (reply.kind === "boolean") {
+      this.ascii(isNew ? `#${reply.value ? "t" : "f"}\r\n` : `:${Number(reply.value)}\r\n`);
+    } else if (!isNew) {
+      this.#bulk(Buffer.from(reply.text));
+    } else if (reply.kind === "bigNumber") {
+      this.text(`(${reply.text}${lineEnd}`);
+    } else {
+      this.#bulk(Buffer.from(`${reply.format}:${reply.text}`), markers.verbatim);
     }
   }
 

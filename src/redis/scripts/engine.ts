@@ -29,7 +29,7 @@ import { luaTypes } from "./lua-layout.ts";
 import { LuaState, type StateCopy } from "./lua-state.ts";
 import { preludeOf } from "./prelude.ts";
 import { Run } from "./redis-library.ts";
-import { popReply } from "./reply-values.ts";
+import { ScriptResult } from "./script-result.ts";
 import { wasm } from "./web-assembly.ts";
 
 /** Instructions that a script may execute: some tenths of a second, and the same everywhere. */
@@ -90,7 +90,7 @@ export class LuaEngine implements ScriptEngine {
   readonly #edition: Edition;
   readonly #others: Partial<Record<Edition, LuaEngine>> = {};
 
-  constructor(stepsMax: number = commonStepsMax, edition: Edition = editions.counted) {
+  constructor(stepsMax: number = commonStepsMax, edition: Edition = editions.linear) {
     this.#stepsMax = stepsMax;
     this.#edition = edition;
   }
@@ -167,7 +167,7 @@ export class LuaEngine implements ScriptEngine {
     this.#run = run;
     try {
       return within(lua, work.isBounded ? this.#stepsMax : undefined, scriptTooLong, () =>
-        start() ? popReply(lua, work) : errorOnTop(lua, name),
+        start() ? new ScriptResult(lua, work, run.protocol).pop() : errorOnTop(lua, name),
       );
     } finally {
       work.steps += stepsOfLoops(lua);
@@ -271,6 +271,7 @@ export class LuaEngine implements ScriptEngine {
     const lua = new LuaState({
       isExact: this.#edition >= editions.exact,
       isPatched: this.#edition >= editions.patched,
+      isLinear: this.#edition >= editions.linear,
       stepsPerCall,
       onSteps: () => this.#count(stepsPerCall),
       onWork: (steps) => this.#count(steps),
@@ -283,8 +284,7 @@ export class LuaEngine implements ScriptEngine {
       (steps) => this.#count(steps),
       () => this.#run,
     );
-    const isComplete = this.#edition >= editions.complete;
-    const isLoaded = lua.load(preludeOf(isComplete), "=prelude");
+    const isLoaded = lua.load(preludeOf(this.#edition), "=prelude");
     pushHost(
       lua,
       this.#edition,

@@ -152,8 +152,7 @@ function jsonLibrary(
   };
 }
 
-const packLibrary: Readonly<Record<string, HostFunction>> = {
-  pack,
+const unpackLibrary: Readonly<Record<string, HostFunction>> = {
   unpack,
   unpack_one: (lua) => unpackSome(lua, 1, optionalInteger(lua, 2, "unpack_one", 0)),
   unpack_limit: (lua) => {
@@ -215,7 +214,10 @@ export function pushHost(
     lua.pushNull();
     lua.set(-3);
   });
-  table("cmsgpack", () => functions(charged(packLibrary, onSteps)));
+  table("cmsgpack", () => {
+    functions(charged({ pack }, onSteps));
+    functions(charged(unpackLibrary, onSteps, lua.isLinear));
+  });
   table("bit", () => functions(bitLibrary));
   table("struct", () => functions(charged(structLibrary, onSteps)));
   functions(ofRun(edition >= editions.complete ? completeFunctions : mathFunctions));

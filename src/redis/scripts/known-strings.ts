@@ -8,7 +8,7 @@ import { latin1 } from "../commands/arguments.ts";
 import type { LuaHeap } from "./lua-heap.ts";
 import {
   hashOffset,
-  lengthOffset,
+  lengthOf,
   luaTypes,
   textOffset,
   typeOffset,
@@ -38,8 +38,9 @@ export class KnownStrings {
   readonly #names: (KnownName | undefined)[] = Array.from({ length: placesCount });
 
   /** The bytes of the string at an address. */
-  at({ words, bytes: memory }: LuaHeap, address: number): Uint8Array {
-    const length = words[(address + lengthOffset) >> 2] as number;
+  at(heap: LuaHeap, address: number): Uint8Array {
+    const { words, bytes: memory } = heap;
+    const length = lengthOf(heap, address);
     const start = address + textOffset;
     if (length > knownBytesMax) {
       const long = newBytes(length);
@@ -59,6 +60,15 @@ export class KnownStrings {
     return copy;
   }
 
+  /** The same, and a long one is not copied. */
+  viewAt(heap: LuaHeap, address: number): Uint8Array {
+    const start = address + textOffset;
+    const length = lengthOf(heap, address);
+    return length > knownBytesMax
+      ? heap.bytes.subarray(start, start + length)
+      : this.at(heap, address);
+  }
+
   /** As `LuaState.wordsFrom`, of the values between two addresses. */
   wordsAt(
     heap: LuaHeap,
@@ -74,7 +84,7 @@ export class KnownStrings {
       const type = words[(at + typeOffset) >> 2];
       if (type === luaTypes.string) {
         const address = words[at >> 2] as number;
-        this.wordBytes += words[(address + lengthOffset) >> 2] as number;
+        this.wordBytes += lengthOf(heap, address);
         if (this.wordBytes > copiedBytesMax) {
           copies ??= new Map();
         }
@@ -93,7 +103,7 @@ export class KnownStrings {
   /** The string at an address in lower case, a character for each byte; empty for a long one. */
   nameAt(heap: LuaHeap, address: number): string {
     const { words, bytes: memory } = heap;
-    const length = words[(address + lengthOffset) >> 2] as number;
+    const length = lengthOf(heap, address);
     const place = (words[(address + hashOffset) >> 2] as number) & (placesCount - 1);
     const known = this.#names[place];
     if (known !== undefined && isAt(known.bytes, memory, address + textOffset, length)) {

@@ -3,7 +3,7 @@
 // nanoseconds.
 
 import { withLongIntegers } from "./long-integers.ts";
-import { luaTypes } from "./lua-layout.ts";
+import { globalsIndex, luaTypes } from "./lua-layout.ts";
 import type { HostFunction, LuaState } from "./lua-state.ts";
 
 type OnSteps = (steps: number) => void;
@@ -14,6 +14,7 @@ const followedMax = 1000;
 
 /** Of a small value to or from JSON and the like. */
 const stepsPerConversion = 100;
+export const stepsPerConvertedByte = 5;
 
 const free: Cost = () => 0;
 /** Of the string that a function returns, or that is its last result. */
@@ -79,7 +80,7 @@ const costs: Readonly<Record<string, Readonly<Record<string, readonly [Cost, Cos
  */
 export function countLibraries(lua: LuaState, onSteps: OnSteps, runOf: () => unknown): void {
   for (const [library, functions] of Object.entries(costs)) {
-    lua.pushGlobal(library);
+    pushGlobal(lua, library);
     for (const [name, [before, after]] of Object.entries(functions)) {
       replace(lua, name, (own) => {
         const body = (lua.isExact ? withLongIntegers[name]?.(own) : undefined) ?? own;
@@ -93,24 +94,37 @@ export function countLibraries(lua: LuaState, onSteps: OnSteps, runOf: () => unk
     }
     lua.pop();
   }
-  countTraversals(lua, onSteps, runOf);
+  if (!lua.isLinear) {
+    // From then on the count of Lua's loops bounds them: a slot is one iteration.
+    countTraversals(lua, onSteps, runOf);
+  }
 }
 
-/** A library of the host whose functions read each byte of a string, or write one so. */
+/**
+ * A library of the host whose functions read each byte of a string, or write one so. With
+ * `countsInput` they count by themselves what they read of it.
+ */
 export function charged(
   library: Readonly<Record<string, HostFunction>>,
   onSteps: OnSteps,
+  countsInput = false,
 ): Readonly<Record<string, HostFunction>> {
   const entries = Object.entries(library).map(([name, body]): [string, HostFunction] => [
     name,
     (lua) => {
-      onSteps(stepsPerConversion + lua.lengthAt(1) * 5);
+      onSteps(stepsPerConversion + (countsInput ? 0 : lua.lengthAt(1) * stepsPerConvertedByte));
       const results = body(lua);
       onSteps(lua.lengthAt(-1));
       return results;
     },
   ]);
   return Object.fromEntries(entries);
+}
+
+/** A library, or `_G`; scripts have other globals. */
+function pushGlobal(lua: LuaState, name: string): void {
+  lua.pushText(name);
+  lua.get(globalsIndex);
 }
 
 /** Replaces a function in the table on top; returns the number of the one that stands for it. */
@@ -132,7 +146,7 @@ function replace(lua: LuaState, name: string, make: (body: HostFunction) => Host
 function countTraversals(lua: LuaState, onSteps: OnSteps, runOf: () => unknown): void {
   const followed = new Map<number | string, number | string>();
   let followedRun: unknown;
-  lua.pushGlobal("_G");
+  pushGlobal(lua, "_G");
   const next = replace(lua, "next", (body) => (state) => {
     if (followedRun !== runOf() || followed.size > followedMax) {
       followedRun = runOf();

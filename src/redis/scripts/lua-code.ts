@@ -7,12 +7,16 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { AssertionError, StorageError } from "../../base/index.ts";
 import { LoopCounter, withLoopCounter } from "./loop-counter.ts";
-import { luaPatches } from "./lua-patches.ts";
+import { heapBytesMax } from "./lua-heap.ts";
+import { luaPatches, withMemory } from "./lua-patches.ts";
 import { wasm, type WasmMemory, type WasmTable } from "./web-assembly.ts";
 
 const file = "wasmoon-lua5.1/dist/liblua5.1.wasm";
 /** All members must execute the same code. */
 const fileSha256 = "cba969b97e8a319eba8996b5df488aed5cdd22a56f2de53b42598e474014e610";
+
+/** Data, stack and allocations of C code. */
+const belowHeapBytesMax = 5 * 1024 * 1024;
 
 /** What C code throws to return to a protected call. */
 const longJump = Number.POSITIVE_INFINITY;
@@ -62,7 +66,8 @@ function compile(isPatched: boolean): object {
     if (sha256 !== fileSha256) {
       throw new StorageError(`${file} is not the file that all members use`);
     }
-    compiled = new wasm.Module(withLoopCounter(bytes, isPatched ? luaPatches : undefined));
+    const whole = withMemory(bytes, belowHeapBytesMax + heapBytesMax);
+    compiled = new wasm.Module(withLoopCounter(whole, isPatched ? luaPatches : undefined));
     modules.set(isPatched, compiled);
   }
   return compiled;

@@ -4,9 +4,9 @@
 // of the calls alone, hence a script finds the same addresses on every member, and tables that have
 // tables as keys the same order.
 
+import { assert } from "../../base/index.ts";
 import type { WasmMemory } from "./web-assembly.ts";
 
-const pageBytes = 65_536;
 const granuleBytes = 16;
 /** Up to here there is a size for each multiple of the granule; above it four for each doubling. */
 const fineBytesMax = 1024;
@@ -38,39 +38,26 @@ export function sizeOfCopy({ pieces }: HeapCopy): number {
 }
 
 export class LuaHeap {
-  readonly #memory: WasmMemory;
+  /** The whole memory, which never grows. */
+  readonly bytes: Uint8Array;
+  /** The same as words of 32 bits, and as doubles. */
+  readonly words: Int32Array;
+  readonly doubles: Float64Array;
   readonly #start: number;
   readonly #onFull: () => never;
   #end: number;
   /** The first free block of each size; each names the next one in its first word. */
   readonly #free: Int32Array = new Int32Array(sizeCount);
-  #words: Int32Array;
-  #doubles: Float64Array;
-  #bytes: Uint8Array;
 
   /** `onFull` throws. */
-  constructor(memory: WasmMemory, start: number, onFull: () => never) {
-    this.#memory = memory;
+  constructor({ buffer }: WasmMemory, start: number, onFull: () => never) {
+    assert(start + heapBytesMax <= buffer.byteLength, "the memory of Lua has room for its heap");
     this.#start = start;
     this.#end = start;
     this.#onFull = onFull;
-    this.#words = new Int32Array(memory.buffer);
-    this.#doubles = new Float64Array(memory.buffer);
-    this.#bytes = new Uint8Array(memory.buffer);
-  }
-
-  /** The whole memory. Another one after each allocation, perhaps. */
-  get bytes(): Uint8Array {
-    return this.#bytes;
-  }
-
-  /** The same as words of 32 bits, and as doubles. */
-  get words(): Int32Array {
-    return this.#words;
-  }
-
-  get doubles(): Float64Array {
-    return this.#doubles;
+    this.bytes = new Uint8Array(buffer);
+    this.words = new Int32Array(buffer);
+    this.doubles = new Float64Array(buffer);
   }
 
   /** Whether an address is in the heap. */
@@ -87,7 +74,7 @@ export class LuaHeap {
     const pieces: Piece[] = [];
     let address = this.#start;
     const addUpTo = (end: number): void => {
-      pieces.push({ address, bytes: this.#bytes.slice(address, end) });
+      pieces.push({ address, bytes: this.bytes.slice(address, end) });
     };
     for (const [block, size] of this.#largeFreeBlocks()) {
       addUpTo(block + granuleBytes);
@@ -101,7 +88,7 @@ export class LuaHeap {
   #largeFreeBlocks(): [block: number, size: number][] {
     const blocks: [number, number][] = [];
     for (let size = sizeOf(copiedFreeBytesMax) + 1; size < sizeCount; size++) {
-      for (let block = this.#free[size]; block; block = this.#words[block >> 2]) {
+      for (let block = this.#free[size]; block; block = this.words[block >> 2]) {
         blocks.push([block, size]);
       }
     }
@@ -109,10 +96,8 @@ export class LuaHeap {
   }
 
   restore({ end, pieces, free }: HeapCopy): void {
-    // The copy may be of a heap that had grown.
-    this.#reach(end);
     for (const { address, bytes } of pieces) {
-      this.#bytes.set(bytes, address);
+      this.bytes.set(bytes, address);
     }
     this.#end = end;
     this.#free.set(free);
@@ -131,7 +116,7 @@ export class LuaHeap {
     }
     const moved = this.#take(newSize);
     if (block !== 0) {
-      this.#bytes.copyWithin(moved, block, block + Math.min(oldBytes, newBytes));
+      this.bytes.copyWithin(moved, block, block + Math.min(oldBytes, newBytes));
       this.#release(block, oldSize);
     }
     return moved;
@@ -139,7 +124,7 @@ export class LuaHeap {
 
   #release(block: number, size: number): void {
     if (block !== 0) {
-      this.#words[block >> 2] = this.#free[size] as number;
+      this.words[block >> 2] = this.#free[size] as number;
       this.#free[size] = block;
     }
   }
@@ -147,7 +132,7 @@ export class LuaHeap {
   #take(size: number): number {
     const block = this.#free[size] as number;
     if (block !== 0) {
-      this.#free[size] = this.#words[block >> 2] as number;
+      this.#free[size] = this.words[block >> 2] as number;
       return block;
     }
     const start = this.#end;
@@ -155,20 +140,8 @@ export class LuaHeap {
     if (!(end - this.#start <= heapBytesMax)) {
       this.#onFull();
     }
-    this.#reach(end);
     this.#end = end;
     return start;
-  }
-
-  #reach(end: number): void {
-    if (end > this.#bytes.length) {
-      // By a quarter more, since growing is slow.
-      const wanted = Math.ceil(((end - this.#bytes.length) * 1.25) / pageBytes) + 64;
-      this.#memory.grow(wanted);
-      this.#words = new Int32Array(this.#memory.buffer);
-      this.#doubles = new Float64Array(this.#memory.buffer);
-      this.#bytes = new Uint8Array(this.#memory.buffer);
-    }
   }
 }
 

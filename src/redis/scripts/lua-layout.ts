@@ -25,7 +25,7 @@ export const valueBytes = 16;
 export const typeOffset = 8;
 /** In a string: its hash, its length, and its bytes. */
 export const hashOffset = 8;
-export const lengthOffset = 12;
+const lengthOffset = 12;
 export const textOffset = 16;
 /** In a C function: its first upvalue. */
 export const upvalueOffset = 24;
@@ -38,3 +38,8 @@ export const nodeSizeAt = 7;
 export const arrayAt = 12;
 export const nodesAt = 16;
 export const arraySizeAt = 28;
+
+/** Of the string at an address. */
+export function lengthOf({ words }: { readonly words: Int32Array }, text: number): number {
+  return words[(text + lengthOffset) >> 2] as number;
+}

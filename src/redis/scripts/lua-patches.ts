@@ -8,6 +8,21 @@ const { add, constant, doubleUnequal, drop, loadByte, localGet, or } = opcodes;
 /** In a function's prototype. */
 const parameterCountAt = 73;
 
+/** The pages of memory that the module begins with: LEB128 in two bytes. */
+const memoryPagesAt = 0x5d8;
+const pageBytes = 65_536;
+
+/**
+ * A copy of the module whose memory has `sizeBytes` from the start; only what is used takes any.
+ * Growing would invalidate all views of it.
+ */
+export function withMemory(module: Uint8Array, sizeBytes: number): Uint8Array {
+  const pages = Math.ceil(sizeBytes / pageBytes);
+  const copy = new Uint8Array(module);
+  copy.set([0x80 | (pages & 0x7f), pages >> 7], memoryPagesAt);
+  return copy;
+}
+
 export const luaPatches: Insertions = new Map([
   // CVE-2025-46817, in luaB_unpack. It checks that last - first (local 2) is not negative, but the
   // count, which is one more, may overflow. Now the sign of both is checked.

@@ -14,7 +14,7 @@ import { instantiateLua, type LuaCode } from "./lua-code.ts";
 import { LuaError } from "./lua-error.ts";
 import { type HeapCopy, LuaHeap } from "./lua-heap.ts";
 import * as layout from "./lua-layout.ts";
-import { copyValue, elementAt, hasFields, isMarked } from "./lua-tables.ts";
+import { copyValue, elementAt, hasFields, isMarked, slotsOf } from "./lua-tables.ts";
 import type { StateOptions } from "./state-options.ts";
 import { asWasmFunction } from "./web-assembly.ts";
 
@@ -47,6 +47,7 @@ export interface StateCopy {
 export class LuaState {
   readonly isExact: boolean;
   readonly isPatched: boolean;
+  readonly isLinear: boolean;
   readonly loops: LoopCounter;
   readonly #code: LuaCode;
   readonly #heap: LuaHeap;
@@ -61,9 +62,11 @@ export class LuaState {
   /** The thread that runs: coroutines have their own. */
   #thread: number;
 
-  constructor({ isExact, isPatched, onSteps, stepsPerCall, onFull, onWork }: StateOptions) {
-    this.isExact = isExact;
+  constructor(options: StateOptions) {
+    const { isPatched, onSteps, stepsPerCall, onFull, onWork } = options;
+    this.isExact = options.isExact;
     this.isPatched = isPatched;
+    this.isLinear = options.isLinear;
     const code = instantiateLua(
       isPatched,
       () => onWork(stepsPerError),
@@ -254,10 +257,23 @@ export class LuaState {
         return emptyBytes;
       }
     }
-    const { words } = this.#heap;
-    const text = words[this.#at(index) >> 2] as number;
-    this.#onWork((words[(text + layout.lengthOffset) >> 2] as number) / bytesPerStep);
+    const text = this.#pointerAt(index);
+    this.#onWork(layout.lengthOf(this.#heap, text) / bytesPerStep);
     return this.#strings.at(this.#heap, text);
+  }
+
+  /** The same without a copy, while the value stays on the stack. The caller counts what it reads. */
+  viewAt(index: number): Uint8Array {
+    if (this.typeAt(index) !== luaTypes.string) {
+      return this.bytesAt(index);
+    }
+    this.#onWork(this.isLinear ? 0 : this.lengthAt(index) / bytesPerStep);
+    return this.#strings.viewAt(this.#heap, this.#pointerAt(index));
+  }
+
+  /** For so many bytes of such a view, which are looked at one by one. */
+  countRead(sizeBytes: number, stepsPerByte = 1 / 8): void {
+    this.#onWork(this.isLinear ? sizeBytes * stepsPerByte : 0);
   }
 
   /**
@@ -278,9 +294,8 @@ export class LuaState {
 
   /** Of a string: a character for each byte, in lower case. */
   nameAt(index: number): string {
-    const { words } = this.#heap;
-    const text = words[this.#at(index) >> 2] as number;
-    const length = words[(text + layout.lengthOffset) >> 2] as number;
+    const text = this.#pointerAt(index);
+    const length = layout.lengthOf(this.#heap, text);
     this.#onWork(length / bytesPerStep);
     this.loops.add(length);
     return this.#strings.nameAt(this.#heap, text);
@@ -290,26 +305,19 @@ export class LuaState {
   lengthAt(index: number): number {
     const type = this.typeAt(index);
     if (type === luaTypes.string) {
-      const { words } = this.#heap;
-      return words[((words[this.#at(index) >> 2] as number) + layout.lengthOffset) >> 2] as number;
+      return layout.lengthOf(this.#heap, this.#pointerAt(index));
     }
     return type === luaTypes.table ? this.#code.lua_objlen(this.#thread, index) : 0;
   }
 
   /** How many elements and fields a table has room for; 0 for anything else. */
   slotsAt(index: number): number {
-    if (this.typeAt(index) !== luaTypes.table) {
-      return 0;
-    }
-    const table = this.#code.lua_topointer(this.#thread, index);
-    const { bytes } = this.#heap;
-    const elements = this.#heap.words[(table + layout.arraySizeAt) >> 2] as number;
-    return elements + 2 ** (bytes[table + layout.nodeSizeAt] as number);
+    return this.typeAt(index) === luaTypes.table ? slotsOf(this.#heap, this.#pointerAt(index)) : 0;
   }
 
   /** Whether the table at `index` may have other keys than the elements that it has room for. */
   hasFieldsAt(index: number): boolean {
-    return hasFields(this.#heap, this.#tableAt(index));
+    return hasFields(this.#heap, this.#pointerAt(index));
   }
 
   /** The same for two values only if they are one. */
@@ -435,12 +443,6 @@ export class LuaState {
     this.#code.lua_pushcclosure(this.#thread, this.#dispatchAt, 1);
   }
 
-  /** A library, or `_G`; scripts have other globals. */
-  pushGlobal(name: string): void {
-    this.pushText(name);
-    this.#code.lua_rawget(this.#thread, layout.globalsIndex);
-  }
-
   // Tables, without metamethods.
 
   pushTable(elements: number, fields: number): void {
@@ -464,7 +466,7 @@ export class LuaState {
 
   getElement(index: number, element: number): void {
     this.#onWork(1);
-    const from = elementAt(this.#heap, this.#tableAt(index), element);
+    const from = elementAt(this.#heap, this.#pointerAt(index), element);
     if (from === 0) {
       this.#code.lua_rawgeti(this.#thread, index, element);
     } else {
@@ -475,7 +477,7 @@ export class LuaState {
 
   /** Pops the value on top. */
   setElement(index: number, element: number): void {
-    const table = this.#tableAt(index);
+    const table = this.#pointerAt(index);
     const to = isMarked(this.#heap, table) ? 0 : elementAt(this.#heap, table, element);
     if (to === 0) {
       this.#code.lua_rawseti(this.#thread, index, element);
@@ -485,7 +487,7 @@ export class LuaState {
     }
   }
 
-  #tableAt(index: number): number {
+  #pointerAt(index: number): number {
     return this.#heap.words[this.#at(index) >> 2] as number;
   }
 

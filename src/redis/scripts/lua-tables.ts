@@ -1,7 +1,7 @@
 // Tables of Lua as they lie in its memory. `table` is the address of one.
 
 import type { LuaHeap } from "./lua-heap.ts";
-import { arrayAt, arraySizeAt, marksAt, nodesAt, valueBytes } from "./lua-layout.ts";
+import { arrayAt, arraySizeAt, marksAt, nodesAt, nodeSizeAt, valueBytes } from "./lua-layout.ts";
 
 /** The mark of what the collector has seen. */
 const black = 4;
@@ -31,4 +31,10 @@ export function copyValue({ words }: LuaHeap, from: number, to: number): void {
 export function hasFields(heap: LuaHeap, table: number): boolean {
   // Tables without fields share an empty one, which is no part of the heap.
   return heap.has(heap.words[(table + nodesAt) >> 2] as number);
+}
+
+/** How many elements and fields a table has room for. */
+export function slotsOf({ bytes, words }: LuaHeap, table: number): number {
+  const elements = words[(table + arraySizeAt) >> 2] as number;
+  return elements + 2 ** (bytes[table + nodeSizeAt] as number);
 }

@@ -1,6 +1,7 @@
 // cmsgpack: values of Lua as MessagePack, by the choices of the library that Redis has.
 
 import { ByteOutput } from "./byte-output.ts";
+import { stepsPerConvertedByte } from "./library-costs.ts";
 import { LuaError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { LuaState } from "./lua-state.ts";
@@ -145,6 +146,7 @@ class Unpacker {
     if (this.at > this.#bytes.length) {
       throw new LuaError("Missing bytes in input.");
     }
+    this.#lua.countRead(count, stepsPerConvertedByte);
     return start;
   }
 
@@ -273,7 +275,7 @@ function unpackFrom(
   if (type !== luaTypes.string && type !== luaTypes.number) {
     throw new LuaError("bad argument #1 to 'unpack' (string expected)");
   }
-  const bytes = lua.bytesAt(1);
+  const bytes = lua.viewAt(1);
   if (offset < 0 || limit < 0) {
     throw new LuaError(
       `Invalid request to unpack with offset of ${offset} and limit of ${bytes.length}.`,

@@ -55,12 +55,15 @@ function isLetter(byte: number): boolean {
   return lower >= 97 && lower <= 122;
 }
 
+/** By the letter of a class, and then by a byte: 1 if it is in that class. */
+const members = Array.from({ length: 128 }, (_, letter) => {
+  const test = isLetter(letter) ? classes.get(letter | 32) : undefined;
+  return test && Uint8Array.from({ length: 256 }, (_, byte) => Number(test(byte) === letter >= 97));
+});
+
 function isInClass(byte: number, letter: number): boolean {
-  const test = classes.get(letter | 32);
-  if (test === undefined || !isLetter(letter)) {
-    return byte === letter;
-  }
-  return test(byte) === letter >= 97;
+  const inClass = members[letter];
+  return inClass === undefined ? byte === letter : inClass[byte] === 1;
 }
 
 /** `end` is -1 while the capture is open, and -2 for one of a position. */
@@ -97,7 +100,9 @@ export class Matcher {
    * Where a match that begins at `at` ends; undefined for none. `from` is a place in the pattern.
    */
   matchAt(at: number, from: number): number | undefined {
-    this.captures = [];
+    if (this.captures.length > 0) {
+      this.captures = [];
+    }
     this.#depth = 0;
     try {
       return this.#match(at, from);

@@ -6,10 +6,12 @@
 // metatable whose __index says what globals there are, and those for a library that is loaded.
 
 import { utf8 } from "../../base/index.ts";
+import { type Edition, editions } from "../commands/script-engine.ts";
 
 /** Addresses and error texts depend on every byte of this, so a change needs a feature level. */
-export function preludeOf(isComplete: boolean): Uint8Array {
-  return utf8(beginning + (isComplete ? completion : "") + end);
+export function preludeOf(edition: Edition): Uint8Array {
+  const from = (first: Edition, text: string): string => (edition >= first ? text : "");
+  return utf8(beginning + from(editions.complete, completion) + from(editions.linear, moves) + end);
 }
 
 const beginning = `
@@ -187,6 +189,25 @@ string.gfind = string.gmatch
 globals.os = readonly({ clock = host.clock })
 -- Valkey's name.
 globals.server, visible.server = globals.redis, visible.redis
+`;
+
+/** From feature level 19 on, only the elements behind the position count. They are moved. */
+const moves = `
+local tonumber = tonumber
+local function chargeBehind(target, position, first)
+  if type(position) ~= "number" then position = type(position) == "string" and tonumber(position) end
+  if position and type(target) == "table" and position >= first and position < #target then
+    charge(#target - position)
+  end
+end
+table.insert = function(target, ...)
+  if count("#", ...) > 1 then chargeBehind(target, (...), -1 / 0) end
+  return insert(target, ...)
+end
+table.remove = function(target, position)
+  if position then chargeBehind(target, position, 1) end
+  return remove(target, position)
+end
 `;
 
 const end = `

@@ -1,6 +1,5 @@
-// Replies of commands as values of Lua, and back.
+// Replies of commands as values of Lua.
 
-import type { Work } from "../../types/index.ts";
 import { doubleBytes } from "../commands/arguments.ts";
 import {
   DoubleReply,
@@ -13,7 +12,6 @@ import {
   SetReply,
   VerbatimReply,
 } from "../reply.ts";
-import { luaTypes } from "./lua-layout.ts";
 import type { LuaState } from "./lua-state.ts";
 
 export type ScriptProtocol = 2 | 3;
@@ -59,8 +57,13 @@ export function pushReply(lua: LuaState, reply: Reply, protocol: ScriptProtocol)
   } else if (reply instanceof KeyedReply) {
     pushArray(lua, pairsOf(reply.items), protocol);
   } else {
-    pushArray(lua, "items" in reply ? reply.items : reply, protocol);
+    pushArray(lua, itemsOf(reply), protocol);
   }
+}
+
+/** Only scripts answer with booleans and big numbers, and these cannot be called. */
+function itemsOf(reply: TypedReply): readonly Reply[] {
+  return "items" in reply ? reply.items : (reply as readonly Reply[]);
 }
 
 function pairsOf(items: readonly Reply[]): readonly Reply[] {
@@ -124,118 +127,6 @@ function pushTyped(lua: LuaState, reply: TypedReply): void {
   } else if (reply instanceof PairsReply) {
     pushArray(lua, pairsOf(reply.items), 3);
   } else {
-    pushArray(lua, "items" in reply ? reply.items : reply, 3);
+    pushArray(lua, itemsOf(reply), 3);
   }
-}
-
-/** Tables within each other. A table that contains itself has no end. */
-const depthMax = 100;
-
-/** Pops the value on top. */
-export function popReply(lua: LuaState, work: Work, depth = 0): Reply {
-  // One string or table may stand in a reply any number of times.
-  work.keep(1, lua.typeAt(-1) === luaTypes.string ? lua.lengthAt(-1) : 0);
-  const reply = replyOnTop(lua, work, depth);
-  lua.pop();
-  return reply;
-}
-
-function replyOnTop(lua: LuaState, work: Work, depth: number): Reply {
-  switch (lua.typeAt(-1)) {
-    case luaTypes.string:
-      return lua.bytesAt(-1);
-    case luaTypes.number:
-      return integerOf(lua.numberAt(-1));
-    case luaTypes.boolean:
-      return lua.booleanAt(-1) ? 1 : null;
-    case luaTypes.table:
-      return depth < depthMax && lua.hasRoomFor(8)
-        ? ofTable(lua, work, depth + 1)
-        : new ErrorReply("ERR reached lua stack limit");
-    default:
-      return null;
-  }
-}
-
-/** Cut to an integer of 64 bits. */
-function integerOf(value: number): number | bigint {
-  const whole = Math.trunc(value);
-  if (Number.isSafeInteger(whole)) {
-    return whole === 0 ? 0 : whole;
-  }
-  return Number.isFinite(whole) && Math.abs(whole) < 2 ** 63 ? BigInt(whole) : -(2n ** 63n);
-}
-
-/** Pushes the field of the table on top if it has that type. */
-function hasField(lua: LuaState, name: string, type: number): boolean {
-  lua.pushText(name);
-  lua.get(-2);
-  if (lua.typeAt(-1) === type) {
-    return true;
-  }
-  lua.pop();
-  return false;
-}
-
-/** The field on top, which is popped. */
-function taken<T>(lua: LuaState, read: () => T): T {
-  const value = read();
-  lua.pop();
-  return value;
-}
-
-const lineBreaks = /[\r\n]/g;
-
-function ofTable(lua: LuaState, work: Work, depth: number): Reply {
-  return (
-    (lua.hasFieldsAt(-1) ? ofFields(lua, work, depth) : undefined) ??
-    elementsOnTop(lua, work, depth)
-  );
-}
-
-/** Undefined for a table that is an array. */
-function ofFields(lua: LuaState, work: Work, depth: number): Reply | undefined {
-  if (hasField(lua, "err", luaTypes.string)) {
-    return new ErrorReply(taken(lua, () => lua.textAt(-1)));
-  }
-  if (hasField(lua, "ok", luaTypes.string)) {
-    return taken(lua, () => lua.textAt(-1)).replace(lineBreaks, " ");
-  }
-  if (hasField(lua, "double", luaTypes.number)) {
-    return new DoubleReply(taken(lua, () => lua.numberAt(-1)));
-  }
-  if (hasField(lua, "map", luaTypes.table)) {
-    return new MapReply(taken(lua, () => entriesOnTop(lua, work, true, depth)));
-  }
-  if (hasField(lua, "set", luaTypes.table)) {
-    return new SetReply(taken(lua, () => entriesOnTop(lua, work, false, depth)));
-  }
-  return undefined;
-}
-
-function elementsOnTop(lua: LuaState, work: Work, depth: number): Reply[] {
-  const items: Reply[] = [];
-  for (;;) {
-    lua.getElement(-1, items.length + 1);
-    if (lua.typeAt(-1) === luaTypes.nil) {
-      lua.pop();
-      return items;
-    }
-    items.push(popReply(lua, work, depth));
-  }
-}
-
-function entriesOnTop(lua: LuaState, work: Work, withValues: boolean, depth: number): Reply[] {
-  const items: Reply[] = [];
-  lua.pushNil();
-  while (lua.next(-2)) {
-    // A copy, since reading a number as text would change the key itself.
-    lua.pushCopy(-2);
-    items.push(popReply(lua, work, depth));
-    const value = popReply(lua, work, depth);
-    if (withValues) {
-      items.push(value);
-    }
-  }
-  return items;
 }

@@ -5,6 +5,8 @@ export interface StateOptions {
   readonly isExact: boolean;
   /** False below feature level 13 (lua-patches.ts). */
   readonly isPatched: boolean;
+  /** False below feature level 19: functions count all of a string or table that they are given. */
+  readonly isLinear: boolean;
   /** Called after each `stepsPerCall` instructions. May throw, as may `onFull`. */
   readonly onSteps: () => void;
   readonly stepsPerCall: number;

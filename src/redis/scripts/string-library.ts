@@ -23,12 +23,22 @@ const percent = 0x25;
 /** Patterns without these are searched as they are. */
 const specials = new Set(utf8("^$*+?.([%-"));
 
-function stringArgument(lua: LuaState, index: number, name: string): Uint8Array {
+function checkString(lua: LuaState, index: number, name: string): void {
   const type = lua.typeAt(index);
   if (type !== luaTypes.string && type !== luaTypes.number) {
     throw new LuaError(`bad argument #${index} to '${name}' (string expected)`);
   }
-  return lua.bytesAt(index);
+}
+
+/** The first argument. Scripts go through a long one call by call, so it is not copied. */
+function textArgument(lua: LuaState, name: string): Uint8Array {
+  checkString(lua, 1, name);
+  return lua.viewAt(1);
+}
+
+function patternArgument(lua: LuaState, name: string): Uint8Array {
+  checkString(lua, 2, name);
+  return lua.bytesAt(2);
 }
 
 /** Where to begin, counted from 0. */
@@ -44,7 +54,7 @@ function pushCaptures({ text, captures }: Matcher, lua: LuaState, at: number, en
     throw new LuaError("too many captures");
   }
   if (captures.length === 0) {
-    lua.pushBytes(text.subarray(at, end));
+    lua.pushPart(text, at, end - at);
     return 1;
   }
   for (const capture of captures) {
@@ -63,7 +73,7 @@ function pushCapture(
   } else if (end < 0) {
     throw new LuaError("unfinished capture");
   } else {
-    lua.pushBytes(text.subarray(start, end));
+    lua.pushPart(text, start, end - start);
   }
 }
 
@@ -95,16 +105,17 @@ function indexOf(
 
 function search(name: "find" | "match", onSteps: OnSteps, isCounted: boolean): HostFunction {
   return (lua) => {
-    const text = stringArgument(lua, 1, name);
-    const pattern = stringArgument(lua, 2, name);
+    const text = textArgument(lua, name);
+    const pattern = patternArgument(lua, name);
     const start = startOf(lua, name, text.length);
     onSteps(isCounted && name === "find" ? pattern.length / 2 : 0);
     const isPlain =
       name === "find" &&
       ((lua.top >= 4 && lua.booleanAt(4)) || !pattern.some((byte) => specials.has(byte)));
     if (isPlain) {
-      onSteps(stepsPerBuffer + (text.length >> 4));
+      onSteps(stepsPerBuffer + (lua.isLinear ? 0 : text.length >> 4));
       const at = pattern.length === 0 ? start : indexOf(text, pattern, start, onSteps, isCounted);
+      onSteps(lua.isLinear ? ((at === -1 ? text.length : at) - start) >> 4 : 0);
       if (at === -1) {
         lua.pushNil();
         return 1;
@@ -137,8 +148,8 @@ function search(name: "find" | "match", onSteps: OnSteps, isCounted: boolean): H
 /** A step of gmatch: where the next one begins, and the captures; nothing after the last match. */
 function nextMatch(onSteps: OnSteps, isCounted: boolean): HostFunction {
   return (lua) => {
-    const text = stringArgument(lua, 1, "gmatch");
-    const matcher = new Matcher(text, stringArgument(lua, 2, "gmatch"), onSteps, isCounted);
+    const text = textArgument(lua, "gmatch");
+    const matcher = new Matcher(text, patternArgument(lua, "gmatch"), onSteps, isCounted);
     for (let at = lua.numberAt(3); at <= text.length; at++) {
       const end = matcher.matchAt(at, 0);
       if (end !== undefined) {
@@ -193,7 +204,10 @@ function expand(
     }
     i = special + 1;
     const digit = (replacement[i] ?? 0) - 48;
-    if (digit < 0 || digit > 9) {
+    if (i === replacement.length && lua.isLinear) {
+      // Lua takes the end of its C string for the character that is meant.
+      to.byte(0);
+    } else if (digit < 0 || digit > 9) {
       to.bytes(replacement.subarray(i, i + 1));
     } else if (digit === 0 || (digit === 1 && captures.length === 0)) {
       to.bytes(text.subarray(at, end));
@@ -217,14 +231,21 @@ function countEscapes(replacement: Uint8Array): number {
   return count;
 }
 
+function isReplacement(lua: LuaState): boolean {
+  const type = lua.typeAt(3);
+  return lua.isLinear
+    ? type >= luaTypes.number && type <= luaTypes.function
+    : type > luaTypes.boolean;
+}
+
 function substitute(onSteps: OnSteps, isCounted: boolean): HostFunction {
   return (lua) => {
-    const text = stringArgument(lua, 1, "gsub");
-    const pattern = stringArgument(lua, 2, "gsub");
+    const text = textArgument(lua, "gsub");
+    const pattern = patternArgument(lua, "gsub");
     const isAnchored = pattern[0] === caret;
     const given = isLeftOut(lua, 4) ? Number.POSITIVE_INFINITY : numberArgument(lua, 4, "gsub");
     const limit = lua.isExact ? Math.trunc(given) : given;
-    if (lua.top < 3 || [luaTypes.nil, luaTypes.boolean].some((type) => type === lua.typeAt(3))) {
+    if (!isReplacement(lua)) {
       throw new LuaError("bad argument #3 to 'gsub' (string/function/table expected)");
     }
     const output = new ByteOutput();
@@ -263,7 +284,7 @@ function substitute(onSteps: OnSteps, isCounted: boolean): HostFunction {
 /** `lengthMax` is for the result. */
 function repeat(lengthMax: number, onSteps: OnSteps): HostFunction {
   return (lua) => {
-    const text = stringArgument(lua, 1, "rep");
+    const text = textArgument(lua, "rep");
     const count = Math.max(0, integerArgument(lua, 2, "rep") || 0);
     // The count may be infinite.
     const length = text.length === 0 && lua.isPatched ? 0 : text.length * count;

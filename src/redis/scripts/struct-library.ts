@@ -85,11 +85,15 @@ function countOf(lua: LuaState, index: number): number {
   return lua.isExact ? Math.trunc(numberOf(lua, index)) : numberOf(lua, index);
 }
 
-function bytesOf(lua: LuaState, index: number): Uint8Array {
+function checkString(lua: LuaState, index: number): void {
   const type = lua.typeAt(index);
   if (type !== luaTypes.string && type !== luaTypes.number) {
     throw new LuaError(`bad argument #${index} (string expected)`);
   }
+}
+
+function bytesOf(lua: LuaState, index: number): Uint8Array {
+  checkString(lua, index);
   return lua.bytesAt(index);
 }
 
@@ -132,7 +136,8 @@ function integerOf(bytes: Uint8Array, isLittleEndian: boolean, isSigned: boolean
 
 function unpack(lua: LuaState): number {
   const items = itemsOf(latin1(bytesOf(lua, 1)));
-  const bytes = bytesOf(lua, 2);
+  checkString(lua, 2);
+  const bytes = lua.viewAt(2);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let at = (isLeftOut(lua, 3) ? 1 : countOf(lua, 3)) - 1;
   if (!(at >= 0)) {
@@ -163,6 +168,7 @@ function unpack(lua: LuaState): number {
       count--;
     } else if (kind === "s") {
       size = bytes.indexOf(0, at) - at;
+      lua.countRead(size < 0 ? bytes.length - at : size);
       if (size < 0) {
         throw new LuaError("unfinished string in data");
       }

@@ -2,8 +2,6 @@
 
 export interface WasmMemory {
   readonly buffer: ArrayBuffer;
-  /** By pages of 64 KiB. */
-  grow(pages: number): number;
 }
 
 export interface WasmTable {

@@ -57,10 +57,11 @@ const values: Readonly<Record<string, readonly string[]>> = {
     ...["a-b", "%f[%w]%w+", "(a)%1", "[a-c]+", "", "%", "[", "(", "%z", "%.", "1", "(.-),"],
   ),
   replacement: [
-    ...quoted("x", "%0%0", "%1", "%2", "%%", ""),
+    ...quoted("x", "%0%0", "%1", "%2", "%%", "x%", ""),
     "7",
     "{a='A',b=false}",
     "string.upper",
+    "cjson.null",
   ],
   format: quoted(
     ...[
@@ -126,6 +127,8 @@ const calls = [
   "string.match(<text>, <pattern!>, <small>)",
   "string.gsub(<text>, <pattern!>, <replacement!>, <small>)",
   "string.gmatch(<text>, <pattern!>)()",
+  "string.find(('a1, '):rep(20) .. <text!>, <pattern!>, 78 + <small!>)",
+  "string.gsub(('a1, '):rep(20) .. <text!>, <pattern!>, <replacement!>)",
   "string.format(<format>, <long>, <long>)",
   "string.format(<format>, <small>, <text>)",
   "string.format(<format>, <text>, <small>)",
