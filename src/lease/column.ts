@@ -1,6 +1,6 @@
-// A column of a table of numbers, by row. It grows and shrinks in pieces: nothing is copied, and
-// hardly more memory is taken than the numbers need. Rows are dense: the last one takes the place
-// of one that is removed.
+// A column of a table of numbers, by row. It grows and shrinks in pieces, so it is never copied as
+// a whole. A piece has one byte for each row until a number needs four or eight. Rows are dense:
+// the last one takes the place of one that is removed.
 
 type Numbers = Float64Array | Uint32Array | Uint8Array;
 
@@ -9,18 +9,14 @@ const rowsPerPiece = 1 << pieceBits;
 const rowMask = rowsPerPiece - 1;
 
 export class Column {
-  readonly #kind: new (
-    length: number,
-  ) => Numbers;
   readonly #pieces: Numbers[] = [];
   #length = 0;
 
   /** Begins with `length` zeros. */
-  constructor(kind: new (length: number) => Numbers, length = 0) {
-    this.#kind = kind;
+  constructor(length = 0) {
     this.#length = length;
     for (let rows = 0; rows < length; rows += rowsPerPiece) {
-      this.#pieces.push(new kind(rowsPerPiece));
+      this.#pieces.push(new Uint8Array(rowsPerPiece));
     }
   }
 
@@ -33,13 +29,19 @@ export class Column {
   }
 
   set(row: number, value: number): void {
-    (this.#pieces[row >>> pieceBits] as Numbers)[row & rowMask] = value;
+    const piece = this.#pieces[row >>> pieceBits] as Numbers;
+    piece[row & rowMask] = value;
+    if (piece[row & rowMask] !== value) {
+      const wider = value >>> 0 === value ? new Uint32Array(piece) : new Float64Array(piece);
+      wider[row & rowMask] = value;
+      this.#pieces[row >>> pieceBits] = wider;
+    }
   }
 
   push(value: number): void {
     const row = this.#length++;
     if (row >>> pieceBits === this.#pieces.length) {
-      this.#pieces.push(new this.#kind(rowsPerPiece));
+      this.#pieces.push(new Uint8Array(rowsPerPiece));
     }
     this.set(row, value);
   }

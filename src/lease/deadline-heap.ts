@@ -5,7 +5,7 @@ import { Column } from "./column.ts";
 
 export class DeadlineHeap {
   /** By place. */
-  readonly #rows = new Column(Uint32Array);
+  readonly #rows = new Column();
   /** By row: its place + 1, or 0 while it is not in the heap. */
   readonly #places: Column;
   /** By row. Stays when the row leaves the heap. */
@@ -13,8 +13,8 @@ export class DeadlineHeap {
 
   /** For a table of `rows` rows, which are not in the heap yet. */
   constructor(rows: number) {
-    this.#places = new Column(Uint32Array, rows);
-    this.#dueMs = new Column(Float64Array, rows);
+    this.#places = new Column(rows);
+    this.#dueMs = new Column(rows);
   }
 
   has(row: number): boolean {

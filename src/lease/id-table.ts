@@ -11,8 +11,8 @@ const whole = new BigUint64Array(1);
 const halves = new Uint32Array(whole.buffer);
 
 export class IdTable {
-  readonly #first = new Column(Uint32Array);
-  readonly #second = new Column(Uint32Array);
+  readonly #first = new Column();
+  readonly #second = new Column();
   /** Row + 1, or 0 for a free slot. A row is in the first free slot from that of its hash on. */
   #slots = new Uint32Array(slotsMin);
 

@@ -57,6 +57,7 @@ export class LeaseClock {
   /** All rows from it on run. Those below are taken up from the end, as rows move to the front. */
   #unread: number;
   readonly #deadlines: DeadlineHeap;
+  /** In whole milliseconds, as are the times below: a fraction would double their memory. */
   readonly #checkpoints: DeadlineHeap;
   readonly #flags: Column;
   /**
@@ -95,10 +96,10 @@ export class LeaseClock {
     this.#extensionMs = extensionMs;
     this.#deadlines = new DeadlineHeap(rows);
     this.#checkpoints = new DeadlineHeap(rows);
-    this.#flags = new Column(Uint8Array, rows);
-    this.#resets = new Column(Uint32Array, rows);
-    this.#touchedMs = new Column(Float64Array, rows);
-    this.#quietMs = new Column(Uint32Array, rows);
+    this.#flags = new Column(rows);
+    this.#resets = new Column(rows);
+    this.#touchedMs = new Column(rows);
+    this.#quietMs = new Column(rows);
   }
 
   /** A lease was added as the last row. */
@@ -230,7 +231,7 @@ export class LeaseClock {
         continue;
       }
       const quietMs = this.#boundedQuietMs(quietShareMin * this.#ttlMs(row));
-      this.#checkpoints.set(row, nowMs + quietMs);
+      this.#checkpoints.set(row, Math.ceil(nowMs) + quietMs);
       this.#checkpoint(row, nowMs, due);
     }
     return due.sort((a, b) => compareIds(a.id, b.id));
@@ -273,7 +274,7 @@ export class LeaseClock {
     const share = this.#table.remainingTtlSeconds(row) === 0 ? quietShareFound : quietShareMin;
     this.#mark(row, isRunning);
     this.#quietMs.set(row, this.#boundedQuietMs(share * this.#ttlMs(row)));
-    this.#touchedMs.set(row, this.#promotedMs);
+    this.#touchedMs.set(row, Math.ceil(this.#promotedMs));
     this.#deadlines.set(row, this.#firstDueMs(row));
     this.#scheduleCheckpoint(row, this.#promotedMs);
   }
@@ -321,7 +322,7 @@ export class LeaseClock {
       const share = Math.min(Math.max(gapMs, quietShareMin * ttlMs), quietShareMax * ttlMs);
       this.#quietMs.set(row, this.#boundedQuietMs(share));
     }
-    this.#touchedMs.set(row, nowMs);
+    this.#touchedMs.set(row, Math.ceil(nowMs));
     this.#scheduleCheckpoint(row, nowMs);
   }
 
@@ -335,7 +336,7 @@ export class LeaseClock {
 
   /** As with deadlines, a time is never brought forward. */
   #scheduleCheckpoint(row: number, nowMs: number): void {
-    const dueMs = nowMs + this.#quietMs.get(row);
+    const dueMs = Math.ceil(nowMs) + this.#quietMs.get(row);
     if (!this.#checkpoints.has(row) || dueMs > this.#checkpoints.dueMs(row)) {
       this.#checkpoints.set(row, dueMs);
     }

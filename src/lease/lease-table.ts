@@ -15,8 +15,8 @@ export interface Lease {
 
 export class LeaseTable {
   readonly #ids = new IdTable();
-  readonly #granted = new Column(Float64Array);
-  readonly #remaining = new Column(Float64Array);
+  readonly #granted = new Column();
+  readonly #remaining = new Column();
 
   get size(): number {
     return this.#ids.size;
