@@ -1,7 +1,15 @@
 // A reply of very many strings, and of the arrays and numbers among them, written as they are sent
 // while a collection is read. An object for each of them would cost several times as much.
 
-import { concatBytes, emptyBytes, putPart, utf8 } from "../base/index.ts";
+import {
+  concatBytes,
+  emptyBytes,
+  newBytes,
+  partOf,
+  putPart,
+  totalLength,
+  utf8,
+} from "../base/index.ts";
 import { formatDouble, latin1 } from "./commands/arguments.ts";
 import { DoubleReply, MapReply, NullArray, type Reply } from "./reply.ts";
 
@@ -17,6 +25,8 @@ const firstChunkBytes = 4 * 1024;
 const chunkBytes = 64 * 1024;
 /** Of a length, with the marker and the ends of both lines. */
 const overheadBytes = 20;
+/** The same for a string below 100 kB. */
+const framingBytes = 10;
 
 const [dollar, star, comma, zero, carriageReturn, lineFeed] = [0x24, 0x2a, 0x2c, 0x30, 0x0d, 0x0a];
 const [colon, minus, percent] = [0x3a, 0x2d, 0x25];
@@ -34,13 +44,22 @@ export class BulkStrings {
   /** By the index of a chunk: where doubles, nulls and maps begin, which differ in version 3. */
   readonly #differences: (number[] | undefined)[] = [];
 
-  constructor(shape: Shape) {
+  /** Few strings of `textBytes` together get a chunk of their size. */
+  constructor(shape: Shape, expected?: { readonly count: number; readonly textBytes: number }) {
     this.shape = shape;
+    if (expected !== undefined) {
+      this.#chunk = newBytes(expected.textBytes + expected.count * framingBytes + overheadBytes);
+    }
+  }
+
+  /** Of `chunks`. */
+  get sizeBytes(): number {
+    return totalLength(this.#full) + this.#at;
   }
 
   /** As they are sent in version 2, one after the other. */
   get chunks(): readonly Uint8Array[] {
-    return [...this.#full, this.#chunk.subarray(0, this.#at)];
+    return [...this.#full, partOf(this.#chunk, 0, this.#at)];
   }
 
   /** The same in version 3. */

@@ -1,6 +1,5 @@
 // How much memory a reply takes while it waits for its client.
 
-import { totalLength } from "../base/index.ts";
 import { BulkStrings } from "./bulk-strings.ts";
 import type { Reply } from "./reply.ts";
 
@@ -16,7 +15,7 @@ export function sizeOfReply(reply: Reply | undefined): number {
     return itemBytes;
   }
   if (reply instanceof BulkStrings) {
-    return totalLength(reply.chunks);
+    return reply.sizeBytes;
   }
   let bytes = itemBytes;
   for (const item of "items" in reply ? reply.items : "length" in reply ? reply : []) {

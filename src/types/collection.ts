@@ -328,20 +328,37 @@ export class Collection {
     );
   }
 
+  /** Whether `visitRows` can be called: by who only reads. */
+  get areRowsVisitable(): boolean {
+    return this.#packed === undefined ? this.isVisitable : this.#store.isReadOnly;
+  }
+
+  /** Shows the elements of [start, end) at once, and perhaps others. Their bytes stay valid. */
+  visitRows(visitor: RowVisitor, start: Uint8Array, end: Uint8Array): void {
+    if (this.#packed === undefined) {
+      this.visitOf(visitor, true, Number.MAX_SAFE_INTEGER, start, end).run();
+    } else {
+      this.#packed.visit((key, keyStart, keyEnd, value, valueStart, valueEnd) => {
+        this.#store.work.read(1, 0);
+        visitor(key, keyStart, keyEnd, value, valueStart, valueEnd);
+      });
+    }
+  }
+
   /** All elements of [start, end), or backwards, read bit by bit as they are asked for. */
   walk(start?: Uint8Array, end?: Uint8Array, isReverse = false): Iterable<ValueRow> {
     if (this.#packed !== undefined) {
       return this.#packed.walk(start, end, isReverse, this.#store.work);
     }
     const read: Read<ValueRow> = (limit, from, to) => this.rows(limit, from, to, isReverse);
-    return walk(read, this.#firstWalked, ({ key }) => key, start, end, isReverse);
+    return walk(read, this.#firstWalked(), ({ key }) => key, start, end, isReverse);
   }
 
   /** The same without the values. */
   walkKeys(
     start?: Uint8Array,
     end?: Uint8Array,
-    firstLimit: number = this.#firstWalked,
+    firstLimit: number = this.#firstWalked(),
   ): Iterable<Uint8Array> {
     return walk(
       (limit, from, to) => this.keys(limit, from, to),
@@ -372,7 +389,7 @@ export class Collection {
     writer.expendReads?.(Math.floor(count / walkedRows));
   }
 
-  get #firstWalked(): number {
+  #firstWalked(): number {
     const { isReadOnly, work } = this.#store;
     return isReadOnly || work.featureLevel >= shortWalksLevel ? firstWalkedRows : walkedRows;
   }

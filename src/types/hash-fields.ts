@@ -40,6 +40,17 @@ export interface HashField {
   readonly deadlineMs: number;
 }
 
+/** Where a field and its value lie. */
+export interface PlacedField {
+  readonly order: number;
+  readonly fieldBytes: Uint8Array;
+  readonly fieldStart: number;
+  readonly fieldEnd: number;
+  readonly valueBytes: Uint8Array;
+  readonly valueStart: number;
+  readonly valueEnd: number;
+}
+
 interface Stored {
   readonly order: number;
   readonly deadlineMs: number;
@@ -63,20 +74,20 @@ export class HashFields {
   }
 
   get size(): number {
-    return this.#storedCount - this.#expiredCount;
+    return this.#storedCount() - this.#expiredCount();
   }
 
-  get #storedCount(): number {
+  #storedCount(): number {
     return this.#collection.count(fieldStart, fieldEnd);
   }
 
-  get #hasExpired(): boolean {
+  #hasExpired(): boolean {
     const { dueMs } = this.#collection;
     return dueMs !== 0 && dueMs <= this.#expiredMs;
   }
 
-  get #expiredCount(): number {
-    return !this.#hasExpired
+  #expiredCount(): number {
+    return !this.#hasExpired()
       ? 0
       : this.#collection.count(emptyBytes, deadlineBound(this.#expiredMs + 1));
   }
@@ -153,9 +164,46 @@ export class HashFields {
     return rows.length <= orderedMax ? inOrder(fields) : fields;
   }
 
+  /**
+   * What `all` returns of a hash that is not `isVisitable`, without views: these cost more than all
+   * the rest. Undefined for who may write.
+   */
+  placed(): PlacedField[] | undefined {
+    if (!this.#collection.areRowsVisitable) {
+      return undefined;
+    }
+    const fields: PlacedField[] = [];
+    const show: RowVisitor = (key, keyStart, keyEnd, record, recordStart, recordEnd) => {
+      const valueAt = key[keyStart] === fieldTag ? this.#valueAt(record, recordStart) : undefined;
+      if (valueAt !== undefined) {
+        fields.push({
+          order: Math.floor(readVarint(record, recordStart) / 2),
+          fieldBytes: key,
+          fieldStart: keyStart + nameAt,
+          fieldEnd: keyEnd,
+          valueBytes: record,
+          valueStart: valueAt,
+          valueEnd: recordEnd,
+        });
+      }
+    };
+    this.#collection.visitRows(show, fieldStart, fieldEnd);
+    return inOrder(fields);
+  }
+
+  /** In the record at `start`; undefined if its field has expired. */
+  #valueAt(record: Uint8Array, start: number): number | undefined {
+    const head = readVarint(record, start);
+    const at = start + varintBytes(head);
+    if (head % 2 === 0) {
+      return at;
+    }
+    return readU64(record, at) > this.#expiredMs ? at + 8 : undefined;
+  }
+
   /** Whether `visitOf` can be called. */
   get isVisitable(): boolean {
-    return this.#collection.isVisitable && this.#storedCount > orderedMax;
+    return this.#collection.isVisitable && this.#storedCount() > orderedMax;
   }
 
   /** Of the fields that have not expired; 0 if none has a deadline. */
@@ -178,14 +226,13 @@ export class HashFields {
         takeField?.(key, start + nameAt, keyEnd);
         return;
       }
-      const head = readVarint(record, recordStart);
-      const hasDeadline = head % 2 === 1;
-      const at = recordStart + varintBytes(head);
-      const deadlineMs = hasDeadline ? readU64(record, at) : 0;
-      if (!hasDeadline || deadlineMs > this.#expiredMs) {
-        takeDeadline?.(deadlineMs);
+      const valueAt = this.#valueAt(record, recordStart);
+      if (valueAt !== undefined) {
+        takeDeadline?.(
+          readVarint(record, recordStart) % 2 === 0 ? 0 : readU64(record, valueAt - 8),
+        );
         takeField?.(key, start + nameAt, keyEnd);
-        takeValue?.(record, hasDeadline ? at + 8 : at, end);
+        takeValue?.(record, valueAt, end);
       }
     };
     return this.#collection.visitOf(
@@ -215,7 +262,7 @@ export class HashFields {
    * enough of them.
    */
   choose(ranksOf: (size: number) => readonly number[], mayRepeat: boolean): HashField[] {
-    const stored = this.#storedCount;
+    const stored = this.#storedCount();
     const taken = new Set<number>();
     return ranksOf(stored).map((chosen) => {
       for (let rank = chosen; ; rank = (rank + 1) % stored) {
@@ -240,7 +287,7 @@ export class HashFields {
     limit: number = removedMax,
     budget: RemovalBudget = { bytesLeft: Number.POSITIVE_INFINITY },
   ): number {
-    if (!this.#hasExpired) {
+    if (!this.#hasExpired()) {
       return 0;
     }
     const end = deadlineBound(this.#expiredMs + 1);

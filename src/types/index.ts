@@ -23,7 +23,7 @@ export { hashOf, settingsKey } from "./records.ts";
 export * from "./eviction.ts";
 export * from "./expiring-keys.ts";
 export type { DataReader, DataWriter, TakePart } from "./data-store.ts";
-export type { HashField, HashFields } from "./hash-fields.ts";
+export type { HashField, HashFields, PlacedField } from "./hash-fields.ts";
 export { type CollectionType, type DataType, dataTypes, notPlain } from "./key-entry.ts";
 export {
   roundingMs,

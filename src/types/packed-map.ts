@@ -5,7 +5,7 @@
 // after that begins with a copy of all.
 
 import { CorruptionError, newBytes, putBytes } from "../base/index.ts";
-import type { ValueRow } from "../mvcc/contract.ts";
+import type { RowVisitor, ValueRow } from "../mvcc/contract.ts";
 import { newRecord } from "./records.ts";
 import { varintBytes, writeVarint } from "./varint.ts";
 import type { Work } from "./work.ts";
@@ -155,6 +155,16 @@ export class PackedMap {
     this.#look(this.#elements()[index] as number);
     this.#isShared = true;
     return new PackedRow(this.#bytes, this.#keyAt, this.#valueAt, this.#next);
+  }
+
+  /** Shows all elements where they lie. */
+  visit(visitor: RowVisitor): void {
+    const bytes = this.#bytes;
+    this.#isShared = true;
+    for (let at = 0; at < this.#end; at = this.#next) {
+      this.#look(at);
+      visitor(bytes, this.#keyAt, this.#valueAt, bytes, this.#valueAt, this.#next);
+    }
   }
 
   /** Those of [start, end) at the time of the first one, or backwards. */

@@ -1,12 +1,13 @@
 import { expect, it } from "vitest";
-import { MapReply, PairsReply } from "../../src/redis/reply.ts";
+import { PairsReply } from "../../src/redis/reply.ts";
 import { CommandWorld } from "./command-world.ts";
+import { textOf } from "./replicas/replica.ts";
 
 it("sets, reads and deletes fields, and keeps their order in a small hash", () => {
   const world = new CommandWorld();
   expect(world.run("HSET user name Manish email m@example.com age 25")).toBe(3);
   expect(world.run("HSET user age 26 city x")).toBe(1);
-  expect(world.reply("HGETALL user")).toBeInstanceOf(MapReply);
+  expect(textOf(world.reply("HGETALL user"))).toMatch(/^%4\r\n\$4\r\nname\r\n\$6\r\nManish\r\n/);
   expect(world.run("HKEYS user")).toEqual(["name", "email", "age", "city"]);
   expect(world.run("HSCAN user 0 NOVALUES")).toEqual(["0", ["name", "email", "age", "city"]]);
   expect(world.run("HVALS user")).toEqual(["Manish", "m@example.com", "26", "x"]);
@@ -140,4 +141,22 @@ it("removes many expired fields bit by bit", () => {
     world.run("HSET a stays x");
   }
   expect(world.run("HSETNX a f5 x")).toBe(1);
+});
+
+it.each([
+  ["few fields", 5, 3],
+  ["fields that have records of their own", 300, 3],
+  ["values that are too long to copy", 5, 30_000],
+])("reads a hash of %s as a transaction does, without expired ones", (_, count, valueBytes) => {
+  const world = new CommandWorld();
+  const names = Array.from({ length: count }, (_, at) => `f${at}`);
+  names.forEach((name) => world.run("HSET", "h", name, name.padEnd(valueBytes, "x")));
+  world.run("HDEL h f0");
+  world.run("HPEXPIRE h 10 FIELDS 1 f1");
+  world.run("HPEXPIRE h 5000 FIELDS 1 f2");
+  world.pass(100);
+  expect(world.run("HKEYS h")).toEqual(names.slice(2));
+  for (const line of ["HGETALL h", "HKEYS h", "HVALS h", "HGETALL none"]) {
+    expect(textOf(world.reply(line))).toBe(textOf(world.together(() => world.reply(line))));
+  }
 });

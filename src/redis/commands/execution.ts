@@ -184,24 +184,24 @@ export class Execution implements ScriptSurroundings, Deferring {
     return this.keySpace.work;
   }
 
-  get #steps(): number {
+  #steps(): number {
     const workSteps = this.#isWorkBounded ? this.work.steps : 0;
     return Math.max(this.#scriptSteps, workSteps, this.#loads?.steps ?? 0);
   }
 
   /** Whether commands have taken so long that others should have their turn. */
   get isLong(): boolean {
-    return this.#steps >= togetherStepsMax;
+    return this.#steps() >= togetherStepsMax;
   }
 
   /** Whether that should be other entries of the log. */
   get isVeryLong(): boolean {
-    return this.#steps >= entryStepsMax;
+    return this.#steps() >= entryStepsMax;
   }
 
   /** Whether they have left time for further ones. */
   get hasTime(): boolean {
-    return this.#steps < (this.keySpace.isReadOnly ? readTransactionStepsMax : stepsMax);
+    return this.#steps() < (this.keySpace.isReadOnly ? readTransactionStepsMax : stepsMax);
   }
 
   /**

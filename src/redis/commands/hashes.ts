@@ -1,7 +1,7 @@
 // Hashes: fields and their values.
 
 import { utf8 } from "../../base/index.ts";
-import type { HashField, HashFields, TakePart, Visit } from "../../types/index.ts";
+import type { HashField, HashFields, PlacedField, TakePart, Visit } from "../../types/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, MapReply, PairsReply, type Reply } from "../reply.ts";
 import { integerOf, notAFloat, optionOf, parseInteger, syntaxError } from "./arguments.ts";
@@ -148,27 +148,66 @@ function read(name: string, execute: Command["execute"]): Command {
   return { name, arity: 3, group: "hash", flags, keys: [1, 1, 1], execute };
 }
 
-function readAll(
-  name: string,
-  visitOf: (hash: HashFields, add: BulkStrings["add"]) => Visit,
-  reply: (fields: readonly HashField[]) => Reply,
-): Command {
-  const shape = name === "hgetall" ? "map" : "array";
-  return {
-    name,
-    arity: 2,
-    group: "hash",
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    execute(context, [key]) {
-      const hash = hashOf(context, key);
-      if (context.isInScript || !hash.isVisitable) {
-        return reply(hash.all());
-      }
-      const strings = new BulkStrings(shape);
-      return filledBy(context, [visitOf(hash, strings.add)], strings);
-    },
+/** Longer values are sent from where they lie. */
+const copiedBytesMax = 64 * 1024;
+
+type Wanted = "fields" | "values" | "both";
+
+function readAll(name: string, wanted: Wanted): Command {
+  const execute: Command["execute"] = (context, [key]) => {
+    const hash = hashOf(context, key);
+    if (context.isInScript) {
+      return listed(hash.all(), wanted);
+    }
+    if (!hash.isVisitable) {
+      const placed = hash.placed();
+      return (placed && written(placed, wanted)) ?? listed(hash.all(), wanted);
+    }
+    const strings = new BulkStrings(wanted === "both" ? "map" : "array");
+    const { add } = strings;
+    const visit = hash.visitOf(
+      wanted === "values" ? undefined : add,
+      wanted === "fields" ? undefined : add,
+    );
+    return filledBy(context, [visit], strings);
   };
+  return { name, arity: 2, group: "hash", flags: ["readonly"], keys: [1, 1, 1], execute };
+}
+
+function listed(fields: readonly HashField[], wanted: Wanted): Reply {
+  const items: Reply[] = [];
+  for (const { field, value } of fields) {
+    if (wanted !== "values") {
+      items.push(field);
+    }
+    if (wanted !== "fields") {
+      items.push(value);
+    }
+  }
+  return wanted === "both" ? new MapReply(items) : items;
+}
+
+/** Undefined where that is too much to copy. */
+function written(fields: readonly PlacedField[], wanted: Wanted): Reply | undefined {
+  let textBytes = 0;
+  for (const { fieldStart, fieldEnd, valueStart, valueEnd } of fields) {
+    textBytes += wanted === "values" ? 0 : fieldEnd - fieldStart;
+    textBytes += wanted === "fields" ? 0 : valueEnd - valueStart;
+  }
+  if (textBytes > copiedBytesMax) {
+    return undefined;
+  }
+  const count = (wanted === "both" ? 2 : 1) * fields.length;
+  const strings = new BulkStrings(wanted === "both" ? "map" : "array", { count, textBytes });
+  for (const each of fields) {
+    if (wanted !== "values") {
+      strings.add(each.fieldBytes, each.fieldStart, each.fieldEnd);
+    }
+    if (wanted !== "fields") {
+      strings.add(each.valueBytes, each.valueStart, each.valueEnd);
+    }
+  }
+  return strings;
 }
 
 function write(name: string, arity: number, execute: Command["execute"]): Command {
@@ -203,27 +242,9 @@ export const hashCommands: readonly Command[] = [
   }),
   { ...read("hmget", inSlices("hmget", 1, hmget)), arity: -3 },
   { ...read("hlen", (context, [key]) => hashOf(context, key).size), arity: 2 },
-  readAll(
-    "hgetall",
-    (hash, add) => hash.visitOf(add, add),
-    (fields) => {
-      const items: Reply[] = [];
-      for (const { field, value } of fields) {
-        items.push(field, value);
-      }
-      return new MapReply(items);
-    },
-  ),
-  readAll(
-    "hkeys",
-    (hash, add) => hash.visitOf(add, undefined),
-    (fields) => fields.map(({ field }) => field),
-  ),
-  readAll(
-    "hvals",
-    (hash, add) => hash.visitOf(undefined, add),
-    (fields) => fields.map(({ value }) => value),
-  ),
+  readAll("hgetall", "both"),
+  readAll("hkeys", "fields"),
+  readAll("hvals", "values"),
   {
     name: "hrandfield",
     arity: -2,

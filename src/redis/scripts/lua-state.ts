@@ -262,7 +262,7 @@ export class LuaState {
     return this.#strings.at(this.#heap, text);
   }
 
-  /** The same without a copy, while the value stays on the stack. The caller counts what it reads. */
+  /** The same without a copy, while the value stays on the stack. See `countRead`. */
   viewAt(index: number): Uint8Array {
     if (this.typeAt(index) !== luaTypes.string) {
       return this.bytesAt(index);

@@ -195,8 +195,9 @@ globals.server, visible.server = globals.redis, visible.redis
 const moves = `
 local tonumber = tonumber
 local function chargeBehind(target, position, first)
-  if type(position) ~= "number" then position = type(position) == "string" and tonumber(position) end
-  if position and type(target) == "table" and position >= first and position < #target then
+  if type(position) == "string" then position = tonumber(position) end
+  local isMoving = type(position) == "number" and type(target) == "table"
+  if isMoving and position >= first and position < #target then
     charge(#target - position)
   end
 end

@@ -93,15 +93,15 @@ export class Session {
   /** Throws QuorateError when the login is void, as after a change of the password. */
   get caller(): Caller {
     const { callers, handle } = this.member.requests;
-    return this.#aclLogin?.callerNow(handle.auth) ?? callers.of(this.#client);
+    return this.#aclLogin()?.callerNow(handle.auth) ?? callers.of(this.#client);
   }
 
   /** The rules of its user, if ACL SETUSER has made that. They hold with authentication off too. */
   get acl(): Acl | undefined {
-    if (this.#aclLogin === undefined) {
+    const user = this.#aclLogin()?.user;
+    if (user === undefined) {
       return undefined;
     }
-    const { user } = this.#aclLogin;
     return this.hasLostUser
       ? new Acl({ user, selectors: [] })
       : aclOf(this.member.requests.handle.auth, user);
@@ -109,7 +109,7 @@ export class Session {
 
   /** Such a user was deleted, or takes no strangers any more. */
   get hasLostUser(): boolean {
-    return this.#aclLogin?.isVoid(this.member.requests.handle.auth) === true;
+    return this.#aclLogin()?.isVoid(this.member.requests.handle.auth) === true;
   }
 
   /** Gives `sent` its `recheck`. `permitting` are rules that are known to permit it. */
@@ -119,7 +119,7 @@ export class Session {
     args: readonly Uint8Array[],
     permitting?: Acl,
   ): T {
-    if (this.#aclLogin === undefined) {
+    if (this.#aclLogin() === undefined) {
       return sent;
     }
     let last = permitting;
@@ -134,7 +134,7 @@ export class Session {
 
   /** Nobody needs to while authentication is off. */
   get isLoggedIn(): boolean {
-    if (this.#aclLogin !== undefined) {
+    if (this.#aclLogin() !== undefined) {
       return !this.hasLostUser;
     }
     if (!this.member.requests.handle.auth.enabled) {
@@ -153,7 +153,7 @@ export class Session {
   /** The name that Redis has for it. */
   get user(): string {
     const isKnown = this.member.requests.handle.auth.enabled && this.isLoggedIn;
-    return this.#aclLogin?.user ?? (isKnown ? this.caller.user : defaultUser);
+    return this.#aclLogin()?.user ?? (isKnown ? this.caller.user : defaultUser);
   }
 
   /** For a command that changes the member or shows other clients: everybody may without users. */
@@ -229,7 +229,7 @@ export class Session {
     this.tracked = undefined;
   }
 
-  get #aclLogin(): AclLogin | undefined {
+  #aclLogin(): AclLogin | undefined {
     const { login } = this.#client;
     return login instanceof AclLogin ? login : undefined;
   }
