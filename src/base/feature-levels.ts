@@ -35,7 +35,8 @@
 //      does not fail at the end of a text (redis/scripts/string-library.ts)
 //  19  compiling scripts counts as work (redis/commands/script-loads.ts); INCRBYFLOAT has the range
 //      of a long double (redis/commands/decimal.ts); Lua's libraries count the part of a string or
-//      table that they use, and scripts have all types of RESP3 (redis/scripts/script-result.ts)
+//      table that they use, and scripts have all types of RESP3 (redis/scripts/script-result.ts);
+//      SCAN and its kin, PFADD and BITPOS count only what they use too (types/database.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -65,5 +66,6 @@ export const boundedRemovalLevel = 18;
 export const countedLoadsLevel = 19;
 export const longDoublesLevel = 19;
 export const linearLuaLevel = 19;
+export const linearCommandsLevel = 19;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 19;

@@ -1,6 +1,6 @@
 // One of the numbered databases in a transaction, or in a read.
 
-import { emptyBytes, successor, totalLength } from "../base/index.ts";
+import { emptyBytes, linearCommandsLevel, successor, totalLength } from "../base/index.ts";
 import type { Collection, CollectionStore } from "./collection.ts";
 import type { DataReader } from "./data-store.ts";
 import { HashFields } from "./hash-fields.ts";
@@ -46,7 +46,8 @@ export class Database {
   readonly #expiredMs: number;
   /** Keys in use, by their hash. Most reads need none. */
   #entries: Map<number, KeyEntry> | undefined;
-
+  /** Those used since keys were last counted or listed; undefined before that. */
+  #usedSince: Set<KeyEntry> | undefined;
   readonly #onUse: OnUse | undefined;
   /** A command asks several times for the same key. */
   #lastKey: Uint8Array | undefined;
@@ -70,6 +71,7 @@ export class Database {
     if (key !== this.#lastKey || this.#last === undefined) {
       this.#last = this.#find(key, wantsValue);
       this.#lastKey = key;
+      this.#usedSince?.add(this.#last);
     }
     if (!this.#last.isStored && !this.#store.isReadOnly) {
       // Not when it is written: that is after the command, and would fail the whole entry.
@@ -129,6 +131,16 @@ export class Database {
     }
     this.#store.work.read(1, text?.length ?? 0);
     return text;
+  }
+
+  /** The same for who looks at few of its bytes: in a transaction it counts once. */
+  stringToProbe(key: Uint8Array): Uint8Array | undefined {
+    return this.#stringEntry(key)?.probedText;
+  }
+
+  /** Replaces a string that exists by a copy in which little differs. */
+  amendString(key: Uint8Array, value: Uint8Array): void {
+    this.#entry(key).amendText(value);
   }
 
   /** Bytes of a string; undefined when there is none. Throws WrongTypeError. */
@@ -311,7 +323,7 @@ export class Database {
 
   /** Expired keys count until they are removed. */
   get keyCount(): number {
-    this.flush();
+    this.#flushUsed();
     return this.#reader.count(headBound(this.space, 0), headBound(this.space, hashEnd));
   }
 
@@ -334,7 +346,7 @@ export class Database {
    * the last one are returned once. Cursors stay good for ever, on every member.
    */
   scan(cursor: number, limit: number): ScannedKeys {
-    this.flush();
+    this.#flushUsed();
     const end = headBound(this.space, hashEnd);
     const heads = this.#reader.keys(headBound(this.space, cursor), end, limit, false);
     this.#store.work.read(heads.length, totalLength(heads));
@@ -364,6 +376,21 @@ export class Database {
     return rows.length === expiredMax
       ? undefined
       : new Set(rows.map((row) => hashOfHead(parseDeadline(row).head)));
+  }
+
+  /** Before the stored keys are read, which a script may do between all its calls. */
+  #flushUsed(): void {
+    const { work } = this.#store;
+    if (this.#usedSince === undefined) {
+      this.flush();
+    } else {
+      work.spend(this.#usedSince.size);
+      this.#usedSince.forEach((entry) => entry.flush());
+    }
+    if (work.featureLevel >= linearCommandsLevel) {
+      this.#usedSince = new Set();
+      this.#last = undefined;
+    }
   }
 
   /** Writes what has changed. */

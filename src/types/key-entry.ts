@@ -32,6 +32,9 @@ const marksFlag = 0x80;
 /** A longer string is stored in pieces once a part of it is written. */
 const wholeBytesMax = 8 * 1024;
 
+/** A copy that is dropped again costs an eighth of one that is stored. */
+const copyShareBits = 3;
+
 /** Of a record that has more than a string and its deadline. */
 export const notPlain = "notPlain";
 
@@ -161,7 +164,7 @@ export class KeyEntry {
     const { work } = this.#store;
     if (work.isBounded && !this.#isChanged) {
       // The record is written anew, with its value.
-      work.keep(0, this.#whole?.length ?? 0);
+      work.keep(0, this.#whole()?.length ?? 0);
     }
     this.#isChanged = true;
     this.#deadlineMs = deadlineMs;
@@ -175,7 +178,7 @@ export class KeyEntry {
     if (this.#isInPieces) {
       return this.#pieces().read(0, this.#pieces().length);
     }
-    const text = this.#whole;
+    const text = this.#whole();
     this.#store.work.read(0, text?.length ?? 0);
     return text;
   }
@@ -186,8 +189,20 @@ export class KeyEntry {
     this.#setText(text);
   }
 
+  /** As `text`, for who looks at few of its bytes. */
+  get probedText(): Uint8Array | undefined {
+    return this.#isInPieces || this.#whole() === undefined ? this.text : this.#loaded();
+  }
+
+  /** As setting `text`, to a copy of it in which little differs. Only the last one is kept. */
+  amendText(text: Uint8Array): void {
+    const isAgain = this.#isChanged && !this.#isInPieces;
+    this.#store.work.keep(0, isAgain ? text.length >> copyShareBits : text.length);
+    this.#setText(text);
+  }
+
   /** As `text`, of a string that is not in pieces. */
-  get #whole(): Uint8Array | undefined {
+  #whole(): Uint8Array | undefined {
     if (this.#text === undefined) {
       const textAt = this.#storedDeadlineMs === 0 ? 1 : 9;
       this.#text = this.#store.reader.value(this.head, textAt > 1)?.subarray(textAt);
@@ -197,7 +212,7 @@ export class KeyEntry {
 
   /** As `#whole`, for who uses a part. All of it is in memory from then on, which counts once. */
   #loaded(): Uint8Array {
-    const text = this.#whole ?? emptyBytes;
+    const text = this.#whole() ?? emptyBytes;
     this.#store.work.read(0, this.#isCounted ? 0 : text.length);
     this.#isCounted = true;
     return text;
@@ -241,7 +256,7 @@ export class KeyEntry {
   writeText(offset: number, part: Uint8Array): void {
     if (!this.#isInPieces) {
       // A key without a type may still have the record of a collection that was emptied.
-      const whole = (this.type === undefined ? undefined : this.#whole) ?? emptyBytes;
+      const whole = (this.type === undefined ? undefined : this.#whole()) ?? emptyBytes;
       const lengthBytes = Math.max(whole.length, offset + part.length);
       if (lengthBytes <= wholeBytesMax) {
         // The copy of what was there replaces it, and takes next to no time.
@@ -341,7 +356,7 @@ export class KeyEntry {
     this.#deadlineMs = from.#deadlineMs;
     this.#isInPieces = from.#isInPieces;
     const isText = type === "string" && !this.#isInPieces;
-    this.#text = isText ? from.#whole : emptyBytes;
+    this.#text = isText ? from.#whole() : emptyBytes;
     this.#store.work.keep(0, this.#text?.length ?? 0);
     this.#marks = from.#marks;
     this.#collection = type === undefined || isText ? undefined : from.#stored();
@@ -437,7 +452,7 @@ export class KeyEntry {
       return packed;
     }
     const textAt = headBytes + marksSize(this.#marks);
-    const text = this.#whole ?? emptyBytes;
+    const text = this.#whole() ?? emptyBytes;
     const recordBytes = textAt + text.length;
     const record = newRecord(recordBytes);
     record.set(text, textAt);

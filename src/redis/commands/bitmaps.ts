@@ -1,6 +1,6 @@
 // Strings as rows of bits, the highest bit of a byte first.
 
-import { emptyBytes, onesOf } from "../../base/index.ts";
+import { emptyBytes, linearCommandsLevel, onesOf } from "../../base/index.ts";
 import type { Database } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { integerOf, optionOf, parseCount, parseInteger, syntaxError } from "./arguments.ts";
@@ -112,11 +112,14 @@ function bitcount({ database }: CommandContext, args: Args): Reply {
   return countOnes(database, key, parseRange(args.slice(1), lengthBytes));
 }
 
-/** Of a string, looked at together. */
-const searchedBytes = 32 * 1024;
+/** Of a string, looked at together: few at first, since the search may end soon. */
+const firstSearchedBytes = 512;
+const searchedBytesMax = 32 * 1024;
 
 /** The first bit of that value in the range, or -1. */
-function findBit(database: Database, key: Uint8Array, bit: number, range: BitRange): number {
+function findBit(context: CommandContext, key: Uint8Array, bit: number, range: BitRange): number {
+  const { database, featureLevel } = context;
+  let searchedBytes = featureLevel >= linearCommandsLevel ? firstSearchedBytes : searchedBytesMax;
   for (let start = range.start; start < range.end; ) {
     const first = Math.floor(start / 8);
     const end = Math.min(range.end, (first + searchedBytes) * 8);
@@ -126,6 +129,7 @@ function findBit(database: Database, key: Uint8Array, bit: number, range: BitRan
       return first * 8 + found;
     }
     start = end;
+    searchedBytes = Math.min(searchedBytesMax, 4 * searchedBytes);
   }
   return -1;
 }
@@ -144,7 +148,8 @@ function findBitIn(bytes: Uint8Array, bit: number, { start, end }: BitRange): nu
   return -1;
 }
 
-function bitpos({ database }: CommandContext, args: Args): Reply {
+function bitpos(context: CommandContext, args: Args): Reply {
+  const { database } = context;
   const [key, value] = args as [Uint8Array, Uint8Array];
   const bit = parseCount(value);
   if (bit !== 0 && bit !== 1) {
@@ -159,7 +164,7 @@ function bitpos({ database }: CommandContext, args: Args): Reply {
   if (range.start >= range.end) {
     return -1;
   }
-  const found = findBit(database, key, bit, range);
+  const found = findBit(context, key, bit, range);
   // A string goes on with zeros, unless an end was given.
   return found === -1 && bit === 0 && args.length < 4 ? end : found;
 }

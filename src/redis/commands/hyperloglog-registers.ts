@@ -202,6 +202,10 @@ export class HyperLogLog {
     return new HyperLogLog(isDense ? writeDense(values) : registersOf(values));
   }
 
+  get isDense(): boolean {
+    return this.#content instanceof Uint8Array;
+  }
+
   get bytes(): Uint8Array {
     const content = this.#content;
     return content instanceof Uint8Array

@@ -1,6 +1,6 @@
 // PFADD, PFCOUNT, PFMERGE: counting different elements in 12 kB, with an error of about 0.8 %.
 
-import { totalLength } from "../../base/index.ts";
+import { linearCommandsLevel, totalLength } from "../../base/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { HyperLogLog, isHyperLogLog, registersMax } from "./hyperloglog-registers.ts";
@@ -11,7 +11,10 @@ type Args = readonly Uint8Array[];
 const stepsPerPass = registersMax / 2;
 
 function read({ database }: CommandContext, key: Uint8Array): HyperLogLog | undefined {
-  const bytes = database.string(key);
+  return parse(database.string(key));
+}
+
+function parse(bytes: Uint8Array | undefined): HyperLogLog | undefined {
   if (bytes === undefined) {
     return undefined;
   }
@@ -25,17 +28,26 @@ function read({ database }: CommandContext, key: Uint8Array): HyperLogLog | unde
   return counter;
 }
 
-function pfadd(context: CommandContext, args: Args): Reply {
+function pfadd({ database, featureLevel, notify, work }: CommandContext, args: Args): Reply {
   const [key, ...elements] = args as [Uint8Array, ...Uint8Array[]];
-  const old = read(context, key);
-  context.work.spend(totalLength(elements));
+  const isLinear = featureLevel >= linearCommandsLevel;
+  const bytes = isLinear ? database.stringToProbe(key) : database.string(key);
+  const old = parse(bytes);
+  // Of a dense one only the registers of the elements are looked at.
+  const isProbed = isLinear && old?.isDense === true;
+  work.read(0, isLinear && !isProbed ? (bytes?.length ?? 0) : 0);
+  work.spend(totalLength(elements));
   const start = old ?? new HyperLogLog();
   const counter = start.with(elements) ?? start;
   if (counter === old) {
     return 0;
   }
-  context.database.setString(key, counter.bytes, old === undefined ? 0 : undefined);
-  context.notify("$", "pfadd", key);
+  if (isProbed) {
+    database.amendString(key, counter.bytes);
+  } else {
+    database.setString(key, counter.bytes, old === undefined ? 0 : undefined);
+  }
+  notify("$", "pfadd", key);
   return 1;
 }
 
