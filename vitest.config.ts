@@ -73,7 +73,8 @@ const isBuilt = process.env["npm_lifecycle_event"]?.startsWith("test") === true;
 export default defineConfig({
   plugins: isBuilt ? [compiledModules] : [],
   test: {
-    testTimeout: 30_000,
+    // Only ends tests that hang: the longest ones take half of it on a slow processor.
+    testTimeout: 60_000,
     hookTimeout: 60_000,
     // What is waited for comes later on a busy machine.
     expect: { poll: { timeout: 20_000 } },

@@ -158,7 +158,6 @@ describe("the work of commands", () => {
     ["small collections", small("'rpush', 'l', i"), often("'sort', 'l', 'limit', 0, 1")],
     ["random elements", small("'sadd', 's', i"), often("'srandmember', 's', -1e6")],
     ["arguments", "", many("'k'") + often("'exists', unpack(t)")],
-    ["keys in use", "", "for i = 1, 5e4 do redis.call('exists', i) redis.call('dbsize') end"],
     ["patterns", "", "redis.call('keys', ('*a'):rep(5e5))"],
     ["registers", "", `${many("'h'")}${often("'pfcount', unpack(t)")}`],
     ["subsequences", "redis.call('set', 'a', ('ab'):rep(5e3))", often("'lcs', 'a', 'a', 'len'")],

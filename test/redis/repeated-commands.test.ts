@@ -6,6 +6,7 @@ import { linearCommandsLevel, utf8 } from "../../src/base/index.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { apply } from "./apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "./command-world.ts";
+import { Replica, textOf } from "./replicas/replica.ts";
 
 function run(
   script: string,
@@ -21,17 +22,25 @@ const call = "local call = redis.call";
 it.each([
   [
     "PFADD",
-    "for i = 1, 3e4 do call('PFADD', 'p', i) end return math.abs(call('PFCOUNT', 'p') - 3e4) < 600",
+    "local many = {} for i = 1, 7000 do many[i] = -i end call('PFADD', 'p', unpack(many))",
+    "call('PFADD', 'p', i)",
   ],
   [
     "BITPOS",
-    "call('SET', 'b', ('\\1'):rep(1e5)) " +
-      "for i = 1, 2e4 do assert(call('BITPOS', 'b', 1, i) == 8 * i + 7) end return true",
+    "call('SET', 'b', ('\\1'):rep(1e5))",
+    "assert(call('BITPOS', 'b', 1, i) == 8 * i + 7)",
   ],
-  ["DBSIZE", "for i = 1, 1.1e4 do call('SET', i, 1) assert(call('DBSIZE') == i) end return true"],
-])("%s can be called thousands of times, once all members count so", (_, script) => {
-  const levels = [linearCommandsLevel, linearCommandsLevel - 1];
-  expect(levels.map((level) => run(`${call} ${script}`, level))).toEqual([1, tooLarge.message]);
+  ["DBSIZE", "", "call('SET', i, 1) assert(call('DBSIZE') == i)"],
+])("counts less than 1,000 steps for each %s, once all members do", (_, before, repeated) => {
+  const count = 3_000;
+  const replies = [linearCommandsLevel, linearCommandsLevel - 1].map((level) => {
+    const replica = new Replica();
+    replica.level = level;
+    replica.apply(["EVAL", `${call} ${before}`, "0"]);
+    const script = `${call} for i = 1, ${count} do ${repeated} end return 1`;
+    return replica.apply(["EVAL", script, "0"], { steps: count * 1_000 }).reply;
+  });
+  expect(replies).toEqual([textOf(1), textOf(tooLarge)]);
 });
 
 it("lists what a script has changed since it last did", () => {

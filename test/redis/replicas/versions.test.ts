@@ -45,7 +45,9 @@ function outcomeOf(replica: Replica, line: CommandLine): string {
     (sum, { message }) => crc32(message, sum),
     crc32(reply),
   );
-  replica.disk.reopen();
+  if (commit !== undefined) {
+    replica.disk.reopen();
+  }
   return `${steps} ${records} ${checksum.toString(16)}`;
 }
 
