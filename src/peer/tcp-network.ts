@@ -44,7 +44,7 @@ export interface TcpPeerNetworkConfig {
   readonly rng: Rng;
   readonly logger: Logger;
   readonly metrics: PeerMetrics;
-  /** Answers plain HTTP on the peer port; without it such connections are refused. */
+  /** Answers plain HTTP on the peer port, and is closed with it. Without it HTTP is refused. */
   readonly http?: HttpServer | undefined;
   /** TCP unless told. */
   readonly transport?: PeerTransport | undefined;
@@ -194,6 +194,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     for (const socket of this.#sockets) {
       socket.destroy();
     }
+    this.#config.http?.close();
     await Promise.all(closing);
   }
 

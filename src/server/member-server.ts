@@ -11,12 +11,12 @@ import {
   SeededRng,
   system,
 } from "../base/index.ts";
-import type { Clock, Logger, Rng, Timer } from "../base/index.ts";
+import type { Logger, Rng } from "../base/index.ts";
 import { createGrpcServer } from "../grpc/index.ts";
 import type { GrpcServer, GrpcServerOptions } from "../grpc/index.ts";
 import { createHttpDoor, createPeerHttpServer } from "../http/index.ts";
 import type { HttpDoor, HttpVersions } from "../http/index.ts";
-import { AutoCompaction, openMember, peerMetrics, QuorateNode, realClock } from "../node/index.ts";
+import { AutoCompaction, openMember, peerMetrics, QuorateNode } from "../node/index.ts";
 import type { NodeConfig, NodeStatus, OpenedMember } from "../node/index.ts";
 import { TcpPeerNetwork } from "../peer/index.ts";
 import type { PeerTransport } from "../peer/index.ts";
@@ -36,6 +36,7 @@ import { lastWrites, lastWritesMs } from "./last-writes.ts";
 import { registeredOperations } from "./operations.ts";
 import { checkPorts } from "./port-check.ts";
 import { openSecurity, registerCertificates, type Security } from "./security.ts";
+import { StoppableClock } from "./stoppable-clock.ts";
 import { quorateVersion } from "./version.ts";
 
 /** Streams do not end by themselves: they are ended this long after clients are told to go. */
@@ -141,37 +142,6 @@ async function orAborted<T>(work: T | Promise<T>, signal: AbortSignal | undefine
   });
   aborted.catch(() => undefined);
   return Promise.race([work, aborted]);
-}
-
-/** The real clock until it is stopped; then nothing that waits is ever called. */
-class StoppableClock implements Clock {
-  #isStopped = false;
-
-  monotonicMs(): number {
-    return realClock.monotonicMs();
-  }
-
-  wallMs(): number {
-    return realClock.wallMs();
-  }
-
-  after(delayMs: number, callback: () => void): Timer {
-    return realClock.after(delayMs, () => this.#run(callback));
-  }
-
-  soon(callback: () => void): void {
-    realClock.soon(() => this.#run(callback));
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-  }
-
-  #run(callback: () => void): void {
-    if (!this.#isStopped) {
-      callback();
-    }
-  }
 }
 
 export class MemberServer {
