@@ -73,8 +73,7 @@ const isBuilt = process.env["npm_lifecycle_event"]?.startsWith("test") === true;
 export default defineConfig({
   plugins: isBuilt ? [compiledModules] : [],
   test: {
-    // Only ends tests that hang: the longest ones take half of it on a slow processor.
-    testTimeout: 60_000,
+    testTimeout: 30_000,
     hookTimeout: 60_000,
     // What is waited for comes later on a busy machine.
     expect: { poll: { timeout: 20_000 } },

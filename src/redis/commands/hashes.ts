@@ -148,7 +148,7 @@ function read(name: string, execute: Command["execute"]): Command {
   return { name, arity: 3, group: "hash", flags, keys: [1, 1, 1], execute };
 }
 
-/** Longer values are sent from where they lie. */
+/** Of one reply. The strings of a longer one are sent from where they lie. */
 const copiedBytesMax = 64 * 1024;
 
 type Wanted = "fields" | "values" | "both";
