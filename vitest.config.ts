@@ -82,7 +82,11 @@ export default defineConfig({
     server: { deps: { external: [/\/dist\/.*\.js$/] } },
     // Programs that tests start on a terminal would inherit the wish of whoever runs the tests.
     env: { NO_COLOR: "" },
-    setupFiles: ["test/support/seed-setup.ts", "test/support/mock-setup.ts"],
+    setupFiles: [
+      "test/support/seed-setup.ts",
+      "test/support/mock-setup.ts",
+      "test/support/simulation-setup.ts",
+    ],
     projects: [
       // More workers than there are cores, as a rule: many tests wait for time to pass.
       group("together", 0, 4, ["test/**/*.test.ts"], [...system, busy, alone, cluster, installed]),

@@ -29,6 +29,14 @@ Applier.prototype.apply = function (this: Applier, entry): ApplyOutcome | undefi
   return outcome;
 };
 
+/**
+ * Nodes that run later in this process are not the cluster's. It would take what they execute for
+ * a violation, and keep them in memory by the stack of that error.
+ */
+export function stopFollowing(): void {
+  hear = () => {};
+}
+
 export class Outcomes {
   readonly #marks: Marks;
   /** By index. */
