@@ -10,7 +10,7 @@
 // taken back whole, and the operation is executed anew without this part. Where they take long, the
 // operation may leave the rest to further transactions, and others have their turn between.
 
-import { newestFeatureLevel, ReadError, StorageError } from "../base/index.ts";
+import { newestFeatureLevel, ReadError, StacklessError, StorageError } from "../base/index.ts";
 import type { ValueStore } from "../mvcc/contract.ts";
 import { MissingRecords } from "../mvcc/index.ts";
 import { TooMuchWork } from "../types/index.ts";
@@ -30,6 +30,16 @@ class OperationFailure {
   }
 }
 
+/** Carries the value of an operation out of a transaction that must not commit. */
+class RolledBack<Value> extends StacklessError {
+  readonly value: Value;
+
+  constructor(value: Value) {
+    super("rolled back");
+    this.value = value;
+  }
+}
+
 class Parts implements OperationParts {
   readonly first: number;
   /** Where another transaction is to begin. */
@@ -39,6 +49,7 @@ class Parts implements OperationParts {
   #count = 0;
   /** The part that is executed; undefined outside of all. */
   current: number | undefined;
+  isRolledBack = false;
 
   constructor(guard: GuardedTransaction, failures: ReadonlyMap<number, Failure>, first: number) {
     this.#guard = guard;
@@ -67,6 +78,10 @@ class Parts implements OperationParts {
   end(): void {
     this.#guard.beginPart();
     this.current = undefined;
+  }
+
+  rollBack(): void {
+    this.isRolledBack = true;
   }
 }
 
@@ -108,20 +123,27 @@ export function transactInParts<Value>(
     const run = (transaction: DataTransaction): Value => {
       const guard = new GuardedTransaction(transaction, sink.onWork);
       parts = new Parts(guard, failures, first);
+      let value: Value;
       try {
-        const value = body(guard, parts);
+        value = body(guard, parts);
         guard.throwIfFailed();
-        return value;
       } catch (error) {
         const first = guard.thrown ?? error;
         throw first === guard.thrown || isOfThisMember(first) ? first : new OperationFailure(first);
       }
+      if (parts.isRolledBack) {
+        throw new RolledBack(value);
+      }
+      return value;
     };
     try {
       const { value } = data.transact(run);
       faults.forEach((fault) => sink.fault(fault));
       return { value, next: parts?.next };
     } catch (thrown) {
+      if (thrown instanceof RolledBack) {
+        return { value: thrown.value as Value, next: undefined };
+      }
       if (!(thrown instanceof OperationFailure)) {
         throw thrown;
       }

@@ -87,6 +87,8 @@ export interface OperationParts {
   begin(): Failure | undefined;
   /** What follows concerns all parts. */
   end(): void;
+  /** Nothing that this transaction has written stays, and no further part is executed. */
+  rollBack(): void;
 }
 
 /** What an operation on the data store needs to know beside its request. */

@@ -37,6 +37,8 @@
 //      of a long double (redis/commands/decimal.ts); Lua's libraries count the part of a string or
 //      table that they use, and scripts have all types of RESP3 (redis/scripts/script-result.ts);
 //      SCAN and its kin, PFADD and BITPOS count only what they use too (types/database.ts)
+//  20  scripts may call INFO and PUBSUB, and PUBLISH counts the receivers of any channel
+//      (redis/commands/member-queries.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -67,5 +69,6 @@ export const countedLoadsLevel = 19;
 export const longDoublesLevel = 19;
 export const linearLuaLevel = 19;
 export const linearCommandsLevel = 19;
+export const scriptQueriesLevel = 20;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 19;
+export const newestFeatureLevel = 20;

@@ -26,6 +26,7 @@ import type { ErrorReply, Reply } from "./reply.ts";
 import { type Answer, Pushes } from "./session/command.ts";
 import { recordAnswered, recordTurn, ScriptCalls } from "./session/answered.ts";
 import { Publishing, Turn, Waiting } from "./session/dispatch.ts";
+import { information } from "./session/information.ts";
 import type { RedisMember } from "./session/member.ts";
 import { type Link, Session } from "./session/session.ts";
 import { isPausedWrite, mayWrite } from "./session/writes.ts";
@@ -123,6 +124,10 @@ export class Connection implements Link, Holder {
 
   watchAbandonment(): () => boolean {
     return watchAbandonment(this.#socket);
+  }
+
+  information(sections: readonly string[]): Promise<string> {
+    return information(this.#session, sections);
   }
 
   send(encoded: Uint8Array): void {

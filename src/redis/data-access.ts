@@ -3,17 +3,29 @@
 import type { Caller } from "../base/index.ts";
 import type { OnReplies } from "../requests/index.ts";
 import type { ExpiringKeys } from "../types/index.ts";
-import type { RedisCommand, RedisPlace, RedisReceivers } from "../wire/index.ts";
+import type { RedisPlace } from "../wire/index.ts";
 import type { CalledCommands } from "./commands/called-commands.ts";
 import type { KeyEvent, PlacedMessage } from "./commands/execution.ts";
 import type { Taken } from "./commands/turns.ts";
 import type { LineNews } from "./commands/waiting-lines.ts";
+import type { SubscriptionKind } from "./pubsub/subscription-kinds.ts";
 import type { ErrorReply, Reply } from "./reply.ts";
 
 /** Who waits for a reply. */
 export interface Requester {
   /** Called when a long read begins. Returns whether the client has given up since. */
   watchAbandonment(): () => boolean;
+  /** What INFO would answer it. The sections are in upper case. */
+  information(sections: readonly string[]): Promise<string>;
+}
+
+/** Of all members, as `Subscriptions` tells them. */
+export interface Subscribers {
+  names(kind: SubscriptionKind, pattern: Uint8Array): Uint8Array[];
+  allCount(kind: SubscriptionKind, name: Uint8Array): number;
+  allNameCount(kind: SubscriptionKind): number;
+  distinctNameCount(kind: SubscriptionKind): number;
+  allReceivers(message: Omit<Message, "text">): number;
 }
 
 /** What a user of ACL SETUSER has sent was checked when it came, but its rules may change. */
@@ -109,8 +121,8 @@ export interface DataAccess {
   streamNodeEntries: number;
   /** Writes are refused unless the cluster has so many other members. */
   followersMin: number;
-  /** Tells the scripts among commands how many would hear their messages. */
-  receiversOf?: (commands: readonly RedisCommand[]) => RedisReceivers[];
+  /** Scripts are told of these from now on. */
+  useSubscribers?(subscribers: Subscribers): void;
   /** Whether `run` takes transactions and messages among its commands. */
   readonly mixesPipelines: boolean;
   /**

@@ -18,6 +18,7 @@
 //   pubsub/           who hears which messages
 //   inspection.ts     shows the data to people, for the dashboard
 //   data-access.ts    what connections need of the member behind them; member-data.ts gives it
+//   log-entries.ts    sends commands to the log, and again if their scripts need answers
 //
 // Commands on data that came in one read of the socket are executed together. A connection waits
 // for the answers to some before it executes the next ones, so each sees what those before it did.

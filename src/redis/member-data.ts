@@ -3,27 +3,24 @@
 import {
   type Caller,
   type Clock,
-  emptyBytes,
   idToHex,
-  isSystem,
   isUnavailable,
   nobody,
-  QuorateError,
   type Rng,
   system,
   utf8,
 } from "../base/index.ts";
-import type { ErrorResult, KeyRange, NodeHandle, OperationResult } from "../node/handle.ts";
+import type { KeyRange, NodeHandle } from "../node/handle.ts";
 import type { LargeReplies } from "../port/index.ts";
-import { GatheredWrites, type OnReplies, RenewedWrites } from "../requests/index.ts";
+import { GatheredWrites, type OnReplies } from "../requests/index.ts";
 import { type ExpiringKeys, expiringKeys, KeySpace } from "../types/index.ts";
-import { type RedisPlace, RedisTransaction, type RedisWaiter } from "../wire/index.ts";
+import type { RedisPlace, RedisTransaction } from "../wire/index.ts";
 import { LeftPlaces } from "./blocking/left-places.ts";
 import { changesData, isAlwaysRead, isJoined, isOfOneKey, isScript } from "./command-kinds.ts";
-import { aclOf } from "./commands/acl.ts";
 import type { Command } from "./commands/command.ts";
 import { loggedCommands as known } from "./commands/index.ts";
 import { tooLarge } from "./commands/limits.ts";
+import { MemberQueries, type Query } from "./commands/member-queries.ts";
 import { usageOf } from "./commands/memory-usage.ts";
 import { rangeOfKey, rangesOf, refusalOfMessages, rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
@@ -36,6 +33,7 @@ import type {
   Message,
   OnExecuted,
   Place,
+  Subscribers,
   WatchedKey,
 } from "./data-access.ts";
 import { abortedBy, errorReplyOf } from "./errors.ts";
@@ -49,10 +47,11 @@ import {
 } from "./gate.ts";
 import { GatheredMessages } from "./gathered-messages.ts";
 import { happenedIn } from "./happened.ts";
+import { LogEntries } from "./log-entries.ts";
 import { MemberReads, type Read, type Replies, runAll } from "./member-reads.ts";
-import { redisTransaction } from "./operation.ts";
 import { writeToEnd } from "./postponed-writes.ts";
-import { hasTooManyWords, reachOf } from "./reach.ts";
+import { firstAttempt, QueryAnswers } from "./query-answers.ts";
+import { reachOf } from "./reach.ts";
 import { mayTakeSteps, removeInSteps, type Run } from "./removals-in-steps.ts";
 import type { ErrorReply, Reply } from "./reply.ts";
 import { luaEngine } from "./scripts/engine.ts";
@@ -68,26 +67,18 @@ const loadedAheadBytesMax = 16 * 1024 * 1024;
 
 const noRanges: readonly KeyRange[] = [];
 
-interface Request extends Partial<RedisTransaction> {
-  readonly commands?: readonly DataCommand[];
-  readonly messages?: readonly Message[];
-}
-
-const noTransaction = RedisTransaction.create({});
-
 export class MemberData implements DataAccess {
   streamNodeEntries = 0;
   followersMin = 0;
-  receiversOf: NonNullable<DataAccess["receiversOf"]> = () => [];
   /** A command that reads more keys or elements does it in steps. */
   elementsAtOnceMax = 8_192;
   readonly #gate: Gate;
   readonly #reads: MemberReads;
   readonly #handle: NodeHandle;
   readonly #rng: Rng;
-  readonly #requestBytesMax: number;
+  readonly #answers: QueryAnswers;
   readonly #writes: GatheredWrites<DataCommand, Reply>;
-  readonly #renewed: RenewedWrites;
+  readonly #entries: LogEntries;
   readonly #messages: GatheredMessages;
   /** Of the writes under way those of which somebody wants to know when they are executed. */
   readonly #observed = new Map<
@@ -111,13 +102,21 @@ export class MemberData implements DataAccess {
     large?: LargeReplies,
   ) {
     this.#handle = handle;
-    this.#renewed = new RenewedWrites(handle);
     this.#rng = rng;
-    this.#requestBytesMax = requestBytesMax;
+    this.#answers = new QueryAnswers(requestBytesMax);
     this.#gate = new Gate(handle, this);
     this.#reads = new MemberReads(handle, this, rng, scripts, large);
+    this.#entries = new LogEntries({
+      handle,
+      rng,
+      requestBytesMax,
+      member: this,
+      gate: this.#gate,
+      reads: this.#reads,
+      answers: this.#answers,
+    });
     this.#clock = clock;
-    this.#left = new LeftPlaces(clock, (left) => this.#execute(system, { left }));
+    this.#left = new LeftPlaces(clock, (left) => this.#entries.execute(system, { left }));
     const soon = (callback: () => void): void => {
       clock.soon(callback);
       handle.data.expectCommands();
@@ -127,13 +126,14 @@ export class MemberData implements DataAccess {
         execute: (...entry) => this.#write(...entry),
         bytesOf: reachOf,
         isJoined,
-        isInOrder: () => handle.status().isLeader,
+        // A script that needs answers is sent again, with all behind it in its entry.
+        isInOrder: (commands) => handle.status().isLeader && !commands.some(isScript),
       },
       soon,
       requestBytesMax,
     );
     this.#messages = new GatheredMessages(
-      (caller, messages) => this.#execute(caller, { messages }),
+      (caller, messages) => this.#entries.execute(caller, { messages }),
       noPermission,
       soon,
       requestBytesMax,
@@ -153,6 +153,10 @@ export class MemberData implements DataAccess {
     return this.#memberStart;
   }
 
+  useSubscribers(subscribers: Subscribers): void {
+    this.#answers.subscribers = subscribers;
+  }
+
   leave(places: readonly Place[]): void {
     for (const place of places) {
       this.#left.add({ ...place, member: this.memberStart });
@@ -161,7 +165,7 @@ export class MemberData implements DataAccess {
 
   pass(place: RedisPlace): void {
     // Whoever watches the line tries again.
-    this.#execute(system, { passed: [place] }).catch(errorReplyOf);
+    this.#entries.execute(system, { passed: [place] }).catch(errorReplyOf);
   }
 
   replyAtOnce(command: DataCommand, caller: Caller = nobody): Reply | undefined {
@@ -227,29 +231,14 @@ export class MemberData implements DataAccess {
     isContinued: boolean,
   ): Promise<readonly Reply[]> {
     const replies: Reply[] = [];
-    const take = (outcome: RedisOutcome): void => {
-      this.#tellExecuted(commands, replies.length, outcome);
-      replies.push(...(outcome.replies as readonly Reply[]));
-    };
-    const isPipeline = commands.length > 1;
     try {
-      const waiters: RedisWaiter[] = [];
-      const joined: number[] = [];
-      commands.forEach(({ ticket, inTransaction }, commandIndex) => {
-        if (inTransaction === "further") {
-          joined.push(commandIndex);
-        }
-        if (ticket !== undefined) {
-          waiters.push({ commandIndex, member: this.memberStart, ticket });
+      await this.#entries.pipeline(caller, commands, !isContinued, (outcome) => {
+        this.#tellExecuted(commands, replies.length, outcome);
+        replies.push(...(outcome.replies as readonly Reply[]));
+        if (replies.length < commands.length) {
+          onSome(replies);
         }
       });
-      const mayEndEarly = !isContinued;
-      const request = { commands, waiters, joined, isPipeline, mayEndEarly };
-      const last = await this.#execute(caller, request, (part) => {
-        take(part);
-        onSome(replies);
-      });
-      take(last);
       return replies;
     } finally {
       if (this.#observed.size > 0) {
@@ -321,6 +310,7 @@ export class MemberData implements DataAccess {
         Number.isFinite(msMax) &&
         (execution.isVeryLong ||
           execution.deferred !== undefined ||
+          execution.hasQueried ||
           (execution.keySpace.reader.missingBytes ?? 0) > loadedAheadBytesMax ||
           this.#clock.monotonicMs() > untilMs);
       return runAll(execution, commands, onExecuted, isOver);
@@ -328,6 +318,40 @@ export class MemberData implements DataAccess {
   }
 
   #readBy<T extends Replies>(
+    caller: Caller,
+    commands: readonly DataCommand[],
+    read: Read<T>,
+  ): T | Promise<T> {
+    return commands.some(isScript)
+      ? this.#readAnswering(caller, commands, read)
+      : this.#readOnce(caller, commands, read);
+  }
+
+  /** Reads again until its scripts have all their answers. */
+  #readAnswering<T extends Replies>(
+    caller: Caller,
+    commands: readonly DataCommand[],
+    read: Read<T>,
+    answered = firstAttempt,
+    retry = 1,
+  ): T | Promise<T> {
+    let open: readonly Query[] | undefined;
+    const result = this.#readOnce(caller, commands, (execution) => {
+      execution.queries = new MemberQueries(answered);
+      const replies = read(execution);
+      open = execution.openQueries;
+      return replies;
+    });
+    const finish = (replies: T): T | Promise<T> =>
+      open === undefined
+        ? replies
+        : this.#answers
+            .answer(commands, open, retry)
+            .then((next) => this.#readAnswering(caller, commands, read, next, retry + 1));
+    return result instanceof Promise ? result.then(finish) : finish(result);
+  }
+
+  #readOnce<T extends Replies>(
     caller: Caller,
     commands: readonly DataCommand[],
     read: Read<T>,
@@ -347,44 +371,6 @@ export class MemberData implements DataAccess {
       isOfOneKey(commands),
       commands[0]?.requester,
     );
-  }
-
-  async #execute(
-    caller: Caller,
-    request: Request,
-    onPart?: (part: RedisOutcome) => void,
-  ): Promise<RedisOutcome> {
-    if (hasTooManyWords(request.commands ?? [], this.#requestBytesMax)) {
-      throw new QuorateError("requestTooLarge");
-    }
-    const seed = this.#rng.below(0x1_0000_0000);
-    const { data } = this.#handle;
-    const isFull = !data.hasRoomFor(0) && !data.isMakingRoom;
-    const { streamNodeEntries } = this;
-    const { lacksFollowers } = this.#gate;
-    const receivers = data.countsScriptReceivers ? this.receiversOf(request.commands ?? []) : [];
-    const own = { seed, isFull, streamNodeEntries, lacksFollowers, receivers };
-    const transaction = { ...noTransaction, ...request, ...own };
-    const noted = (outcome: RedisOutcome): RedisOutcome => {
-      this.#reads.note(outcome.uses);
-      return outcome;
-    };
-    const tell = onPart && (({ value }: OperationResult<RedisOutcome>) => onPart(noted(value)));
-    const hasReturn = isSystem(caller) && request.commands?.some(({ isReturn }) => isReturn);
-    const deadlineMs = hasReturn === true ? Number.POSITIVE_INFINITY : undefined;
-    const result = await this.#renewed.run(caller, (current) => {
-      if (current.user !== "") {
-        const denial = firstDenialOf(request.commands) ?? firstDenialOf(request.messages);
-        if (denial !== undefined) {
-          throw denial;
-        }
-        const acl = aclOf(this.#handle.auth, current.user);
-        transaction.aclRules =
-          acl && transaction.commands.some(isScript) ? acl.encoded : emptyBytes;
-      }
-      return this.#handle.execute(redisTransaction, transaction, current, tell, deadlineMs);
-    });
-    return noted(outcomeOf(result));
   }
 
   async transact(
@@ -427,7 +413,7 @@ export class MemberData implements DataAccess {
           : undefined,
       );
     }
-    const outcome = await this.#execute(caller, { commands, ...rest });
+    const outcome = await this.#entries.transaction(caller, { commands, ...rest });
     if (outcome.replies !== undefined && outcome.messages.length < messages.length) {
       // It has failed as a whole.
       throw abortedBy(outcome.replies[0] as ErrorReply);
@@ -485,13 +471,4 @@ export class MemberData implements DataAccess {
       }
     });
   }
-}
-
-function outcomeOf(result: OperationResult<RedisOutcome> | ErrorResult): RedisOutcome {
-  if (result.kind === "error") {
-    throw result.code === "permissionDenied"
-      ? noPermission
-      : errorReplyOf(new QuorateError(result.code));
-  }
-  return result.value;
 }

@@ -28,10 +28,10 @@ export interface Gathering<Command, Reply> {
   readonly isJoined?: ((command: Command) => boolean) | undefined;
   readonly makeSeparation?: Separation<Command> | undefined;
   /**
-   * Whether entries are executed in the order in which they are sent. On its way to a leader
-   * elsewhere one may get lost, and be sent again when the next one is executed already.
+   * Whether an entry of these commands is executed before one that is sent behind it. On its way to
+   * a leader elsewhere it may get lost, and be sent again when the next one is executed already.
    */
-  readonly isInOrder: () => boolean;
+  readonly isInOrder: (commands: readonly Command[]) => boolean;
 }
 
 /**
@@ -215,9 +215,10 @@ export class GatheredWrites<Command, Reply> {
     };
     wait(first, from, 0);
     first.isContinued = true;
+    let last = first;
     for (let next = first.commands.length - from; next < commands.length; ) {
       this.#close(caller);
-      if (!this.#gathering.isInOrder()) {
+      if (!this.#gathering.isInOrder(last.commands)) {
         await parts.at(-1);
       }
       const entry = this.#entryFor(caller);
@@ -225,6 +226,7 @@ export class GatheredWrites<Command, Reply> {
       const count = entry.takeAll(commands, next);
       if (count > 0) {
         wait(entry, start, next);
+        last = entry;
       }
       next += count;
       entry.isContinued = next < commands.length;

@@ -62,6 +62,9 @@ export class CommandWorld {
   /** Whether the quota is reached, for scripts. */
   isFull = false;
   readonly receivers = [];
+  readonly countedWords = 0;
+  readonly answers = [];
+  readonly mayQuery = false;
   streamNodeEntries = 0;
   lacksFollowers = false;
   #seed = 1;

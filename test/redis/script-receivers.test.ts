@@ -1,8 +1,10 @@
 // What PUBLISH answers in a script. spread-clients.test.ts has it with subscribers.
 
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { nobody, utf8 } from "../../src/base/index.ts";
+import type { NodeHandle } from "../../src/node/handle.ts";
 import { scriptReceivers } from "../../src/redis/pubsub/script-receivers.ts";
+import { noSubscribers } from "../../src/redis/query-answers.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
 function listeners(patterns: number): Parameters<typeof scriptReceivers>[0] {
@@ -10,15 +12,17 @@ function listeners(patterns: number): Parameters<typeof scriptReceivers>[0] {
   return { allNameCount: (kind) => counts[kind], allReceivers: () => 3 };
 }
 
-it("is 0 until all members know the counts, since they must agree", async () => {
+it("is not sent until all members know the counts, since they must agree", async () => {
   const redis = await RedisCluster.startUnused(3, {});
   const script = commandOf("EVAL return(redis.call('publish',ARGV[1],'x')) 0 news");
+  using execute = vi.spyOn(redis.cluster.leader.node as NodeHandle, "execute");
   const answers = await redis.on(redis.cluster.leader, async (data) => {
-    data.receiversOf = (commands) => scriptReceivers(listeners(0), commands);
-    // The first write raises the feature level.
+    data.useSubscribers({ ...noSubscribers, ...listeners(0) });
+    // The first write raises the feature level, and then asks.
     return [await data.run(nobody, [script]), await data.run(nobody, [script])];
   });
-  expect(answers).toEqual([[0], [3]]);
+  expect(answers).toEqual([[3], [3]]);
+  expect(execute.mock.calls[0]?.[1]).toMatchObject({ receivers: [], countedWords: 0 });
 });
 
 it("is counted once for each of the first words that a script is given", () => {

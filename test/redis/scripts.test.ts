@@ -39,6 +39,7 @@ const parts: OperationParts = {
   first: 0,
   isLong: false,
   isVeryLong: false,
+  rollBack: () => expect.unreachable(),
   begin: () => undefined,
   leave: () => undefined,
   end: () => undefined,

@@ -4,6 +4,7 @@ import { NameMap } from "../name-map.ts";
 import {
   boundedWorkLevel,
   countedLoadsLevel,
+  equalBytes,
   extendedStreamsLevel,
   newestFeatureLevel,
 } from "../../base/index.ts";
@@ -16,7 +17,8 @@ import { commands, earlierCommands, loggedCommands } from "./index.ts";
 import { KeyUses, type UseKind, useKindOf } from "./key-uses.ts";
 import { readStepsMax, readTransactionStepsMax, stepsMax, tooLarge } from "./limits.ts";
 import type { Deferring, LongRead } from "./long-reads.ts";
-import { channelKey } from "./publishing.ts";
+import { type Answered, MemberQueries, type Query } from "./member-queries.ts";
+import { channelKey, likelyChannels } from "./publishing.ts";
 import type { KeyRights } from "./rights.ts";
 import { editionAt, type ScriptEngine } from "./script-engine.ts";
 import { ScriptLoads } from "./script-loads.ts";
@@ -47,13 +49,16 @@ export interface PlacedMessage extends RedisMessage {
 /** What the member says that has sent the commands. */
 export type Sender = Pick<
   RedisTransaction,
-  "isFull" | "streamNodeEntries" | "lacksFollowers" | "receivers"
+  "isFull" | "streamNodeEntries" | "lacksFollowers" | "receivers" | "countedWords" | keyof Answered
 >;
 export const usualSender: Sender = {
   isFull: false,
   streamNodeEntries: 0,
   lacksFollowers: false,
   receivers: [],
+  countedWords: 0,
+  answers: [],
+  mayQuery: false,
 };
 
 /** As in `OperationContext`. */
@@ -95,6 +100,9 @@ export class Execution implements ScriptSurroundings, Deferring {
   #called: CalledCommands | undefined;
   #loads: ScriptLoads | undefined;
   #receivers: ReadonlyMap<string, number> | undefined;
+  #queries: MemberQueries | undefined;
+  /** Of the command that is run. */
+  #args: readonly Uint8Array[] | undefined;
   /** Lua's, which it counts by itself. */
   #scriptSteps = 0;
   readonly #isWorkBounded: boolean;
@@ -156,16 +164,37 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.messages.push({ ...message, eventCount: this.events.length });
   }
 
-  receiversOf(message: RedisMessage): number {
-    const { receivers } = this.#sender;
-    if (receivers.length === 0) {
-      return 0;
-    }
+  get queries(): MemberQueries {
+    this.#queries ??= new MemberQueries(this.#sender);
+    return this.#queries;
+  }
+
+  /** For a read, which has no sender. */
+  set queries(queries: MemberQueries) {
+    this.#queries = queries;
+  }
+
+  /** A pipeline of reads ends here, so that its scripts need not share their attempts. */
+  get hasQueried(): boolean {
+    return this.#queries?.isUsed === true;
+  }
+
+  /** As `MemberQueries.open`. */
+  get openQueries(): readonly Query[] | undefined {
+    return this.#queries?.open;
+  }
+
+  receiversOf(message: RedisMessage): number | undefined {
+    const { receivers, countedWords } = this.#sender;
     this.#receivers ??= receivers.reduce(
       (all, each) => all.set(channelKey(each), each.count),
       new NameMap<number>(),
     );
-    return this.#receivers.get(channelKey(message)) ?? 0;
+    const count = receivers.length === 0 ? undefined : this.#receivers.get(channelKey(message));
+    const isChannel = (word: Uint8Array): boolean => equalBytes(word, message.channel);
+    return (
+      count ?? (likelyChannels(this.#args ?? [], countedWords).some(isChannel) ? 0 : undefined)
+    );
   }
 
   defer(read: LongRead): Reply {
@@ -210,6 +239,7 @@ export class Execution implements ScriptSurroundings, Deferring {
    */
   run(databaseIndex: number, name: string, args: readonly Uint8Array[]): Reply {
     this.#commandCount++;
+    this.#args = args;
     const command = loggedCommands.get(name);
     if (command === undefined) {
       return new ErrorReply(`ERR unknown command '${name}'`);

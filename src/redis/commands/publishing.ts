@@ -15,6 +15,16 @@ export function channelKey({ channel, isSharded }: Omit<RedisMessage, "text">): 
   return `${isSharded} ${latin1(channel)}`;
 }
 
+const countedChannelBytesMax = 512;
+/** The script, and the number of its keys. */
+const leadingCount = 2;
+
+/** Those of the first `count` keys and arguments of a script that may well be channels. */
+export function likelyChannels(args: readonly Uint8Array[], count: number): Uint8Array[] {
+  const words = args.slice(leadingCount, leadingCount + count);
+  return words.filter(({ length }) => length <= countedChannelBytesMax);
+}
+
 export const publishingCommands: readonly Command[] = ["publish", "spublish"].map((name) => ({
   name,
   arity: 3,

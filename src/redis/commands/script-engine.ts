@@ -52,7 +52,7 @@ export interface ScriptHost {
   /** Whether the caller of the script has the rights for a command that is known. */
   permits(name: Uint8Array, args: readonly Uint8Array[]): boolean;
   /** Executes a command. Its name is in lower case. */
-  call(name: string, args: readonly Uint8Array[]): Reply;
+  call(name: string, args: readonly Uint8Array[], usesReply: boolean): Reply;
   /** Hears in the end how many steps the script has taken. */
   took(steps: number): void;
 }

@@ -5,6 +5,7 @@ import {
   emptyBytes,
   exactScriptsLevel,
   measuredUsageLevel,
+  scriptQueriesLevel,
   totalLength,
   utf8,
 } from "../../base/index.ts";
@@ -21,15 +22,15 @@ import {
 } from "./arguments.ts";
 import type { CalledCommands } from "./called-commands.ts";
 import type { Command } from "./command.ts";
+import type { MemberQueries } from "./member-queries.ts";
 import { estimateOf, parseSamples, usageOf } from "./memory-usage.ts";
 import { numberedKeysAt } from "./numbered-keys.ts";
 import { type KeyRights, rangeOfChannel, rangesOfKeys, refusalOf } from "./rights.ts";
 import type { ScriptEngine, ScriptHost } from "./script-engine.ts";
+import { notAllowed, unknown, wrongArity } from "./script-errors.ts";
 import type { ScriptLoads } from "./script-loads.ts";
+import { askReceivers, infoInScript, pubsubInScript } from "./script-queries.ts";
 
-const notAllowed = new ErrorReply("ERR This Redis command is not allowed from script");
-const unknown = new ErrorReply("ERR Unknown Redis command called from script");
-const wrongArity = new ErrorReply("ERR Wrong number of args calling Redis command from script");
 const isReadOnly = new ErrorReply("ERR Write commands are not allowed from read-only scripts.");
 export const outOfMemory: ErrorReply = new ErrorReply(
   "OOM command not allowed when used memory > 'maxmemory'.",
@@ -93,8 +94,9 @@ export interface ScriptSurroundings {
   /** Takes note of what scripts call. */
   readonly called: CalledCommands;
   publish(message: RedisMessage): void;
-  /** As the member of the client has counted them; 0 for a channel that it has not. */
-  receiversOf(message: RedisMessage): number;
+  readonly queries: MemberQueries;
+  /** As the member of the client has counted them unasked; undefined if it has not. */
+  receiversOf(message: RedisMessage): number | undefined;
   /** Hears how many steps each script, or loading a library, has taken. */
   took(steps: number): void;
   runInScript(databaseIndex: number, command: Command, args: readonly Uint8Array[]): Reply;
@@ -156,12 +158,16 @@ export function parseScriptArguments(
 }
 
 /** Commands for scripts that are not on data, and have other names than those. */
-type OwnCommand = (calls: ScriptCalls, args: readonly Uint8Array[]) => Reply;
+type OwnCommand = (calls: ScriptCalls, args: readonly Uint8Array[], usesReply: boolean) => Reply;
 
 interface OwnEntry {
   readonly parameters: number;
   /** Those that may be left out. */
   readonly optional?: number;
+  /** Any number may follow. */
+  readonly isVariadic?: boolean;
+  /** Below it there is no such entry. */
+  readonly featureLevel?: number;
   /** For one of `others`, of which scripts may call a part. */
   readonly isAllowed?: (surroundings: ScriptSurroundings, args: readonly Uint8Array[]) => boolean;
   readonly execute: OwnCommand;
@@ -226,14 +232,20 @@ class ScriptCalls implements ScriptHost {
 
   knows(name: Uint8Array): boolean {
     const text = name.length > commandNameBytesMax ? "" : latin1(name).toLowerCase();
-    return this.surroundings.commands.has(text) || ownCommands.has(text) || others.has(text);
+    const isOwn = this.#ownEntry(text) !== undefined;
+    return this.surroundings.commands.has(text) || isOwn || others.has(text);
   }
 
-  call(name: string, args: readonly Uint8Array[]): Reply {
+  #ownEntry(name: string): OwnEntry | undefined {
+    const own = ownCommands.get(name);
+    return this.work.featureLevel >= (own?.featureLevel ?? 0) ? own : undefined;
+  }
+
+  call(name: string, args: readonly Uint8Array[], usesReply = true): Reply {
     this.work.read(args.length, totalLength(args));
     const callee = callees.get(name) ?? this.#firstCallee(name);
     if (callee === undefined) {
-      return this.#callOwn(name, args);
+      return this.#callOwn(name, args, usesReply);
     }
     const { command, writes } = callee;
     const refusal = this.#refusalOf(callee, args);
@@ -302,13 +314,13 @@ class ScriptCalls implements ScriptHost {
     return command && calleeOf(name, command);
   }
 
-  #callOwn(name: string, args: readonly Uint8Array[]): Reply {
-    const own = ownCommands.get(name);
+  #callOwn(name: string, args: readonly Uint8Array[], usesReply: boolean): Reply {
+    const own = this.#ownEntry(name);
     if (own === undefined || own.isAllowed?.(this.surroundings, args) === false) {
       return others.has(name) ? this.#reject(name, notAllowed) : this.#reject(undefined, unknown);
     }
     const missing = own.parameters - args.length;
-    if (missing < 0 || missing > (own.optional ?? 0)) {
+    if ((missing < 0 && own.isVariadic !== true) || missing > (own.optional ?? 0)) {
       return this.#reject(name, wrongArity);
     }
     const lacking = this.#lackingRight(name, args);
@@ -320,7 +332,7 @@ class ScriptCalls implements ScriptHost {
     let reply: Reply;
     try {
       this.#isInOwnCommand = true;
-      reply = own.execute(this, args);
+      reply = own.execute(this, args, usesReply);
     } finally {
       this.#isInOwnCommand = false;
     }
@@ -336,7 +348,7 @@ class ScriptCalls implements ScriptHost {
 }
 
 function publish(isSharded: boolean): OwnCommand {
-  return ({ surroundings, isReadOnly: readsOnly }, args) => {
+  return ({ surroundings, isReadOnly: readsOnly }, args, usesReply) => {
     if (readsOnly) {
       return isReadOnly;
     }
@@ -344,7 +356,13 @@ function publish(isSharded: boolean): OwnCommand {
     surroundings.work.keep(1, totalLength(args));
     const message = { channel: channel as Uint8Array, text: text as Uint8Array, isSharded };
     surroundings.publish(message);
-    return surroundings.receiversOf(message);
+    if (!usesReply) {
+      // Asking would cost a second entry of the log.
+      return 0;
+    }
+    const asks = surroundings.work.featureLevel >= scriptQueriesLevel;
+    const counted = surroundings.receiversOf(message);
+    return counted ?? (asks ? askReceivers(surroundings, message.channel, isSharded) : 0);
   };
 }
 
@@ -378,8 +396,15 @@ const memoryUsage: OwnEntry = {
   },
 };
 
+function query(parameters: number, answer: typeof infoInScript): OwnEntry {
+  const execute: OwnCommand = ({ surroundings }, args) => answer(surroundings, args);
+  return { parameters, isVariadic: true, featureLevel: scriptQueriesLevel, execute };
+}
+
 const ownCommands: ReadonlyMap<string, OwnEntry> = new Map<string, OwnEntry>([
   ["echo", { parameters: 1, execute: (_, [text]) => text as Uint8Array }],
+  ["info", query(0, infoInScript)],
+  ["pubsub", query(1, pubsubInScript)],
   ["memory", memoryUsage],
   ["ping", { parameters: 1, optional: 1, execute: (_, [text]) => text ?? "PONG" }],
   ["publish", { parameters: 2, execute: publish(false) }],

@@ -5,8 +5,8 @@
 // know by a new feature level: each member executes the commands by itself.
 
 import { DecodeError } from "../../base/index.ts";
-import type { DataOperation, Failure } from "../../node/handle.ts";
-import { databasesMax, KeySpace } from "../../types/index.ts";
+import type { DataOperation, Failure, OperationParts } from "../../node/handle.ts";
+import { databasesMax, KeySpace, TooMuchWork } from "../../types/index.ts";
 import {
   type RedisCommand,
   RedisTransaction,
@@ -21,6 +21,7 @@ import { Execution, type KeyEvent, type PlacedMessage } from "./execution.ts";
 import { exhausted, tooLarge } from "./limits.ts";
 import { loggedCommands } from "./index.ts";
 import { KeyUses } from "./key-uses.ts";
+import type { Query } from "./member-queries.ts";
 import { refusalOf, refusalOfMessages } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
 import { type Taken, Turns } from "./turns.ts";
@@ -79,6 +80,16 @@ export class RedisOutcome {
   }
 }
 
+/** Nothing more of the transaction was executed: its scripts need answers to these. */
+export class Unanswered extends RedisOutcome {
+  readonly queries: readonly Query[];
+
+  constructor(queries: readonly Query[]) {
+    super([], [], [], []);
+    this.queries = queries;
+  }
+}
+
 const zero = (): number => 0;
 
 /** Every member must have the same engine for scripts. */
@@ -102,7 +113,7 @@ export const redisTransactionWith = (
     return refusalOfMessages(caller, request.messages) ?? (areExact ? caller.login() : undefined);
   },
   execute(transaction, request, parts, context) {
-    const { commands: sent, watched, messages, isPipeline, mayEndEarly } = request;
+    const { watched, messages } = request;
     const { first } = parts;
     const seed = (request.seed + first) >>> 0;
     const uses = new KeyUses();
@@ -115,10 +126,40 @@ export const redisTransactionWith = (
     const limits = acl === undefined ? context : { ...context, acl };
     const execution = new Execution(keySpace, nowMs, seed, engine, request, limits, uses);
     const turns = Turns.of(request, keySpace, execution, first);
-    const eventEnds: number[] = [];
-    const replies: Reply[] = [];
-    const joined = request.joined.length === 0 ? undefined : new Set(request.joined);
-    let isPostponed = false;
+    const { replies, eventEnds } = runCommands(request, execution, turns, parts);
+    const queries = execution.openQueries;
+    if (queries !== undefined) {
+      parts.rollBack();
+      return new Unanswered(queries);
+    }
+    parts.end();
+    const waits = turns && { lines: turns.news(), taken: turns.taken };
+    keySpace.flush();
+    const { events, calledByScripts } = execution;
+    const published = first === 0 ? [...messages, ...execution.messages] : execution.messages;
+    return new RedisOutcome(replies, events, published, eventEnds, calledByScripts, waits, uses);
+  },
+  failed({ commands: sent }, failure, first) {
+    const left = sent.slice(first);
+    const replies = left.map(() => failures[failure]);
+    return new RedisOutcome(replies, [], [], left.map(zero));
+  },
+});
+
+/** Those from `parts.first` on, until others should have their turn. */
+function runCommands(
+  request: RedisTransaction,
+  execution: Execution,
+  turns: Turns | undefined,
+  parts: OperationParts,
+): { replies: Reply[]; eventEnds: number[] } {
+  const { commands: sent, isPipeline, mayEndEarly } = request;
+  const { first } = parts;
+  const eventEnds: number[] = [];
+  const replies: Reply[] = [];
+  const joined = request.joined.length === 0 ? undefined : new Set(request.joined);
+  let isPostponed = false;
+  try {
     for (let at = first; at < sent.length; at++) {
       if (joined?.has(at) !== true) {
         const isOver = isPipeline && at > first && (parts.isLong || execution.isLong);
@@ -139,19 +180,14 @@ export const redisTransactionWith = (
       }
       eventEnds.push(execution.events.length);
     }
-    parts.end();
-    const waits = turns && { lines: turns.news(), taken: turns.taken };
-    keySpace.flush();
-    const { events, calledByScripts } = execution;
-    const published = first === 0 ? [...messages, ...execution.messages] : execution.messages;
-    return new RedisOutcome(replies, events, published, eventEnds, calledByScripts, waits, uses);
-  },
-  failed({ commands: sent }, failure, first) {
-    const left = sent.slice(first);
-    const replies = left.map(() => failures[failure]);
-    return new RedisOutcome(replies, [], [], left.map(zero));
-  },
-});
+  } catch (error) {
+    // A guess may have led there, and all is rolled back anyway.
+    if (!(error instanceof TooMuchWork) || execution.openQueries === undefined) {
+      throw error;
+    }
+  }
+  return { replies, eventEnds };
+}
 
 /** Whether keys are still as a client has seen them. */
 export function areUnchanged(keySpace: KeySpace, watched: readonly RedisWatchedKey[]): boolean {

@@ -127,7 +127,7 @@ export class Subscriptions {
     const glob = pattern === undefined ? undefined : new Glob(pattern);
     const literal = glob?.literal;
     if (literal !== undefined) {
-      return this.count(kind, literal) + this.remote.count(kind, literal) > 0 ? [literal] : [];
+      return this.allCount(kind, literal) > 0 ? [literal] : [];
     }
     const all = [...this.#texts(kind)].map((text) => Buffer.from(text, "latin1"));
     return glob === undefined ? all : all.filter((name) => glob.matches(name));
@@ -155,6 +155,11 @@ export class Subscriptions {
   /** Of subscribers on this member. */
   count(kind: SubscriptionKind, name: Uint8Array): number {
     return this.#audiences[kind].get(latin1(name))?.sessions.size ?? 0;
+  }
+
+  /** The same for all members. */
+  allCount(kind: SubscriptionKind, name: Uint8Array): number {
+    return this.count(kind, name) + this.remote.count(kind, name);
   }
 
   /** How many clients of all members a message would reach now. */

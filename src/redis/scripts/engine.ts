@@ -158,9 +158,9 @@ export class LuaEngine implements ScriptEngine {
       work,
       knows: (name) => host.knows(name),
       permits: (name, args) => host.permits(name, args),
-      call: (name, args) => {
+      call: (name, args, usesReply) => {
         this.#count(stepsPerCommand);
-        return host.call(name, args);
+        return host.call(name, args, usesReply);
       },
       took: () => undefined,
     });

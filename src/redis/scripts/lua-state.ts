@@ -18,12 +18,8 @@ import { copyValue, elementAt, hasFields, isMarked, slotsOf } from "./lua-tables
 import type { StateOptions } from "./state-options.ts";
 import { asWasmFunction } from "./web-assembly.ts";
 
-const { luaTypes } = layout;
+const { dataStart, luaTypes, otherHeapBytes } = layout;
 
-/** Constants and variables of C code begin here. */
-const dataStart = 1024;
-/** For what C code allocates beside Lua's heap: a little for each protected call. */
-const otherHeapBytes = 256 * 1024;
 /** Bytes that are copied or cleared in the time of one instruction. */
 const bytesPerStep = 64;
 /** What it costs beside to allocate a block, to call a host function, and to raise an error. */
@@ -141,9 +137,12 @@ export class LuaState {
     }
   }
 
-  /** Calls that C functions such as pcall have made, and that have not returned. */
   get nestedCalls(): number {
-    return (this.#heap.words[(this.#thread + layout.nestedCallsAt) >> 2] as number) & 0xffff;
+    return layout.nestedCallsOf(this.#heap, this.#thread);
+  }
+
+  get isResultUsed(): boolean {
+    return layout.isResultUsed(this.#heap, this.#thread);
   }
 
   get usedBytes(): number {

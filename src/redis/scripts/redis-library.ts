@@ -70,7 +70,7 @@ function execute(lua: LuaState, { host }: Run): Reply {
   const args = name === undefined ? undefined : lua.wordsFrom(2, numberWord);
   return name === undefined || args === undefined
     ? new ErrorReply(wrongWords)
-    : host.call(name, args);
+    : host.call(name, args, lua.isResultUsed);
 }
 
 function call(raisesErrors: boolean): RunFunction {

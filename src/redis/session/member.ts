@@ -14,7 +14,6 @@ import { databasesMax } from "../../types/index.ts";
 import { BlockedClients } from "../blocking/blocked-clients.ts";
 import { commands } from "../commands/index.ts";
 import type { DataAccess } from "../data-access.ts";
-import { scriptReceivers } from "../pubsub/script-receivers.ts";
 import { Subscriptions } from "../pubsub/subscriptions.ts";
 import type { ErrorReply } from "../reply.ts";
 import { CommandStatistics } from "../statistics/command-statistics.ts";
@@ -152,7 +151,7 @@ export class RedisMember {
     this.tracking = new Tracking(data, requests.handle, this.settings, clock);
     this.missingKeys = new MissingKeys(data);
     this.subscriptions = new Subscriptions(data, requests.handle, this.settings, clock);
-    data.receiversOf = (sent) => scriptReceivers(this.subscriptions, sent);
+    data.useSubscribers?.(this.subscriptions);
     this.outage = new Outage(requests.handle, clock, (refusal) => this.#sendListenersAway(refusal));
     this.failoverNews = new FailoverNews(requests.handle, clock);
   }

@@ -2,6 +2,7 @@
 
 import { utf8 } from "../../base/index.ts";
 import { timeoutMsMin } from "../../requests/index.ts";
+import { tooManyPatterns } from "../commands/script-queries.ts";
 import type { Message } from "../data-access.ts";
 import { checkPatternLength } from "../glob.ts";
 import type { SubscriptionKind } from "../pubsub/subscription-kinds.ts";
@@ -111,18 +112,14 @@ function counts(session: Session, kind: SubscriptionKind, names: readonly Uint8A
   const { subscriptions } = session.member;
   // Cluster clients add up what the master and its replicas answer.
   const countOn = (name: Uint8Array): number =>
-    session.seesReplica
-      ? 0
-      : subscriptions.count(kind, name) + subscriptions.remote.count(kind, name);
+    session.seesReplica ? 0 : subscriptions.allCount(kind, name);
   return names.flatMap((name) => [name, countOn(name)]);
 }
 
 function listing(kind: SubscriptionKind, name: string): SessionCommand["execute"] {
   return ({ member }, patterns) => {
     if (patterns.length > 1) {
-      throw new ErrorReply(
-        `ERR unknown subcommand or wrong number of arguments for '${name}'. Try PUBSUB HELP.`,
-      );
+      throw tooManyPatterns(name);
     }
     patterns.forEach(checkPatternLength);
     return member.subscriptions.names(kind, patterns[0]);

@@ -915,6 +915,18 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 13, name: "joined", jsonName: "joined", property: "joined", type: "uint32", repeated: true },
       { number: 14, name: "receivers", jsonName: "receivers", property: "receivers", type: "quoratepb.RedisReceivers", repeated: true },
       { number: 15, name: "acl_rules", jsonName: "aclRules", property: "aclRules", type: "bytes", repeated: false },
+      { number: 16, name: "answers", jsonName: "answers", property: "answers", type: "quoratepb.RedisAnswer", repeated: true },
+      { number: 17, name: "may_query", jsonName: "mayQuery", property: "mayQuery", type: "bool", repeated: false },
+      { number: 18, name: "counted_words", jsonName: "countedWords", property: "countedWords", type: "uint32", repeated: false },
+    ],
+  },
+  "quoratepb.RedisAnswer": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "kind", jsonName: "kind", property: "kind", type: "string", repeated: false },
+      { number: 2, name: "subject", jsonName: "subject", property: "subject", type: "bytes", repeated: false },
+      { number: 3, name: "count", jsonName: "count", property: "count", type: "uint32", repeated: false },
+      { number: 4, name: "texts", jsonName: "texts", property: "texts", type: "bytes", repeated: true },
     ],
   },
   "quoratepb.RedisReceivers": {

@@ -899,6 +899,9 @@ export interface RedisTransaction {
   readonly joined: readonly number[];
   readonly receivers: readonly RedisReceivers[];
   readonly aclRules: Uint8Array;
+  readonly answers: readonly RedisAnswer[];
+  readonly mayQuery: boolean;
+  readonly countedWords: number;
 }
 
 const redisTransactionFields: KnownFields = {
@@ -919,6 +922,9 @@ const redisTransactionFields: KnownFields = {
     13: "Joined",
     14: "Receivers",
     15: "AclRules",
+    16: "Answers",
+    17: "MayQuery",
+    18: "CountedWords",
   },
 };
 
@@ -940,6 +946,9 @@ export const RedisTransaction = {
       joined: partial.joined ?? [],
       receivers: partial.receivers ?? [],
       aclRules: partial.aclRules ?? emptyBytes,
+      answers: partial.answers ?? [],
+      mayQuery: partial.mayQuery ?? false,
+      countedWords: partial.countedWords ?? 0,
     };
   },
   encode(message: RedisTransaction): Uint8Array {
@@ -948,6 +957,20 @@ export const RedisTransaction = {
     return sharedWriter.finish();
   },
   encodeTo(message: RedisTransaction, writer: Writer): void {
+    if (message.countedWords !== 0) {
+      writer.uint64(message.countedWords);
+      writer.tag(144);
+    }
+    if (message.mayQuery) {
+      writer.bool(message.mayQuery);
+      writer.tag(136);
+    }
+    for (let i = message.answers.length - 1; i >= 0; i--) {
+      const mark = writer.mark();
+      RedisAnswer.encodeTo(message.answers[i] as RedisAnswer, writer);
+      writer.lengthSince(mark);
+      writer.tag(130);
+    }
     if (message.aclRules.length > 0) {
       writer.bytes(message.aclRules);
       writer.tag(122);
@@ -1047,6 +1070,9 @@ export const RedisTransaction = {
     const joined: number[] = [];
     const receivers: RedisReceivers[] = [];
     let aclRules: RedisTransaction["aclRules"] = emptyBytes;
+    const answers: RedisAnswer[] = [];
+    let mayQuery: RedisTransaction["mayQuery"] = false;
+    let countedWords: RedisTransaction["countedWords"] = 0;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -1124,11 +1150,105 @@ export const RedisTransaction = {
         case 122:
           aclRules = reader.bytes();
           break;
+        case 130: {
+          const outer = reader.enter();
+          answers.push(RedisAnswer.decodeFrom(reader));
+          reader.leave(outer);
+          break;
+        }
+        case 136:
+          mayQuery = reader.bool();
+          break;
+        case 144:
+          countedWords = reader.uint32();
+          break;
         default:
           reader.unknown(tag, redisTransactionFields);
       }
     }
-    return { commands, watched, seed, messages, isFull, waiters, left, passed, isPipeline, mayEndEarly, streamNodeEntries, lacksFollowers, joined, receivers, aclRules };
+    return { commands, watched, seed, messages, isFull, waiters, left, passed, isPipeline, mayEndEarly, streamNodeEntries, lacksFollowers, joined, receivers, aclRules, answers, mayQuery, countedWords };
+  },
+};
+
+/** quoratepb.RedisAnswer */
+export interface RedisAnswer {
+  readonly kind: string;
+  readonly subject: Uint8Array;
+  readonly count: number;
+  readonly texts: readonly Uint8Array[];
+}
+
+const redisAnswerFields: KnownFields = {
+  message: "RedisAnswer",
+  names: {
+    1: "Kind",
+    2: "Subject",
+    3: "Count",
+    4: "Texts",
+  },
+};
+
+export const RedisAnswer = {
+  create(partial: Partial<RedisAnswer> = {}): RedisAnswer {
+    return {
+      kind: partial.kind ?? "",
+      subject: partial.subject ?? emptyBytes,
+      count: partial.count ?? 0,
+      texts: partial.texts ?? [],
+    };
+  },
+  encode(message: RedisAnswer): Uint8Array {
+    sharedWriter.begin();
+    RedisAnswer.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: RedisAnswer, writer: Writer): void {
+    for (let i = message.texts.length - 1; i >= 0; i--) {
+      writer.bytes(message.texts[i] as Uint8Array);
+      writer.tag(34);
+    }
+    if (message.count !== 0) {
+      writer.uint64(message.count);
+      writer.tag(24);
+    }
+    if (message.subject.length > 0) {
+      writer.bytes(message.subject);
+      writer.tag(18);
+    }
+    if (message.kind.length > 0) {
+      writer.string(message.kind);
+      writer.tag(10);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): RedisAnswer {
+    return RedisAnswer.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): RedisAnswer {
+    let kind: RedisAnswer["kind"] = "";
+    let subject: RedisAnswer["subject"] = emptyBytes;
+    let count: RedisAnswer["count"] = 0;
+    const texts: Uint8Array[] = [];
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 10:
+          kind = reader.string();
+          break;
+        case 18:
+          subject = reader.bytes();
+          break;
+        case 24:
+          count = reader.uint32();
+          break;
+        case 34:
+          texts.push(reader.bytes());
+          break;
+        default:
+          reader.unknown(tag, redisAnswerFields);
+      }
+    }
+    return { kind, subject, count, texts };
   },
 };
 

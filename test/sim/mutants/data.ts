@@ -34,6 +34,13 @@ export const dataMutants: readonly Mutant[] = [
     replace: "if (joined?.has(-1) !== true) {",
   },
   {
+    name: "guess-kept",
+    bug: "a script that has run on a guess is sent again, but not rolled back",
+    file: "src/redis/commands/transaction.ts",
+    find: "parts.rollBack();",
+    replace: "keySpace.flush();",
+  },
+  {
     name: "empty-script-kept",
     bug: "a trial run that misses a script's text leaves an empty one compiled, on some members only",
     file: "src/types/key-entry.ts",

@@ -11,6 +11,9 @@ import { getNumber, increment, incrementAndFail, incrementAndFollow } from "./sc
 const counters = 2;
 /** Several of them are executed in parts, with others between. */
 const slowIncrement = "for\tat=1,200000\tdo\tend\treturn\tredis.call('incr',KEYS[1])";
+/** Is rolled back and sent again, and once more whenever another client has counted meanwhile. */
+const askingIncrement =
+  "local\tn=redis.call('incr',KEYS[1])\treturn\tn+redis.call('pubsub','numsub',n)[2]";
 
 export interface CounterCall {
   readonly isIncrement: boolean;
@@ -62,8 +65,11 @@ export class Counters {
     const number = rng.below(counters);
     const run = { databaseIndex: 0, keys: [`counter${number}`] };
     const chance = rng.below(6);
-    if (rng.below(16) === 0) {
-      const lines = Array.from({ length: 3 }, () => `EVAL ${slowIncrement} 1 counter${number}`);
+    if (rng.below(8) === 0) {
+      const lines = Array.from(
+        { length: 3 },
+        () => `EVAL ${rng.below(2) === 0 ? slowIncrement : askingIncrement} 1 counter${number}`,
+      );
       const { call, done } = scripts.client.run(0, ...lines);
       this.#note(number, call, true, lines.length, (replies) => replies.map(Number));
       await done;
