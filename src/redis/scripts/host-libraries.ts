@@ -1,6 +1,6 @@
 // All that scripts find beside the libraries of Lua itself.
 
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { type Edition, editions } from "../commands/script-engine.ts";
 import { redisVersion } from "../session/version.ts";
 import { bitLibrary } from "./bit-library.ts";
@@ -28,7 +28,7 @@ import { structLibrary } from "./struct-library.ts";
 export const stepsPerCall = 1000;
 
 export function sha1Of(bytes: Uint8Array): string {
-  return createHash("sha1").update(bytes).digest("hex");
+  return hash("sha1", bytes);
 }
 
 /** An integer argument within bounds; without one the setting stays. */
