@@ -28,7 +28,7 @@ const warmUpRequests = 10_000;
 const warmUpRuns = 3;
 
 /** It syncs each write, and has its defaults where the tests change them. */
-const redisFlags = [
+export const redisFlags: readonly string[] = [
   ...["--appendonly", "yes", "--appendfsync", "always"],
   ...["--notify-keyspace-events", "", "--stream-node-max-bytes", "4096"],
 ];

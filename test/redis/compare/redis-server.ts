@@ -56,6 +56,10 @@ export class RedisServer {
     throw new Error(`redis-server ended with exit code ${child.exitCode}`);
   }
 
+  get pid(): number {
+    return this.#child.pid as number;
+  }
+
   run(lines: readonly CommandLine[], count?: number): Promise<Answers> {
     return this.#connection.run(lines, count);
   }
