@@ -398,8 +398,10 @@ function multiply(word: Word): void {
 
 /** The upper 32 bits of the product with the multiplier's lower half. */
 function upperProduct(value: number): number {
-  const [lowA, highA] = [value & 0xffff, value >>> 16];
-  const [lowB, highB] = [multiplier.low & 0xffff, multiplier.low >>> 16];
+  const lowA = value & 0xffff;
+  const highA = value >>> 16;
+  const lowB = multiplier.low & 0xffff;
+  const highB = multiplier.low >>> 16;
   const middle = highA * lowB + ((lowA * lowB) >>> 16);
   const second = lowA * highB + (middle % 0x1_0000);
   return highA * highB + Math.floor(middle / 0x1_0000) + Math.floor(second / 0x1_0000);

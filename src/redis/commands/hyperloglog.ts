@@ -3,6 +3,7 @@
 import { linearCommandsLevel, totalLength } from "../../base/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { rememberedEstimate } from "./hyperloglog-estimates.ts";
 import { HyperLogLog, isHyperLogLog, registersMax } from "./hyperloglog-registers.ts";
 
 type Args = readonly Uint8Array[];
@@ -56,9 +57,17 @@ function unionOf(context: CommandContext, keys: Args): HyperLogLog {
   return HyperLogLog.unionOf(keys.map((key) => read(context, key) ?? new HyperLogLog()));
 }
 
+function estimateOf(bytes: Uint8Array | undefined): number {
+  return parse(bytes)?.estimate ?? 0;
+}
+
 function pfcount(context: CommandContext, args: Args): Reply {
-  const counter = args.length === 1 ? read(context, args[0] as Uint8Array) : unionOf(context, args);
-  return counter?.estimate ?? 0;
+  if (args.length > 1) {
+    return unionOf(context, args).estimate;
+  }
+  const { database } = context;
+  const bytes = database.string(args[0] as Uint8Array);
+  return bytes && database.isReadOnly ? rememberedEstimate(bytes, estimateOf) : estimateOf(bytes);
 }
 
 function pfmerge(context: CommandContext, args: Args): Reply {
