@@ -209,7 +209,7 @@ export class BulkStrings {
     }
     chunk[this.#at] = marker;
     const end = this.#at + 1 + digits;
-    for (let [at, rest] = [end - 1, length]; at > this.#at; at--) {
+    for (let at = end - 1, rest = length; at > this.#at; at--) {
       chunk[at] = zero + (rest % 10);
       rest = Math.floor(rest / 10);
     }
@@ -229,7 +229,8 @@ export class BulkStrings {
 /** A chunk in version 3, where the first line of what begins at `starts` is another. */
 function inNewForm(chunk: Uint8Array, starts: readonly number[]): Uint8Array {
   const changed = new Uint8Array(chunk.length);
-  let [at, to] = [0, 0];
+  let at = 0;
+  let to = 0;
   for (const start of starts) {
     putPart(changed, to, chunk, at, start - at);
     to += start - at;

@@ -1,7 +1,7 @@
 // How much memory a reply takes while it waits for its client.
 
 import { BulkStrings } from "./bulk-strings.ts";
-import type { Reply } from "./reply.ts";
+import { isList, type Reply } from "./reply.ts";
 
 /** Of a number, or of the length and the line ends around a string. */
 const itemBytes = 12;
@@ -14,11 +14,19 @@ export function sizeOfReply(reply: Reply | undefined): number {
   if (typeof reply !== "object" || reply === null) {
     return itemBytes;
   }
+  if (isList(reply)) {
+    return sizeOfItems(reply);
+  }
   if (reply instanceof BulkStrings) {
     return reply.sizeBytes;
   }
+  return "items" in reply ? sizeOfItems(reply.items) : itemBytes;
+}
+
+function sizeOfItems(items: readonly Reply[]): number {
   let bytes = itemBytes;
-  for (const item of "items" in reply ? reply.items : "length" in reply ? reply : []) {
+  for (let at = 0; at < items.length; at++) {
+    const item = items[at];
     bytes += item instanceof Uint8Array ? itemBytes + item.length : sizeOfReply(item);
   }
   return bytes;

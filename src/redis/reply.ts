@@ -131,6 +131,23 @@ export class VerbatimReply {
   }
 }
 
+export function isList(reply: Reply): reply is readonly Reply[] {
+  return Array.isArray(reply);
+}
+
 export function mapReplyOf(fields: Readonly<Record<string, Reply>>): MapReply {
   return new MapReply(Object.entries(fields).flatMap(([name, value]) => [utf8(name), value]));
+}
+
+/** Two items for each element. `flatMap` would take longer than reading them from the store. */
+export function inTurns<T>(
+  elements: readonly T[],
+  first: (element: T) => Reply,
+  second: (element: T) => Reply,
+): Reply[] {
+  const items: Reply[] = [];
+  for (const element of elements) {
+    items.push(first(element), second(element));
+  }
+  return items;
 }

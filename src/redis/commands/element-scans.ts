@@ -2,12 +2,12 @@
 
 import { exactScriptsLevel, utf8 } from "../../base/index.ts";
 import { allScores, SetMembers } from "../../types/index.ts";
-import type { Reply } from "../reply.ts";
+import { inTurns, type Reply } from "../reply.ts";
 import { doubleBytes, optionOf } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
-import { hashOf } from "./hash-access.ts";
+import { fieldsWithValues, hashOf } from "./hash-access.ts";
 import { parseCursor, parseScanOptions } from "./scan.ts";
-import { scoredMembers } from "./sorted-sets-access.ts";
+import { nameOf, scoredMembers } from "./sorted-sets-access.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -31,7 +31,7 @@ function hscan(context: CommandContext, args: Args): Reply {
   const found = fields.filter(({ field }) => matches(field));
   return [
     utf8(String(next)),
-    found.flatMap(({ field, value }) => (isNamesOnly ? [field] : [field, value])),
+    isNamesOnly ? found.map(({ field }) => field) : fieldsWithValues(found),
   ];
 }
 
@@ -72,7 +72,7 @@ function zscan({ database, work }: CommandContext, args: Args): Reply {
   const found = members.filter(({ member }) => matches(member));
   return [
     utf8(String(next)),
-    found.flatMap(({ member, score }) => (isNamesOnly ? [member] : [member, doubleBytes(score)])),
+    isNamesOnly ? found.map(nameOf) : inTurns(found, nameOf, ({ score }) => doubleBytes(score)),
   ];
 }
 

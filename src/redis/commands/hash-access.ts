@@ -1,6 +1,7 @@
 // How commands get at a hash, and tell what they have removed.
 
 import type { HashFields } from "../../types/index.ts";
+import { inTurns, type Reply } from "../reply.ts";
 import type { CommandContext } from "./command.ts";
 
 /** For reading. */
@@ -28,4 +29,14 @@ export function notifyRemoval(
   if (!database.has(key)) {
     notify("g", "del", key);
   }
+}
+
+export function fieldsWithValues(
+  fields: readonly Record<"field" | "value", Uint8Array>[],
+): Reply[] {
+  return inTurns(
+    fields,
+    ({ field }) => field,
+    ({ value }) => value,
+  );
 }

@@ -7,7 +7,7 @@ import { ErrorReply, MapReply, PairsReply, type Reply } from "../reply.ts";
 import { integerOf, notAFloat, optionOf, parseInteger, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { addSummands, parseSummand, zeroSummand } from "./decimal.ts";
-import { changedHash, hashOf, notifyRemoval } from "./hash-access.ts";
+import { changedHash, fieldsWithValues, hashOf, notifyRemoval } from "./hash-access.ts";
 import { fieldExpiryCommands } from "./hashes-expiry.ts";
 import { type Sample, sampleLong } from "./random-long.ts";
 import { parseRandomCount, randomRanks } from "./random-ranks.ts";
@@ -135,7 +135,7 @@ function hrandfield(context: CommandContext, args: Args): Reply {
   }
   return option === undefined
     ? fields.map(({ field }) => field)
-    : new PairsReply(fields.flatMap(({ field, value }) => [field, value]));
+    : new PairsReply(fieldsWithValues(fields));
 }
 
 function hmget(context: CommandContext, [key, ...fields]: Args): Reply {

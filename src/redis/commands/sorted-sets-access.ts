@@ -1,7 +1,7 @@
 // What all commands on sorted sets share: the members of a key, replies with scores, and events.
 
 import { type Database, type ScoredMember, ScoredMembers } from "../../types/index.ts";
-import { DoubleReply, PairsReply, type Reply } from "../reply.ts";
+import { DoubleReply, inTurns, PairsReply, type Reply } from "../reply.ts";
 import type { CommandContext } from "./command.ts";
 
 /** Throws WrongTypeError. */
@@ -9,10 +9,16 @@ export function scoredMembers(database: Database, key: Uint8Array): ScoredMember
   return new ScoredMembers(database.collection(key, "zset"));
 }
 
+export function nameOf({ member }: ScoredMember): Uint8Array {
+  return member;
+}
+
+export function withScoresOf(members: readonly ScoredMember[]): Reply[] {
+  return inTurns(members, nameOf, ({ score }) => new DoubleReply(score));
+}
+
 export function membersReply(members: readonly ScoredMember[], withScores: boolean): Reply {
-  return withScores
-    ? new PairsReply(members.flatMap(({ member, score }) => [member, new DoubleReply(score)]))
-    : members.map(({ member }) => member);
+  return withScores ? new PairsReply(withScoresOf(members)) : members.map(nameOf);
 }
 
 /** After members were removed with `event`: the last one takes the key along. */

@@ -13,7 +13,7 @@ import type { Command, CommandContext } from "./command.ts";
 import { numberedKeysAt, parseNumberedKeys, parsePopCount } from "./numbered-keys.ts";
 import { type Sample, sampleLong } from "./random-long.ts";
 import { parseRandomCount, randomRanks } from "./random-ranks.ts";
-import { membersReply, notifyRemoval, scoredMembers } from "./sorted-sets-access.ts";
+import { membersReply, notifyRemoval, scoredMembers, withScoresOf } from "./sorted-sets-access.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -55,9 +55,7 @@ function popCommand(name: string, isMax: boolean): Command {
         throw new ErrorReply(mustBePositive);
       }
       const popped = popMembers(context, key, count, isMax);
-      return limit === undefined
-        ? popped.flatMap(({ member, score }) => [member, new DoubleReply(score)])
-        : membersReply(popped, true);
+      return limit === undefined ? withScoresOf(popped) : membersReply(popped, true);
     },
   };
 }

@@ -8,6 +8,7 @@ import {
   type BooleanReply,
   DoubleReply,
   ErrorReply,
+  isList,
   KeyedReply,
   MapReply,
   NullArray,
@@ -67,13 +68,14 @@ export class ReplyWriter extends Output {
 
   #writeObject(reply: Exclude<Reply, Uint8Array | string | number | bigint | null>): void {
     const isNew = this.version === 3;
-    if (reply instanceof ErrorReply) {
+    if (isList(reply)) {
+      this.#items(markers.array, reply.length, reply);
+    } else if (reply instanceof ErrorReply) {
       this.#line(markers.error, reply.message.replace(/[\r\n]+/g, " "));
     } else if (reply instanceof NullArray) {
       this.text(isNew ? "_\r\n" : "*-1\r\n");
     } else if (reply instanceof DoubleReply) {
-      const text = formatDouble(reply.value);
-      this.text(isNew ? `,${text}\r\n` : `$${text.length}\r\n${text}\r\n`);
+      this.#double(formatDouble(reply.value), isNew);
     } else if (reply instanceof MapReply) {
       const { items } = reply;
       this.#items(isNew ? markers.map : markers.array, items.length / (isNew ? 2 : 1), items);
@@ -89,11 +91,20 @@ export class ReplyWriter extends Output {
       }
     } else if (reply instanceof BulkStrings) {
       this.#strings(reply, isNew);
-    } else if ("kind" in reply) {
-      this.#writeScalar(reply, isNew);
     } else {
-      this.#items(markers.array, reply.length, reply);
+      this.#writeScalar(reply, isNew);
     }
+  }
+
+  /** In pieces: a joined text would be copied once more. */
+  #double(text: string, isNew: boolean): void {
+    if (isNew) {
+      this.ascii(",");
+    } else {
+      this.decimalLine(markers.bulk, text.length);
+    }
+    this.ascii(text);
+    this.ascii(lineEnd);
   }
 
   #writeScalar(reply: BooleanReply | BigNumberReply | VerbatimReply, isNew: boolean): void {
