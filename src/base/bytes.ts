@@ -105,6 +105,13 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
+/** In `newBytes`. */
+export function copyOfPart(bytes: Uint8Array, start: number, end: number): Uint8Array {
+  const copy = newBytes(end - start);
+  putPart(copy, 0, bytes, start, end - start);
+  return copy;
+}
+
 /** Fewer bytes are compared one by one. */
 const wordwiseBytesMin = 256;
 /** So are the first ones: most keys differ there, and views cost more than that. */

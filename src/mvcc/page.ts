@@ -145,11 +145,13 @@ export class Page {
 
   /** Writes an entry's key into `key`, which is long enough. */
   copyKey(slot: number, key: Uint8Array, at = 0): void {
-    const b = this.bytes;
+    putPart(key, at, this.bytes, headerBytes, this.#prefixBytes);
+    this.copySuffix(slot, key, at + this.#prefixBytes);
+  }
+
+  copySuffix(slot: number, key: Uint8Array, at: number): void {
     const entry = this.#entryAt(slot);
-    const prefix = this.#prefixBytes;
-    putPart(key, at, b, headerBytes, prefix);
-    putPart(key, at + prefix, b, this.#suffixAt(entry), getU24(b, entry));
+    putPart(key, at, this.bytes, this.#suffixAt(entry), getU24(this.bytes, entry));
   }
 
   /** Bytes that an entry would take with its whole key; the page's prefix makes no difference. */

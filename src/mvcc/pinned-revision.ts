@@ -15,7 +15,7 @@ import type { PairReader } from "./key-value-codec.ts";
 import { countKeys, isUnchangedSince, readPresence, readValue } from "./latest.ts";
 import { readMeta } from "./range.ts";
 import { visitInSteps } from "./rows-in-steps.ts";
-import { readKeys, readRows } from "./rows.ts";
+import { readKeys, readRows, visitRows } from "./rows.ts";
 import type { StoreState } from "./state.ts";
 import { metaOf } from "./transaction.ts";
 import { seekVersion } from "./versions.ts";
@@ -92,6 +92,17 @@ export class PinnedRevision implements PinnedReader {
 
   keys(start: Uint8Array, end: Uint8Array, limit: number, isReverse: boolean): Uint8Array[] {
     return readKeys(this.#whole, start, end, limit, isReverse, this.#revision);
+  }
+
+  visit(
+    start: Uint8Array,
+    end: Uint8Array,
+    limit: number,
+    isReverse: boolean,
+    wantsValues: boolean,
+    visitor: RowVisitor,
+  ): void {
+    visitRows(this.#whole, start, end, limit, isReverse, wantsValues, visitor, this.#revision);
   }
 
   visitInSteps(query: RowQuery, visitor: RowVisitor): ReadSteps<void> {

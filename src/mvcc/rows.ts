@@ -1,5 +1,6 @@
 // Reading ranges of values, in either direction. Values are views of their blocks.
 
+import { newBytes } from "../base/index.ts";
 import type { ReadAhead, RowVisitor, ValueRow } from "./contract.ts";
 import type { PageRef } from "./directory.ts";
 import { FoundBlocks } from "./found-blocks.ts";
@@ -44,7 +45,7 @@ export function readKeys(
   return keys.list;
 }
 
-/** Shows the latest of the same rows one after the other. */
+/** Shows the same rows one after the other. */
 export function visitRows(
   state: StoreState,
   start: Uint8Array,
@@ -53,9 +54,10 @@ export function visitRows(
   isReverse: boolean,
   wantsValues: boolean,
   visitor: RowVisitor,
+  revision: number = latest,
 ): void {
   const Kind = wantsValues ? ShownRows : ShownKeys;
-  collect(state, new Kind(state, limit, latest, visitor), start, end, isReverse);
+  collect(state, new Kind(state, limit, revision, visitor), start, end, isReverse);
 }
 
 class KeyCollector extends Collector {
@@ -240,7 +242,9 @@ class ShownRows extends PairCollector {
 
 export class ShownKeys extends Collector {
   readonly #visitor: RowVisitor;
-  #key = new Uint8Array(256);
+  #key = newBytes(256);
+  /** The buffer of the page whose prefix `#key` begins with. Another prefix comes in a new one. */
+  #pageBytes: Uint8Array | undefined;
 
   constructor(state: StoreState, limit: number, revision: number, visitor: RowVisitor) {
     super(state, limit, revision);
@@ -251,8 +255,14 @@ export class ShownKeys extends Collector {
     const length = page.keyLengthAt(slot);
     if (length > this.#key.length) {
       this.#key = new Uint8Array(2 * length);
+      this.#pageBytes = undefined;
     }
-    page.copyKey(slot, this.#key);
+    if (page.bytes === this.#pageBytes) {
+      page.copySuffix(slot, this.#key, page.prefixBytes);
+    } else {
+      page.copyKey(slot, this.#key);
+      this.#pageBytes = page.bytes;
+    }
     this.#visitor(this.#key, 0, length, this.#key, 0, 0);
   }
 }

@@ -86,22 +86,32 @@ export class Glob {
   }
 
   matches(text: Uint8Array, work: Work | undefined = this.#work): boolean {
+    return this.matchesPart(text, 0, text.length, work);
+  }
+
+  matchesPart(
+    text: Uint8Array,
+    start: number,
+    end: number,
+    work: Work | undefined = this.#work,
+  ): boolean {
     const places = this.#places.length;
-    if (text.length < places) {
+    const length = end - start;
+    if (length < places) {
       return false;
     }
-    work?.spend(Math.floor((text.length * this.#reached.length) / wordsPerStep));
+    work?.spend(Math.floor((length * this.#reached.length) / wordsPerStep));
     for (let at = 0; at < this.#prefixLength; at++) {
-      if (text[at] !== this.#places[at]) {
+      if (text[start + at] !== this.#places[at]) {
         return false;
       }
     }
     if (this.#prefixLength === places) {
-      return this.#isPrefix || text.length === places;
+      return this.#isPrefix || length === places;
     }
     const reached = this.#reached.fill(0);
     setBit(reached, this.#prefixLength);
-    for (let at = this.#prefixLength; at < text.length; at++) {
+    for (let at = start + this.#prefixLength; at < end; at++) {
       if (hasBit(this.#stars, places) && hasBit(reached, places)) {
         return true;
       }

@@ -37,7 +37,8 @@ export class ByteRun {
 
   /** Returns its length. */
   show(index: number, take: TakePart): number {
-    const [start, end] = [this.startOf(index), this.ends[index] as number];
+    const start = this.startOf(index);
+    const end = this.ends[index] as number;
     take(this.bytes, start, end);
     return end - start;
   }
@@ -68,7 +69,7 @@ export function compareParts(
   bStart: number,
   bEnd: number,
 ): number {
-  for (let [i, j] = [aStart, bStart]; i < aEnd && j < bEnd; i++, j++) {
+  for (let i = aStart, j = bStart; i < aEnd && j < bEnd; i++, j++) {
     const difference = (a[i] as number) - (b[j] as number);
     if (difference !== 0) {
       return difference;

@@ -1,6 +1,13 @@
 // One of the numbered databases in a transaction, or in a read.
 
-import { emptyBytes, linearCommandsLevel, successor, totalLength } from "../base/index.ts";
+import {
+  copyOfPart,
+  emptyBytes,
+  linearCommandsLevel,
+  successor,
+  totalLength,
+} from "../base/index.ts";
+import type { RowVisitor } from "../mvcc/contract.ts";
 import type { Collection, CollectionStore } from "./collection.ts";
 import type { DataReader } from "./data-store.ts";
 import { HashFields } from "./hash-fields.ts";
@@ -12,6 +19,7 @@ import {
   hashOfHead,
   headBound,
   headKey,
+  headNameAt,
   nameOfHead,
   parseDeadline,
 } from "./records.ts";
@@ -24,6 +32,10 @@ export class WrongTypeError extends Error {
 
 /** Hears of each key that is used, by its hash, and whether it exists. */
 export type OnUse = (hash: number, exists: boolean) => void;
+
+export interface NamePattern {
+  matchesPart(bytes: Uint8Array, start: number, end: number): boolean;
+}
 
 export interface ScannedKeys {
   /** Where to go on; 0 at the end. */
@@ -342,11 +354,14 @@ export class Database {
   }
 
   /**
-   * About `limit` keys from a cursor on, 0 for the first. Keys that exist from the first call to
-   * the last one are returned once. Cursors stay good for ever, on every member.
+   * Those that match of about `limit` keys from a cursor on, 0 for the first. Keys that exist from
+   * the first call to the last one are returned once. Cursors stay good for ever, on every member.
    */
-  scan(cursor: number, limit: number): ScannedKeys {
+  scan(cursor: number, limit: number, pattern?: NamePattern): ScannedKeys {
     this.#flushUsed();
+    if (this.#store.isReadOnly && this.#reader.visit !== undefined) {
+      return this.#scanInPlace(cursor, limit, pattern);
+    }
     const end = headBound(this.space, hashEnd);
     const heads = this.#reader.keys(headBound(this.space, cursor), end, limit, false);
     this.#store.work.read(heads.length, totalLength(heads));
@@ -362,8 +377,36 @@ export class Database {
     const expired = this.#expiredHashes();
     const keys = [...heads, ...others]
       .filter((head) => expired?.has(hashOfHead(head)) === false || this.#alive(head) !== undefined)
-      .map(nameOfHead);
+      .map(nameOfHead)
+      .filter((key) => pattern?.matchesPart(key, 0, key.length) !== false);
     return { cursor: isEnd ? 0 : next, keys };
+  }
+
+  /** Copies only the names that match. It counts other records, so it is not for the log. */
+  #scanInPlace(cursor: number, limit: number, pattern: NamePattern | undefined): ScannedKeys {
+    const keys: Uint8Array[] = [];
+    let count = 0;
+    let last: Uint8Array | undefined;
+    const take: RowVisitor = (head, start, end) => {
+      this.#store.work.read(1, end - start);
+      if (++count === limit) {
+        last = copyOfPart(head, start, end);
+      }
+      if (pattern?.matchesPart(head, start + headNameAt, end) !== false) {
+        keys.push(copyOfPart(head, start + headNameAt, end));
+      }
+    };
+    const visit = (start: Uint8Array, endHash: number, countMax: number): void =>
+      this.#reader.visit?.(start, headBound(this.space, endHash), countMax, false, false, take);
+    visit(headBound(this.space, cursor), hashEnd, limit);
+    const next = last === undefined ? hashEnd : hashOfHead(last) + 1;
+    if (last !== undefined) {
+      visit(successor(last), next, Number.MAX_SAFE_INTEGER);
+    }
+    const expired = this.#expiredHashes();
+    const isAlive = (key: Uint8Array): boolean =>
+      expired?.has(hashOf(key)) === false || this.typeAlone(key) !== undefined;
+    return { cursor: next % hashEnd, keys: expired?.size === 0 ? keys : keys.filter(isAlive) };
   }
 
   /**

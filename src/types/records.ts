@@ -47,7 +47,7 @@ const abandonedPrefix = 7;
 
 /** Prefix and space, then the hash. */
 const hashAt = 7;
-const nameAt = hashAt + 6;
+export const headNameAt: number = hashAt + 6;
 
 /** Exclusive bound of the hashes; they have 48 bits. */
 export const hashEnd: number = 2 ** 48;
@@ -103,11 +103,11 @@ export function readU48(bytes: Uint8Array, at: number): number {
 
 /** The record of a key. */
 export function headKey(space: number, hash: number, name: Uint8Array): Uint8Array {
-  const key = newBytes(nameAt + name.length);
+  const key = newBytes(headNameAt + name.length);
   key[0] = headPrefix;
   writeU48(key, 1, space);
   writeU48(key, hashAt, hash);
-  putBytes(key, nameAt, name);
+  putBytes(key, headNameAt, name);
   return key;
 }
 
@@ -115,7 +115,7 @@ export function headKey(space: number, hash: number, name: Uint8Array): Uint8Arr
  * The first record of a space whose hash is `hash` or above; `hashEnd` gives the end of the space.
  */
 export function headBound(space: number, hash: number): Uint8Array {
-  const key = new Uint8Array(nameAt);
+  const key = new Uint8Array(headNameAt);
   key[0] = headPrefix;
   if (hash >= hashEnd) {
     writeU48(key, 1, space + 1);
@@ -127,21 +127,21 @@ export function headBound(space: number, hash: number): Uint8Array {
 }
 
 export function isHead(key: Uint8Array): boolean {
-  return key.length >= nameAt && key[0] === headPrefix;
+  return key.length >= headNameAt && key[0] === headPrefix;
 }
 
 export function nameOfHead(key: Uint8Array): Uint8Array {
-  return partOf(key, nameAt);
+  return partOf(key, headNameAt);
 }
 
 /** Whether `nameOfHead` gives this name. */
 export function isHeadOf(key: Uint8Array, name: Uint8Array): boolean {
-  if (key.length !== nameAt + name.length) {
+  if (key.length !== headNameAt + name.length) {
     return false;
   }
   // Keys of one hash mostly are the same one.
   for (let i = name.length - 1; i >= 0; i--) {
-    if (key[nameAt + i] !== name[i]) {
+    if (key[headNameAt + i] !== name[i]) {
       return false;
     }
   }

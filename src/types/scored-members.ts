@@ -5,7 +5,15 @@
 //
 // So ranks, counts and ranges cost O(log n) and what they return.
 
-import { emptyBytes, partOf, putBytes, readU32, successor, writeU32 } from "../base/index.ts";
+import {
+  copyOfPart,
+  emptyBytes,
+  partOf,
+  putBytes,
+  readU32,
+  successor,
+  writeU32,
+} from "../base/index.ts";
 import type { RowVisitor } from "../mvcc/contract.ts";
 import type { Collection } from "./collection.ts";
 import { elementKeys } from "./passing-keys.ts";
@@ -202,6 +210,13 @@ export class ScoredMembers {
 
   /** Up to `limit` members of a range behind `offset` others, from its end backwards if reverse. */
   list(range: ScoreRange, offset: number, limit: number, isReverse: boolean): ScoredMember[] {
+    if (this.isVisitable) {
+      const members: ScoredMember[] = [];
+      this.visitOf(range, offset, limit, isReverse, (bytes, start, end, score) => {
+        members.push({ member: copyOfPart(bytes, start, end), score });
+      }).run();
+      return members;
+    }
     const part = offset === 0 ? range : this.#skip(range, offset, isReverse);
     if (part === undefined) {
       return [];

@@ -42,7 +42,8 @@ export function writeStreamId(bytes: Uint8Array, at: number, id: StreamId): void
 
 export function formatStreamId(id: StreamId): string {
   write(id);
-  const [timeHigh, numberHigh] = [written.getUint32(0), written.getUint32(8)];
+  const timeHigh = written.getUint32(0);
+  const numberHigh = written.getUint32(8);
   if (timeHigh >= exactHighMax || numberHigh >= exactHighMax) {
     return `${id >> halfBits}-${id & half}`;
   }

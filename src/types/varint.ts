@@ -25,7 +25,7 @@ export function writeVarint(bytes: Uint8Array, from: number, value: number): num
 
 export function readVarint(bytes: Uint8Array, from: number): number {
   let value = 0;
-  for (let [at, unit] = [from, 1]; ; at++, unit *= 128) {
+  for (let at = from, unit = 1; ; at++, unit *= 128) {
     const byte = byteAt(bytes, at);
     value += (byte & 0x7f) * unit;
     if (byte < 128) {

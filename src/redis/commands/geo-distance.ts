@@ -14,19 +14,20 @@ const radiansPerDegree = Math.PI / 180;
 const sineTerms = seriesOf(11, (n) => -1 / (2 * n * (2 * n + 1)));
 const arcsineTerms = seriesOf(28, (n) => ((2 * n - 1) * (2 * n - 1)) / (2 * n * (2 * n + 1)));
 
-function seriesOf(length: number, factor: (n: number) => number): readonly number[] {
+function seriesOf(length: number, factor: (n: number) => number): Float64Array {
   const terms = [1];
   for (let n = 1; n < length; n++) {
     terms.unshift((terms[0] as number) * factor(n));
   }
-  return terms;
+  return Float64Array.from(terms);
 }
 
-function sumOf(terms: readonly number[], x: number): number {
+function sumOf(terms: Float64Array, x: number): number {
   const square = x * x;
   let sum = 0;
-  for (const term of terms) {
-    sum = sum * square + term;
+  // With `for of`, V8 allocates each term.
+  for (let at = 0; at < terms.length; at++) {
+    sum = sum * square + (terms[at] as number);
   }
   return sum * x;
 }
@@ -65,7 +66,8 @@ export function angleOf(meters: number): number {
 
 /** In meters along a great circle, by the haversine formula. */
 export function distanceOf(a: Position, b: Position): number {
-  const [latitudeA, latitudeB] = [toRadians(a.latitude), toRadians(b.latitude)];
+  const latitudeA = toRadians(a.latitude);
+  const latitudeB = toRadians(b.latitude);
   const u = sine((latitudeB - latitudeA) / 2);
   const v = sine((toRadians(b.longitude) - toRadians(a.longitude)) / 2);
   const square = u * u + cosine(latitudeA) * cosine(latitudeB) * v * v;

@@ -74,6 +74,10 @@ class Search {
     this.#distanceOf = (score) => distanceWithin(center, shape, score);
   }
 
+  get mayEndEarly(): boolean {
+    return this.#options.isAny;
+  }
+
   get isOver(): boolean {
     const { count, isAny } = this.#options;
     return isAny && this.#names.count === count;
@@ -106,10 +110,19 @@ class Search {
   }
 }
 
-/** False if it has looked at `lookedAtMax` members, and there may be more. */
+/** False if it would look at `lookedAtMax` members or more. */
 function searchAtOnce(search: Search, members: ScoredMembers, lookedAtMax: number): boolean {
   let lookedAt = 0;
   for (const range of search.ranges) {
+    if (members.isVisitable && !search.mayEndEarly) {
+      const visit = members.visitOf(range, 0, Number.MAX_SAFE_INTEGER, false, search.see);
+      lookedAt += visit.elementCount;
+      if (lookedAt >= lookedAtMax) {
+        return false;
+      }
+      visit.run();
+      continue;
+    }
     for (const { member, score } of members.walk(range)) {
       search.see(member, 0, member.length, score);
       if (search.isOver || ++lookedAt === lookedAtMax) {

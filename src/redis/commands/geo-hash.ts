@@ -65,7 +65,8 @@ function middleOf(cell: number, max: number): number {
 /** The middle of the cell. Any score stands for a position. */
 export function positionOf(score: number): Position {
   const bits = Math.floor(Math.max(0, Math.min(2 ** 54 - 1, score)));
-  const [high, low] = [Math.floor(bits / halfScore), bits % halfScore];
+  const high = Math.floor(bits / halfScore);
+  const low = bits % halfScore;
   return {
     longitude: middleOf(squeeze(high >>> 1) * half + squeeze(low >>> 1), longitudeMax),
     latitude: middleOf(squeeze(high) * half + squeeze(low), latitudeMax),

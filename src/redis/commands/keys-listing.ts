@@ -26,11 +26,9 @@ const drawsMax = 100;
 
 function scan({ database, work }: CommandContext, args: Args): Reply {
   const cursor = parseCursor(args[0] as Uint8Array);
-  const { limit, matches, type } = parseScanOptions(args.slice(1), work, true);
-  const scanned = database.scan(Number(cursor), limit);
-  const keys = scanned.keys.filter(
-    (key) => matches(key) && (type === undefined || database.typeAlone(key) === type),
-  );
+  const { limit, pattern, type } = parseScanOptions(args.slice(1), work, true);
+  const scanned = database.scan(Number(cursor), limit, pattern);
+  const keys = scanned.keys.filter((key) => type === undefined || database.typeAlone(key) === type);
   return [utf8(String(scanned.cursor)), keys];
 }
 
@@ -43,13 +41,7 @@ function keys({ database, work, deferring }: CommandContext, args: Args): Reply 
     const steps = (moment: Moment): ReadSteps<Reply> => keysInSteps(moment, args[0] as Uint8Array);
     return deferring.defer({ elementCount: database.keyCount, steps });
   }
-  const found: Uint8Array[] = [];
-  for (const key of allKeys(database)) {
-    if (glob.matches(key)) {
-      found.push(key);
-    }
-  }
-  return found;
+  return [...allKeys(database, glob)];
 }
 
 function* keysInSteps(moment: Moment, pattern: Uint8Array): ReadSteps<Reply> {
@@ -68,10 +60,10 @@ function* keysInSteps(moment: Moment, pattern: Uint8Array): ReadSteps<Reply> {
   return found;
 }
 
-function* allKeys(database: Database): Generator<Uint8Array> {
+function* allKeys(database: Database, pattern?: Glob): Generator<Uint8Array> {
   let cursor = 0;
   do {
-    const scanned = database.scan(cursor, pageKeys);
+    const scanned = database.scan(cursor, pageKeys, pattern);
     yield* scanned.keys;
     cursor = scanned.cursor;
   } while (cursor !== 0);

@@ -13,6 +13,9 @@ const rankIsZero =
   "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
   "or use negative to start from the end of the list";
 
+/** Elements that are read together: few at first, since the search may end soon. */
+const visitedMin = 8;
+
 interface SearchOptions {
   rank: number;
   /** Undefined for one answer, which is no array. 0 for all. */
@@ -96,16 +99,30 @@ function lpos({ database, deferring }: CommandContext, args: Args): Reply {
   const options = parseSearchOptions(rest);
   const list = new ListElements(database.collection(key, "list"));
   const search = new Search(wanted, options, list.size);
+  if (deferring !== undefined && list.isVisitable) {
+    return searchAtOnce(search, list, deferring.elementsAtOnceMax)
+      ? search.reply
+      : deferring.defer(restOf(search, list));
+  }
   for (const { value } of list.rows(search.isReverse)) {
     search.see(value, 0, value.length);
     if (search.isOver) {
       break;
     }
-    if (search.comparisons === deferring?.elementsAtOnceMax && list.isVisitable) {
-      return deferring.defer(restOf(search, list));
-    }
   }
   return search.reply;
+}
+
+/** False if it has looked at `comparisonsMax` elements, and must go on. */
+function searchAtOnce(search: Search, list: ListElements, comparisonsMax: number): boolean {
+  const end = Math.min(search.leftCount, comparisonsMax);
+  // A trial run is shown fewer than it asks for, where they are not in memory.
+  for (let index = 0; index < end && index === search.comparisons && !search.isOver; ) {
+    const count = Math.min(visitedMin + (index >> 1), end - index);
+    list.visitOf(index, count, search.see, search.isReverse).run();
+    index += count;
+  }
+  return search.isOver || search.comparisons < comparisonsMax;
 }
 
 /** A visit reads far ahead, so each is only as long as all that was searched before it. */

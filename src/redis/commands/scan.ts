@@ -12,6 +12,7 @@ const cursorMax = 2n ** 64n - 1n;
 export interface ScanOptions {
   /** About how many elements to look at. */
   readonly limit: number;
+  readonly pattern: Glob | undefined;
   readonly matches: (name: Uint8Array) => boolean;
   /** In lower case; undefined for keys of all types. */
   readonly type: string | undefined;
@@ -56,6 +57,7 @@ export function parseScanOptions(
   }
   return {
     limit: Math.min(limit, scannedMax),
+    pattern,
     matches: (name) => pattern?.matches(name) ?? true,
     type,
   };

@@ -28,12 +28,16 @@ function setsOf({ database }: CommandContext, keys: Args): SetMembers[] {
   return keys.map((key) => new SetMembers(database.collection(key, "set")));
 }
 
-/** Looks the members of the smallest set up in the others. */
-function intersection(sets: readonly SetMembers[], limit = Number.POSITIVE_INFINITY): Uint8Array[] {
-  const [smallest, ...others] = sets
+function smallestFirst(sets: Sets): Sets {
+  return sets
     .map((set) => ({ set, size: set.size }))
     .sort((a, b) => a.size - b.size)
     .map(({ set }) => set);
+}
+
+/** Looks the members of the smallest set up in the others. */
+function intersection(sets: readonly SetMembers[], limit = Number.POSITIVE_INFINITY): Uint8Array[] {
+  const [smallest, ...others] = smallestFirst(sets);
   const shared: Uint8Array[] = [];
   for (const member of (smallest as SetMembers).walk()) {
     if (others.every((set) => set.has(member)) && shared.push(member) === limit) {
@@ -101,6 +105,21 @@ function* lookUp(
   } while (latin1(cursor) !== "0");
 }
 
+/** Undefined where looking members up costs less. */
+function countMerged(context: CommandContext, sets: Sets): Reply | undefined {
+  const isLarge = !context.isInScript && sets.every((set) => set.isVisitable);
+  const ordered = isLarge ? smallestFirst(sets) : [];
+  if (!isWorthMerging(ordered)) {
+    return undefined;
+  }
+  const merged = new MergedMembers(ordered, "intersection");
+  return filledBy(context, merged.visits, function* () {
+    let count = 0;
+    yield* merged.show(() => count++);
+    return count;
+  });
+}
+
 function sintercard(context: CommandContext, args: Args): Reply {
   const { keys, rest } = parseNumberedKeys(args, 0);
   let limit = 0;
@@ -116,6 +135,10 @@ function sintercard(context: CommandContext, args: Args): Reply {
     }
   }
   const sets = setsOf(context, keys);
+  const merged = limit === 0 ? countMerged(context, sets) : undefined;
+  if (merged !== undefined) {
+    return merged;
+  }
   const long =
     context.deferring !== undefined && sets.every((set) => set.isVisitable)
       ? countInSteps(
