@@ -38,7 +38,7 @@
 //      table that they use, and scripts have all types of RESP3 (redis/scripts/script-result.ts);
 //      SCAN and its kin, PFADD and BITPOS count only what they use too (types/database.ts)
 //  20  scripts may call INFO and PUBSUB, and PUBLISH counts the receivers of any channel
-//      (redis/commands/member-queries.ts)
+//      (redis/commands/member-queries.ts); WATCH sees each SWAPDB (redis/commands/watching.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -70,5 +70,6 @@ export const longDoublesLevel = 19;
 export const linearLuaLevel = 19;
 export const linearCommandsLevel = 19;
 export const scriptQueriesLevel = 20;
+export const watchedSpacesLevel = 20;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 20;

@@ -8,6 +8,7 @@ import type { CalledCommands } from "./commands/called-commands.ts";
 import type { KeyEvent, PlacedMessage } from "./commands/execution.ts";
 import type { Taken } from "./commands/turns.ts";
 import type { LineNews } from "./commands/waiting-lines.ts";
+import type { WatchedKey } from "./commands/watching.ts";
 import type { SubscriptionKind } from "./pubsub/subscription-kinds.ts";
 import type { ErrorReply, Reply } from "./reply.ts";
 
@@ -63,13 +64,7 @@ export interface DataCommand extends Checked {
 /** Where a client of this member stands in a line. */
 export type Place = Omit<RedisPlace, "member">;
 
-/** A key as a client has seen it. */
-export interface WatchedKey {
-  readonly databaseIndex: number;
-  readonly key: Uint8Array;
-  /** 0 when there was none. */
-  readonly revision: number;
-}
+export type { WatchedKey };
 
 export interface Message extends Checked {
   readonly channel: Uint8Array;
@@ -147,7 +142,8 @@ export interface DataAccess {
   ): readonly Reply[] | Promise<readonly Reply[]>;
   /**
    * All in one step; undefined, and nothing is done, when a watched key has changed. Of keys that
-   * were missing the caller knows that none was made up to what was told last (`follow`).
+   * were missing the caller knows that none was made up to what was told last (`follow`), and
+   * `areStillMissing` tells that later.
    * `messages` are published in that step, before those of scripts.
    */
   transact(
@@ -156,11 +152,14 @@ export interface DataAccess {
     watched: readonly WatchedKey[],
     onExecuted?: OnExecuted,
     messages?: readonly Message[],
+    areStillMissing?: () => boolean,
   ): Promise<readonly Reply[] | undefined>;
+  /** `onLook` is called at the moment of which the result tells, and perhaps before. */
   watch(
     caller: Caller,
     databaseIndex: number,
     keys: readonly Uint8Array[],
+    onLook?: () => void,
   ): Promise<readonly WatchedKey[]>;
   /** As `usageOf` tells it. The key does not count as used. */
   usage(

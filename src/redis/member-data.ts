@@ -13,7 +13,7 @@ import {
 import type { KeyRange, NodeHandle } from "../node/handle.ts";
 import type { LargeReplies } from "../port/index.ts";
 import { GatheredWrites, type OnReplies } from "../requests/index.ts";
-import { type ExpiringKeys, expiringKeys, KeySpace } from "../types/index.ts";
+import { type DataReader, type ExpiringKeys, expiringKeys, KeySpace } from "../types/index.ts";
 import type { RedisPlace, RedisTransaction } from "../wire/index.ts";
 import { LeftPlaces } from "./blocking/left-places.ts";
 import { changesData, isAlwaysRead, isJoined, isOfOneKey, isScript } from "./command-kinds.ts";
@@ -24,7 +24,8 @@ import { MemberQueries, type Query } from "./commands/member-queries.ts";
 import { usageOf } from "./commands/memory-usage.ts";
 import { rangeOfKey, rangesOf, refusalOfMessages, rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
-import { areUnchanged, type RedisOutcome } from "./commands/transaction.ts";
+import type { RedisOutcome } from "./commands/transaction.ts";
+import { areUnchanged, lookAt } from "./commands/watching.ts";
 import type {
   DataAccess,
   DataCommand,
@@ -64,6 +65,9 @@ const removedMax = 4_000;
 
 /** For the reads of a pipeline. What is loaded beyond might be evicted before its turn. */
 const loadedAheadBytesMax = 16 * 1024 * 1024;
+
+/** Of a transaction whose watched keys have only seemed changed. */
+const attemptsMax = 8;
 
 const noRanges: readonly KeyRange[] = [];
 
@@ -379,11 +383,29 @@ export class MemberData implements DataAccess {
     watched: readonly WatchedKey[],
     onExecuted?: OnExecuted,
     messages: readonly Message[] = [],
+    areStillMissing: () => boolean = () => false,
   ): Promise<readonly Reply[] | undefined> {
+    const { data } = this.#handle;
     // What is made and deleted while the transaction waits for room counts as a change.
-    const missingUntil = this.#handle.data.revision;
-    const seen = watched.map((key) => ({ ...key, missingUntil }));
-    return this.#transact(caller, commands, { watched: seen, messages }, onExecuted);
+    const seen = () => watched.map((key) => ({ ...key, missingUntil: data.revision }));
+    const isAsSeen = (reader: DataReader): boolean => areUnchanged(new KeySpace(reader), seen());
+    for (let attempt = 1; ; attempt++) {
+      const replies = await this.#transact(
+        caller,
+        commands,
+        { watched: seen(), messages },
+        onExecuted,
+      );
+      // A compaction, or the removal of an expired key, may look like a change of a missing key.
+      const isInDoubt = replies === undefined && attempt < attemptsMax && areStillMissing();
+      if (
+        !isInDoubt ||
+        !(await data.read(system, noRanges, false, isAsSeen)) ||
+        !areStillMissing()
+      ) {
+        return replies;
+      }
+    }
   }
 
   async #transact(
@@ -428,12 +450,14 @@ export class MemberData implements DataAccess {
     caller: Caller,
     databaseIndex: number,
     keys: readonly Uint8Array[],
+    onLook?: () => void,
   ): Promise<readonly WatchedKey[]> {
     const ranges = keys.map((key) => rangeOfKey(databaseIndex, key));
     const look = async (linearizable: boolean): Promise<readonly WatchedKey[]> =>
       this.#handle.data.read(caller, ranges, linearizable, (data) => {
-        const database = new KeySpace(data).database(databaseIndex);
-        return keys.map((key) => ({ databaseIndex, key, revision: database.revisionOf(key) }));
+        onLook?.();
+        const keySpace = new KeySpace(data);
+        return keys.map((key) => lookAt(keySpace, databaseIndex, key));
       });
     // Clients that do not wait for this reply would go on unguarded. An old revision is safe: it
     // can only abort the transaction.

@@ -37,7 +37,7 @@ it.each([
 it("refuses it also where WATCH has looked for it", () => {
   const key = new Uint8Array(17_000_000);
   const { replies } = apply(new CommandWorld(), {
-    watched: [{ databaseIndex: 0, key, revision: 0, missingUntil: 1 }],
+    watched: [{ databaseIndex: 0, key, revision: 0, missingUntil: 1, spaceMark: 0 }],
     commands: [{ databaseIndex: 0, name: "incr", args: [key] }],
   });
   expect(replies).toEqual([tooLarge]);

@@ -176,7 +176,7 @@ it("takes a key that came and went while a transaction waited for room as change
   const outcome = await redis.on(leader, async (data) => {
     const { clock } = leader.process as SimProcess;
     const full = new MemberData(handle as never, redis.rng, clock);
-    const watched = [{ databaseIndex: 0, key: utf8("missing"), revision: 0 }];
+    const watched = [{ databaseIndex: 0, key: utf8("missing"), revision: 0, spaceMark: 0 }];
     const done = full.transact(nobody, [commandOf("SET a 1")], watched);
     await data.run(nobody, [commandOf("SET missing 1")]);
     await data.run(nobody, [commandOf("DEL missing")]);
@@ -194,7 +194,7 @@ it("knows in the log whether a key that was missing has existed since", async ()
   const transact = (missingUntil: number): Promise<unknown> =>
     redis.on(leader, async () => {
       const request = RedisTransaction.create({
-        watched: [{ databaseIndex: 0, key: utf8("lock"), revision: 0, missingUntil }],
+        watched: [{ databaseIndex: 0, key: utf8("lock"), revision: 0, missingUntil, spaceMark: 0 }],
       });
       const done = await leader.node?.execute(redisTransaction, request, nobody);
       return done?.kind === "operation" && done.value.replies;

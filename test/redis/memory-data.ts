@@ -93,7 +93,7 @@ export class MemoryData implements DataAccess {
     keys: readonly Uint8Array[],
   ): Promise<readonly WatchedKey[]> {
     return keys.map((key) => {
-      return { databaseIndex, key, revision: this.#revisionOf(databaseIndex, key) };
+      return { databaseIndex, key, revision: this.#revisionOf(databaseIndex, key), spaceMark: 0 };
     });
   }
 

@@ -1,7 +1,15 @@
 // WATCH on a member: what counts as a change until EXEC.
 
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { utf8, watchedSpacesLevel } from "../../src/base/index.ts";
+import { Compactor } from "../../src/mvcc/compaction.ts";
+import { lookAt } from "../../src/redis/commands/watching.ts";
+import { MemberData } from "../../src/redis/index.ts";
+import { LogEntries } from "../../src/redis/log-entries.ts";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
+import { KeySpace } from "../../src/types/index.ts";
+import { apply } from "./apply-entry.ts";
+import { CommandWorld } from "./command-world.ts";
 import { Resp3Client, type Value } from "./resp3-client.ts";
 
 let node: EmbeddedNode;
@@ -51,4 +59,64 @@ test("what does not make a missing key changes nothing", async () => {
   expect(await execAfter("lock")).toEqual(["OK"]);
   await other.send("SET lock 1");
   expect(await execAfter("lock", "GET lock")).toEqual(["OK"]);
+});
+
+/** The next EXEC reaches the log only after `meanwhile`, as on a busy cluster. */
+function delayExec(meanwhile: () => Promise<unknown>): void {
+  const send = vi.spyOn(LogEntries.prototype, "transaction");
+  onTestFinished(() => send.mockRestore());
+  send.mockImplementationOnce(async function (this: LogEntries, ...request) {
+    await meanwhile();
+    return this.transaction(...request);
+  });
+}
+
+async function writeUntilCompaction(): Promise<void> {
+  using compaction = vi.spyOn(Compactor.prototype, "begin");
+  while (compaction.mock.calls.length === 0) {
+    await other.send(["SET", "large", "x".repeat(1_000_000)]);
+  }
+}
+
+test.each([
+  [[], ["OK"]],
+  [["SET lock 1", "DEL lock"], null],
+  [["SET present 2"], null],
+])("a compaction that overtakes EXEC is no change, and hides none: %j", async (lines, reply) => {
+  await other.send("SET present 1");
+  delayExec(async () => {
+    await Promise.all(lines.map((line) => other.send(line)));
+    await writeUntilCompaction();
+  });
+  expect(await execAfter("lock present")).toEqual(reply);
+});
+
+test("what a member applies to catch up for WATCH is no change", async () => {
+  using watch = vi.spyOn(MemberData.prototype, "watch");
+  watch.mockImplementationOnce(async function (this: MemberData, ...request) {
+    await other.send("SET lock 1");
+    await other.send("DEL lock");
+    return this.watch(...request);
+  });
+  expect(await execAfter("lock")).toEqual(["OK"]);
+});
+
+test("SWAPDB changes a key, also for one that was written at the same revision", async () => {
+  const lines = ["MULTI", "SELECT 1", "SET k one", "SELECT 0", "SET k zero", "EXEC"];
+  await Promise.all(lines.map((line) => other.send(line)));
+  expect(await execAfter("k", "SWAPDB 2 3")).toEqual(["OK"]);
+  expect(await execAfter("missing", "SWAPDB 0 1")).toEqual(["OK"]);
+  expect(await execAfter("k", "SWAPDB 0 1")).toBe(null);
+});
+
+test("the database of a key counts only once all members compare it", () => {
+  const world = new CommandWorld();
+  world.run("SET k 1");
+  const seen = lookAt(new KeySpace(world.store), 0, utf8("k"));
+  const repliesWith = (spaceMark: number, level: number): unknown =>
+    apply(world, { watched: [{ ...seen, missingUntil: 0, spaceMark }] }, level).replies;
+  expect(repliesWith(seen.spaceMark + 1, watchedSpacesLevel - 1)).toEqual([]);
+  expect(repliesWith(seen.spaceMark + 1, watchedSpacesLevel)).toBe(undefined);
+  // As an earlier version sends it.
+  expect(repliesWith(0, watchedSpacesLevel)).toEqual([]);
 });

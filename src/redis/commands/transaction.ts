@@ -7,12 +7,7 @@
 import { DecodeError } from "../../base/index.ts";
 import type { DataOperation, Failure, OperationParts } from "../../node/handle.ts";
 import { databasesMax, KeySpace, TooMuchWork } from "../../types/index.ts";
-import {
-  type RedisCommand,
-  RedisTransaction,
-  type RedisWatchedKey,
-  sharedWriter,
-} from "../../wire/index.ts";
+import { type RedisCommand, RedisTransaction, sharedWriter } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { Acl } from "./acl.ts";
 import type { Command } from "./command.ts";
@@ -26,6 +21,7 @@ import { refusalOf, refusalOfMessages } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
 import { type Taken, Turns } from "./turns.ts";
 import type { LineNews } from "./waiting-lines.ts";
+import { areUnchanged } from "./watching.ts";
 
 /** About what an encoded command takes, and each of its arguments, beside their bytes. */
 const commandOverheadBytes = 32;
@@ -118,7 +114,7 @@ export const redisTransactionWith = (
     const seed = (request.seed + first) >>> 0;
     const uses = new KeyUses();
     const keySpace = new KeySpace(transaction, transaction, uses.add);
-    if (!areUnchanged(keySpace, watched)) {
+    if (!areUnchanged(keySpace, watched, context.featureLevel)) {
       return new RedisOutcome(undefined, [], [], []);
     }
     const nowMs = keySpace.clockMs + context.clockAgeMs;
@@ -187,16 +183,6 @@ function runCommands(
     }
   }
   return { replies, eventEnds };
-}
-
-/** Whether keys are still as a client has seen them. */
-export function areUnchanged(keySpace: KeySpace, watched: readonly RedisWatchedKey[]): boolean {
-  return watched.every(({ databaseIndex, key, revision, missingUntil }) => {
-    const database = keySpace.database(databaseIndex);
-    return revision === 0
-      ? database.isStillMissing(key, missingUntil)
-      : database.revisionOf(key) === revision;
-  });
 }
 
 function encode(request: RedisTransaction): Uint8Array {

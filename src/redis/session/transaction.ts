@@ -109,8 +109,7 @@ async function execute(session: Session): Promise<Answer> {
       chosen.set(queued, await run(session, queued));
     }
   }
-  const { all: keys, isBroken } = watched;
-  watched.clear();
+  const { all: keys, isBroken, areStillMissing } = watched;
   const published = messagesOf(session, transaction);
   const messages = [...published.values()];
   const isEmpty = onData.length === 0 && keys.length === 0 && messages.length === 0;
@@ -123,11 +122,12 @@ async function execute(session: Session): Promise<Answer> {
     if (!isBroken) {
       const running = isEmpty
         ? []
-        : data.transact(session.caller, onData, keys, onExecuted, messages);
+        : data.transact(session.caller, onData, keys, onExecuted, messages, areStillMissing);
       blocked.supply(onData);
       replies = await running;
     }
   } finally {
+    watched.clear();
     // Nothing was done, so SELECT was not either.
     session.databaseIndex = replies === undefined ? databaseBefore : session.databaseIndex;
   }
@@ -244,8 +244,8 @@ export const transactionCommands: readonly SessionCommand[] = [
         throw new ErrorReply("ERR WATCH inside MULTI is not allowed");
       }
       const { caller, databaseIndex, member, watched } = session;
-      await watched.add(databaseIndex, keys, (unseen) =>
-        member.data.watch(caller, databaseIndex, unseen),
+      await watched.add(databaseIndex, keys, (unseen, onLook) =>
+        member.data.watch(caller, databaseIndex, unseen, onLook),
       );
       return "OK";
     },

@@ -90,6 +90,9 @@ export class WatchedKeys {
     return this.#made.size > 0 || this.#hasRefused;
   }
 
+  /** Some keys were missing, and none of them has been made since. */
+  readonly areStillMissing = (): boolean => this.#awaited.size > 0 && !this.isBroken;
+
   made(name: string): void {
     this.#made.add(name);
   }
@@ -98,7 +101,7 @@ export class WatchedKeys {
   async add(
     databaseIndex: number,
     keys: readonly Uint8Array[],
-    look: (keys: readonly Uint8Array[]) => Promise<readonly WatchedKey[]>,
+    look: (keys: readonly Uint8Array[], onLook: () => void) => Promise<readonly WatchedKey[]>,
   ): Promise<void> {
     const unseen = new Map(
       keys
@@ -113,7 +116,9 @@ export class WatchedKeys {
     // Before the look, so that nothing is made unheard after it.
     unseen.forEach((_, name) => this.#await(name));
     try {
-      const found = await look([...unseen.values()]);
+      // What the member has applied to catch up was before the look.
+      const onLook = (): void => unseen.forEach((_, name) => this.#made.delete(name));
+      const found = await look([...unseen.values()], onLook);
       found.forEach((key) => this.#see(key));
       this.#memoryBytes += addedBytes;
     } catch (error) {

@@ -987,6 +987,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 2, name: "key", jsonName: "key", property: "key", type: "bytes", repeated: false },
       { number: 3, name: "revision", jsonName: "revision", property: "revision", type: "uint64", repeated: false, asNumber: true },
       { number: 4, name: "missing_until", jsonName: "missingUntil", property: "missingUntil", type: "uint64", repeated: false, asNumber: true },
+      { number: 5, name: "space_mark", jsonName: "spaceMark", property: "spaceMark", type: "uint64", repeated: false, asNumber: true },
     ],
   },
   "quoratepb.RedisMessage": {

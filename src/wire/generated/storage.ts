@@ -1722,6 +1722,7 @@ export interface RedisWatchedKey {
   readonly key: Uint8Array;
   readonly revision: number;
   readonly missingUntil: number;
+  readonly spaceMark: number;
 }
 
 const redisWatchedKeyFields: KnownFields = {
@@ -1731,6 +1732,7 @@ const redisWatchedKeyFields: KnownFields = {
     2: "Key",
     3: "Revision",
     4: "MissingUntil",
+    5: "SpaceMark",
   },
 };
 
@@ -1741,6 +1743,7 @@ export const RedisWatchedKey = {
       key: partial.key ?? emptyBytes,
       revision: partial.revision ?? 0,
       missingUntil: partial.missingUntil ?? 0,
+      spaceMark: partial.spaceMark ?? 0,
     };
   },
   encode(message: RedisWatchedKey): Uint8Array {
@@ -1749,6 +1752,10 @@ export const RedisWatchedKey = {
     return sharedWriter.finish();
   },
   encodeTo(message: RedisWatchedKey, writer: Writer): void {
+    if (message.spaceMark !== 0) {
+      writer.uint64(message.spaceMark);
+      writer.tag(40);
+    }
     if (message.missingUntil !== 0) {
       writer.uint64(message.missingUntil);
       writer.tag(32);
@@ -1775,6 +1782,7 @@ export const RedisWatchedKey = {
     let key: RedisWatchedKey["key"] = emptyBytes;
     let revision: RedisWatchedKey["revision"] = 0;
     let missingUntil: RedisWatchedKey["missingUntil"] = 0;
+    let spaceMark: RedisWatchedKey["spaceMark"] = 0;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -1790,11 +1798,14 @@ export const RedisWatchedKey = {
         case 32:
           missingUntil = reader.uint64();
           break;
+        case 40:
+          spaceMark = reader.uint64();
+          break;
         default:
           reader.unknown(tag, redisWatchedKeyFields);
       }
     }
-    return { databaseIndex, key, revision, missingUntil };
+    return { databaseIndex, key, revision, missingUntil, spaceMark };
   },
 };
 
