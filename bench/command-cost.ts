@@ -3,7 +3,6 @@
 import { on } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import { type CommandLine, encodeLines } from "../test/redis/compare/connection.ts";
 import { elementCount, lineOf } from "./command-rows.ts";
 
@@ -19,15 +18,6 @@ const lastWord = "end-of-pipeline";
 
 function cpuMicroseconds(pid: number): number {
   return Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, "utf8"), 10) / 1_000;
-}
-
-/** Until it uses less than a tenth of a core: removal and compaction go on after large writes. */
-export async function untilIdle({ pid }: Server): Promise<void> {
-  let before: number;
-  do {
-    before = cpuMicroseconds(pid);
-    await sleep(200);
-  } while (cpuMicroseconds(pid) - before > 20_000);
 }
 
 /** Each when the one before is answered. */

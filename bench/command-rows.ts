@@ -45,7 +45,11 @@ export const filling: readonly CommandLine[] = [
   ["SETRANGE", "other-bits", "0", "wxyz".repeat(bitmapBytes / 4)],
 ];
 
-/** None changes what another one costs. */
+/** Whether it stores a large result. */
+export function isStoring(row: string): boolean {
+  return row.includes(" target ");
+}
+
 export const commandRows: readonly string[] = [
   "GET key:#",
   "MGET key:# key:1 key:2 key:3 key:4 key:5 key:6 key:7 key:8 key:9",

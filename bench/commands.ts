@@ -6,8 +6,8 @@
 import { parseArgs } from "node:util";
 import { RedisServer } from "../test/redis/compare/redis-server.ts";
 import { ClusterProcesses, type MemberProcess } from "../test/support/processes.ts";
-import { measureCost, sendPipelines, type Server, untilIdle } from "./command-cost.ts";
-import { commandRows, filling } from "./command-rows.ts";
+import { measureCost, sendPipelines, type Server } from "./command-cost.ts";
+import { commandRows, filling, isStoring } from "./command-rows.ts";
 import { redisFlags } from "./doors.ts";
 import { median } from "./measure.ts";
 
@@ -26,22 +26,29 @@ if (rows.length === 0) {
   throw new Error(`no such row; there are: ${commandRows.join(", ")}`);
 }
 
-await using redis = await RedisServer.start(...redisFlags);
-await using cluster = await ClusterProcesses.start(1);
-const [{ options, pid }] = cluster.members as [MemberProcess];
-const member: Server = { port: options.clientPort, pid: pid as number };
-await Promise.all([redis, member].map(({ port }) => sendPipelines(port, [filling])));
+async function compare(group: readonly string[]): Promise<void> {
+  await using redis = await RedisServer.start(...redisFlags);
+  await using cluster = await ClusterProcesses.start(1);
+  const [{ options, pid }] = cluster.members as [MemberProcess];
+  const member: Server = { port: options.clientPort, pid: pid as number };
+  await Promise.all([redis, member].map(({ port }) => sendPipelines(port, [filling])));
+
+  for (const row of group) {
+    await measureCost(member, row, warmUpSeconds);
+    const theirs: number[] = [];
+    const ours: number[] = [];
+    for (let round = 0; round < Number(values.rounds); round++) {
+      theirs.push(await measureCost(redis, row, Number(values.seconds)));
+      ours.push(await measureCost(member, row, Number(values.seconds)));
+    }
+    const figures = [median(theirs), median(ours), median(ours) / median(theirs)];
+    console.log(`| \`${row}\` | ${figures.map((each) => each.toFixed(1)).join(" | ")} |`);
+  }
+}
 
 console.log("| command | redis-server, µs | Quorate, µs | times |\n| --- | --- | --- | --- |");
-for (const row of rows) {
-  await untilIdle(member);
-  await measureCost(member, row, warmUpSeconds);
-  const theirs: number[] = [];
-  const ours: number[] = [];
-  for (let round = 0; round < Number(values.rounds); round++) {
-    theirs.push(await measureCost(redis, row, Number(values.seconds)));
-    ours.push(await measureCost(member, row, Number(values.seconds)));
-  }
-  const figures = [median(theirs), median(ours), median(ours) / median(theirs)];
-  console.log(`| \`${row}\` | ${figures.map((each) => each.toFixed(1)).join(" | ")} |`);
+await compare(rows.filter((row) => !isStoring(row)));
+// Each on a new member: compacting what one has replaced would count for the next.
+for (const row of rows.filter(isStoring)) {
+  await compare([row]);
 }
