@@ -38,7 +38,8 @@
 //      table that they use, and scripts have all types of RESP3 (redis/scripts/script-result.ts);
 //      SCAN and its kin, PFADD and BITPOS count only what they use too (types/database.ts)
 //  20  scripts may call INFO and PUBSUB, and PUBLISH counts the receivers of any channel
-//      (redis/commands/member-queries.ts); WATCH sees each SWAPDB (redis/commands/watching.ts)
+//      (redis/commands/member-queries.ts); WATCH tells keys of one revision in swapped databases
+//      apart (redis/commands/watching.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
