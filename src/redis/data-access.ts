@@ -91,7 +91,8 @@ export interface Happened {
 /**
  * Called for each command of a request, `at` being its place there, when it has been executed: as
  * the command `index` of `happened`, or as a read of what all that was told so far has left. For a
- * read it may be called several times, the last one counts. `called` is what scripts have called.
+ * read it may be called several times, the last one counts. `called` is what scripts have called,
+ * and knows the command by `index` in both cases.
  */
 export type OnExecuted = (
   at: number,

@@ -222,7 +222,8 @@ export function runAll(
     }
     execution.uses.touches = touches !== false;
     replies.push(execution.hasTime ? execution.run(databaseIndex, name, args) : exhausted);
-    onExecuted?.(at, undefined, 0, execution.calledByScripts);
+    execution.calledByScripts?.reads.end(at);
+    onExecuted?.(at, undefined, at, execution.calledByScripts);
   }
   return replies;
 }

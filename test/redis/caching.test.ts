@@ -20,11 +20,17 @@ afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-/** What a client reads, so that reads run alone, through the log, and in transactions. */
+/** Reads a key that is not in KEYS. */
+const script = "return(redis.call('GET',ARGV[1])) 0";
+
+/** What a client reads, so that reads run alone, through the log, in transactions and scripts. */
 const plans: readonly ((key: string, other: string) => readonly string[])[] = [
   (key, other) => [`GET ${key}`, `GET ${other}`],
   (key, other) => [`GET ${key}`, "INCR own", `GET ${other}`],
   (key, other) => ["MULTI", `GET ${key}`, "INCR own", `GET ${other}`, "EXEC"],
+  (key, other) => [`EVAL_RO ${script} ${key}`, `EVAL_RO ${script} ${other}`],
+  (key, other) => [`EVAL ${script} ${key}`, `EVAL ${script} ${other}`],
+  (key, other) => ["MULTI", `EVAL ${script} ${key}`, "INCR own", `EVAL ${script} ${other}`, "EXEC"],
 ];
 
 /** The newest value of each key that some writer was told. */
@@ -58,10 +64,10 @@ async function read(port: number, mode: string, plan: (typeof plans)[number]): P
   for (let round = 0; round < rounds; round++) {
     const known = new Map(acknowledged);
     const commands = plan(keys[round % 6] as string, keys[(round * 5 + 1) % 6] as string);
-    const read = commands.filter((command) => command.startsWith("GET"));
+    const read = commands.filter((command) => command.includes("GET"));
     const keep = (command: string | undefined, reply: Value): void => {
-      if (command?.startsWith("GET") === true && reply !== "QUEUED") {
-        cache.set(command.slice(4), Number(reply));
+      if (command?.includes("GET") === true && reply !== "QUEUED") {
+        cache.set(command.slice(command.lastIndexOf(" ") + 1), Number(reply));
       }
     };
     await new Promise<void>((resolve) => {
@@ -107,3 +113,35 @@ test("no cache is older than what was acknowledged before a read", async () => {
     await Promise.all(writers);
   }
 }, 120_000);
+
+const told = (key: string): Value => ["invalidate", [key]];
+
+test.each(["EVAL", "EVAL_RO"])("%s tracks what each script reads, and no more", async (name) => {
+  const pushes: Value[] = [];
+  const client = await Resp3Client.connect(ports[0] as number, (push) => pushes.push(push));
+  const other = await Resp3Client.connect(ports[0] as number);
+  const toldAfter = async (...sent: readonly Promise<Value>[]): Promise<readonly Value[]> => {
+    await Promise.all(sent);
+    await other.send("MSET a 1 b 1 c 1 d 1 e 1");
+    await client.send("EXISTS none");
+    return pushes.splice(0);
+  };
+  await client.send("CLIENT TRACKING ON");
+  const together = await toldAfter(
+    other.send(`${name} ${script} a`),
+    client.send(`${name} return(redis.call('MGET','b','c')) 1 d`),
+    client.send(`${name} return(1) 1 e`),
+  );
+  expect(together).toEqual(["b", "c", "d"].map(told));
+
+  const wide = "string.rep('x',50000):gsub('.',function()redis.call('GET','a')end)";
+  expect(await toldAfter(client.send(`${name} ${wide} 0`))).toEqual([["invalidate", null]]);
+
+  await client.send("CLIENT TRACKING OFF");
+  await client.send("CLIENT TRACKING ON OPTIN");
+  await client.send(`${name} ${script} a`);
+  await client.send("CLIENT CACHING YES");
+  expect(await toldAfter(client.send(`${name} ${script} b`))).toEqual([told("b")]);
+  client.close();
+  other.close();
+});

@@ -143,7 +143,8 @@ export class MemoryData implements DataAccess {
     const events: KeyEvent[] = [];
     const eventEnds: number[] = [];
     let lines: LineNews | undefined;
-    const replies = batch.map((command) => {
+    const called: Happened["called"][] = [];
+    const replies = batch.map((command, at) => {
       const { databaseIndex, name, args, ticket } = command;
       this.world.events = [];
       let reply: Reply;
@@ -157,6 +158,8 @@ export class MemoryData implements DataAccess {
       }
       events.push(...this.world.events);
       eventEnds.push(events.length);
+      this.world.called?.reads.end(at);
+      called.push(this.world.called);
       return reply;
     });
     for (const { databaseIndex, key } of events) {
@@ -164,7 +167,7 @@ export class MemoryData implements DataAccess {
     }
     const happened = { events, messages, eventEnds, lines };
     this.#tell(happened);
-    batch.forEach((_, at) => onExecuted?.(at, happened, at, this.world.called));
+    batch.forEach((_, at) => onExecuted?.(at, happened, at, called[at]));
     return replies;
   }
 

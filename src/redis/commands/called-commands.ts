@@ -3,7 +3,7 @@
 
 import { ErrorReply, type Reply } from "../reply.ts";
 import { AclDenial, type MissingRight } from "./acl-denial.ts";
-import type { Command } from "./command.ts";
+import { ScriptReads } from "./script-reads.ts";
 
 const linesMax = 100;
 /** Of the arguments that are kept. */
@@ -30,23 +30,15 @@ export class CalledCommands {
   readonly lines: CalledLine[] = [];
   /** The first ones, for ACL LOG. */
   readonly denied: MissingRight[] = [];
-  /** Whether a command was called that only reads. */
-  hasRead = false;
+  readonly reads: ScriptReads = new ScriptReads();
   /** Whether the counts have been added to those of the member. */
   isRecorded = false;
   #linesBytes = 0;
   #lastError: ErrorReply | undefined;
 
   /** A call that is executed now. */
-  add(
-    { name, flags }: Pick<Command, "name" | "flags">,
-    databaseIndex: number,
-    args: readonly Uint8Array[],
-  ): void {
-    const counts = this.#countsOf(name);
-    if (counts.calls++ === 0) {
-      this.hasRead ||= flags.includes("readonly");
-    }
+  add(name: string, databaseIndex: number, args: readonly Uint8Array[]): void {
+    this.#countsOf(name).calls++;
     if (this.lines.length < linesMax && this.#linesBytes < linesBytesMax) {
       for (const { length } of args) {
         this.#linesBytes += length;

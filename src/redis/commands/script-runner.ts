@@ -178,6 +178,7 @@ interface Callee {
   readonly command: Command;
   readonly isAllowed: boolean;
   readonly writes: boolean;
+  readonly onlyReads: boolean;
   readonly addsData: boolean;
 }
 
@@ -191,6 +192,7 @@ function calleeOf(name: string, command: Command): Callee {
     command,
     isAllowed: !flags.includes("noscript"),
     writes: flags.includes("write"),
+    onlyReads: flags.includes("readonly"),
     addsData: flags.includes("denyoom"),
   };
   // Whether such a one is known depends on the feature level.
@@ -254,7 +256,10 @@ class ScriptCalls implements ScriptHost {
     }
     this.#mayAdd ||= writes;
     const { surroundings, databaseIndex } = this;
-    surroundings.called.add(command, databaseIndex, args);
+    surroundings.called.add(command.name, databaseIndex, args);
+    if (callee.onlyReads) {
+      surroundings.called.reads.add(command, args);
+    }
     return surroundings.runInScript(databaseIndex, command, args);
   }
 
@@ -328,7 +333,7 @@ class ScriptCalls implements ScriptHost {
       return this.#reject(name, lacking);
     }
     const { called } = this.surroundings;
-    called.add({ name, flags: [] }, this.databaseIndex, args);
+    called.add(name, this.databaseIndex, args);
     let reply: Reply;
     try {
       this.#isInOwnCommand = true;

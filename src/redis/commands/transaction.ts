@@ -170,6 +170,7 @@ function runCommands(
       const failure = hasTime ? parts.begin() : "postponed";
       if (failure === undefined) {
         replies.push(turns?.take(at) ?? execution.run(databaseIndex, name, args));
+        execution.calledByScripts?.reads.end(at - first);
       } else {
         const isExhausted = failure === "postponed" && isPipeline && !isPostponed;
         replies.push(isExhausted ? exhausted : failures[failure]);

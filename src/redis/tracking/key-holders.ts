@@ -50,10 +50,11 @@ export class KeyHolders<Holder extends object> {
     return held instanceof Set ? [...held] : [held];
   }
 
-  add(key: string, holder: Holder): void {
+  /** Returns whether the pair is new. */
+  add(key: string, holder: Holder): boolean {
     const keys = this.#keys.get(holder) ?? new Set();
     if (keys.has(key)) {
-      return;
+      return false;
     }
     this.#keys.set(holder, keys.add(key));
     this.#pairs++;
@@ -66,6 +67,7 @@ export class KeyHolders<Holder extends object> {
     } else {
       this.#holders.set(key, new Set([held, holder]));
     }
+    return true;
   }
 
   /** Returns whether `holder` held the key. */

@@ -39,14 +39,21 @@ export interface TrackingOptions {
   readonly redirect: number;
 }
 
+/** Of the events of a command among those told at that time. */
+interface Place {
+  readonly time: number;
+  readonly from: number;
+  readonly to: number;
+}
+
 /** A command under way. */
 interface Step {
-  /** What the client may cache of it. */
-  readonly keys: readonly string[];
-  /** False for a script that has read nothing. */
-  isCached: boolean;
+  /** What its reply depends on, if the client may cache it. */
+  keys: readonly string[] | "unknown";
+  /** Of a script whose reply may be cached: its KEYS. */
+  readonly declaredKeys: readonly string[] | undefined;
   /** Undefined until it is known when it was executed. */
-  place: { readonly time: number; readonly from: number; readonly to: number } | undefined;
+  place: Place | undefined;
 }
 
 export class TrackedClient {
@@ -98,19 +105,48 @@ export class TrackedClient {
     this.#next = 0;
     this.#broadcastKeyCount = 0;
     this.#steps = commands.map((command, at) => {
-      const keys = this.#isCached(isTransaction || at === 0) ? cacheableKeys(command) : [];
+      const isCached = this.#isCached(isTransaction || at === 0);
+      const keys = isCached ? cacheableKeys(command) : [];
       for (const key of keys) {
         this.#tracking.beginReading(key, this);
       }
-      return { keys, isCached: true, place: undefined };
+      const declaredKeys = isCached && isScript(command) ? keys : undefined;
+      if (declaredKeys !== undefined) {
+        this.#tracking.recent.clients.add(this);
+      }
+      return { keys, declaredKeys, place: undefined };
     });
     return (at, happened, index, called) => {
       const step = this.#steps[at];
-      if (step !== undefined) {
-        step.isCached = !isScript(commands[at] as DataCommand) || called?.hasRead === true;
-        step.place = happened === undefined ? this.#now() : this.#placeIn(happened, index);
+      if (step === undefined) {
+        return;
+      }
+      step.place = happened === undefined ? this.#now() : this.#placeIn(happened, index);
+      if (step.declaredKeys !== undefined) {
+        const read = called?.reads.keysOf(index);
+        step.keys = read === undefined ? [] : this.#follow(step.declaredKeys, read, step.place);
       }
     };
+  }
+
+  /** Redis 7.0 tracks the keys that a script declares, and later versions those that it reads. */
+  #follow(
+    declaredKeys: readonly string[],
+    read: readonly Uint8Array[] | "tooMany",
+    place: Place,
+  ): Step["keys"] {
+    if (read === "tooMany") {
+      return "unknown";
+    }
+    const names = read.map(latin1);
+    const unexpected = names.filter((name) => this.#tracking.beginReading(name, this));
+    const missed = this.#tracking.recent.of(unexpected, place.time, place.to);
+    if (missed === undefined || missed.length + this.#waiting.length > waitingMax) {
+      this.#drop(place.time, this.#tracking.time);
+    } else if (missed.length > 0) {
+      this.#waiting = this.#waiting.concat(missed).sort((a, b) => a.time - b.time || a.at - b.at);
+    }
+    return [...declaredKeys, ...names];
   }
 
   /** Before the reply to the command that is next. */
@@ -129,7 +165,11 @@ export class TrackedClient {
       return;
     }
     this.#tellUntil(step.place.time, step.place.to, true);
-    for (const key of step.isCached ? step.keys : []) {
+    if (step.keys === "unknown") {
+      this.#send(ofAllKeys);
+      return;
+    }
+    for (const key of step.keys) {
       this.#tracking.remember(key, this);
     }
   }
@@ -176,8 +216,8 @@ export class TrackedClient {
     }
   }
 
-  #drop(time: number): void {
-    this.#dropped = { fromTime: this.#dropped?.fromTime ?? time, toTime: time };
+  #drop(fromTime: number, toTime: number = fromTime): void {
+    this.#dropped = { fromTime: Math.min(fromTime, this.#dropped?.fromTime ?? fromTime), toTime };
   }
 
   /** Tells the client that a key which it has read may have changed. */
@@ -194,11 +234,11 @@ export class TrackedClient {
   }
 
   /** Of a read that runs at this moment. */
-  #now(): Step["place"] {
+  #now(): Place {
     return { time: this.#tracking.time + 1, from: 0, to: 0 };
   }
 
-  #placeIn(happened: Happened, index: number): Step["place"] {
+  #placeIn(happened: Happened, index: number): Place {
     const ends = happened.eventEnds ?? [];
     const time = this.#tracking.timeOf(happened);
     return { time, from: index === 0 ? 0 : (ends[index - 1] ?? 0), to: ends[index] ?? 0 };

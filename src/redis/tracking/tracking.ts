@@ -16,6 +16,7 @@ import type { Settings } from "../session/settings.ts";
 import { Broadcast, type ChangedKey } from "./broadcast.ts";
 import { IsolationWatch } from "./isolation-watch.ts";
 import { KeyHolders } from "./key-holders.ts";
+import { RecentChanges } from "./recent-changes.ts";
 import type { Change, TrackedClient } from "./tracked-client.ts";
 
 /** For what clients have read, whatever the number of keys. */
@@ -26,6 +27,7 @@ const droppedParts = 100;
 const releasedKeysMax = 5_000;
 
 export class Tracking {
+  readonly recent: RecentChanges;
   readonly #data: DataAccess;
   readonly #settings: Pick<Settings, "get">;
   readonly #clock: Pick<Clock, "soon" | "after">;
@@ -51,6 +53,7 @@ export class Tracking {
     settings: Pick<Settings, "get">,
     clock: Pick<Clock, "soon" | "after">,
   ) {
+    this.recent = new RecentChanges(clock);
     this.#member = member;
     this.#data = data;
     this.#settings = settings;
@@ -119,11 +122,13 @@ export class Tracking {
       .filter((prefix) => this.#prefixes.has(prefix));
   }
 
-  beginReading(key: string, client: TrackedClient): void {
-    this.#beingRead.add(key, client);
+  /** Returns false if it is reading that key already. */
+  beginReading(key: string, client: TrackedClient): boolean {
+    return this.#beingRead.add(key, client);
   }
 
   endReading(client: TrackedClient): void {
+    this.recent.clients.delete(client);
     this.#beingRead.release(client, Number.POSITIVE_INFINITY);
   }
 
@@ -175,6 +180,7 @@ export class Tracking {
       }
       const name = latin1(key);
       const change: Change = { time, at, name };
+      this.recent.add(name, change);
       const holders = this.#remembered.of(name);
       for (const client of holders) {
         client.changed(change);
