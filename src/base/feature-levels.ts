@@ -40,6 +40,7 @@
 //  20  scripts may call INFO and PUBSUB, and PUBLISH counts the receivers of any channel
 //      (redis/commands/member-queries.ts); WATCH tells keys of one revision in swapped databases
 //      apart (redis/commands/watching.ts)
+//  21  small sets of integers are listed in order (redis/commands/integer-sets.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -72,5 +73,6 @@ export const linearLuaLevel = 19;
 export const linearCommandsLevel = 19;
 export const scriptQueriesLevel = 20;
 export const watchedSpacesLevel = 20;
+export const sortedIntegersLevel = 21;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 20;
+export const newestFeatureLevel = 21;

@@ -6,6 +6,7 @@ import { inTurns, type Reply } from "../reply.ts";
 import { doubleBytes, optionOf } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { fieldsWithValues, hashOf } from "./hash-access.ts";
+import { integersOf } from "./integer-sets.ts";
 import { parseCursor, parseScanOptions } from "./scan.ts";
 import { nameOf, scoredMembers } from "./sorted-sets-access.ts";
 
@@ -41,7 +42,8 @@ function takeFlag(args: Args, flag: string): { options: Args; hasFlag: boolean }
   return { options: found < 0 ? args : args.toSpliced(found, 1), hasFlag: found >= 0 };
 }
 
-function sscan({ database, work }: CommandContext, args: Args): Reply {
+function sscan(context: CommandContext, args: Args): Reply {
+  const { database, work } = context;
   const [key, position, ...rest] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
   const cursor = parseCursor(position);
   const set = new SetMembers(database.collection(key, "set"));
@@ -49,6 +51,10 @@ function sscan({ database, work }: CommandContext, args: Args): Reply {
     return empty;
   }
   const { limit, matches } = parseScanOptions(rest, work);
+  const integers = cursor === 0n ? integersOf(context, set) : undefined;
+  if (integers !== undefined) {
+    return [utf8("0"), integers.filter(matches)];
+  }
   // One more than there are, so that the end is seen.
   const atOnce = set.size <= scannedWhole ? scannedWhole + 1 : limit;
   const { cursor: next, members } = set.scan(Number(cursor), atOnce);

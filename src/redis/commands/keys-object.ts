@@ -11,6 +11,7 @@ import {
 import { ErrorReply, type Reply } from "../reply.ts";
 import { integerOf } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { integersMax, isInteger } from "./integer-sets.ts";
 import { parseSubcommand } from "./subcommands.ts";
 
 type Args = readonly Uint8Array[];
@@ -39,7 +40,6 @@ const embeddedBytesMax = 44;
 const packedBytesMax = 64;
 const packedFieldsMax = 512;
 const packedMembersMax = 128;
-const integersMax = 512;
 
 /** What a list may have that Redis packs, with the two bytes or more that it adds to an element. */
 const packedListBytesMax = 8 * 1024;
@@ -83,7 +83,7 @@ function encodingOf(database: Database, key: Uint8Array): string {
         return "hashtable";
       }
       const members = set.all();
-      if (members.every((member) => integerOf(member) !== undefined)) {
+      if (members.every(isInteger)) {
         return "intset";
       }
       return set.size <= packedMembersMax && members.every(isShort) ? "listpack" : "hashtable";

@@ -9,12 +9,12 @@ import {
   SetMembers,
   unionOf,
 } from "../../types/index.ts";
-import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, type Reply, SetReply } from "../reply.ts";
 import { latin1, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import { countInSteps } from "./combined-long.ts";
 import { membersOfSet, withWeights } from "./combined-sources.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { inListedOrder, ListedMembers } from "./integer-sets.ts";
 import { filledBy, type Moment } from "./long-reads.ts";
 import { numberedKeysAt, parseNumberedKeys } from "./numbered-keys.ts";
 
@@ -62,12 +62,12 @@ function readLarge(context: CommandContext, keys: Args, algebra: Algebra): Reply
     named.sort((a, b) => a.size - b.size);
   }
   const ordered = named.map(({ set }) => set);
-  const strings = new BulkStrings("set");
+  const members = new ListedMembers();
   if (algebra === "union" || isWorthMerging(ordered)) {
     const merged = new MergedMembers(ordered, algebra);
     return filledBy(context, merged.visits, function* () {
-      yield* merged.show(strings.add);
-      return strings;
+      yield* merged.show(members.add);
+      return members.reply();
     });
   }
   const { deferring } = context;
@@ -79,8 +79,8 @@ function readLarge(context: CommandContext, keys: Args, algebra: Algebra): Reply
   return deferring.defer({
     elementCount,
     *steps(moment) {
-      yield* lookUp(moment, orderedKeys, algebra === "intersection" ? 1 : 0, strings);
-      return strings;
+      yield* lookUp(moment, orderedKeys, algebra === "intersection" ? 1 : 0, members);
+      return members.reply();
     },
   });
 }
@@ -90,7 +90,7 @@ function* lookUp(
   moment: Moment,
   [first, ...others]: Args,
   wanted: 0 | 1,
-  found: BulkStrings,
+  found: ListedMembers,
 ): ReadSteps<void> {
   let cursor = utf8("0");
   do {
@@ -159,7 +159,9 @@ function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[]
     keys: [1, -1, 1],
     execute(context, keys) {
       const large = readLarge(context, keys, algebra);
-      return large === undefined ? new SetReply(combine(setsOf(context, keys))) : large;
+      return large === undefined
+        ? new SetReply(inListedOrder(context, combine(setsOf(context, keys))))
+        : large;
     },
   };
   const store: Command = {

@@ -2,10 +2,10 @@
 
 import { equalBytes } from "../../base/index.ts";
 import { SetMembers, type TakePart, type Visit } from "../../types/index.ts";
-import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, type Reply, SetReply } from "../reply.ts";
 import { mustBePositive, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { inListedOrder, ListedMembers } from "./integer-sets.ts";
 import { type Sample, sampleLong } from "./random-long.ts";
 import { parseRandomCount, randomRank, randomRanks } from "./random-ranks.ts";
 import { setAlgebraCommands } from "./sets-algebra.ts";
@@ -78,24 +78,24 @@ function spop(context: CommandContext, args: Args): Reply {
   if (count < 0) {
     throw new ErrorReply(mustBePositive);
   }
-  const popped = popFrom(setOf(context, key), count, context.random);
+  const popped = popFrom(context, setOf(context, key), count);
   if (popped.length > 0) {
     notifyRemoval(context, "spop", key, setOf(context, key));
   }
   return limit === undefined ? (popped[0] ?? null) : new SetReply(popped);
 }
 
-function popFrom(set: SetMembers, count: number, random: () => number): Uint8Array[] {
+function popFrom(context: CommandContext, set: SetMembers, count: number): Uint8Array[] {
   const { size } = set;
   if (count >= size) {
-    const all = set.all();
+    const all = inListedOrder(context, set.all());
     if (size > 0) {
       set.clear();
     }
     return all;
   }
   return Array.from({ length: count }, (_, taken) => {
-    const member = set.at(randomRank(size - taken, random));
+    const member = set.at(randomRank(size - taken, context.random));
     set.delete(member);
     return member;
   });
@@ -130,7 +130,9 @@ function srandmember(context: CommandContext, args: Args): Reply {
     return long;
   }
   const members =
-    count >= size ? set.all() : randomRanks(size, count, context).map((rank) => set.at(rank));
+    count >= size
+      ? inListedOrder(context, set.all())
+      : randomRanks(size, count, context).map((rank) => set.at(rank));
   return limit === undefined ? (members[0] as Uint8Array) : members;
 }
 
@@ -186,10 +188,13 @@ export const setCommands: readonly Command[] = [
     execute(context, [key]) {
       const set = setOf(context, key);
       if (context.isInScript || !set.isVisitable) {
-        return new SetReply(set.all());
+        return new SetReply(inListedOrder(context, set.all()));
       }
-      const strings = new BulkStrings("set");
-      return filledBy(context, [set.visitOf(strings.add)], strings);
+      const members = new ListedMembers();
+      return filledBy(context, [set.visitOf(members.add)], function* () {
+        yield;
+        return members.reply();
+      });
     },
   },
   { name: "smove", arity: 4, group, flags: fastWrite, keys: [1, 2, 1], execute: smove },

@@ -12,6 +12,7 @@ import {
 import type { Reply } from "../reply.ts";
 import { targetOf } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { inListedOrder } from "./integer-sets.ts";
 import { sortLong } from "./sort-long.ts";
 import { hasPattern, listPart, lookUp, parseOptions, type SortOptions } from "./sort-options.ts";
 import { SortRows } from "./sort-rows.ts";
@@ -21,12 +22,13 @@ type Args = readonly Uint8Array[];
 
 /** Up to `limit` elements behind `offset` others, as they are stored. */
 function elementsOf(
-  { database }: CommandContext,
+  context: CommandContext,
   key: Uint8Array,
   offset: number,
   limit: number,
   isReverse: boolean,
 ): Uint8Array[] {
+  const { database } = context;
   const type = database.typeOf(key);
   if (type === "list") {
     const list = new ListElements(database.collection(key, type));
@@ -39,7 +41,8 @@ function elementsOf(
     return members.map(({ member }) => member);
   }
   if (type === "set") {
-    return new SetMembers(database.collection(key, type)).all().slice(offset, offset + limit);
+    const members = new SetMembers(database.collection(key, type)).all();
+    return inListedOrder(context, members).slice(offset, offset + limit);
   }
   if (type !== undefined) {
     throw new WrongTypeError();
