@@ -19,6 +19,8 @@ import { Replica } from "./replica.ts";
 import { fillingsOf } from "./workload.ts";
 
 const firstLevel = 17;
+/** All commands run once for each level. */
+const timeoutMs = 7_500 * (newestFeatureLevel - firstLevel + 1);
 const file = join(import.meta.dirname, "versions.txt");
 const texts = readFileSync(file, "utf8")
   .trimEnd()
@@ -56,22 +58,26 @@ it("has a line for every command", () => {
   expect(new Set(names)).toEqual(new Set(loggedCommands.keys()));
 });
 
-it("executes commands as earlier versions do at the same feature level", async () => {
-  const replica = new Replica();
-  replica.isLoadingAtOnce = true;
-  replica.level = firstLevel;
-  preparations.forEach((line) => replica.apply(line));
-  replica.disk.store.writeBack();
-  while (!replica.disk.store.isWrittenBack) {
-    replica.disk.checkpoint();
-  }
-  const lines = texts.map((text) => {
-    let line = text;
-    for (replica.level = firstLevel; replica.level <= newestFeatureLevel; replica.level++) {
-      const outcome = `: ${outcomeOf(replica, text.split(" "))}`;
-      line += line.endsWith(outcome) ? "" : ` | ${replica.level}${outcome}`;
+it(
+  "executes commands as earlier versions do at the same feature level",
+  async () => {
+    const replica = new Replica();
+    replica.isLoadingAtOnce = true;
+    replica.level = firstLevel;
+    preparations.forEach((line) => replica.apply(line));
+    replica.disk.store.writeBack();
+    while (!replica.disk.store.isWrittenBack) {
+      replica.disk.checkpoint();
     }
-    return `${line}\n`;
-  });
-  await expect(lines.join("")).toMatchFileSnapshot(file);
-});
+    const lines = texts.map((text) => {
+      let line = text;
+      for (replica.level = firstLevel; replica.level <= newestFeatureLevel; replica.level++) {
+        const outcome = `: ${outcomeOf(replica, text.split(" "))}`;
+        line += line.endsWith(outcome) ? "" : ` | ${replica.level}${outcome}`;
+      }
+      return `${line}\n`;
+    });
+    await expect(lines.join("")).toMatchFileSnapshot(file);
+  },
+  timeoutMs,
+);
