@@ -46,6 +46,7 @@ export {
   MergedMembers,
 } from "./merged-members.ts";
 export { SetMembers, unionOf } from "./set-members.ts";
+export { SharedCount } from "./shared-count.ts";
 export {
   encodeFields,
   type StreamEntry,

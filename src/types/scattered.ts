@@ -10,6 +10,8 @@ import type { Collection } from "./collection.ts";
 import { elementKeys } from "./passing-keys.ts";
 import { hashOf } from "./records.ts";
 
+/** Of the members of sets and of sorted sets. */
+export const memberTag = 0x6d;
 /** Where the name begins in the key of an element. */
 export const nameAt = 5;
 /** Exclusive bound of the numbers. */
@@ -44,6 +46,11 @@ function boundOf(tag: number, number: number): Uint8Array {
   bound[0] = tag;
   writeU32(bound, 1, number);
   return bound;
+}
+
+/** Where one of so many equal slices of the order begins. */
+export function sliceBound(tag: number, slice: number, sliceCount: number): Uint8Array {
+  return boundOf(tag, Math.floor((slice / sliceCount) * numberEnd));
 }
 
 export interface ScannedNames {

@@ -18,10 +18,9 @@ import type { RowVisitor } from "../mvcc/contract.ts";
 import type { Collection } from "./collection.ts";
 import { elementKeys } from "./passing-keys.ts";
 import { newRecord } from "./records.ts";
-import { scanScattered, scatteredKey, scatteredName } from "./scattered.ts";
+import { memberTag, scanScattered, scatteredKey, scatteredName } from "./scattered.ts";
 import type { Visit } from "./visit.ts";
 
-const memberTag = 0x6d;
 const scoreTag = 0x73;
 /** Tag and score. */
 const orderedNameAt = 9;

@@ -3,10 +3,8 @@
 import { compareBytes, emptyBytes } from "../base/index.ts";
 import type { Collection } from "./collection.ts";
 import type { TakePart } from "./data-store.ts";
-import { nameAt, scanNames, scatteredKey, scatteredName } from "./scattered.ts";
+import { memberTag, nameAt, scanNames, scatteredKey, scatteredName } from "./scattered.ts";
 import type { Visit } from "./visit.ts";
-
-const memberTag = 0x6d;
 
 export interface ScannedMembers {
   /** Where to go on; 0 at the end. */

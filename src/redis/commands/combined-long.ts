@@ -1,5 +1,4 @@
-// ZUNION, ZINTER, ZDIFF and the counts of intersections on very many members, in steps
-// (long-reads.ts).
+// ZUNION, ZINTER and ZDIFF on very many members, in steps (long-reads.ts).
 
 import { copyBytes, type Steps } from "../../base/index.ts";
 import type { ReadSteps } from "../../mvcc/contract.ts";
@@ -22,7 +21,6 @@ import {
   type Sources,
   weighted,
 } from "./combined-sources.ts";
-import type { CommandContext } from "./command.ts";
 import { FoundMembers } from "./found-members.ts";
 import { forEachInSteps, type LongRead, type Moment, visitUntil } from "./long-reads.ts";
 import { orderOf } from "./ordering.ts";
@@ -68,47 +66,6 @@ export function combinedInSteps(
   };
 }
 
-/**
- * How many members all sources have, up to `limit` unless that is 0. Undefined where the smallest
- * one is short.
- */
-export function countInSteps(
-  { deferring }: CommandContext,
-  sources: Sources,
-  limit: number,
-): Reply | undefined {
-  const ordered = smallestFirst(sources);
-  const [smallest, ...others] = ordered;
-  if (deferring === undefined || smallest.size <= deferring.elementsAtOnceMax) {
-    return undefined;
-  }
-  if (limit > 0 && reaches(smallest, others, limit, deferring.elementsAtOnceMax)) {
-    return limit;
-  }
-  return deferring.defer({
-    elementCount: smallest.size,
-    *steps(moment) {
-      let count = 0;
-      yield* limit === 0
-        ? filter(moment, ordered, Math.min, () => count++)
-        : filterByLookups(moment, ordered, Math.min, () => ++count === limit);
-      return count;
-    },
-  });
-}
-
-/** Whether `limit` of the first members are shared. A limit is mostly there to end soon. */
-function reaches(first: Source, others: readonly Source[], limit: number, lookedAtMax: number) {
-  let [count, lookedAt] = [0, 0];
-  for (const { member } of first.walk()) {
-    count += Number(others.every((other) => other.scoreOf(member) !== undefined));
-    if (count === limit || lookedAtMax - ++lookedAt < limit - count) {
-      break;
-    }
-  }
-  return count === limit;
-}
-
 /** Gives `take` the members of the first source that the others let through. */
 function* filter(moment: Moment, sources: Sources, rule: Rule, take: TakeMember): ReadSteps<void> {
   const [first, ...others] = sources;
@@ -148,7 +105,7 @@ function rescored(rule: Rule, score: number, { weight }: Source, otherScore: num
 }
 
 /** The same without reading the others whole, and only until `take` says true. */
-function* filterByLookups(
+export function* filterByLookups(
   moment: Moment,
   [first, ...others]: Sources,
   rule: Rule,

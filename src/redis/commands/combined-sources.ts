@@ -2,7 +2,9 @@
 
 import {
   allScores,
+  type Collection,
   type ScoredMember,
+  ScoredMembers,
   SetMembers,
   type TakeMember,
   type Visit,
@@ -14,6 +16,7 @@ export type Aggregate = (first: number, second: number) => number;
 
 export interface Members {
   readonly key: Uint8Array;
+  readonly collection: Collection;
   readonly size: number;
   readonly scoreOf: (member: Uint8Array) => number | undefined;
   readonly walk: () => Iterable<ScoredMember>;
@@ -30,13 +33,15 @@ export interface Source extends Members {
 export type Sources = readonly [Source, ...Source[]];
 
 /** Throws WrongTypeError. */
-export function membersOf(context: CommandContext, key: Uint8Array): Members {
-  const set = plainSetOf(context, key);
-  if (set === undefined) {
-    const scored = scoredMembers(context.database, key);
+export function membersOf({ database }: CommandContext, key: Uint8Array): Members {
+  const type = database.typeOf(key) === "set" ? "set" : "zset";
+  const collection = database.collection(key, type);
+  if (type === "zset") {
+    const scored = new ScoredMembers(collection);
     const all = Number.MAX_SAFE_INTEGER;
     return {
       key,
+      collection,
       get size() {
         return scored.size;
       },
@@ -47,12 +52,14 @@ export function membersOf(context: CommandContext, key: Uint8Array): Members {
         scored.isVisitable ? scored.visitOf(allScores, 0, all, false, take) : undefined,
     };
   }
-  return membersOfSet(key, set);
+  return membersOfSet(key, collection);
 }
 
-export function membersOfSet(key: Uint8Array, set: SetMembers): Members {
+export function membersOfSet(key: Uint8Array, collection: Collection): Members {
+  const set = new SetMembers(collection);
   return {
     key,
+    collection,
     size: set.size,
     scoreOf: (member) => scoreIn(set, member),
     *walk() {

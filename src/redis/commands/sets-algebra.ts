@@ -11,7 +11,7 @@ import {
 } from "../../types/index.ts";
 import { ErrorReply, type Reply, SetReply } from "../reply.ts";
 import { latin1, optionOf, parseCount, syntaxError } from "./arguments.ts";
-import { countInSteps } from "./combined-long.ts";
+import { countLarge } from "./combined-count.ts";
 import { membersOfSet, withWeights } from "./combined-sources.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { inListedOrder, ListedMembers } from "./integer-sets.ts";
@@ -105,21 +105,6 @@ function* lookUp(
   } while (latin1(cursor) !== "0");
 }
 
-/** Undefined where looking members up costs less. */
-function countMerged(context: CommandContext, sets: Sets): Reply | undefined {
-  const isLarge = !context.isInScript && sets.every((set) => set.isVisitable);
-  const ordered = isLarge ? smallestFirst(sets) : [];
-  if (!isWorthMerging(ordered)) {
-    return undefined;
-  }
-  const merged = new MergedMembers(ordered, "intersection");
-  return filledBy(context, merged.visits, function* () {
-    let count = 0;
-    yield* merged.show(() => count++);
-    return count;
-  });
-}
-
 function sintercard(context: CommandContext, args: Args): Reply {
   const { keys, rest } = parseNumberedKeys(args, 0);
   let limit = 0;
@@ -134,16 +119,13 @@ function sintercard(context: CommandContext, args: Args): Reply {
       throw new ErrorReply(fault);
     }
   }
-  const sets = setsOf(context, keys);
-  const merged = limit === 0 ? countMerged(context, sets) : undefined;
-  if (merged !== undefined) {
-    return merged;
-  }
+  const collections = keys.map((key) => context.database.collection(key, "set"));
+  const sets = collections.map((collection) => new SetMembers(collection));
   const long =
     context.deferring !== undefined && sets.every((set) => set.isVisitable)
-      ? countInSteps(
+      ? countLarge(
           context,
-          withWeights(sets.map((set, at) => membersOfSet(keys[at] as Uint8Array, set))),
+          withWeights(collections.map((each, at) => membersOfSet(keys[at] as Uint8Array, each))),
           limit,
         )
       : undefined;

@@ -5,7 +5,8 @@ import { compareBytes, greatestOf } from "../../base/index.ts";
 import { type Algebra, packedElementsMax, type ScoredMember } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, parseDouble, syntaxError } from "./arguments.ts";
-import { combinedInSteps, countInSteps } from "./combined-long.ts";
+import { countLarge } from "./combined-count.ts";
+import { combinedInSteps } from "./combined-long.ts";
 import {
   type Aggregate,
   membersOf,
@@ -146,7 +147,7 @@ function zintercard(context: CommandContext, args: Args): Reply {
     }
   }
   const weightedSources = withWeights(sources);
-  const long = countInSteps(context, weightedSources, limit);
+  const long = countLarge(context, weightedSources, limit);
   if (long !== undefined) {
     return long;
   }
