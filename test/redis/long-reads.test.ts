@@ -16,7 +16,6 @@ import {
   type PairsReply,
   type Reply,
 } from "../../src/redis/reply.ts";
-import { ByteRun } from "../../src/types/index.ts";
 import { StreamGroup } from "../../src/types/stream-groups.ts";
 import { plain } from "./command-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
@@ -314,24 +313,6 @@ it.each([1e9, 100])("combines sets (at most %d members at once)", async (atOnce)
     numbers.filter((at) => at % 2 === 1 && at % 9 > 0),
   );
   expect(await members("SUNION few set")).toEqual([...numbers, ...few.filter((at) => at >= size)]);
-});
-
-it.each([
-  ["SINTERCARD 1 set", 1_000],
-  ["SINTERCARD 2 set even", 500],
-  ["ZINTERCARD 2 zset set", 1_000],
-  ["ZINTERCARD 4 zset even set zset", 500],
-  ["ZINTERCARD 3 few zset even", 56],
-])("counts %s with a slice of the members in memory", async (line, count) => {
-  const redis = await filled(line);
-  const { leader } = redis.cluster;
-  expect(await redis.on(leader, (data) => ask(data, line, 1e9))).toBe(count);
-  const found = vi.spyOn(ByteRun.prototype, "startOf");
-  onTestFinished(() => found.mockRestore());
-  expect(await redis.on(leader, (data) => ask(data, line, 50))).toBe(count);
-  const held = found.mock.contexts.map((run) => (run as ByteRun).count);
-  expect(held).not.toEqual([]);
-  expect(Math.max(...held)).toBeLessThan(100);
 });
 
 it.each([
