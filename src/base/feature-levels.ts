@@ -40,7 +40,8 @@
 //  20  scripts may call INFO and PUBSUB, and PUBLISH counts the receivers of any channel
 //      (redis/commands/member-queries.ts); WATCH tells keys of one revision in swapped databases
 //      apart (redis/commands/watching.ts)
-//  21  small sets of integers are listed in order (redis/commands/integer-sets.ts)
+//  21  small sets of integers are listed in order (redis/commands/integer-sets.ts); scripts that
+//      only read are stored too (redis/read-only-scripts.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -74,5 +75,6 @@ export const linearCommandsLevel = 19;
 export const scriptQueriesLevel = 20;
 export const watchedSpacesLevel = 20;
 export const sortedIntegersLevel = 21;
+export const storedReadScriptsLevel = 21;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 21;

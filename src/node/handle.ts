@@ -211,6 +211,8 @@ export interface DataHandle {
   readonly mixesPipelines: boolean;
   /** Whether members tell a script how many have heard its message. */
   readonly countsScriptReceivers: boolean;
+  /** Whether members store scripts that only read. */
+  readonly storesReadScripts: boolean;
   /** Whether feature level 16 is in force. */
   readonly areStreamsExtended: boolean;
   /** Raises the feature level as far as all members know. Undefined if that is in force. */

@@ -20,7 +20,6 @@ import { changesData, isAlwaysRead, isJoined, isOfOneKey, isScript } from "./com
 import type { Command } from "./commands/command.ts";
 import { loggedCommands as known } from "./commands/index.ts";
 import { tooLarge } from "./commands/limits.ts";
-import { MemberQueries, type Query } from "./commands/member-queries.ts";
 import { usageOf } from "./commands/memory-usage.ts";
 import { rangeOfKey, rangesOf, refusalOfMessages, rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
@@ -51,8 +50,9 @@ import { happenedIn } from "./happened.ts";
 import { LogEntries } from "./log-entries.ts";
 import { MemberReads, type Read, type Replies, runAll } from "./member-reads.ts";
 import { writeToEnd } from "./postponed-writes.ts";
-import { firstAttempt, QueryAnswers } from "./query-answers.ts";
+import { QueryAnswers } from "./query-answers.ts";
 import { reachOf } from "./reach.ts";
+import { ReadOnlyScripts } from "./read-only-scripts.ts";
 import { mayTakeSteps, removeInSteps, type Run } from "./removals-in-steps.ts";
 import type { ErrorReply, Reply } from "./reply.ts";
 import { luaEngine } from "./scripts/engine.ts";
@@ -83,6 +83,7 @@ export class MemberData implements DataAccess {
   readonly #answers: QueryAnswers;
   readonly #writes: GatheredWrites<DataCommand, Reply>;
   readonly #entries: LogEntries;
+  readonly #scripts: ReadOnlyScripts;
   readonly #messages: GatheredMessages;
   /** Of the writes under way those of which somebody wants to know when they are executed. */
   readonly #observed = new Map<
@@ -119,6 +120,7 @@ export class MemberData implements DataAccess {
       reads: this.#reads,
       answers: this.#answers,
     });
+    this.#scripts = new ReadOnlyScripts(handle, this.#entries, this.#answers);
     this.#clock = clock;
     this.#left = new LeftPlaces(clock, (left) => this.#entries.execute(system, { left }));
     const soon = (callback: () => void): void => {
@@ -327,32 +329,8 @@ export class MemberData implements DataAccess {
     read: Read<T>,
   ): T | Promise<T> {
     return commands.some(isScript)
-      ? this.#readAnswering(caller, commands, read)
+      ? this.#scripts.run(commands, read, (attempt) => this.#readOnce(caller, commands, attempt))
       : this.#readOnce(caller, commands, read);
-  }
-
-  /** Reads again until its scripts have all their answers. */
-  #readAnswering<T extends Replies>(
-    caller: Caller,
-    commands: readonly DataCommand[],
-    read: Read<T>,
-    answered = firstAttempt,
-    retry = 1,
-  ): T | Promise<T> {
-    let open: readonly Query[] | undefined;
-    const result = this.#readOnce(caller, commands, (execution) => {
-      execution.queries = new MemberQueries(answered);
-      const replies = read(execution);
-      open = execution.openQueries;
-      return replies;
-    });
-    const finish = (replies: T): T | Promise<T> =>
-      open === undefined
-        ? replies
-        : this.#answers
-            .answer(commands, open, retry)
-            .then((next) => this.#readAnswering(caller, commands, read, next, retry + 1));
-    return result instanceof Promise ? result.then(finish) : finish(result);
   }
 
   #readOnce<T extends Replies>(

@@ -21,6 +21,7 @@ export function noDataOf(memberId: MemberId): DataHandle {
     areRightsExact: true,
     mixesPipelines: true,
     countsScriptReceivers: true,
+    storesReadScripts: true,
     areStreamsExtended: true,
     advanceFeatureLevel: () => undefined,
     roomFor: () => undefined,

@@ -48,6 +48,7 @@ it("does not have gigabytes loaded for a script that will be refused", () => {
   const sizeBytes = 1024 * 1024;
   const onDisk = {
     value: () => undefined,
+    count: () => 0,
     presence(key: Uint8Array) {
       throw new MissingRecords([copyBytes(key)], false, sizeBytes);
     },

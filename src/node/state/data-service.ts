@@ -27,6 +27,7 @@ import {
   type Revision,
   type Rng,
   scriptReceiversLevel,
+  storedReadScriptsLevel,
 } from "../../base/index.ts";
 import type { KeyRange, PinnedReader, ReadSteps } from "../../mvcc/contract.ts";
 import { MissingRecords } from "../../mvcc/index.ts";
@@ -246,6 +247,10 @@ export class DataService implements DataHandle {
 
   get countsScriptReceivers(): boolean {
     return this.#core.machine.state.features.value >= scriptReceiversLevel;
+  }
+
+  get storesReadScripts(): boolean {
+    return this.#core.machine.state.features.value >= storedReadScriptsLevel;
   }
 
   get areStreamsExtended(): boolean {

@@ -100,6 +100,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   #called: CalledCommands | undefined;
   #loads: ScriptLoads | undefined;
   #receivers: ReadonlyMap<string, number> | undefined;
+  #unknownScripts: Map<string, Uint8Array> | undefined;
   #queries: MemberQueries | undefined;
   /** Of the command that is run. */
   #args: readonly Uint8Array[] | undefined;
@@ -151,6 +152,11 @@ export class Execution implements ScriptSurroundings, Deferring {
   /** Undefined while scripts have called nothing. */
   get calledByScripts(): CalledCommands | undefined {
     return this.#called;
+  }
+
+  get unknownScripts(): Map<string, Uint8Array> {
+    this.#unknownScripts ??= new Map();
+    return this.#unknownScripts;
   }
 
   get loads(): ScriptLoads | undefined {

@@ -14,7 +14,7 @@ import { keyCommands } from "./keys.ts";
 import { lcsCommand } from "./lcs.ts";
 import { listCommands } from "./lists.ts";
 import { publishingCommands } from "./publishing.ts";
-import { scriptCommands } from "./scripts.ts";
+import { scriptCommands, storeScriptCommand } from "./scripts.ts";
 import { setCommands } from "./sets.ts";
 import { sortCommands } from "./sort.ts";
 import { sortedSetCommands } from "./sorted-sets.ts";
@@ -55,5 +55,8 @@ export const earlierCommands: ReadonlyMap<string, Command> = new Map(
 
 /** With those that are no commands on data, but may stand among them in the log. */
 export const loggedCommands: ReadonlyMap<string, Command> = new Map(
-  [...commands.values(), ...publishingCommands].map((command) => [command.name, command]),
+  [...commands.values(), ...publishingCommands, storeScriptCommand].map((command) => [
+    command.name,
+    command,
+  ]),
 );

@@ -94,6 +94,8 @@ export interface ScriptSurroundings {
   /** Takes note of what scripts call. */
   readonly called: CalledCommands;
   publish(message: RedisMessage): void;
+  /** Takes the texts that a read would have stored, by their SHA-1. */
+  readonly unknownScripts: Map<string, Uint8Array>;
   readonly queries: MemberQueries;
   /** As the member of the client has counted them unasked; undefined if it has not. */
   receiversOf(message: RedisMessage): number | undefined;

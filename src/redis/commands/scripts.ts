@@ -3,7 +3,7 @@
 // Scripts are stored with the data, under their SHA-1, so that all members know one that was given
 // to any of them.
 
-import { utf8 } from "../../base/index.ts";
+import { storedReadScriptsLevel, utf8 } from "../../base/index.ts";
 import { type Database, noMarks, scriptDatabase } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { latin1, optionOf } from "./arguments.ts";
@@ -60,9 +60,13 @@ const loadedFlags = 1;
 function store(context: CommandContext, sha1: string, text: Uint8Array, isLoaded: boolean): void {
   const stored = context.keySpace.database(scriptDatabase);
   const key = utf8(sha1);
-  if (!stored.has(key)) {
+  if (stored.typeAlone(key) === undefined) {
     const { engine, loads } = context.scripts;
     engine.check({ sha1, text: text.subarray(scriptHeaderOf(text).sizeBytes) }, loads);
+    if (stored.isReadOnly) {
+      context.scripts.unknownScripts.set(sha1, text);
+      return;
+    }
     if (!isLoaded && stored.keyCount >= executedMax) {
       forgetOne(stored, context.random);
     }
@@ -88,7 +92,9 @@ function evaluate(isReadOnly: boolean): Command["execute"] {
   return (context, [text = new Uint8Array(), ...args]) => {
     const given = parseScriptArguments(args);
     const sha1 = context.scripts.engine.sha1Of(text);
-    if (!isReadOnly && !readsOnly(text) && !context.scripts.isFull) {
+    const isStored =
+      context.featureLevel >= storedReadScriptsLevel || !(isReadOnly || readsOnly(text));
+    if (isStored && !context.scripts.isFull) {
       store(context, sha1, text, false);
     }
     return run(context, sha1, text, given, isReadOnly);
@@ -160,6 +166,19 @@ const scriptCommand: Command = {
   flags: ["write", "noscript"],
   // Clients load a script before they run it, whichever keys it is for.
   rangesOf: (_, [name]) => (["LOAD", "EXISTS"].includes(optionOf(name)) ? [] : [everything]),
+};
+
+/** Sent by a member for a script that it has run as a read, from `storedReadScriptsLevel` on. */
+export const storeScriptCommand: Command = {
+  name: "storescript",
+  arity: 2,
+  group: "scripting",
+  flags: ["write", "noscript"],
+  keys: [0, 0, 0],
+  execute(context, [text = new Uint8Array()]) {
+    store(context, context.scripts.engine.sha1Of(text), text, false);
+    return "OK";
+  },
 };
 
 export const scriptCommands: readonly Command[] = [
