@@ -41,7 +41,8 @@
 //      (redis/commands/member-queries.ts); WATCH tells keys of one revision in swapped databases
 //      apart (redis/commands/watching.ts)
 //  21  small sets of integers are listed in order (redis/commands/integer-sets.ts); scripts that
-//      only read are stored too (redis/read-only-scripts.ts)
+//      only read are stored too (redis/read-only-scripts.ts); strings may grow to 512 MiB
+//      (types/long-string.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -76,5 +77,6 @@ export const scriptQueriesLevel = 20;
 export const watchedSpacesLevel = 20;
 export const sortedIntegersLevel = 21;
 export const storedReadScriptsLevel = 21;
+export const hugeStringsLevel = 21;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 21;

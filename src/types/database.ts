@@ -12,6 +12,7 @@ import type { Collection, CollectionStore } from "./collection.ts";
 import type { DataReader } from "./data-store.ts";
 import { HashFields } from "./hash-fields.ts";
 import { type CollectionType, type DataType, KeyEntry, notPlain, plainText } from "./key-entry.ts";
+import type { StringPart } from "./long-string.ts";
 import {
   deadlineRange,
   hashEnd,
@@ -165,9 +166,33 @@ export class Database {
     return this.#stringEntry(key)?.storedTextBytes ?? 0;
   }
 
+  /** 0 for a string that is one record. */
+  storedPieceCount(key: Uint8Array): number {
+    return this.#stringEntry(key)?.pieceCount ?? 0;
+  }
+
   /** What a string has from `start` up to `end`. Throws WrongTypeError. */
   stringPart(key: Uint8Array, start: number, end: number): Uint8Array {
     return this.#stringEntry(key)?.textPart(start, end) ?? emptyBytes;
+  }
+
+  /** The same in parts, without those that were never written and so are zero. */
+  writtenParts(key: Uint8Array, start: number, end: number): Iterable<StringPart> {
+    return this.#stringEntry(key)?.writtenParts(start, end) ?? [];
+  }
+
+  /** Whether `string` would throw TooMuchWork for its length. Throws WrongTypeError. */
+  isHugeString(key: Uint8Array): boolean {
+    return this.#stringEntry(key)?.isHugeString === true;
+  }
+
+  /** Replaces the key by a string without a deadline, which is zero beside these parts. */
+  setStringParts(key: Uint8Array, lengthBytes: number, parts: Iterable<StringPart>): void {
+    this.delete(key);
+    this.writeStringPart(key, lengthBytes - 1, Uint8Array.of(0));
+    for (const { offset, bytes } of parts) {
+      this.writeStringPart(key, offset, bytes);
+    }
   }
 
   /**
@@ -277,6 +302,11 @@ export class Database {
     const entry = this.#entry(from);
     const { type, deadlineMs } = entry;
     target.delete(to);
+    if (entry.isHugeString) {
+      target.setStringParts(to, entry.textBytes, entry.writtenParts(0, entry.textBytes));
+      target.setDeadline(to, deadlineMs);
+      return;
+    }
     if (type === undefined || type === "string") {
       target.setString(to, entry.text ?? emptyBytes, deadlineMs);
       target.setMarks(to, entry.marks);

@@ -36,6 +36,7 @@ export {
 } from "./key-space.ts";
 export { KnownPlaces } from "./known-places.ts";
 export { ListElements } from "./list-elements.ts";
+export { joinedBytesMax, pieceBytes, type StringPart } from "./long-string.ts";
 export * from "./maintenance.ts";
 export { packedElementsMax } from "./packed-map.ts";
 export * from "./scored-members.ts";

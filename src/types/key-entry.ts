@@ -13,7 +13,7 @@
 import { CorruptionError, emptyBytes, noLease, readU64, writeU64 } from "../base/index.ts";
 import { numberMark } from "../mvcc/index.ts";
 import { Collection, type CollectionStore } from "./collection.ts";
-import { LongString } from "./long-string.ts";
+import { isHuge, LongString, type StringPart } from "./long-string.ts";
 import { deadlineKey, droppedKey, fieldDeadlineKey, isHeadOf, newRecord } from "./records.ts";
 import { marksSize, noMarks, readMarks, type StringMarks, writeMarks } from "./string-marks.ts";
 import { readVarint, varintBytes, writeVarint } from "./varint.ts";
@@ -239,6 +239,10 @@ export class KeyEntry {
     return this.#isInPieces ? this.#pieces().storedBytes : this.#loaded().length;
   }
 
+  get pieceCount(): number {
+    return this.#isInPieces ? this.#pieces().pieceCount : 0;
+  }
+
   /** The bytes of a string from `start` up to `end`, as far as it has them. */
   textPart(start: number, end: number): Uint8Array {
     if (this.#isInPieces) {
@@ -247,6 +251,18 @@ export class KeyEntry {
     const part = this.#loaded().subarray(start, end);
     this.#store.work.read(0, part.length);
     return part;
+  }
+
+  /** The same without what was never written. */
+  writtenParts(start: number, end: number): Iterable<StringPart> {
+    return this.#isInPieces
+      ? this.#pieces().writtenParts(start, end)
+      : [{ offset: start, bytes: this.textPart(start, end) }];
+  }
+
+  /** Unlike `textBytes` it reads nothing. */
+  get isHugeString(): boolean {
+    return this.#isInPieces && isHuge(this.#pieces().length, this.#store.work);
   }
 
   /**

@@ -4,13 +4,25 @@
 // A piece is an element of a large collection, under its number (4 bytes). The collection's counter
 // is the length of the string. What a stored piece lacks at its end is zero.
 
-import { readU32, writeU32 } from "../base/index.ts";
+import { hugeStringsLevel, readU32, writeU32 } from "../base/index.ts";
 import type { Collection, CollectionState } from "./collection.ts";
-import type { Work } from "./work.ts";
+import { TooMuchWork, type Work } from "./work.ts";
 
-const pieceBytes = 2048;
+export const pieceBytes = 2048;
+/** More is never put together: that would keep a member busy for seconds, and fill its memory. */
+export const joinedBytesMax: number = 64 * 1024 * 1024;
 /** Changed pieces that wait to be stored. */
 const changedMax = 64;
+
+export interface StringPart {
+  readonly offset: number;
+  readonly bytes: Uint8Array;
+}
+
+/** Whether so many bytes of a string can be used only part by part. */
+export function isHuge(lengthBytes: number, { featureLevel }: Work): boolean {
+  return lengthBytes > joinedBytesMax && featureLevel >= hugeStringsLevel;
+}
 
 export class LongString implements CollectionState {
   readonly #pieces: Collection;
@@ -27,13 +39,19 @@ export class LongString implements CollectionState {
     return this.#pieces.counter;
   }
 
+  /** At most. */
+  get pieceCount(): number {
+    return this.#pieces.size + this.#changed.size;
+  }
+
   /** At most so many bytes are in pieces. */
   get storedBytes(): number {
-    return Math.min(this.length, (this.#pieces.size + this.#changed.size) * pieceBytes);
+    return Math.min(this.length, this.pieceCount * pieceBytes);
   }
 
   /** The bytes from `start` up to `end`, which is not beyond the length. */
   read(start: number, end: number): Uint8Array {
+    this.#checkRead(end - start);
     this.#work.read(0, end - start);
     const bytes = new Uint8Array(end - start);
     const put = (number: number, piece: Uint8Array): void => {
@@ -56,6 +74,30 @@ export class LongString implements CollectionState {
       }
     });
     return bytes;
+  }
+
+  /** What pieces have from `start` up to `end`, in order. All else is zero. */
+  *writtenParts(start: number, end: number): Generator<StringPart, void, undefined> {
+    this.store();
+    const [first, next] = [Math.floor(start / pieceBytes), Math.ceil(end / pieceBytes)];
+    if (isHuge(end - start, this.#work)) {
+      this.#checkRead(this.#pieces.count(keyOf(first), keyOf(next)) * pieceBytes);
+    }
+    for (const { key, value } of this.#pieces.walk(keyOf(first), keyOf(next))) {
+      const at = readU32(key, 0) * pieceBytes;
+      const offset = Math.max(at, start);
+      const bytes = value.subarray(offset - at, end - at);
+      if (bytes.length > 0) {
+        yield { offset, bytes };
+      }
+    }
+  }
+
+  /** Before anything is loaded. */
+  #checkRead(sizeBytes: number): void {
+    if (isHuge(sizeBytes, this.#work)) {
+      throw new TooMuchWork("too much of a string is read at once");
+    }
   }
 
   /** Writes `part` at an offset, which may be beyond the end. */

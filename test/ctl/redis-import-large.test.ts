@@ -59,15 +59,33 @@ describe.skipIf(!isRedisInstalled())("import --redis", () => {
     expect((await target.lrange("k", 0, -1)).join("")).toBe(`${"120".repeat(103_333)}1`);
   }, 90_000);
 
-  it("brings over a list of 70 MB, and names a string that is too long", async () => {
+  it("brings over a list of 70 MB", async () => {
     await source.config("SET", "rdbcompression", "no");
     await repeat(source, 700, "'rpush', 'k', i .. ('x'):rep(1e5)");
-    await source.setrange("long", 70_000_000, "x");
-    const { exit, out, err } = await importSaved();
-    expect([exit, out], err).toEqual([1, one.out]);
-    expect(err).toContain("key long of database 0: a string may have 64 MiB at most");
+    expect(await importSaved()).toEqual(one);
     expect([await target.keys("*"), await target.llen("k")]).toEqual([["k"], 700]);
     expect(await target.lindex("k", 698)).toBe(await source.lindex("k", 698));
+  }, 90_000);
+
+  it("keeps a bitmap of 70 MB sparse, also through an export, and names one too long", async () => {
+    const directory = mkdtempSync(join(tmpdir(), "quorate-export-"));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const file = join(directory, "dump.rdb");
+    const bits = [3, 2 ** 26 - 1, 2 ** 26, 550_000_000];
+    await Promise.all(bits.map((bit) => source.setbit("k", bit, 1)));
+    await source.setbit("k", 560_000_000, 0);
+    await source.config("SET", "proto-max-bulk-len", "1gb");
+    await source.setrange("long", 2 ** 29, "x");
+    const { exit, out, err } = await importSaved();
+    expect([exit, out], err).toEqual([1, one.out]);
+    expect(err).toContain("key long of database 0: a string may have 512 MiB at most");
+
+    await run("export", "--redis", `--output=${file}`);
+    await target.flushall();
+    expect(await run("import", "--redis", file)).toEqual(one);
+    expect(await Promise.all(bits.map((bit) => target.getbit("k", bit)))).toEqual([1, 1, 1, 1]);
+    expect([await target.bitcount("k"), await target.strlen("k")]).toEqual([4, 70_000_001]);
+    expect(await target.memory("USAGE", "k")).toBeLessThan(500_000);
   }, 90_000);
 
   it.each([["XLEN k"], ["XTRIM k MAXLEN 4000"], ["XTRIM k MAXLEN 0"], ["XDEL k 1 2 77 4999 5000"]])(

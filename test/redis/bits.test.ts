@@ -12,9 +12,7 @@ it("reads and writes bits", () => {
   expect(world.run("SETBIT a 4294967296 1")).toBe(
     "ERR bit offset is not an integer or out of range",
   );
-  // More than one request can carry.
-  expect(world.run("SETBIT b 536870912 1")).toMatch(/^ERR bit offset/);
-  expect(world.run("BITFIELD b SET u8 536870905 1")).toMatch(/^ERR bit offset/);
+  expect(world.run("BITFIELD b SET u8 4294967289 1")).toMatch(/^ERR bit offset/);
   expect([world.run("GETBIT b 4294967295"), world.run("EXISTS b")]).toEqual([0, 0]);
   world.run("SET b foobar");
   expect(world.run("BITCOUNT b")).toBe(26);

@@ -298,7 +298,7 @@ class RedisImport {
     } else if (text.startsWith(tooLarge)) {
       this.#fail(entry, "its value is too large: see --max-request-bytes of the members");
     } else if (text.startsWith("ERR string exceeds")) {
-      this.#fail(entry, "a string may have 64 MiB at most");
+      this.#fail(entry, "a string may have 512 MiB at most, or 64 MiB during an upgrade");
     } else {
       throw new CommandError(exitCodes.error, `${nameOf(entry)}: ${text}`);
     }

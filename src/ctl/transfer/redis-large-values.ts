@@ -18,8 +18,6 @@ const wholeElementsMax = 20_000;
 const wholeBytesMax = 32 * 1024 * 1024;
 /** A dump of no more bytes is sent without a look into it. */
 export const unreadBytesMax: number = 32 * 1024;
-/** As the members have it. */
-const stringBytesMax = 64 * 1024 * 1024;
 const dumpVersion = 12;
 /** How long a value may take to be written. */
 const unfinishedMsMax = 24 * 3_600_000;
@@ -61,9 +59,6 @@ export async function writeInParts(
   const value = await readDump(dumped);
   if (value === undefined) {
     return "ERR Bad data format";
-  }
-  if (value.type === "string" && value.text.length > stringBytesMax) {
-    return "ERR string exceeds maximum allowed size";
   }
   const { dumpOf, rdbValueBytes } = await loadFormat();
   const parts = splitValue(name, value);

@@ -94,6 +94,10 @@ export function parseRedisUrl(text: string): RedisUrl | undefined {
 const keysAtOnceMax = 64;
 const bytesAtOnceTarget = 8 * 1024 * 1024;
 
+const tooMuch = "ERR too many elements or bytes";
+/** That of Redis 7.0. */
+const stringDumpVersion = 10;
+
 function isDenied(reply: RedisReply): reply is RedisRefusal & { text: `NOPERM${string}` } {
   return reply instanceof RedisRefusal && reply.text.startsWith("NOPERM");
 }
@@ -202,6 +206,12 @@ export class RedisServerKeys {
       ["TIME"],
       ...keys.map((key) => ["DUMP", key]),
     ]);
+    for (const [at, key] of keys.entries()) {
+      const dumped = replies[keys.length + 1 + at];
+      if (dumped instanceof RedisRefusal && dumped.text.startsWith(tooMuch)) {
+        replies[keys.length + 1 + at] = await this.#dumpInParts(key, dumped);
+      }
+    }
     const bytes = totalLength(replies.filter((reply) => reply instanceof Uint8Array));
     const fitting = Math.ceil((keys.length * bytesAtOnceTarget) / Math.max(1, bytes));
     this.#keysAtOnce = Math.min(keysAtOnceMax, 2 * this.#keysAtOnce, fitting);
@@ -216,6 +226,29 @@ export class RedisServerKeys {
       const deadlineMs = leftMs < 0 ? 0 : Math.min(nowMs + leftMs, Number.MAX_SAFE_INTEGER);
       return [{ databaseIndex, key, deadlineMs, dumped: () => this.#bytes(dumped) }];
     });
+  }
+
+  /** For a string that a member does not give at once; `refusal` for any other value. */
+  async #dumpInParts(key: Uint8Array, refusal: RedisRefusal): Promise<RedisReply> {
+    const length = await this.#server.run(["STRLEN", key]);
+    if (typeof length !== "number") {
+      return refusal;
+    }
+    const text = new Uint8Array(length);
+    for (let start = 0; start < length; start += bytesAtOnceTarget) {
+      failIfInterrupted(this.#interruption);
+      const end = Math.min(length, start + bytesAtOnceTarget);
+      const part = this.#bytes(
+        await this.#server.run(["GETRANGE", key, String(start), String(end - 1)]),
+      );
+      if (part.length < end - start) {
+        // Deleted or replaced meanwhile.
+        return null;
+      }
+      text.set(part, start);
+    }
+    const { dumpOf, rdbValueBytes } = await import("../../redis/rdb/saved-file.ts");
+    return length === 0 ? null : dumpOf(rdbValueBytes({ type: "string", text }), stringDumpVersion);
   }
 
   /** Our own time for a user who may not ask for the server's. */

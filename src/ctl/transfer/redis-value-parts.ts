@@ -8,8 +8,6 @@ type ValueOf<Type> = RdbValue & { readonly type: Type };
 
 /** Far below what members take, unless --max-request-bytes is very small. */
 const partBytesMax = 64 * 1024;
-/** Each part of a string costs a copy of all before it. */
-const stringPartsMax = 64;
 const elementOverheadBytes = 16;
 /** So many consumers and pending entries go with RESTORE, which alone keeps a consumer's times. */
 const restoredInGroupsMax = 1_000;
@@ -22,11 +20,11 @@ export interface ValueParts {
 
 export function splitValue(key: Uint8Array, value: RdbValue): ValueParts {
   switch (value.type) {
-    case "string": {
-      const bytes = Math.max(partBytesMax, Math.ceil(value.text.length / stringPartsMax));
-      const first = { ...value, text: value.text.subarray(0, bytes) };
-      return { first, rest: appends(key, value.text, bytes) };
-    }
+    case "string":
+      return {
+        first: { ...value, text: value.text.subarray(0, 1) },
+        rest: together(ranges(key, value.text)),
+      };
     case "stream":
       return splitStream(key, value);
     case "hash": {
@@ -77,13 +75,15 @@ function scoreText(score: number): string {
   return Object.is(score, -0) ? "-0" : text;
 }
 
-function* appends(
-  key: Uint8Array,
-  text: Uint8Array,
-  partBytes: number,
-): Generator<Command[], void> {
-  for (let at = partBytes; at < text.length; at += partBytes) {
-    yield [["APPEND", key, text.subarray(at, at + partBytes)]];
+/** The last byte sets the length. Zeros are not written, so a sparse bitmap stays small. */
+function* ranges(key: Uint8Array, text: Uint8Array): Generator<Command, void> {
+  yield ["SETRANGE", key, String(Math.max(0, text.length - 1)), text.subarray(-1)];
+  const zeros = new Uint8Array(partBytesMax);
+  for (let at = 0; at < text.length; at += partBytesMax) {
+    const part = text.subarray(at, at + partBytesMax);
+    if (Buffer.compare(part, zeros) !== 0) {
+      yield ["SETRANGE", key, String(at), part];
+    }
   }
 }
 

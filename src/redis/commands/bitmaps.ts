@@ -1,12 +1,13 @@
 // Strings as rows of bits, the highest bit of a byte first.
 
-import { emptyBytes, linearCommandsLevel, onesOf } from "../../base/index.ts";
-import type { Database } from "../../types/index.ts";
+import { emptyBytes, greatestOf, hugeStringsLevel, totalLength } from "../../base/index.ts";
+import { type Database, pieceBytes, type Work } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { integerOf, optionOf, parseCount, parseInteger, syntaxError } from "./arguments.ts";
-import { type BitOperator, combine, endOfRun, onesIn } from "./bit-runs.ts";
+import { type BitRange, countOnes, findBit } from "./bit-ranges.ts";
+import { type BitOperator, combine } from "./bit-runs.ts";
 import type { Command, CommandContext } from "./command.ts";
-import { stringBytesMax } from "./strings.ts";
+import { stringBytesMaxAt } from "./limits.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -25,14 +26,10 @@ export function parseBitOffset(arg: Uint8Array, unit = 1n): number {
 }
 
 /** Throws ErrorReply where a string of so many bytes would be too long. */
-export function checkLength(lengthBytes: number): void {
-  if (lengthBytes > stringBytesMax) {
+export function checkLength(lengthBytes: number, featureLevel: number): void {
+  if (lengthBytes > stringBytesMaxAt(featureLevel)) {
     throw new ErrorReply(invalidOffset);
   }
-}
-
-function bitAt(bytes: Uint8Array, offset: number): number {
-  return ((bytes[Math.floor(offset / 8)] ?? 0) >>> (7 - (offset % 8))) & 1;
 }
 
 /** The byte with the bit at `offset`; 0 beyond the end. */
@@ -41,7 +38,7 @@ function byteWith(database: Database, key: Uint8Array, offset: number): number {
   return database.stringPart(key, at, at + 1)[0] ?? 0;
 }
 
-function setbit({ database, notify }: CommandContext, args: Args): Reply {
+function setbit({ database, notify, featureLevel }: CommandContext, args: Args): Reply {
   const [key, position, value] = args as [Uint8Array, Uint8Array, Uint8Array];
   const offset = parseBitOffset(position);
   const bit = integerOf(value);
@@ -53,17 +50,11 @@ function setbit({ database, notify }: CommandContext, args: Args): Reply {
   const mask = 0x80 >>> (offset % 8);
   const before = (byte & mask) === 0 ? 0 : 1;
   if (at >= (database.stringLength(key) ?? 0) || before !== Number(bit)) {
-    checkLength(at + 1);
+    checkLength(at + 1, featureLevel);
     database.writeStringPart(key, at, Uint8Array.of(bit === 1n ? byte | mask : byte & ~mask));
     notify("$", "setbit", key);
   }
   return before;
-}
-
-/** Bits from `start` up to `end`. */
-interface BitRange {
-  readonly start: number;
-  readonly end: number;
 }
 
 /** START END [BYTE | BIT]; without an end the range goes to that of the string. */
@@ -82,24 +73,14 @@ function parseRange(args: Args, lengthBytes: number): BitRange {
   return { start: start * unit, end: end * unit };
 }
 
-function countOnes(database: Database, key: Uint8Array, { start, end }: BitRange): number {
-  if (start >= end) {
-    return 0;
-  }
-  const bytes = database.stringPart(key, Math.floor(start / 8), Math.ceil(end / 8));
-  const before = (bytes[0] as number) & ~(0xff >>> (start % 8));
-  const after = (bytes.at(-1) as number) & (0xff >>> (((end - 1) % 8) + 1));
-  return onesIn(bytes) - onesOf(before) - onesOf(after);
-}
-
-function bitcount({ database }: CommandContext, args: Args): Reply {
+function bitcount(context: CommandContext, args: Args): Reply {
   const [key] = args as [Uint8Array];
-  const lengthBytes = database.stringLength(key);
+  const lengthBytes = context.database.stringLength(key);
   if (lengthBytes === undefined) {
     return 0;
   }
   if (args.length === 1) {
-    return countOnes(database, key, { start: 0, end: lengthBytes * 8 });
+    return countOnes(context, key, { start: 0, end: lengthBytes * 8 });
   }
   if (args.length === 2 || args.length > 4) {
     throw new ErrorReply(syntaxError);
@@ -109,43 +90,7 @@ function bitcount({ database }: CommandContext, args: Args): Reply {
   if (from < 0 && to < 0 && from > to) {
     return 0;
   }
-  return countOnes(database, key, parseRange(args.slice(1), lengthBytes));
-}
-
-/** Of a string, looked at together: few at first, since the search may end soon. */
-const firstSearchedBytes = 512;
-const searchedBytesMax = 32 * 1024;
-
-/** The first bit of that value in the range, or -1. */
-function findBit(context: CommandContext, key: Uint8Array, bit: number, range: BitRange): number {
-  const { database, featureLevel } = context;
-  let searchedBytes = featureLevel >= linearCommandsLevel ? firstSearchedBytes : searchedBytesMax;
-  for (let start = range.start; start < range.end; ) {
-    const first = Math.floor(start / 8);
-    const end = Math.min(range.end, (first + searchedBytes) * 8);
-    const bytes = database.stringPart(key, first, Math.ceil(end / 8));
-    const found = findBitIn(bytes, bit, { start: start - first * 8, end: end - first * 8 });
-    if (found >= 0) {
-      return first * 8 + found;
-    }
-    start = end;
-    searchedBytes = Math.min(searchedBytesMax, 4 * searchedBytes);
-  }
-  return -1;
-}
-
-function findBitIn(bytes: Uint8Array, bit: number, { start, end }: BitRange): number {
-  const others = bit === 1 ? 0 : 0xff;
-  for (let offset = start; offset < end; ) {
-    if (offset % 8 === 0 && bytes[offset / 8] === others) {
-      offset = 8 * endOfRun(bytes, offset / 8, others);
-    } else if (bitAt(bytes, offset) === bit) {
-      return offset;
-    } else {
-      offset++;
-    }
-  }
-  return -1;
+  return countOnes(context, key, parseRange(args.slice(1), lengthBytes));
 }
 
 function bitpos(context: CommandContext, args: Args): Reply {
@@ -164,14 +109,60 @@ function bitpos(context: CommandContext, args: Args): Reply {
   if (range.start >= range.end) {
     return -1;
   }
-  const found = findBit(context, key, bit, range);
   // A string goes on with zeros, unless an end was given.
-  return found === -1 && bit === 0 && args.length < 4 ? end : found;
+  return findBit(context, key, bit, range, bit === 0 && args.length < 4 ? end : -1);
 }
 
 const operators: readonly BitOperator[] = ["AND", "OR", "XOR", "NOT"];
 
-function bitop({ database, notify, work }: CommandContext, args: Args): Reply {
+/** BITOP piece by piece, where any source has one. Returns the length of the result. */
+function combineHuge(
+  { database, work }: CommandContext,
+  operator: BitOperator,
+  target: Uint8Array,
+  keys: Args,
+): number {
+  const length = greatestOf(keys.map((key) => database.stringLength(key) ?? 0));
+  const offsets = new Set<number>();
+  const cover = (start: number, end: number): void => {
+    for (let offset = start; offset < end; offset += pieceBytes) {
+      offsets.add(offset);
+    }
+  };
+  if (operator === "NOT") {
+    cover(0, length);
+  } else {
+    const sizes = keys.map((key) => database.storedStringBytes(key));
+    const sparsest = keys[sizes.indexOf(sizes.reduce((a, b) => Math.min(a, b)))] as Uint8Array;
+    for (const key of operator === "AND" ? [sparsest] : keys) {
+      for (const { offset, bytes } of database.writtenParts(key, 0, length)) {
+        cover(offset, offset + bytes.length);
+      }
+    }
+  }
+  // All are made before any is written, since the target may be a source.
+  work.keep(offsets.size * keys.length, offsets.size * (pieceBytes + totalLength(keys)));
+  const parts = Array.from(offsets, (offset) => {
+    const end = Math.min(length, offset + pieceBytes);
+    const sources = keys.map((key) => database.stringPart(key, offset, end));
+    return { offset, bytes: combined(work, operator, sources, end - offset) };
+  });
+  database.setStringParts(target, length, parts);
+  return length;
+}
+
+function combined(work: Work, operator: BitOperator, sources: Args, length: number): Uint8Array {
+  const result = new Uint8Array(length);
+  result.set(sources[0] as Uint8Array);
+  for (const source of sources.slice(operator === "NOT" ? 0 : 1)) {
+    work.read(0, length - source.length);
+    combine(result, operator, source);
+  }
+  return result;
+}
+
+function bitop(context: CommandContext, args: Args): Reply {
+  const { database, notify, work, featureLevel } = context;
   const [operation, target, ...keys] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
   const name = optionOf(operation);
   const operator = operators.find((each) => each === name);
@@ -181,6 +172,11 @@ function bitop({ database, notify, work }: CommandContext, args: Args): Reply {
   if (operator === "NOT" && keys.length > 1) {
     throw new ErrorReply("ERR BITOP NOT must be called with a single source key.");
   }
+  if (featureLevel >= hugeStringsLevel && keys.some((key) => database.isHugeString(key))) {
+    const lengthBytes = combineHuge(context, operator, target, keys);
+    notify("$", "set", target);
+    return lengthBytes;
+  }
   const sources = keys.map((key) => database.string(key) ?? emptyBytes);
   const length = sources.reduce((longest, source) => Math.max(longest, source.length), 0);
   if (length === 0) {
@@ -189,13 +185,7 @@ function bitop({ database, notify, work }: CommandContext, args: Args): Reply {
     }
     return 0;
   }
-  const result = new Uint8Array(length);
-  result.set(sources[0] as Uint8Array);
-  for (const source of sources.slice(operator === "NOT" ? 0 : 1)) {
-    work.read(0, length - source.length);
-    combine(result, operator, source);
-  }
-  database.setString(target, result, 0);
+  database.setString(target, combined(work, operator, sources, length), 0);
   notify("$", "set", target);
   return length;
 }

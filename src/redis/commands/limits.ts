@@ -1,5 +1,7 @@
 // How much one command may do, in the steps of types/work.ts.
 
+import { hugeStringsLevel } from "../../base/index.ts";
+import { joinedBytesMax } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
 
 /** Beyond what one command may read or write. */
@@ -24,3 +26,8 @@ export const readTransactionStepsMax = 100_000_000;
 
 /** No command has a longer name. */
 export const commandNameBytesMax = 32;
+
+/** How long a string may become when parts of it are written. */
+export function stringBytesMaxAt(featureLevel: number): number {
+  return featureLevel >= hugeStringsLevel ? 512 * 1024 * 1024 : joinedBytesMax;
+}

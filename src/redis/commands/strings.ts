@@ -15,17 +15,13 @@ import type { Command, CommandContext } from "./command.ts";
 import { positiveDeadlineOf, timeOptions } from "./deadline.ts";
 import { addSummands, parseSummand, zeroSummand } from "./decimal.ts";
 import { digestOf, isValueCondition, meets, type ValueCondition } from "./value-conditions.ts";
+import { stringBytesMaxAt } from "./limits.ts";
 import { inSlices } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
 const integerMin = -(2n ** 63n);
 const integerMax = 2n ** 63n - 1n;
-/**
- * Redis' proto-max-bulk-len: as much as fits into one request. A longer string could not be written
- * at once, and would keep a member busy for seconds.
- */
-export const stringBytesMax: number = 64 * 1024 * 1024;
 
 const tooLong = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 
@@ -233,11 +229,11 @@ function incrbyfloat({ database, notify, work }: CommandContext, args: Args): Re
   return value;
 }
 
-function append({ database, notify }: CommandContext, args: Args): Reply {
+function append({ database, notify, featureLevel }: CommandContext, args: Args): Reply {
   const [key, tail] = args as [Uint8Array, Uint8Array];
   const length = database.stringLength(key) ?? 0;
   const newLength = length + tail.length;
-  if (newLength > stringBytesMax) {
+  if (newLength > stringBytesMaxAt(featureLevel)) {
     throw new ErrorReply(tooLong);
   }
   database.writeStringPart(key, length, tail);
@@ -259,7 +255,7 @@ function getrange({ database }: CommandContext, args: Args): Reply {
   return start < end ? database.stringPart(key, start, end) : emptyBytes;
 }
 
-function setrange({ database, notify }: CommandContext, args: Args): Reply {
+function setrange({ database, notify, featureLevel }: CommandContext, args: Args): Reply {
   const [key, offset, part] = args as [Uint8Array, Uint8Array, Uint8Array];
   const at = parseCount(offset);
   if (at < 0) {
@@ -270,7 +266,7 @@ function setrange({ database, notify }: CommandContext, args: Args): Reply {
   if (part.length === 0) {
     return length;
   }
-  if (end > stringBytesMax) {
+  if (end > stringBytesMaxAt(featureLevel)) {
     throw new ErrorReply(tooLong);
   }
   database.writeStringPart(key, at, part);

@@ -2,7 +2,7 @@
 // behaves in one way, the value says so.
 
 import { evictionPolicies } from "../../types/index.ts";
-import { stringBytesMax } from "../commands/strings.ts";
+import { requestBytesMax } from "../protocol/request-parser.ts";
 import {
   elsewhere,
   eventClasses,
@@ -74,7 +74,7 @@ const rows: readonly (readonly [names: string, defaultText: string, kind: Settin
   ["min-replicas-to-write min-slaves-to-write", "0", count],
   ["notify-keyspace-events", "", eventClasses],
   ["port", "0", noPort],
-  ["proto-max-bulk-len", String(stringBytesMax), kept(String(stringBytesMax))],
+  ["proto-max-bulk-len", String(requestBytesMax), kept(String(requestBytesMax))],
   ["rdbchecksum", "yes", fixed],
   ["rdbcompression", "yes", yesNo],
   ["repl-backlog-size", "1048576", memory],
