@@ -145,3 +145,16 @@ test.each(["EVAL", "EVAL_RO"])("%s tracks what each script reads, and no more", 
   client.close();
   other.close();
 });
+
+test("a change right behind a script is told by its key", async () => {
+  const pushes: Value[] = [];
+  const client = await Resp3Client.connect(ports[0] as number, (push) => pushes.push(push));
+  await client.send("CLIENT TRACKING ON");
+  client.cork(() => {
+    void client.send(`EVAL ${script} late`);
+    void client.send("SET late 1");
+  });
+  await client.send("EXISTS none");
+  expect(pushes).toEqual([told("late")]);
+  client.close();
+});
