@@ -118,25 +118,18 @@ const operators: readonly BitOperator[] = ["AND", "OR", "XOR", "NOT"];
 /** BITOP piece by piece, where any source has one. Returns the length of the result. */
 function combineHuge(
   { database, work }: CommandContext,
-  operator: BitOperator,
+  operator: Exclude<BitOperator, "NOT">,
   target: Uint8Array,
   keys: Args,
 ): number {
   const length = greatestOf(keys.map((key) => database.stringLength(key) ?? 0));
   const offsets = new Set<number>();
-  const cover = (start: number, end: number): void => {
-    for (let offset = start; offset < end; offset += pieceBytes) {
-      offsets.add(offset);
-    }
-  };
-  if (operator === "NOT") {
-    cover(0, length);
-  } else {
-    const sizes = keys.map((key) => database.storedStringBytes(key));
-    const sparsest = keys[sizes.indexOf(sizes.reduce((a, b) => Math.min(a, b)))] as Uint8Array;
-    for (const key of operator === "AND" ? [sparsest] : keys) {
-      for (const { offset, bytes } of database.writtenParts(key, 0, length)) {
-        cover(offset, offset + bytes.length);
+  const sizes = keys.map((key) => database.storedStringBytes(key));
+  const sparsest = keys[sizes.indexOf(sizes.reduce((a, b) => Math.min(a, b)))] as Uint8Array;
+  for (const key of operator === "AND" ? [sparsest] : keys) {
+    for (const { offset, bytes } of database.writtenParts(key, 0, length)) {
+      for (let at = 0; at < bytes.length; at += pieceBytes) {
+        offsets.add(offset + at);
       }
     }
   }
@@ -172,7 +165,12 @@ function bitop(context: CommandContext, args: Args): Reply {
   if (operator === "NOT" && keys.length > 1) {
     throw new ErrorReply("ERR BITOP NOT must be called with a single source key.");
   }
-  if (featureLevel >= hugeStringsLevel && keys.some((key) => database.isHugeString(key))) {
+  // NOT would fill every hole.
+  if (
+    operator !== "NOT" &&
+    featureLevel >= hugeStringsLevel &&
+    keys.some((key) => database.isHugeString(key))
+  ) {
     const lengthBytes = combineHuge(context, operator, target, keys);
     notify("$", "set", target);
     return lengthBytes;

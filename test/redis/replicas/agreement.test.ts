@@ -55,7 +55,9 @@ class Pair {
       this.refusalCount++;
     }
     this.#disturb(line);
-    expect(this.cold.apply(line, expected), shown).toEqual(expected);
+    // What is refused anyway has no counts that would be just enough.
+    const enough = expected.reply === refusal ? undefined : expected;
+    expect(this.cold.apply(line, enough), shown).toEqual(expected);
   }
 
   #disturb(line: CommandLine): void {

@@ -35,6 +35,7 @@ const furtherTexts = [
   "HSETEX <hash> [FNX|FXX] [PX <seconds>|KEEPTTL] FIELDS 1 <member> <value>",
   `SCRIPT {LOAD return(1)|EXISTS ${sha1}|FLUSH}`,
   `{EVALSHA|EVALSHA_RO} ${sha1} 0`,
+  "SETBIT <string> {536870912|4294967295} 1",
   "STORESCRIPT <script>",
   "DELEX <string> [{IFEQ|IFNE} <value>|IFDNE 0123456789abcdef]",
   "DELIFEQ <string> <value>",
