@@ -13,6 +13,8 @@ export const pieceBytes = 2048;
 export const joinedBytesMax: number = 64 * 1024 * 1024;
 /** Changed pieces that wait to be stored. */
 const changedMax = 64;
+/** To look for the pieces of a range, also where it has none. */
+const stepsPerSearch = 300;
 
 export interface StringPart {
   readonly offset: number;
@@ -78,6 +80,7 @@ export class LongString implements CollectionState {
 
   /** What pieces have from `start` up to `end`, in order. All else is zero. */
   *writtenParts(start: number, end: number): Generator<StringPart, void, undefined> {
+    this.#work.spend(stepsPerSearch);
     this.store();
     const [first, next] = [Math.floor(start / pieceBytes), Math.ceil(end / pieceBytes)];
     if (isHuge(end - start, this.#work)) {
