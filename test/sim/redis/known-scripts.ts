@@ -2,7 +2,7 @@
 
 import type { Marks } from "../marks.ts";
 import { demand } from "../violation.ts";
-import type { Call, RedisClient } from "./client.ts";
+import { Call, type RedisClient } from "./client.ts";
 import type { ScriptText } from "./script-texts.ts";
 
 export interface ScriptUses {
@@ -24,6 +24,11 @@ export class KnownScripts {
 
   noteStored(text: ScriptText, call: Call): void {
     this.#usesOf(text).stored.push(call);
+  }
+
+  /** The answer to EVAL_RO does not tell whether storing the text has failed or timed out. */
+  noteRead(text: ScriptText, { callMs }: Call): void {
+    this.noteStored(text, new Call(callMs));
   }
 
   noteLookup(text: ScriptText, call: Call): void {

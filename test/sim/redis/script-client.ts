@@ -50,7 +50,9 @@ export class ScriptClient {
       if (client.rng.below(2) === 0) {
         const onCall = (each: Call): void => {
           run.onCall?.(each);
-          if (!text.isReadOnly) {
+          if (text.isReadOnly) {
+            scripts.noteRead(text, each);
+          } else {
             scripts.noteStored(text, each);
           }
         };
