@@ -13,6 +13,7 @@ import { Replica, textOf } from "./replica.ts";
 import { drawLine, fillingsOf, inScript, templates } from "./workload.ts";
 
 const roundsEach = 3;
+const templatesEachMax = 16;
 const refusal = textOf(tooLarge);
 const tiny = { pageSizeBytesMax: 1024, blockSizeBytesTarget: 1024, groupPagesMax: 8 };
 
@@ -87,16 +88,25 @@ it("has a template for every command", () => {
 
 const groupOf = ({ name }: Template): string | undefined => loggedCommands.get(name)?.group;
 
-it.each([...new Set(templates.map(groupOf))])(
-  "members agree on commands of the group %s",
-  (name) => {
-    const group = templates.filter((template) => groupOf(template) === name);
+/** The stores grow with each command and are hashed often, so a large group takes several pairs. */
+const parts = [...new Set(templates.map(groupOf))].flatMap((name) => {
+  const group = templates.filter((template) => groupOf(template) === name);
+  const count = Math.ceil(group.length / templatesEachMax);
+  return Array.from({ length: count }, (_, part) => {
+    const tried = group.filter((_template, at) => at % count === part);
+    return [name, part + 1, group, tried] as const;
+  });
+});
+
+it.each(parts)(
+  "members agree on commands of the group %s, part %i",
+  (_name, _part, group, tried) => {
     const rng = new SeededRng(chosenSeed());
     const pair = new Pair(rng);
     const any = (from: readonly Template[]): CommandLine =>
       drawLine(from[rng.below(from.length)] as Template, rng);
     for (let round = 0; round < roundsEach; round++) {
-      for (const template of group) {
+      for (const template of tried) {
         const line = drawLine(template, rng);
         if (round === 0 || rng.below(3) === 0) {
           pair.fill(line);
