@@ -19,6 +19,9 @@ const bucketWords = bucketPlaces * placeWords;
 const offsetBits = 20;
 const offsetMask = 2 ** offsetBits - 1;
 
+/** A longer key is found in the index sooner than it is hashed, and each write would hash it. */
+const keyBytesMax = 4096;
+
 const placesMin = 1024;
 /** The table grows so much at once, and begins empty then. */
 const growth = 4;
@@ -47,7 +50,7 @@ export class KnownPairs {
   /** Whether the newest pair of `key` is known; `pair` has it then. */
   find(key: Uint8Array, pair: PairReader): boolean {
     const table = this.#table;
-    if (table.length === 0) {
+    if (!this.#mayKnow(key)) {
       return false;
     }
     const hash = hashOf(key);
@@ -68,12 +71,14 @@ export class KnownPairs {
 
   /** The newest pair of `key` is the field at `offset` of the block. */
   note(key: Uint8Array, block: HistoryBlock, offset: number): void {
-    this.#place(hashOf(key), block, offset);
+    if (key.length <= keyBytesMax) {
+      this.#place(hashOf(key), block, offset);
+    }
   }
 
   /** As `note`, after a put: only a key that had a place gets the new one. */
   move(key: Uint8Array, block: HistoryBlock, offset: number): void {
-    if (this.#table.length > 0) {
+    if (this.#mayKnow(key)) {
       const hash = hashOf(key);
       if (this.#clear(hash)) {
         this.#place(hash, block, offset);
@@ -83,7 +88,7 @@ export class KnownPairs {
 
   /** The key is deleted. */
   forget(key: Uint8Array): void {
-    if (this.#table.length > 0) {
+    if (this.#mayKnow(key)) {
       this.#clear(hashOf(key));
     }
   }
@@ -93,6 +98,10 @@ export class KnownPairs {
     if (this.#table.length > 0) {
       this.#begin(0);
     }
+  }
+
+  #mayKnow(key: Uint8Array): boolean {
+    return this.#table.length > 0 && key.length <= keyBytesMax;
   }
 
   #place(hash: number, block: HistoryBlock, offset: number): void {

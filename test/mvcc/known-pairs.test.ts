@@ -91,6 +91,17 @@ describe.each([
     expect(read(cold, "key")).toBe("kept");
   });
 
+  it.each([4_096, 4_097])("shows what was written last to a key of %i bytes", (length) => {
+    const cold = new ColdStore({ records });
+    const key = "k".repeat(length);
+    for (const value of ["first", "second"]) {
+      cold.put(key, value);
+      expect([read(cold, key), read(cold, key)]).toEqual([value, value]);
+    }
+    cold.store.transact((txn) => txn.delete(utf8(key), false));
+    expect(read(cold, key)).toBeUndefined();
+  });
+
   it("searches no page, also after the keys were put anew and a checkpoint has written them", () => {
     const cold = new ColdStore({ blockSizeBytesTarget: 1_000, records });
     const keys = Array.from({ length: 100 }, (_, number) => `key${number}`);
