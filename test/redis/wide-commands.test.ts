@@ -32,8 +32,11 @@ it.each(lines)("executes %s", (line) => {
   world.run("XGROUP CREATE x g 0 MKSTREAM");
   const [first = "", repeated = "", last = ""] = line.replace("#", String(count)).split(/[[\]]/);
   const wordsOf = (text: string): Uint8Array[] => text.split(" ").filter(Boolean).map(utf8);
-  const middle = new Array<Uint8Array[]>(count).fill(wordsOf(repeated)).flat();
-  const args = [...wordsOf(first).slice(1), ...middle, ...wordsOf(last)];
+  const [args, middle] = [wordsOf(first).slice(1), wordsOf(repeated)];
+  for (let at = 0; at < count; at++) {
+    args.push(...middle);
+  }
+  args.push(...wordsOf(last));
   const { name } = commandOf(first);
   expect(commands.has(name)).toBe(true);
   expect(String(plain(world.execute(0, name, args))).slice(0, 100)).not.toMatch(/^(ERR|WRONG)/);

@@ -14,10 +14,10 @@ import type { Reply } from "../reply.ts";
 import { formatDouble } from "./arguments.ts";
 import {
   type Aggregate,
-  membersOf,
   scoresOf,
   smallestFirst,
   type Source,
+  sourceOf,
   type Sources,
   weighted,
 } from "./combined-sources.ts";
@@ -147,7 +147,7 @@ function* lookUp(
 /** `after` is as for `visitUntil`. */
 function* show(
   moment: Moment,
-  { key, visitOf }: Source,
+  source: Source,
   take: TakeMember,
   after: () => ReadSteps<boolean> | boolean = () => false,
 ): ReadSteps<void> {
@@ -155,12 +155,12 @@ function* show(
     moment.work.keep(0, end - start);
     take(bytes, start, end, score);
   };
-  const visit = visitOf(keep);
+  const visit = source.visitOf(keep);
   if (visit !== undefined) {
     yield* visitUntil(moment, visit, after);
     return;
   }
-  const members = yield* moment.read("own", (context) => [...membersOf(context, key).walk()]);
+  const members = yield* moment.read("own", (context) => [...sourceOf(context, source.key).walk()]);
   members.forEach(({ member, score }) => keep(member, 0, member.length, score));
   const last = after();
   yield* typeof last === "boolean" ? [] : last;

@@ -14,71 +14,75 @@ import { scoredMembers } from "./sorted-sets-access.ts";
 
 export type Aggregate = (first: number, second: number) => number;
 
-export interface Members {
+/** A set of either kind, as a command combines it with others. */
+export class Source {
   readonly key: Uint8Array;
   readonly collection: Collection;
-  readonly size: number;
-  readonly scoreOf: (member: Uint8Array) => number | undefined;
-  readonly walk: () => Iterable<ScoredMember>;
-  /** Shows what `walk` gives. */
-  readonly visitAll: (take: TakeMember) => void;
-  /** To show the same later; undefined where that cannot be done. */
-  readonly visitOf: (take: TakeMember) => Visit | undefined;
-}
+  readonly #set: SetMembers | ScoredMembers;
+  /** Of a sorted set known from `weigh` on. Members must agree on when counting is charged. */
+  size: number;
+  weight = 1;
 
-export interface Source extends Members {
-  readonly weight: number;
+  constructor(key: Uint8Array, collection: Collection, type: "set" | "zset") {
+    this.key = key;
+    this.collection = collection;
+    this.#set = type === "set" ? new SetMembers(collection) : new ScoredMembers(collection);
+    this.size = type === "set" ? this.#set.size : 0;
+  }
+
+  weigh(weight: number): void {
+    this.weight = weight;
+    if (this.#set instanceof ScoredMembers) {
+      this.size = this.#set.size;
+    }
+  }
+
+  scoreOf(member: Uint8Array): number | undefined {
+    return scoreIn(this.#set, member);
+  }
+
+  walk(): Iterable<ScoredMember> {
+    return this.#set instanceof SetMembers ? walkScored(this.#set) : this.#set.walk();
+  }
+
+  /** Shows what `walk` gives. */
+  visitAll(take: TakeMember): void {
+    if (this.#set instanceof SetMembers) {
+      this.#set.visitAll((bytes, start, end) => take(bytes, start, end, 1));
+    } else {
+      this.#set.visitAll(take);
+    }
+  }
+
+  /** To show the same later; undefined where that cannot be done. */
+  visitOf(take: TakeMember): Visit | undefined {
+    if (!this.#set.isVisitable) {
+      return undefined;
+    }
+    return this.#set instanceof SetMembers
+      ? this.#set.visitOf((bytes, start, end) => take(bytes, start, end, 1))
+      : this.#set.visitOf(allScores, 0, Number.MAX_SAFE_INTEGER, false, take);
+  }
 }
 
 export type Sources = readonly [Source, ...Source[]];
 
 /** Throws WrongTypeError. */
-export function membersOf({ database }: CommandContext, key: Uint8Array): Members {
+export function sourceOf({ database }: CommandContext, key: Uint8Array): Source {
   const type = database.typeOf(key) === "set" ? "set" : "zset";
-  const collection = database.collection(key, type);
-  if (type === "zset") {
-    const scored = new ScoredMembers(collection);
-    const all = Number.MAX_SAFE_INTEGER;
-    return {
-      key,
-      collection,
-      get size() {
-        return scored.size;
-      },
-      scoreOf: (member) => scored.scoreOf(member),
-      walk: () => scored.walk(),
-      visitAll: (take) => scored.visitAll(take),
-      visitOf: (take) =>
-        scored.isVisitable ? scored.visitOf(allScores, 0, all, false, take) : undefined,
-    };
-  }
-  return membersOfSet(key, collection);
+  return new Source(key, database.collection(key, type), type);
 }
 
-export function membersOfSet(key: Uint8Array, collection: Collection): Members {
-  const set = new SetMembers(collection);
-  return {
-    key,
-    collection,
-    size: set.size,
-    scoreOf: (member) => scoreIn(set, member),
-    *walk() {
-      for (const member of set.walk()) {
-        yield { member, score: 1 };
-      }
-    },
-    visitAll: (take) => set.visitAll((bytes, start, end) => take(bytes, start, end, 1)),
-    visitOf: (take) =>
-      set.isVisitable ? set.visitOf((bytes, start, end) => take(bytes, start, end, 1)) : undefined,
-  };
+function* walkScored(set: SetMembers): Iterable<ScoredMember> {
+  for (const member of set.walk()) {
+    yield { member, score: 1 };
+  }
 }
 
 /** The weight is 1 where none is given. */
-export function withWeights(all: readonly Members[], weights: readonly number[] = []): Sources {
-  return all.map((members, at) => ({ ...members, weight: weights[at] ?? 1 })) as [
-    Source,
-    ...Source[],
-  ];
+export function withWeights(all: readonly Source[], weights: readonly number[] = []): Sources {
+  all.forEach((source, at) => source.weigh(weights[at] ?? 1));
+  return all as Sources;
 }
 
 /** As `scoreOf`, without counting the members: at an old revision that may take long. */
@@ -88,9 +92,7 @@ export function scoresOf(
   members: readonly Uint8Array[],
 ): (number | undefined)[] {
   const set = plainSetOf(context, key) ?? scoredMembers(context.database, key);
-  return members.map((member) =>
-    set instanceof SetMembers ? scoreIn(set, member) : set.scoreOf(member),
-  );
+  return members.map((member) => scoreIn(set, member));
 }
 
 function plainSetOf({ database }: CommandContext, key: Uint8Array): SetMembers | undefined {
@@ -98,7 +100,10 @@ function plainSetOf({ database }: CommandContext, key: Uint8Array): SetMembers |
   return isSet ? new SetMembers(database.collection(key, "set")) : undefined;
 }
 
-function scoreIn(set: SetMembers, member: Uint8Array): number | undefined {
+function scoreIn(set: SetMembers | ScoredMembers, member: Uint8Array): number | undefined {
+  if (set instanceof ScoredMembers) {
+    return set.scoreOf(member);
+  }
   return set.has(member) ? 1 : undefined;
 }
 

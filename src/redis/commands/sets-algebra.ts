@@ -12,7 +12,7 @@ import {
 import { ErrorReply, type Reply, SetReply } from "../reply.ts";
 import { latin1, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import { countLarge } from "./combined-count.ts";
-import { membersOfSet, withWeights } from "./combined-sources.ts";
+import { Source, withWeights } from "./combined-sources.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { inListedOrder, ListedMembers } from "./integer-sets.ts";
 import { filledBy, type Moment } from "./long-reads.ts";
@@ -125,7 +125,9 @@ function sintercard(context: CommandContext, args: Args): Reply {
     context.deferring !== undefined && sets.every((set) => set.isVisitable)
       ? countLarge(
           context,
-          withWeights(collections.map((each, at) => membersOfSet(keys[at] as Uint8Array, each))),
+          withWeights(
+            collections.map((each, at) => new Source(keys[at] as Uint8Array, each, "set")),
+          ),
           limit,
         )
       : undefined;

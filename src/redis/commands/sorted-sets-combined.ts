@@ -9,9 +9,9 @@ import { countLarge } from "./combined-count.ts";
 import { combinedInSteps } from "./combined-long.ts";
 import {
   type Aggregate,
-  membersOf,
   numberOr0,
   smallestFirst,
+  sourceOf,
   type Sources,
   weighted,
   withWeights,
@@ -44,7 +44,7 @@ function parseSources(context: CommandContext, args: Args, command: string) {
   if (count > args.length - 1) {
     throw new ErrorReply(syntaxError);
   }
-  const sources = args.slice(1, 1 + count).map((key) => membersOf(context, key));
+  const sources = args.slice(1, 1 + count).map((key) => sourceOf(context, key));
   return { sources, options: args.slice(1 + count) };
 }
 
