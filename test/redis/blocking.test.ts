@@ -3,101 +3,18 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { nobody, QuorateError } from "../../src/base/index.ts";
 import type { NodeHandle } from "../../src/node/handle.ts";
-import { BlockedClients } from "../../src/redis/blocking/blocked-clients.ts";
 import { LocalLine } from "../../src/redis/blocking/lines.ts";
-import type { Wait } from "../../src/redis/commands/command.ts";
 import { wrongType } from "../../src/redis/commands/execution.ts";
 import { commands } from "../../src/redis/commands/index.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { Turns } from "../../src/redis/commands/turns.ts";
-import { type DataCommand, MemberData } from "../../src/redis/index.ts";
 import type { Reply } from "../../src/redis/reply.ts";
 import type { SimMember } from "../sim/member.ts";
 import type { SimProcess } from "../sim/process.ts";
 import { type Plain, plain } from "./command-world.ts";
 import { DoorWorld, talk } from "./door-world.ts";
-import { commandOf, RedisCluster } from "./redis-cluster.ts";
-
-class WaitingCluster {
-  readonly redis: RedisCluster;
-  readonly #blocked = new Map<SimMember, BlockedClients>();
-  readonly #data = new Map<SimMember, MemberData>();
-  /** Who was served, with what, in that order. */
-  readonly served: string[] = [];
-
-  private constructor(redis: RedisCluster) {
-    this.redis = redis;
-  }
-
-  static async start(members: number): Promise<WaitingCluster> {
-    return new WaitingCluster(await RedisCluster.start(members));
-  }
-
-  blockedOn(member: SimMember): BlockedClients {
-    let blocked = this.#blocked.get(member);
-    if (blocked === undefined) {
-      const { clock } = member.process as SimProcess;
-      const data = new MemberData(member.node as never, this.redis.rng, clock);
-      blocked = new BlockedClients(data, clock);
-      this.#blocked.set(member, blocked);
-      this.#data.set(member, data);
-    }
-    return blocked;
-  }
-
-  /** Commands of one client, one after the other. Resolves when the first try is over. */
-  async wait(member: SimMember, name: string, ...lines: string[]): Promise<void> {
-    const client = { caller: nobody };
-    const execute = async (): Promise<void> => {
-      for (const command of lines.map(commandOf)) {
-        const reply = await this.blockedOn(member).run(client, command, waitOf(command));
-        this.served.push(`${name} ${JSON.stringify(plain(reply as Reply))}`);
-      }
-    };
-    (member.process as SimProcess).run(() => void execute());
-    await this.redis.cluster.run(20);
-  }
-
-  /** As connections do with commands of their clients. Returns how many steps changed data. */
-  async supply(member: SimMember, ...lines: string[]): Promise<number> {
-    const blocked = this.blockedOn(member);
-    const data = this.#data.get(member) as MemberData;
-    let steps = 0;
-    const stop = data.follow(({ events }) => {
-      steps += events.length > 0 ? 1 : 0;
-    });
-    (member.process as SimProcess).run(() => {
-      const batch = lines.map(commandOf);
-      void data.run(nobody, batch);
-      blocked.supply(batch);
-    });
-    await this.redis.cluster.run(100);
-    stop();
-    return steps;
-  }
-
-  async run(member: SimMember, ...lines: string[]): Promise<Plain[]> {
-    const replies = await this.redis.run(member, ...lines);
-    await this.redis.cluster.run(100);
-    return replies;
-  }
-}
-
-/** `first` and `second` are the followers. */
-async function startThree() {
-  const world = await WaitingCluster.start(3);
-  const { cluster } = world.redis;
-  const { leader } = cluster;
-  const [first, second] = cluster.world.members.filter((member) => member !== leader) as [
-    SimMember,
-    SimMember,
-  ];
-  return { world, cluster, leader, first, second };
-}
-
-function waitOf({ name, args }: DataCommand): Wait {
-  return commands.get(name)?.waits?.(args) as Wait;
-}
+import { commandOf } from "./redis-cluster.ts";
+import { startThree, WaitingCluster, waitOf } from "./waiting-cluster.ts";
 
 it("gives each element to one client, in the order in which they came", async () => {
   const world = await WaitingCluster.start(1);

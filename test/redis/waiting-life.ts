@@ -2,7 +2,8 @@
 // a timeout would hide that somebody was not woken.
 
 import { fromUtf8, nobody, type SeededRng } from "../../src/base/index.ts";
-import { type BlockedClient, BlockedClients } from "../../src/redis/blocking/blocked-clients.ts";
+import { BlockedClients } from "../../src/redis/blocking/blocked-clients.ts";
+import type { BlockedClient } from "../../src/redis/blocking/waiter.ts";
 import type { Wait } from "../../src/redis/commands/command.ts";
 import { commands } from "../../src/redis/commands/index.ts";
 import { errorReplyOf } from "../../src/redis/errors.ts";

@@ -18,7 +18,7 @@
 // A client makes one try at a time, so it never takes two elements. It may go while its try is on
 // the way to the log, or get a timeout. What the try takes then goes back (returned-elements.ts).
 
-import { afterAtLeast, type Caller, type Clock, system, type Timer } from "../../base/index.ts";
+import { afterAtLeast, type Clock, system } from "../../base/index.ts";
 import type { Wait } from "../commands/command.ts";
 import { wrongType } from "../commands/execution.ts";
 import { isNothing, type TurnReply } from "../commands/turns.ts";
@@ -26,54 +26,10 @@ import type { Line, LineNews, LineState } from "../commands/waiting-lines.ts";
 import type { DataAccess, DataCommand, Happened } from "../data-access.ts";
 import { errorReplyOf } from "../errors.ts";
 import { ErrorReply, nullArray, type Reply } from "../reply.ts";
-import type { TrackedClient } from "../tracking/tracked-client.ts";
 import { Lines, type LocalLine } from "./lines.ts";
 import { ReturnedElements } from "./returned-elements.ts";
-import { departures, supplyOf, vain } from "./supplies.ts";
-
-/** Whoever waits; one command at a time. */
-export interface BlockedClient {
-  /** May throw QuorateError. */
-  readonly caller: Caller;
-  /** While it is told which keys change. */
-  readonly tracked?: Pick<TrackedClient, "begin" | "end"> | undefined;
-}
-
-/** Undefined for a client that is gone. */
-type Outcome = Reply | undefined;
-
-class Waiter {
-  readonly client: BlockedClient;
-  readonly command: DataCommand;
-  wait: Wait;
-  /** One for each key, without repetition. */
-  lines: readonly LocalLine<Waiter>[] = [];
-  /** By which it stands in the lines of all members; 0 while it does not. */
-  ticket = 0;
-  /** It has lost its places, or there may be something to claim. */
-  mustTryAgain = false;
-  timer: Timer | undefined;
-  /** Until a pending entry may have been idle for long enough. */
-  claimTimer: Timer | undefined;
-  /** Whether its first try is over. */
-  isBlocked = false;
-  isTrying = false;
-  /** Nobody is there to get anything. */
-  isLost = false;
-  /** How the wait ends if the try under way finds nothing. */
-  ending: { readonly outcome: Outcome } | undefined;
-  readonly resolved: Promise<Outcome>;
-  resolve: (outcome: Outcome) => void = () => undefined;
-
-  constructor(client: BlockedClient, command: DataCommand, wait: Wait) {
-    this.client = client;
-    this.command = command;
-    this.wait = wait;
-    this.resolved = new Promise((resolve) => {
-      this.resolve = resolve;
-    });
-  }
-}
+import { departures, type Supply, supplyOf, vain } from "./supplies.ts";
+import { type BlockedClient, isReader, type Outcome, Waiter } from "./waiter.ts";
 
 /** For the first client of a line to take what is there. It has this time twice. */
 const patienceMs = 500;
@@ -131,7 +87,7 @@ export class BlockedClients {
     });
     const { databaseIndex } = command;
     const lines = wait.keys.map((key) => this.#lines.join(waiter, databaseIndex, key));
-    waiter.lines = [...new Set(lines)];
+    waiter.lines = lines.length === 1 ? lines : [...new Set(lines)];
     if (wait.timeoutMs !== Number.POSITIVE_INFINITY) {
       waiter.timer = afterAtLeast(this.#clock, wait.timeoutMs, () => this.#end(waiter, nullArray));
     }
@@ -144,15 +100,45 @@ export class BlockedClients {
     if (this.#waiters.size === 0) {
       return;
     }
+    let counts: Map<LocalLine<Waiter>, number> | undefined;
     for (const command of commands) {
       const supply = supplyOf(command);
-      for (const line of supply ? this.#lines.of(supply.databaseIndex, supply.key) : []) {
-        const { foremost, first, purpose } = line;
-        const isOwn = first === undefined || first.member === this.#data.memberStart;
-        if (supply && purpose?.startsWith(supply.type) && foremost !== undefined && isOwn) {
-          this.#takeFirst(line, this.#byTicket.get(first?.ticket ?? 0) ?? foremost, supply.count);
-        }
+      if (supply === undefined) {
+        continue;
       }
+      for (const line of this.#linesFor(supply)) {
+        counts ??= new Map();
+        counts.set(line, (counts.get(line) ?? 0) + supply.count);
+      }
+    }
+    // Tries that are under way stand before these commands in the log, and get nothing of them.
+    counts?.forEach((count, line) => line.restingFor(count).forEach((each) => this.#wake(each)));
+  }
+
+  /** After a try that may move an element. Many find none, so they all wake the same client. */
+  #passOn(command: DataCommand): void {
+    const supply = supplyOf(command);
+    for (const { first, foremost } of supply ? this.#linesFor(supply) : []) {
+      this.#wake(this.#byTicket.get(first?.ticket ?? 0) ?? foremost);
+    }
+  }
+
+  /** Those in which no client of another member is known to be the first. */
+  #linesFor({ databaseIndex, key, type }: Supply): readonly LocalLine<Waiter>[] {
+    const lines: LocalLine<Waiter>[] = [];
+    for (const line of this.#lines.of(databaseIndex, key)) {
+      const { first, purpose } = line;
+      const isOwn = first === undefined || first.member === this.#data.memberStart;
+      if (isOwn && purpose?.startsWith(type) === true) {
+        lines.push(line);
+      }
+    }
+    return lines;
+  }
+
+  #wake(waiter: Waiter | undefined): void {
+    if (waiter?.isTrying === false) {
+      void this.#take(waiter);
     }
   }
 
@@ -197,6 +183,7 @@ export class BlockedClients {
     timer?.cancel();
     waiter.claimTimer?.cancel();
     this.#waiters.delete(client);
+    const isFirstToLeave = this.#left.size === 0;
     for (const line of lines) {
       const wasFirst = line.firstClaimerLike(waiter) === waiter;
       this.#lines.leave(waiter, line);
@@ -208,18 +195,20 @@ export class BlockedClients {
     }
     if (ticket !== 0) {
       this.#number(waiter, 0);
-      this.#data.leave(lines.map((line) => ({ ...placeIn(line), ticket })));
+      this.#data.leave(lines.map((line) => ({ ticket, ...placeIn(line) })));
     }
     if (this.#waiters.size === 0 && !this.#hasFailedTry) {
       this.#stopFollowing?.();
       this.#stopFollowing = undefined;
     }
     waiter.resolve(outcome);
-    queueMicrotask(() => {
-      const left = [...this.#left];
-      this.#left.clear();
-      this.#serve(left);
-    });
+    if (isFirstToLeave) {
+      queueMicrotask(() => {
+        const left = [...this.#left];
+        this.#left.clear();
+        this.#serve(left);
+      });
+    }
   }
 
   #number(waiter: Waiter, ticket: number): void {
@@ -275,6 +264,7 @@ export class BlockedClients {
       if (line !== undefined) {
         line.first = first;
         line.turns = turns;
+        line.available = state.available;
         touched.add(line);
       } else if (turns > 0 && first?.member === this.#data.memberStart) {
         // The log had given a place to a client that was gone, and has not heard of that.
@@ -311,9 +301,7 @@ export class BlockedClients {
 
   #tryAgain(waiter: Waiter): void {
     waiter.mustTryAgain = true;
-    if (!waiter.isTrying) {
-      void this.#take(waiter);
-    }
+    this.#wake(waiter);
   }
 
   /** Lets those try whose turn it is, if there may be something and they do not try already. */
@@ -332,7 +320,7 @@ export class BlockedClients {
   }
 
   #serveFirst(line: LocalLine<Waiter>, foremost: Waiter): void {
-    const { first, turns } = line;
+    const { first } = line;
     if (first !== undefined && first.member !== this.#data.memberStart) {
       if (!line.isWatched) {
         void this.#watch(line, first);
@@ -347,17 +335,10 @@ export class BlockedClients {
       }
       return;
     }
-    this.#takeFirst(line, next, turns);
-  }
-
-  /** Lets `count` clients of this member try, `next` being mostly the foremost one. */
-  #takeFirst(line: LocalLine<Waiter>, next: Waiter, count: number): void {
-    let left = count;
-    for (const waiter of new Set([next, ...line.foremostOf(count)])) {
-      if (left-- > 0 && !waiter.isTrying) {
-        void this.#take(waiter);
-      }
-    }
+    this.#wake(next);
+    // It is mostly the foremost one.
+    const turns = next === foremost ? line.turns : line.turns - 1;
+    line.foremostOf(turns).forEach((waiter) => this.#wake(waiter));
   }
 
   /** Passes the first client of a line, another member's, if it does not take what is there. */
@@ -395,7 +376,7 @@ export class BlockedClients {
     waiter.isTrying = true;
     waiter.mustTryAgain = false;
     waiter.claimTimer?.cancel();
-    const reply = await this.#run(waiter, { ...command, ticket });
+    const reply = await this.#run(waiter, { ticket, ...command });
     if (Array.isArray(reply)) {
       const [answer, nextTicket, retryMs] = reply as unknown as TurnReply;
       this.#number(waiter, nextTicket);
@@ -453,7 +434,7 @@ export class BlockedClients {
       }
       const onExecuted = client.tracked?.begin([command]);
       const replies = this.#data.run(client.caller, [command], onExecuted);
-      this.supply([command]);
+      this.#passOn(command);
       return (await replies)[0] as Reply;
     } catch (error) {
       this.#hasFailedTry = true;
@@ -480,11 +461,6 @@ export class BlockedClients {
       }
     }
   }
-}
-
-/** Of XREAD, whose clients all get the same. */
-function isReader({ wait }: Waiter): boolean {
-  return wait.type === "stream" && wait.consumerGroup === undefined;
 }
 
 function placeIn({ databaseIndex, key, purpose = "" }: LocalLine<Waiter>): Line {

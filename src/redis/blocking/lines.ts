@@ -8,9 +8,13 @@ import { type Line, type LineState, purposeOf } from "../commands/waiting-lines.
 
 interface Waiting {
   readonly wait: Wait;
+  readonly isBlocked: boolean;
+  readonly isTrying: boolean;
 }
 
 export class LocalLine<Waiter extends Waiting> {
+  /** Of its database and key. */
+  readonly name: string;
   readonly databaseIndex: number;
   readonly key: Uint8Array;
   /** Undefined for the line of a single client that shares with nobody. */
@@ -18,6 +22,8 @@ export class LocalLine<Waiter extends Waiting> {
   readonly waiters = new Set<Waiter>();
   /** So many clients may find something in the key if they try. */
   turns = 0;
+  /** Elements in the key, when the log last told of the line. */
+  available = 0;
   /** Whose turn it is, of the clients of all members; undefined while that is not known. */
   first: LineState["first"];
   /** The first client is another member's, and it is watched whether it takes what is there. */
@@ -28,7 +34,8 @@ export class LocalLine<Waiter extends Waiting> {
    */
   #claimers: Map<number | undefined, Set<Waiter>> | undefined;
 
-  constructor(databaseIndex: number, key: Uint8Array, purpose: string | undefined) {
+  constructor(name: string, databaseIndex: number, key: Uint8Array, purpose: string | undefined) {
+    this.name = name;
     this.databaseIndex = databaseIndex;
     this.key = key;
     this.purpose = purpose;
@@ -68,14 +75,33 @@ export class LocalLine<Waiter extends Waiting> {
     return foremost;
   }
 
-  /** The first `count` that came. */
+  /** The first `count` that came, or fewer if they take all that is available. */
   foremostOf(count: number): readonly Waiter[] {
     const some: Waiter[] = [];
+    let left = this.available;
     for (const waiter of this.waiters) {
-      if (some.length === count) {
+      if (some.length === count || left <= 0) {
         break;
       }
       some.push(waiter);
+      left -= waiter.wait.wanted ?? 1;
+    }
+    return some;
+  }
+
+  /** The first that have no try under way, enough to take so many elements. */
+  restingFor(elementCount: number): readonly Waiter[] {
+    const some: Waiter[] = [];
+    let left = elementCount;
+    for (const waiter of this.waiters) {
+      // Behind one in its first try there are only others like it, as a rule.
+      if (left <= 0 || !waiter.isBlocked) {
+        break;
+      }
+      if (!waiter.isTrying) {
+        some.push(waiter);
+        left -= waiter.wait.wanted ?? 1;
+      }
     }
     return some;
   }
@@ -94,7 +120,8 @@ export class Lines<Waiter extends Waiting> {
     const ofKey = this.#lines.get(name) ?? new Map<string | Waiter, LocalLine<Waiter>>();
     this.#lines.set(name, ofKey);
     const purpose = purposeOf(waiter.wait);
-    const line = ofKey.get(purpose ?? waiter) ?? new LocalLine<Waiter>(databaseIndex, key, purpose);
+    const line =
+      ofKey.get(purpose ?? waiter) ?? new LocalLine<Waiter>(name, databaseIndex, key, purpose);
     ofKey.set(purpose ?? waiter, line);
     line.add(waiter);
     return line;
@@ -106,11 +133,7 @@ export class Lines<Waiter extends Waiting> {
   }
 
   /** Forgets a line that is of no use any more. `last` is the client that was in it. */
-  tidy(
-    { databaseIndex, key, purpose, waiters, isWatched }: LocalLine<Waiter>,
-    last?: Waiter,
-  ): void {
-    const name = nameOf(databaseIndex, key);
+  tidy({ name, purpose, waiters, isWatched }: LocalLine<Waiter>, last?: Waiter): void {
     const ofKey = this.#lines.get(name);
     const own = purpose ?? last;
     if (waiters.size > 0 || isWatched || ofKey === undefined || own === undefined) {

@@ -6,7 +6,7 @@ export interface Supply {
   readonly databaseIndex: number;
   readonly key: Uint8Array;
   readonly type: "list" | "stream" | "zset";
-  /** For so many clients, if the command succeeds. */
+  /** About so many elements, if the command succeeds. */
   readonly count: number;
 }
 
@@ -23,6 +23,13 @@ const keysOf = new Map<string, readonly [type: "list" | "stream" | "zset", at: n
   ["xadd", ["stream", 0]],
 ]);
 
+/** Of commands that bring several. */
+const wordsOfElements = new Map([
+  ["lpush", 1],
+  ["rpush", 1],
+  ["zadd", 2],
+]);
+
 /** Undefined for a command that brings nothing, or seldom. */
 export function supplyOf({ databaseIndex, name, args }: DataCommand): Supply | undefined {
   const found = keysOf.get(name);
@@ -30,7 +37,8 @@ export function supplyOf({ databaseIndex, name, args }: DataCommand): Supply | u
     return undefined;
   }
   const [type, at] = found;
-  const count = name === "lpush" || name === "rpush" ? args.length - 1 : 1;
+  const wordsEach = wordsOfElements.get(name);
+  const count = wordsEach === undefined ? 1 : Math.floor((args.length - 1) / wordsEach);
   return { databaseIndex, key: args[at] as Uint8Array, type, count };
 }
 

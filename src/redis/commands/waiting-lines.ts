@@ -11,8 +11,11 @@
 // what is there for its clients (../blocking). If it lives it asks for the same places again.
 
 import {
+  concatBytes,
   emptyBytes,
   fromUtf8,
+  newBytes,
+  putBytes,
   readU64,
   storedKeyBytesMax,
   totalLength,
@@ -42,6 +45,8 @@ export interface LineState extends Line {
   readonly first: Pick<RedisPlace, "member" | "ticket"> | undefined;
   /** So many clients of that member may try now: there is something for them, if only an error. */
   readonly turns: number;
+  /** Elements in the key. They may be too few for all turns, as a client can take several. */
+  readonly available: number;
 }
 
 /** How much a key holds for a line. Streams must exist, and their groups. */
@@ -61,6 +66,7 @@ const tooManyPlaces = new ErrorReply("ERR too many clients of this member wait f
 
 /** Their names, each with a number that tells which was there first. */
 const membersKey = utf8("members");
+const placesPrefix = utf8("places ");
 const streamPurpose = "stream ";
 /** Above all tickets. */
 const ticketEnd = Number.MAX_SAFE_INTEGER;
@@ -100,13 +106,13 @@ function memberIdOf(member: string): string {
 /** The key of a place among those of its member. */
 function rowOf({ databaseIndex, key, purpose }: Line, ticket: number): Uint8Array {
   const name = utf8(purpose);
-  const row = new Uint8Array(9 + name.length + key.length + 8);
+  const row = newBytes(9 + name.length + key.length + 8);
   row[0] = databaseIndex;
   // The lengths keep lines apart.
   writeU32(row, 1, name.length);
   writeU32(row, 5, key.length);
-  row.set(name, 9);
-  row.set(key, 9 + name.length);
+  putBytes(row, 9, name);
+  putBytes(row, 9 + name.length, key);
   writeU64(row, row.length - 8, ticket);
   return row;
 }
@@ -124,8 +130,9 @@ export class WaitingLines {
     return this.#keySpace.database(waiterDatabase).collection(membersKey, "hash");
   }
 
-  #placesOf(member: string): Collection {
-    return this.#keySpace.database(waiterDatabase).collection(utf8(`places ${member}`), "hash");
+  #placesOf(member: string | Uint8Array): Collection {
+    const key = concatBytes([placesPrefix, typeof member === "string" ? utf8(member) : member]);
+    return this.#keySpace.database(waiterDatabase).collection(key, "hash");
   }
 
   /** How many clients stand before the one with `ticket`; before a newcomer, whose ticket is 0. */
@@ -133,7 +140,7 @@ export class WaitingLines {
     const [start, end] = [rowOf(line, 0), rowOf(line, ticket === 0 ? ticketEnd : ticket)];
     return this.#members
       .keys(membersMax)
-      .reduce((sum, name) => sum + this.#placesOf(fromUtf8(name)).count(start, end), 0);
+      .reduce((sum, name) => sum + this.#placesOf(name).count(start, end), 0);
   }
 
   /** Whether a client may take up to `wanted` of the `available` elements. */
@@ -145,33 +152,31 @@ export class WaitingLines {
   /** The first place of each member that has one, the first of all in front. */
   #firsts(line: Line): readonly NonNullable<LineState["first"]>[] {
     const [start, end] = [rowOf(line, 0), rowOf(line, ticketEnd)];
-    return this.#members
-      .keys(membersMax)
-      .map(fromUtf8)
-      .flatMap((member) => {
-        const [row] = this.#placesOf(member).keys(1, start, end);
-        return row === undefined ? [] : [{ member, ticket: readU64(row, row.length - 8) }];
-      })
-      .sort((a, b) => a.ticket - b.ticket);
+    const firsts: NonNullable<LineState["first"]>[] = [];
+    for (const name of this.#members.keys(membersMax)) {
+      const [row] = this.#placesOf(name).keys(1, start, end);
+      if (row !== undefined) {
+        firsts.push({ member: fromUtf8(name), ticket: readU64(row, row.length - 8) });
+      }
+    }
+    return firsts.sort((a, b) => a.ticket - b.ticket);
   }
 
   #stateOf(line: Line): LineState {
+    const { databaseIndex, key, purpose } = line;
     const [first, next] = this.#firsts(line);
-    if (first === undefined) {
-      return { ...line, first, turns: 0 };
-    }
-    const content = this.contentOf(line);
+    const content = first === undefined ? 0 : this.contentOf(line);
     // Who reads for a group that is gone must hear of it. Others wait on for a key of their type.
     const available =
       typeof content === "number" ? content : isOfStream(line) ? Number.POSITIVE_INFINITY : 0;
-    if (available === 0) {
-      return { ...line, first, turns: 0 };
-    }
-    const end = rowOf(line, next?.ticket ?? ticketEnd);
-    const inRow = this.#placesOf(first.member).count(rowOf(line, 0), end);
-    // One reader of a stream mostly takes all.
-    const turns = isOfStream(line) && typeof content === "number" ? 1 : Math.min(available, inRow);
-    return { ...line, first, turns };
+    const inRow =
+      first === undefined || available === 0
+        ? 0
+        : this.#placesOf(first.member).count(
+            rowOf(line, 0),
+            rowOf(line, next?.ticket ?? ticketEnd),
+          );
+    return { databaseIndex, key, purpose, first, turns: Math.min(available, inRow), available };
   }
 
   /** Returns the ticket, `ticket` itself unless it is 0. Throws ErrorReply. */
@@ -243,7 +248,7 @@ export class WaitingLines {
     if (this.#changed.size === 0 && this.#passed.length === 0) {
       return undefined;
     }
-    const changed = Array.from(this.#changed.values(), (line) => this.#stateOf(line));
+    const changed = [...this.#changed.values()].map((line) => this.#stateOf(line));
     return { changed, passed: this.#passed };
   }
 
