@@ -148,6 +148,9 @@ export function encodeCommand(
   if (kind !== "operation") {
     return encodeRawCommand(commands[kind].field, body, envelope);
   }
+  const { origin, sequence, user, authRevision, lastTerm } = envelope;
   // Unless the leader changes it: then keys expire late, but not early.
-  return encodeRawCommand(operationField, body, { ...envelope, taken: clockAgeMsMax + 1 });
+  const taken = clockAgeMsMax + 1;
+  const timed = { origin, sequence, user, authRevision, lastTerm, taken };
+  return encodeRawCommand(operationField, body, timed satisfies Required<CommandEnvelope>);
 }

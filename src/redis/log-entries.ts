@@ -45,17 +45,17 @@ export class LogEntries {
   }
 
   /** Commands that are executed in one step. */
-  async transaction(caller: Caller, request: Request): Promise<RedisOutcome> {
+  async transaction(caller: Caller, request: Omit<Request, "seed">): Promise<RedisOutcome> {
     // What a script asks may depend on it.
     const seed = this.#newSeed();
-    let outcome = await this.execute(caller, { ...request, seed });
+    let outcome = await this.execute(caller, { seed, ...request });
     for (let retry = 1; outcome instanceof Unanswered; retry++) {
       const answered = await this.#parts.answers.answer(
         request.commands ?? [],
         outcome.queries,
         retry,
       );
-      outcome = await this.execute(caller, { ...request, ...answered, seed });
+      outcome = await this.execute(caller, { seed, ...request, ...answered });
     }
     return outcome;
   }

@@ -164,8 +164,8 @@ export class MemberData implements DataAccess {
   }
 
   leave(places: readonly Place[]): void {
-    for (const place of places) {
-      this.#left.add({ ...place, member: this.memberStart });
+    for (const { databaseIndex, key, purpose, ticket } of places) {
+      this.#left.add({ databaseIndex, key, purpose, ticket, member: this.memberStart });
     }
   }
 
@@ -365,7 +365,7 @@ export class MemberData implements DataAccess {
   ): Promise<readonly Reply[] | undefined> {
     const { data } = this.#handle;
     // What is made and deleted while the transaction waits for room counts as a change.
-    const seen = () => watched.map((key) => ({ ...key, missingUntil: data.revision }));
+    const seen = () => watched.map((key) => ({ missingUntil: data.revision, ...key }));
     const isAsSeen = (reader: DataReader): boolean => areUnchanged(new KeySpace(reader), seen());
     for (let attempt = 1; ; attempt++) {
       const replies = await this.#transact(

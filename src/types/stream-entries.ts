@@ -7,7 +7,7 @@
 //
 // The second one is there as long as the key is, so that a stream may be without entries.
 
-import { putBytes } from "../base/index.ts";
+import { newBytes, putBytes } from "../base/index.ts";
 import type { RowVisitor } from "../mvcc/contract.ts";
 import type { Collection, CollectionState } from "./collection.ts";
 import {
@@ -268,7 +268,7 @@ function endKey(id: StreamId): Uint8Array {
 
 export function encodeFields(fields: readonly Uint8Array[]): Uint8Array {
   const sizeBytes = fields.reduce((sum, { length }) => sum + varintBytes(length) + length, 0);
-  const record = new Uint8Array(sizeBytes);
+  const record = newBytes(sizeBytes);
   let at = 0;
   for (const field of fields) {
     at = writeVarint(record, at, field.length);

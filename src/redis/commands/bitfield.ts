@@ -58,7 +58,7 @@ function parseOperations(args: Args): Operation[] {
       overflow = parseOverflow(first);
       at += 2;
     } else if (kind === "GET" && first !== undefined && second !== undefined) {
-      operations.push({ ...parseField(first, second), kind, operand: 0n, overflow });
+      operations.push({ kind, operand: 0n, overflow, ...parseField(first, second) });
       at += 3;
     } else if (
       (kind === "SET" || kind === "INCRBY") &&
@@ -67,7 +67,7 @@ function parseOperations(args: Args): Operation[] {
       third !== undefined
     ) {
       const field = parseField(first, second);
-      operations.push({ ...field, kind, operand: parseInteger(third), overflow });
+      operations.push({ kind, operand: parseInteger(third), overflow, ...field });
       at += 4;
     } else {
       throw new ErrorReply(syntaxError);
@@ -107,7 +107,7 @@ function fieldIn({ value, shift }: Span, { isSigned, bits }: Field): bigint {
 }
 
 function writeField({ database, key }: Text, span: Span, { bits }: Field, value: bigint): void {
-  const mask = (2n ** BigInt(bits) - 1n) << span.shift;
+  const mask = ((1n << BigInt(bits)) - 1n) << span.shift;
   let rest = (span.value & ~mask) | (BigInt.asUintN(bits, value) << span.shift);
   const bytes = new Uint8Array(span.count);
   for (let at = span.count - 1; at >= 0; at--) {
@@ -120,8 +120,8 @@ function writeField({ database, key }: Text, span: Span, { bits }: Field, value:
 /** `value` as the field can hold it; undefined when it must not be written. */
 function fitted(value: bigint, { isSigned, bits, overflow }: Operation): bigint | undefined {
   const width = BigInt(bits);
-  const min = isSigned ? -(2n ** (width - 1n)) : 0n;
-  const max = isSigned ? 2n ** (width - 1n) - 1n : 2n ** width - 1n;
+  const min = isSigned ? -(1n << (width - 1n)) : 0n;
+  const max = min + (1n << width) - 1n;
   if (value >= min && value <= max) {
     return value;
   }

@@ -90,7 +90,7 @@ export interface Wait {
    * of its name. Its clients stand in a line of their own. Without it, every client gets all
    * entries of a stream.
    */
-  readonly consumerGroup?: string;
+  readonly consumerGroup?: string | undefined;
   /** For a consumer that also takes pending entries: for how long they must have been idle. */
   readonly idleMsMin?: number | undefined;
   /** The arguments for another try on some of the keys. */

@@ -167,7 +167,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   }
 
   publish(message: RedisMessage): void {
-    this.messages.push({ ...message, eventCount: this.events.length });
+    this.messages.push({ eventCount: this.events.length, ...message });
   }
 
   get queries(): MemberQueries {

@@ -171,7 +171,7 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
     if (algebra === "union") {
       expectUnion(context, weightedSources, isStored);
     }
-    return { ...parsed, sources: weightedSources };
+    return { sources: weightedSources, ...parsed };
   };
   const combine: Combine = (...parts) => combines[algebra](...parts).sort(byScore);
   const store = `${name}store`;

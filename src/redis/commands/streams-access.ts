@@ -48,6 +48,10 @@ export function groupOf(database: Database, key: Uint8Array, name: Uint8Array): 
 }
 
 function partOf(text: string): bigint {
+  if (/^\d{1,15}$/.test(text)) {
+    // Much faster than from the text.
+    return BigInt(Number(text));
+  }
   const value = /^\s*\+?\d+$/.test(text) ? BigInt(text.trim().replace("+", "")) : -1n;
   if (value < 0n || value > partMax) {
     throw new ErrorReply(invalidId);

@@ -10,6 +10,7 @@ import {
   type StreamGroup,
   type StreamId,
   streamIdMax,
+  type Visit,
 } from "../../types/index.ts";
 import { ErrorReply, KeyedReply, MapReply, nullArray, type Reply } from "../reply.ts";
 import { latin1, noSuchKey, optionOf, parseCount, syntaxError } from "./arguments.ts";
@@ -74,43 +75,43 @@ function refuseForRead(option: string, isGroupRead: boolean): void {
 
 /** `isGroupRead` for XREADGROUP. Throws ErrorReply. */
 export function parseStreamRead(args: Args, isGroupRead: boolean, knowsClaim = true): StreamRead {
-  let read: Omit<StreamRead, "keys" | "ids"> = {
-    count: 0,
-    blockMs: undefined,
-    group: undefined,
-    isAcknowledged: false,
-    idleMsMin: undefined,
-  };
+  let count = 0;
+  let blockMs: number | undefined;
+  let reader: StreamRead["group"];
+  let isAcknowledged = false;
+  let idleMsMin: number | undefined;
   for (let at = 0; at < args.length; at++) {
     const option = optionOf(args[at]);
-    const [one, other] = args.slice(at + 1, at + 3);
+    const one = args[at + 1];
+    const other = args[at + 2];
     if (option === "BLOCK" && one !== undefined) {
-      read = { ...read, blockMs: parseTimeout(one) };
+      blockMs = parseTimeout(one);
       at++;
     } else if (option === "COUNT" && one !== undefined) {
-      read = { ...read, count: Math.max(0, parseCount(one)) };
+      count = Math.max(0, parseCount(one));
       at++;
     } else if (option === "STREAMS" && one !== undefined) {
-      const streams = args.slice(at + 1);
-      const size = streams.length / 2;
+      const size = (args.length - at - 1) / 2;
       if (!Number.isInteger(size)) {
         throw new ErrorReply(unbalanced);
       }
-      if (isGroupRead && read.group === undefined) {
+      if (isGroupRead && reader === undefined) {
         throw new ErrorReply("ERR Missing GROUP option for XREADGROUP");
       }
-      return { ...read, keys: streams.slice(0, size), ids: streams.slice(size) };
+      const keys = args.slice(at + 1, -size);
+      const ids = args.slice(-size);
+      return { keys, ids, count, blockMs, group: reader, isAcknowledged, idleMsMin };
     } else if (option === "GROUP" && one !== undefined && other !== undefined) {
       refuseForRead(option, isGroupRead);
-      read = { ...read, group: { name: one, consumer: other } };
+      reader = { name: one, consumer: other };
       at += 2;
     } else if (option === "CLAIM" && one !== undefined && knowsClaim) {
       refuseForRead(option, isGroupRead);
-      read = { ...read, idleMsMin: parseIdle(one) };
+      idleMsMin = parseIdle(one);
       at++;
     } else if (option === "NOACK") {
       refuseForRead(option, isGroupRead);
-      read = { ...read, isAcknowledged: true };
+      isAcknowledged = true;
     } else {
       break;
     }
@@ -122,9 +123,14 @@ function limitOf({ count }: StreamRead): number {
   return count === 0 ? Number.MAX_SAFE_INTEGER : count;
 }
 
+/** The character of an id such as "$" or ">"; empty for a longer one. */
+function signOf(id: Uint8Array): string {
+  return id.length === 1 ? String.fromCharCode(id[0] as number) : "";
+}
+
 /** The id that a client of XREAD has already. Throws ErrorReply. */
 function knownId(entries: StreamEntries, id: Uint8Array): StreamId {
-  switch (latin1(id.subarray(0, 2))) {
+  switch (signOf(id)) {
     case "$":
       return entries.state.lastId;
     case "+": {
@@ -153,18 +159,16 @@ function xread(context: CommandContext, args: Args): Reply {
     const { entries } = streamOf(database, key);
     return { key, entries, known: knownId(entries, read.ids[at] as Uint8Array) };
   });
-  const found = parts
-    .map(({ key, entries, known }) => ({
-      key,
-      ...listEntries(context, entries, known + 1n, streamIdMax, limitOf(read), false),
-    }))
-    .filter(({ isEmpty }) => !isEmpty);
-  const reply = keyedReply(found.flatMap((each) => [each.key, each.reply]));
-  return filledBy(
-    context,
-    found.flatMap(({ visits }) => visits),
-    reply,
-  );
+  const items: Reply[] = [];
+  const visits: Visit[] = [];
+  for (const { key, entries, known } of parts) {
+    const found = listEntries(context, entries, known + 1n, streamIdMax, limitOf(read), false);
+    if (!found.isEmpty) {
+      items.push(key, found.reply);
+      visits.push(...found.visits);
+    }
+  }
+  return filledBy(context, visits, keyedReply(items));
 }
 
 function keyedReply(items: readonly Reply[]): Reply {
@@ -193,7 +197,7 @@ function groupPartOf(
         "in XREADGROUP with GROUP option",
     );
   }
-  const sign = latin1(id.subarray(0, 2));
+  const sign = signOf(id);
   if (sign === "$" || sign === "+") {
     throw new ErrorReply(meaningless(sign));
   }
@@ -214,18 +218,21 @@ function xreadgroup(context: CommandContext, args: Args): Reply {
     groups.set(stream, group);
     return { ...part, group };
   });
-  return keyedReply(
-    parts.flatMap((part) => {
-      const reader = seenConsumer(part.group, consumer, nowMs, () =>
-        notify("t", "xgroup-createconsumer", part.key),
-      );
-      if (part.historyFrom !== undefined) {
-        return [part.key, history(part, part.historyFrom, reader, limitOf(read), nowMs)];
-      }
-      const found = claimAndDeliver(part, reader, read, nowMs);
-      return found.length === 0 ? [] : [part.key, found];
-    }),
-  );
+  const items: Reply[] = [];
+  for (const part of parts) {
+    const { key, historyFrom } = part;
+    const reader = seenConsumer(part.group, consumer, nowMs, () =>
+      notify("t", "xgroup-createconsumer", key),
+    );
+    const found =
+      historyFrom === undefined
+        ? claimAndDeliver(part, reader, read, nowMs)
+        : history(part, historyFrom, reader, limitOf(read), nowMs);
+    if (found.length > 0 || historyFrom !== undefined) {
+      items.push(key, found);
+    }
+  }
+  return keyedReply(items);
 }
 
 /** Makes the consumer if there is none, and remembers that it has asked for something. */
@@ -314,7 +321,7 @@ function waits(isGroupRead: boolean) {
   return (args: Args): Wait | undefined => {
     const read = parseStreamRead(args, isGroupRead);
     const options = args.slice(0, args.length - 2 * read.keys.length);
-    const hasHistory = isGroupRead && read.ids.some((id) => latin1(id.subarray(0, 2)) !== ">");
+    const hasHistory = isGroupRead && read.ids.some((id) => signOf(id) !== ">");
     return read.blockMs === undefined || hasHistory
       ? undefined
       : waitOf(read, read.blockMs, options);
@@ -324,29 +331,17 @@ function waits(isGroupRead: boolean) {
 /** `options` are the arguments up to STREAMS. */
 function waitOf(read: StreamRead, blockMs: number, options: Args): Wait {
   const { keys, ids, group: reader } = read;
-  const mentionsOf = new Map<string, number[]>();
-  for (const [at, key] of keys.entries()) {
-    // XREADGROUP keeps only the last mention: it is in the log, where all versions must agree.
-    const earlier = reader === undefined ? mentionsOf.get(latin1(key)) : undefined;
-    const mentions = earlier ?? [];
-    mentions.push(at);
-    mentionsOf.set(latin1(key), mentions);
-  }
   const wait: Wait = {
     timeoutMs: blockMs === 0 ? Number.POSITIVE_INFINITY : blockMs,
     keys,
     type: "stream",
     wanted: limitOf(read),
-    argsFor: (some) => {
-      const mentions = some.flatMap((key) => mentionsOf.get(latin1(key)) as number[]);
-      return [
-        ...options,
-        ...[keys, ids].flatMap((all) => mentions.map((at) => all[at] as Uint8Array)),
-      ];
-    },
+    consumerGroup: reader && latin1(reader.name),
+    idleMsMin: read.idleMsMin,
+    argsFor: keys.length === 1 ? () => [...options, ...keys, ...ids] : selectorOf(read, options),
   };
   if (reader !== undefined) {
-    return { ...wait, consumerGroup: latin1(reader.name), idleMsMin: read.idleMsMin };
+    return wait;
   }
   const relative = keys.filter((_, at) => isRelative(ids[at] as Uint8Array));
   if (relative.length === 0) {
@@ -360,11 +355,28 @@ function waitOf(read: StreamRead, blockMs: number, options: Args): Wait {
     return waitOf({ ...read, ids: fixedIds }, blockMs, options);
   };
   const questions = relative.map((key) => ["xinfo", utf8("STREAM"), key] as const);
-  return { ...wait, fromNow: { questions, fixed } };
+  return { fromNow: { questions, fixed }, ...wait };
+}
+
+/** Leaves some of several streams in the arguments. */
+function selectorOf({ keys, ids, group: reader }: StreamRead, options: Args): Wait["argsFor"] {
+  const mentionsOf = new Map<string, number[]>();
+  for (const [at, key] of keys.entries()) {
+    // XREADGROUP keeps only the last mention: it is in the log, where all versions must agree.
+    const earlier = reader === undefined ? mentionsOf.get(latin1(key)) : undefined;
+    const mentions = earlier ?? [];
+    mentions.push(at);
+    mentionsOf.set(latin1(key), mentions);
+  }
+  return (some) => {
+    const mentions = some.flatMap((key) => mentionsOf.get(latin1(key)) as number[]);
+    const among = (all: Args): Args => mentions.map((at) => all[at] as Uint8Array);
+    return [...options, ...among(keys), ...among(ids)];
+  };
 }
 
 function isRelative(id: Uint8Array): boolean {
-  return ["$", "+"].includes(latin1(id.subarray(0, 2)));
+  return ["$", "+"].includes(signOf(id));
 }
 
 /** What the client has already, by the answer to XINFO STREAM. "+" asks for the last entry too. */

@@ -92,9 +92,11 @@ export class TrimmingParser {
     if (limit !== undefined && trimming?.isApproximate !== true) {
       throw new ErrorReply(limitExact);
     }
-    return trimming === undefined
-      ? undefined
-      : { ...trimming, limit, policy: this.#policy ?? "KEEPREF" };
+    if (trimming === undefined) {
+      return undefined;
+    }
+    const { bound, isApproximate } = trimming;
+    return { bound, isApproximate, limit, policy: this.#policy ?? "KEEPREF" };
   }
 }
 

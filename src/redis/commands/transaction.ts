@@ -119,7 +119,7 @@ export const redisTransactionWith = (
     }
     const nowMs = keySpace.clockMs + context.clockAgeMs;
     const acl = Acl.decode(request.aclRules);
-    const limits = acl === undefined ? context : { ...context, acl };
+    const limits = acl === undefined ? context : { acl, ...context };
     const execution = new Execution(keySpace, nowMs, seed, engine, request, limits, uses);
     const turns = Turns.of(request, keySpace, execution, first);
     const { replies, eventEnds } = runCommands(request, execution, turns, parts);

@@ -33,9 +33,13 @@ export function isNothing(reply: Reply): boolean {
 /** One for each key, also where a command names a key twice; none for who stands in no line. */
 export function linesOf(databaseIndex: number, wait: Wait): readonly Line[] {
   const purpose = purposeOf(wait);
-  return purpose === undefined
-    ? []
-    : [...new Map(wait.keys.map((key) => [latin1(key), { databaseIndex, key, purpose }])).values()];
+  if (purpose === undefined) {
+    return [];
+  }
+  const { keys } = wait;
+  const distinct =
+    keys.length === 1 ? keys : [...new Map(keys.map((key) => [latin1(key), key])).values()];
+  return distinct.map((key) => ({ databaseIndex, key, purpose }));
 }
 
 /** What a try has got for a client of `member`. */

@@ -12,7 +12,7 @@ export interface SentCommand {
   readonly name: string;
   /** Without the name. */
   readonly args: readonly Uint8Array[];
-  readonly typedName?: Uint8Array;
+  readonly typedName?: Uint8Array | undefined;
 }
 
 /**
@@ -76,7 +76,12 @@ export function recordTurn(session: Session, turn: Turn, answer: Answer, elapsed
   if (turn instanceof Refusal || (isQueued && answer instanceof ErrorReply)) {
     recordRefused(session, name, answer);
   } else if (name !== undefined && !isQueued) {
-    recordAnswered(session, { ...sent, name }, answer, elapsedMs);
+    recordAnswered(
+      session,
+      { name, args: sent.args, typedName: sent.typedName },
+      answer,
+      elapsedMs,
+    );
   }
 }
 

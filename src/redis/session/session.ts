@@ -129,7 +129,7 @@ export class Session {
       last = denial === undefined ? acl : last;
       return denial;
     };
-    return { ...sent, recheck };
+    return Object.assign(sent, { recheck });
   }
 
   /** Nobody needs to while authentication is off. */

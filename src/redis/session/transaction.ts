@@ -103,8 +103,9 @@ async function execute(session: Session): Promise<Answer> {
   for (const queued of transaction.commands) {
     if (!("command" in queued)) {
       const { databaseIndex, touches, link: requester } = session;
-      const command = { ...queued, databaseIndex, touches, requester };
-      onData.push(session.checked(command, queued.name, queued.args));
+      const { name, args } = queued;
+      const command: DataCommand = { databaseIndex, name, args, touches, requester };
+      onData.push(session.checked(command, name, args));
     } else if (queued.command.name === "select") {
       chosen.set(queued, await run(session, queued));
     }

@@ -105,7 +105,7 @@ export class WatchedKeys {
   ): Promise<void> {
     const unseen = new Map(
       keys
-        .map((key) => [nameOf(databaseIndex, key), Uint8Array.from(key)] as const)
+        .map((key) => [nameOf(databaseIndex, key), new Uint8Array(key)] as const)
         .filter(([name]) => !this.#seen.has(name)),
     );
     const addedBytes = 2 * totalLength([...unseen.values()]) + unseen.size * keyOverheadBytes;

@@ -110,8 +110,8 @@ function entryOf(id: number, { name, typedName, args, ...rest }: SlowCommand): E
   const all = [typedName ?? utf8(name), ...shownArguments(name, args)];
   const shown = all.length > argumentsMax ? all.slice(0, argumentsMax - 1) : all;
   return {
-    ...rest,
     id,
+    ...rest,
     // Copies, so that the chunks of the request are not kept.
     args: shown.map((arg) => Uint8Array.prototype.slice.call(arg, 0, argumentBytesMax)),
     count: all.length,
