@@ -20,6 +20,7 @@ import { queueClients, queueLoads } from "./queues.ts";
 import { redisBenchmark, type RedisClients } from "./redis-benchmark.ts";
 import { sharedLoads } from "./shared-connections.ts";
 import { leaderFirst } from "./systems.ts";
+import { workerLoads } from "./workers.ts";
 
 const run = promisify(execFile);
 
@@ -112,7 +113,7 @@ async function compareRedis(compare: Compare, seconds: number): Promise<void> {
       (port) => measureRedis(port, load, seconds, warmUpRequests),
     );
   }
-  for (const [row, measureRate] of Object.entries(sharedLoads)) {
+  for (const [row, measureRate] of Object.entries({ ...sharedLoads, ...workerLoads })) {
     await compare(row, peer, (port) => measureRate(port, seconds));
   }
   for (const step of jobSteps) {
