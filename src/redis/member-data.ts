@@ -6,6 +6,7 @@ import {
   idToHex,
   isUnavailable,
   nobody,
+  PassingMap,
   type Rng,
   system,
   utf8,
@@ -86,7 +87,7 @@ export class MemberData implements DataAccess {
   readonly #scripts: ReadOnlyScripts;
   readonly #messages: GatheredMessages;
   /** Of the writes under way those of which somebody wants to know when they are executed. */
-  readonly #observed = new Map<
+  readonly #observed = new PassingMap<
     DataCommand,
     { readonly at: number; readonly onExecuted: OnExecuted }
   >();

@@ -1,7 +1,7 @@
 // Writes that arrive in one turn of the event loop become one entry of the log for each user,
 // whichever connections they come from. An entry costs far more than a command in it.
 
-import type { Caller } from "../base/index.ts";
+import { type Caller, PassingMap } from "../base/index.ts";
 
 /** Commands in one entry; others wait while they are executed. */
 const commandsMax = 256;
@@ -143,7 +143,7 @@ export class GatheredWrites<Command, Reply> {
   readonly #soon: (callback: () => void) => void;
   readonly #entryBytesMax: number;
   /** By user. A connection waits for its writes before it logs in as another one. */
-  readonly #open = new Map<string, Entry<Command, Reply>>();
+  readonly #open = new PassingMap<string, Entry<Command, Reply>>();
 
   /**
    * `soon` calls back when the current events have been handled. Entries stay well below
@@ -252,8 +252,8 @@ export class GatheredWrites<Command, Reply> {
 
   /** What `caller` adds next comes behind all that other users have added. */
   closeOthers(caller: Caller): void {
-    for (const [user, entry] of this.#open) {
-      if (user !== caller.user) {
+    for (const entry of this.#open.values()) {
+      if (entry.caller.user !== caller.user) {
         this.#close(entry.caller);
       }
     }

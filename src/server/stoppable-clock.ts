@@ -1,11 +1,11 @@
 // The real clock until it is stopped, as when its member is killed. From then on nothing that waits
 // is called, nor keeps the process running.
 
-import type { Clock, Timer } from "../base/index.ts";
+import { type Clock, PassingSet, type Timer } from "../base/index.ts";
 import { realClock } from "../node/index.ts";
 
 export class StoppableClock implements Clock {
-  readonly #timers = new Set<Timer>();
+  readonly #timers = new PassingSet<Timer>();
   #isStopped = false;
 
   monotonicMs(): number {
@@ -42,7 +42,9 @@ export class StoppableClock implements Clock {
 
   stop(): void {
     this.#isStopped = true;
-    this.#timers.forEach((timer) => timer.cancel());
-    this.#timers.clear();
+    for (const timer of this.#timers) {
+      timer.cancel();
+      this.#timers.delete(timer);
+    }
   }
 }

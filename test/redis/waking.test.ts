@@ -4,7 +4,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { WaitingLines } from "../../src/redis/commands/waiting-lines.ts";
 import { WaitingCluster } from "./waiting-cluster.ts";
 
-const names = [..."abcdefgh"];
+const names = "abcdefgh".split("");
 
 /** In `line`, "@" is the name of the client. A try that finds nothing joins its line again. */
 async function waitingFor(line: string) {
@@ -23,7 +23,7 @@ async function waitingFor(line: string) {
   return { world, leader, vainTries, entries, served };
 }
 
-const linesOf = (line: string): string[] => [..."12345"].map((at) => line.replaceAll("#", at));
+const linesOf = (line: string): string[] => "12345".split("").map((at) => line.replaceAll("#", at));
 const readOf = (options: string): string => `XREADGROUP GROUP g @ ${options} STREAMS s >`;
 const oneEach = ["a v1", "b v2", "c v3", "d v4", "e v5"];
 const twoEach = ["a v1 v2", "b v3 v4", "c v5"];

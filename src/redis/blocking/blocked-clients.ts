@@ -18,7 +18,7 @@
 // A client makes one try at a time, so it never takes two elements. It may go while its try is on
 // the way to the log, or get a timeout. What the try takes then goes back (returned-elements.ts).
 
-import { afterAtLeast, type Clock, system } from "../../base/index.ts";
+import { afterAtLeast, type Clock, PassingMap, system } from "../../base/index.ts";
 import type { Wait } from "../commands/command.ts";
 import { wrongType } from "../commands/execution.ts";
 import { isNothing, type TurnReply } from "../commands/turns.ts";
@@ -39,11 +39,11 @@ export class BlockedClients {
   readonly #clock: Pick<Clock, "monotonicMs" | "after">;
   /** Resolves when commands may be executed; undefined for now. */
   readonly #pause: () => Promise<void> | undefined;
-  readonly #waiters = new Map<BlockedClient, Waiter>();
+  readonly #waiters = new PassingMap<BlockedClient, Waiter>();
   readonly #lines = new Lines<Waiter>();
-  readonly #byTicket = new Map<number, Waiter>();
+  readonly #byTicket = new PassingMap<number, Waiter>();
   /** Lines that clients have left. Many leave at a time, and then all others are looked at. */
-  readonly #left = new Set<LocalLine<Waiter>>();
+  #left = new Set<LocalLine<Waiter>>();
   readonly #returned: ReturnedElements;
   /** A failed try may still be executed later, so the log is followed from then on. */
   #hasFailedTry = false;
@@ -204,8 +204,8 @@ export class BlockedClients {
     waiter.resolve(outcome);
     if (isFirstToLeave) {
       queueMicrotask(() => {
-        const left = [...this.#left];
-        this.#left.clear();
+        const left = this.#left;
+        this.#left = new Set();
         this.#serve(left);
       });
     }

@@ -1,6 +1,7 @@
 // The clients of this member that wait, by key. For each key there is a line for every purpose; the
 // line goes on over other members (../commands/waiting-lines.ts).
 
+import { PassingMap, PassingSet } from "../../base/index.ts";
 import { NameMap } from "../name-map.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { Wait } from "../commands/command.ts";
@@ -19,7 +20,7 @@ export class LocalLine<Waiter extends Waiting> {
   readonly key: Uint8Array;
   /** Undefined for the line of a single client that shares with nobody. */
   readonly purpose: string | undefined;
-  readonly waiters = new Set<Waiter>();
+  readonly waiters = new PassingSet<Waiter>();
   /** So many clients may find something in the key if they try. */
   turns = 0;
   /** Elements in the key, when the log last told of the line. */
@@ -113,11 +114,11 @@ function nameOf(databaseIndex: number, key: Uint8Array): string {
 
 export class Lines<Waiter extends Waiting> {
   /** By database and key, then by purpose, or by the client that shares with nobody. */
-  readonly #lines = new NameMap<Map<string | Waiter, LocalLine<Waiter>>>();
+  readonly #lines = new NameMap<PassingMap<string | Waiter, LocalLine<Waiter>>>();
 
   join(waiter: Waiter, databaseIndex: number, key: Uint8Array): LocalLine<Waiter> {
     const name = nameOf(databaseIndex, key);
-    const ofKey = this.#lines.get(name) ?? new Map<string | Waiter, LocalLine<Waiter>>();
+    const ofKey = this.#lines.get(name) ?? new PassingMap<string | Waiter, LocalLine<Waiter>>();
     this.#lines.set(name, ofKey);
     const purpose = purposeOf(waiter.wait);
     const line =

@@ -89,7 +89,7 @@ export class Subscriptions {
     const audiences = this.#audiences[kind];
     let audience = audiences.get(text);
     if (audience === undefined) {
-      const own = Uint8Array.from(name);
+      const own = new Uint8Array(name);
       audience = { name: own, sessions: new Set() };
       audiences.set(text, audience);
       this.#memoryBytes += audienceBytes(kind, text.length);

@@ -4,7 +4,7 @@
 // in its log, and none may be skipped. Each script starts with the same state. The state with a
 // compiled script in it is kept, since compiling takes far longer than copying.
 
-import { AssertionError } from "../../base/index.ts";
+import { AssertionError, PassingMap } from "../../base/index.ts";
 import { Work } from "../../types/index.ts";
 import {
   type Edition,
@@ -83,7 +83,7 @@ export class LuaEngine implements ScriptEngine {
   /** The state before any script. */
   #start: StateCopy | undefined;
   /** By SHA-1, the one that was used last in the end. Libraries have a letter in front. */
-  readonly #copies = new Map<string, Prepared>();
+  readonly #copies = new PassingMap<string, Prepared>();
   #copiesBytes = 0;
   #run: Run | undefined;
   readonly #stepsMax: number;
@@ -257,7 +257,7 @@ export class LuaEngine implements ScriptEngine {
     const prepared = { key, steps, sizeBytes: sizeOfCopy(copy.heap), copy, loaded };
     this.#copies.set(key, prepared);
     this.#copiesBytes += prepared.sizeBytes;
-    for (const [oldest, { sizeBytes }] of this.#copies) {
+    for (const { key: oldest, sizeBytes } of this.#copies.values()) {
       if (this.#copiesBytes <= cachedStatesBytesMax) {
         break;
       }

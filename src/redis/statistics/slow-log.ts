@@ -6,7 +6,7 @@
 // others up is not lost among them. An entry has short copies, and becomes a reply when somebody
 // asks for it.
 
-import { type Clock, utf8 } from "../../base/index.ts";
+import { type Clock, concatBytes, utf8 } from "../../base/index.ts";
 import type { Reply } from "../reply.ts";
 import { shownArguments } from "./shown-arguments.ts";
 
@@ -28,11 +28,13 @@ export interface SlowCommand {
   readonly clientName: string;
 }
 
-interface Entry extends Omit<SlowCommand, "name" | "typedName"> {
+interface Entry extends Omit<SlowCommand, "name" | "typedName" | "args"> {
   readonly id: number;
-  /** Of all arguments, the name included, as in `args`. */
+  /** Of all arguments, the name included. */
   readonly count: number;
-  /** Of each argument that is kept. */
+  /** The beginnings of the arguments that are kept, in one copy. */
+  readonly bytes: Uint8Array;
+  /** Of each of these as a whole. */
   readonly lengths: readonly number[];
 }
 
@@ -112,21 +114,25 @@ function entryOf(id: number, { name, typedName, args, ...rest }: SlowCommand): E
   return {
     id,
     ...rest,
-    // Copies, so that the chunks of the request are not kept.
-    args: shown.map((arg) => Uint8Array.prototype.slice.call(arg, 0, argumentBytesMax)),
+    bytes: concatBytes(
+      shown.map((arg) => (arg.length > argumentBytesMax ? arg.subarray(0, argumentBytesMax) : arg)),
+    ),
     count: all.length,
     lengths: shown.map(({ length }) => length),
   };
 }
 
 function replyOf(entry: Entry): Reply {
-  const { id, seconds, microseconds, args, count, lengths, address, clientName } = entry;
-  const words = args.map((arg, at) => {
-    const left = (lengths[at] as number) - arg.length;
+  const { id, seconds, microseconds, bytes, count, lengths, address, clientName } = entry;
+  let at = 0;
+  const words = lengths.map((length) => {
+    const arg = bytes.subarray(at, at + Math.min(length, argumentBytesMax));
+    at += arg.length;
+    const left = length - arg.length;
     return left === 0 ? arg : Buffer.concat([arg, utf8(`... (${left} more bytes)`)]);
   });
-  if (args.length < count) {
-    words.push(utf8(`... (${count - args.length} more arguments)`));
+  if (lengths.length < count) {
+    words.push(utf8(`... (${count - lengths.length} more arguments)`));
   }
   return [id, seconds, Math.round(microseconds), words, utf8(address), utf8(clientName)];
 }
