@@ -132,6 +132,7 @@ async function replayCorpus(): Promise<number> {
   await playAll({
     jobs: readArguments(chosenJobs),
     orders: corpus.map(({ options }) => ({ seed: options.seed, wanted: options })),
+    isFollowed: !values.trace,
     onPlayed: ({ report: { options, failure } }) => {
       if (failure !== undefined) {
         failed++;

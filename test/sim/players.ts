@@ -34,9 +34,14 @@ export interface PlayersConfig {
   readonly orders: readonly PlayOrder[];
   /** In processes with other threads beside the event loop, which must not change a life. */
   readonly withOtherThreads?: boolean;
+  /** Another run with as many jobs follows at once, and takes over the processes. */
+  readonly isFollowed?: boolean;
   /** Hears of every life that was played, in any order; false ends the run. */
   onPlayed(played: Played): boolean;
 }
+
+/** Players between two runs. A new one takes half a minute until its code is optimised. */
+const resting: ChildProcess[] = [];
 
 /** One life with just these options. */
 export async function playAlone(options: SimOptions): Promise<Report> {
@@ -59,7 +64,7 @@ export async function playAll(config: PlayersConfig): Promise<void> {
   const threads = config.withOtherThreads === true ? otherThreads : usualThreads;
   let isOver = false;
   const player = async (): Promise<void> => {
-    let child: ChildProcess | undefined;
+    let child = config.withOtherThreads === true ? undefined : resting.pop();
     while (!isOver) {
       const next = orders.next();
       if (next.done === true) {
@@ -76,7 +81,11 @@ export async function playAll(config: PlayersConfig): Promise<void> {
         isOver ||= !config.onPlayed(played);
       }
     }
-    child?.disconnect();
+    if (child !== undefined && config.isFollowed === true) {
+      resting.push(child);
+    } else {
+      child?.disconnect();
+    }
   };
   await Promise.all(Array.from({ length: config.jobs }, player));
 }
