@@ -32,6 +32,12 @@ const installed = "test/package/installed/**/*.test.ts";
 /** Files whose tests measure. */
 const alone = "test/**/*.alone.test.ts";
 
+/**
+ * For workers that outnumber the cores. Helper threads of the collector would only take from the
+ * others, and there is memory to collect less often.
+ */
+const crowded = ["--single-threaded-gc", "--heap-growing-percent=300", "--no-memory-reducer"];
+
 /** Files that run together, `workers` at a time, when those of the groups before are done. */
 function group(name: string, order: number, workers: number, include: string[], exclude: string[]) {
   return {
@@ -41,6 +47,7 @@ function group(name: string, order: number, workers: number, include: string[], 
       include,
       exclude,
       maxWorkers: workers,
+      execArgv: workers > 2 ? crowded : [],
       sequence: { groupOrder: order },
     },
   };
