@@ -155,6 +155,6 @@ it("gives new entries of a stream to the consumers of a group in turn", () => {
   expect(queue.take("2.1", read("b"), b)).toMatch("NOGROUP the consumer group");
   const other = utf8("s");
   expect(queue.news?.changed).toEqual([
-    { databaseIndex: 0, key: other, purpose: "stream g", first: undefined, turns: 0 },
+    { databaseIndex: 0, key: other, purpose: "stream g", first: undefined, turns: 0, available: 0 },
   ]);
 });
