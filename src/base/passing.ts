@@ -6,8 +6,9 @@
 // young again, and stays so while entries come and go.
 //
 // Entries keep their order. They may be deleted during an iteration, but none may be added.
+// For keys that only rise, RisingMap avoids the same cost without copies.
 
-/** Between two copies, and four times as many as there are entries. */
+/** Between two copies. Each entry adds four more, so that copying costs each addition little. */
 const additionsMin = 256;
 /** Entries of a larger one get old anyway, and copying them would hold up others. */
 const copiedEntriesMax = 4096;

@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { WaitingLines } from "../../src/redis/commands/waiting-lines.ts";
-import { WaitingCluster } from "./waiting-cluster.ts";
+import { startThree, WaitingCluster } from "./waiting-cluster.ts";
 
 const names = "abcdefgh".split("");
 
@@ -79,4 +79,14 @@ it("does not wake all that wait to rotate an empty list when another one comes",
   const { world, leader, vainTries } = await waitingFor(rotating);
   await world.wait(leader, "z", rotating);
   expect(vainTries.mock.calls.length).toBeLessThanOrEqual(2);
+});
+
+it.each([2, 3])("passes over no client of another member with %i pushes", async (count) => {
+  const { world, leader, first } = await startThree();
+  await world.wait(leader, "a", "BLPOP k 0");
+  await world.wait(first, "b", "BLPOP k 0");
+  await world.wait(leader, "c", "BLPOP k 0");
+  await world.wait(leader, "d", "BLPOP k 0");
+  await world.supply(leader, ...linesOf("RPUSH k v#").slice(0, count));
+  expect(world.served.map((each) => each.charAt(0)).sort()).toEqual(names.slice(0, count));
 });

@@ -336,7 +336,7 @@ export class BlockedClients {
       return;
     }
     this.#wake(next);
-    // It is mostly the foremost one.
+    // `next` has used one of the turns, even if it did not come first to this member.
     const turns = next === foremost ? line.turns : line.turns - 1;
     line.foremostOf(turns).forEach((waiter) => this.#wake(waiter));
   }

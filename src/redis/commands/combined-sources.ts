@@ -19,7 +19,10 @@ export class Source {
   readonly key: Uint8Array;
   readonly collection: Collection;
   readonly #set: SetMembers | ScoredMembers;
-  /** Of a sorted set known from `weigh` on. Members must agree on when counting is charged. */
+  /**
+   * 0 for a sorted set until `weigh` is called. Counting is charged as work, so all versions must
+   * do it at the same point of a command.
+   */
   size: number;
   weight = 1;
 
