@@ -102,18 +102,29 @@ describe("known scripts", () => {
 
   it("accepts a script that is there until it is flushed", () => {
     const lookups = [call(3, 4, true), call(4, 5), call(6, 8), call(12, 14, true), call(13, 14)];
-    expect(faultOfScript({ stored: [stored], lookups }, [flush])).toBeUndefined();
+    expect(faultOfScript({ stored: [stored], offered: [], lookups }, [flush])).toBeUndefined();
     const late = [call(20, 22)];
-    expect(faultOfScript({ stored: [call(0, Infinity)], lookups: late }, [flush])).toBeUndefined();
+    expect(
+      faultOfScript({ stored: [call(0, Infinity)], offered: [], lookups: late }, [flush]),
+    ).toBeUndefined();
+  });
+
+  it("lets EVAL_RO store a script or not, and after its answer only by a timeout", () => {
+    const faultOf = (read: Call, lookup: Call): string | undefined =>
+      faultOfScript({ stored: [], offered: [read], lookups: [lookup] }, [call(8_000, 8_005)]);
+    expect(faultOf(stored, call(6, 8))).toBeUndefined();
+    expect(faultOf(stored, call(6, 8, true))).toBeUndefined();
+    expect(faultOf(stored, call(9_000, 9_005))).toMatch("nobody had stored");
+    expect(faultOf(call(0, 7_000), call(9_000, 9_005))).toBeUndefined();
   });
 
   it("finds a script that is lost, or comes back", () => {
     const lost = [call(6, 8, true)];
-    expect(faultOfScript({ stored: [stored], lookups: lost }, [flush])).toMatch(
+    expect(faultOfScript({ stored: [stored], offered: [], lookups: lost }, [flush])).toMatch(
       "nobody had flushed",
     );
     const back = [call(20, 22)];
-    expect(faultOfScript({ stored: [stored], lookups: back }, [flush])).toMatch(
+    expect(faultOfScript({ stored: [stored], offered: [], lookups: back }, [flush])).toMatch(
       "nobody had stored",
     );
   });

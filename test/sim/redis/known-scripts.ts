@@ -5,9 +5,14 @@ import { demand } from "../violation.ts";
 import { Call, type RedisClient } from "./client.ts";
 import type { ScriptText } from "./script-texts.ts";
 
+/** No write times out sooner. */
+const timeoutMsMin = 1_000;
+
 export interface ScriptUses {
   /** Calls that bring the text. */
   readonly stored: Call[];
+  /** EVAL_RO, whose answer does not tell whether storing the text has failed. */
+  readonly offered: Call[];
   /** Calls that need it to be there. */
   readonly lookups: Call[];
 }
@@ -17,7 +22,7 @@ export class KnownScripts {
   readonly #flushes: Call[] = [];
 
   #usesOf(text: ScriptText): ScriptUses {
-    const uses = this.#uses.get(text) ?? { stored: [], lookups: [] };
+    const uses = this.#uses.get(text) ?? { stored: [], offered: [], lookups: [] };
     this.#uses.set(text, uses);
     return uses;
   }
@@ -26,9 +31,8 @@ export class KnownScripts {
     this.#usesOf(text).stored.push(call);
   }
 
-  /** The answer to EVAL_RO does not tell whether storing the text has failed or timed out. */
-  noteRead(text: ScriptText, { callMs }: Call): void {
-    this.noteStored(text, new Call(callMs));
+  noteRead(text: ScriptText, call: Call): void {
+    this.#usesOf(text).offered.push(call);
   }
 
   noteLookup(text: ScriptText, call: Call): void {
@@ -61,12 +65,18 @@ export class KnownScripts {
   }
 }
 
+/** A write that has timed out may still be executed, after the read was answered. */
+function asWrite(read: Call): Call {
+  return read.returnMs - read.callMs < timeoutMsMin ? read : new Call(read.callMs);
+}
+
 /** Why no order of the calls, true to real time, explains what was found; undefined for none. */
 export function faultOfScript(
-  { stored, lookups }: ScriptUses,
+  { stored, offered, lookups }: ScriptUses,
   flushes: readonly Call[],
 ): string | undefined {
   const emptied = flushes.filter(({ isRefused }) => !isRefused);
+  const possible = [...stored, ...offered.map(asWrite)];
   for (const lookup of lookups) {
     const at = lookup.callMs.toFixed(1);
     if (lookup.isMissed) {
@@ -80,7 +90,7 @@ export function faultOfScript(
         return `was not known at ${at}, and nobody had flushed it`;
       }
     } else if (lookup.isAnswered) {
-      const isThere = stored.some(
+      const isThere = possible.some(
         (store) =>
           !store.isRefused &&
           !lookup.isBefore(store) &&
