@@ -6,6 +6,11 @@ import { startThree, WaitingCluster } from "./waiting-cluster.ts";
 
 const names = "abcdefgh".split("");
 
+/** Who was served, and with which of the elements. */
+function servedOf({ served }: WaitingCluster): string[] {
+  return served.map((each) => `${each[0]} ${each.match(/v\d/g)?.join(" ")}`);
+}
+
 /** In `line`, "@" is the name of the client. A try that finds nothing joins its line again. */
 async function waitingFor(line: string) {
   const world = await WaitingCluster.start(1);
@@ -17,10 +22,7 @@ async function waitingFor(line: string) {
   const vainTries = vi.spyOn(WaitingLines.prototype, "join");
   const entries = vi.spyOn(WaitingLines.prototype, "news");
   onTestFinished(() => void vi.restoreAllMocks());
-  // Who was served, and with which of the elements.
-  const served = (): string[] =>
-    world.served.map((each) => `${each[0]} ${each.match(/v\d/g)?.join(" ")}`);
-  return { world, leader, vainTries, entries, served };
+  return { world, leader, vainTries, entries, served: () => servedOf(world) };
 }
 
 const linesOf = (line: string): string[] => "12345".split("").map((at) => line.replaceAll("#", at));
@@ -81,12 +83,13 @@ it("does not wake all that wait to rotate an empty list when another one comes",
   expect(vainTries.mock.calls.length).toBeLessThanOrEqual(2);
 });
 
-it.each([2, 3])("passes over no client of another member with %i pushes", async (count) => {
-  const { world, leader, first } = await startThree();
-  await world.wait(leader, "a", "BLPOP k 0");
-  await world.wait(first, "b", "BLPOP k 0");
-  await world.wait(leader, "c", "BLPOP k 0");
-  await world.wait(leader, "d", "BLPOP k 0");
-  await world.supply(leader, ...linesOf("RPUSH k v#").slice(0, count));
-  expect(world.served.map((each) => each.charAt(0)).sort()).toEqual(names.slice(0, count));
+it.each(queues)("serves %s in order over several members", async (waiting, adding, expected) => {
+  const { world, leader, first, second } = await startThree();
+  await world.run(leader, "XGROUP CREATE s g 0 MKSTREAM");
+  for (const [at, member] of [leader, first, leader, leader, second, leader].entries()) {
+    const name = names[at] as string;
+    await world.wait(member, name, waiting.replace("@", name));
+  }
+  await world.supply(leader, ...linesOf(adding));
+  expect(servedOf(world)).toEqual(expected);
 });

@@ -263,6 +263,7 @@ export class BlockedClients {
       const { first, turns } = state;
       if (line !== undefined) {
         line.first = first;
+        line.nextTicket = state.nextTicket;
         line.turns = turns;
         line.available = state.available;
         touched.add(line);
@@ -280,6 +281,7 @@ export class BlockedClients {
     );
     for (const line of lines) {
       line.first = undefined;
+      line.nextTicket = undefined;
     }
     return lines;
   }

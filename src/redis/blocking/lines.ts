@@ -9,6 +9,7 @@ import { type Line, type LineState, purposeOf } from "../commands/waiting-lines.
 
 interface Waiting {
   readonly wait: Wait;
+  readonly ticket: number;
   readonly isBlocked: boolean;
   readonly isTrying: boolean;
 }
@@ -27,6 +28,7 @@ export class LocalLine<Waiter extends Waiting> {
   available = 0;
   /** Whose turn it is, of the clients of all members; undefined while that is not known. */
   first: LineState["first"];
+  nextTicket: LineState["nextTicket"];
   /** The first client is another member's, and it is watched whether it takes what is there. */
   isWatched = false;
   /**
@@ -90,13 +92,17 @@ export class LocalLine<Waiter extends Waiting> {
     return some;
   }
 
-  /** The first that have no try under way, enough to take so many elements. */
+  /**
+   * The first that have no try under way, enough to take so many elements. None behind a client of
+   * another member, whose element it would get.
+   */
   restingFor(elementCount: number): readonly Waiter[] {
     const some: Waiter[] = [];
+    const { nextTicket = Number.POSITIVE_INFINITY } = this;
     let left = elementCount;
     for (const waiter of this.waiters) {
       // Behind one in its first try there are only others like it, as a rule.
-      if (left <= 0 || !waiter.isBlocked) {
+      if (left <= 0 || !waiter.isBlocked || waiter.ticket > nextTicket) {
         break;
       }
       if (!waiter.isTrying) {

@@ -43,6 +43,8 @@ export type Line = Pick<RedisPlace, "databaseIndex" | "key" | "purpose">;
 export interface LineState extends Line {
   /** Of the first client; undefined when nobody waits. */
   readonly first: Pick<RedisPlace, "member" | "ticket"> | undefined;
+  /** Of the first client of any other member; undefined for none. */
+  readonly nextTicket: number | undefined;
   /** So many clients of that member may try now: there is something for them, if only an error. */
   readonly turns: number;
   /** Elements in the key. They may be too few for all turns, as a client can take several. */
@@ -176,7 +178,8 @@ export class WaitingLines {
             rowOf(line, 0),
             rowOf(line, next?.ticket ?? ticketEnd),
           );
-    return { databaseIndex, key, purpose, first, turns: Math.min(available, inRow), available };
+    const turns = Math.min(available, inRow);
+    return { databaseIndex, key, purpose, first, nextTicket: next?.ticket, turns, available };
   }
 
   /** Returns the ticket, `ticket` itself unless it is 0. Throws ErrorReply. */
