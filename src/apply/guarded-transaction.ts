@@ -2,7 +2,15 @@
 // and bounds what one part of an operation may do: until it ends, the member does nothing else.
 
 import type { LeaseId } from "../base/index.ts";
-import type { KeyMeta, Presence, ReadAhead, RowVisitor, ValueRow } from "../mvcc/contract.ts";
+import type {
+  KeyMeta,
+  Presence,
+  ReadAhead,
+  RowVisitor,
+  SearchQuery,
+  SearchResult,
+  ValueRow,
+} from "../mvcc/contract.ts";
 import { TooMuchWork } from "../types/index.ts";
 import type { DataTransaction } from "./operation.ts";
 
@@ -201,6 +209,18 @@ export class GuardedTransaction implements DataTransaction {
     return this.#list(start, end, limit, (inner) =>
       inner.keys(start, end, limit, isReverse, bytesMax),
     );
+  }
+
+  search(query: SearchQuery): SearchResult {
+    let result: SearchResult;
+    try {
+      result = this.#inner.search({ ...query, limit: Math.min(query.limit, this.#left) });
+    } catch (error) {
+      throw this.#noted(error);
+    }
+    // Throws if the bound has cut it short.
+    this.#spend(1 + result.rowCount);
+    return result;
   }
 
   /**

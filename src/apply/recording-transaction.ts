@@ -14,6 +14,8 @@ import type {
   RangeResult,
   ReadAhead,
   RowVisitor,
+  SearchQuery,
+  SearchResult,
   StoredKeyValue,
   StoreReader,
   ValueReader,
@@ -23,6 +25,13 @@ import { MissingRecords, nameOfRecord } from "../mvcc/index.ts";
 import type { TrialTransaction } from "./definition.ts";
 
 const noPairs: RangeResult = { kvs: [], more: false, count: 0 };
+const noMatches: SearchResult = {
+  ranks: [],
+  keys: [],
+  rowCount: 0,
+  valueBytes: 0,
+  pausedAt: undefined,
+};
 
 /** Beyond these a trial ends by an error, so it must run in `tryOut`. */
 export interface TrialLimits {
@@ -166,6 +175,10 @@ export class RecordingTransaction implements TrialTransaction {
     bytesMax?: number,
   ): readonly Uint8Array[] {
     return this.#list(limit, (count) => this.#values.keys(start, end, count, isReverse, bytesMax));
+  }
+
+  search(query: SearchQuery): SearchResult {
+    return this.#try(() => this.#values.search(query), noMatches);
   }
 
   visit(

@@ -43,6 +43,7 @@
 //  21  small sets of integers are listed in order (redis/commands/integer-sets.ts); scripts that
 //      only read are stored too (redis/read-only-scripts.ts); strings may grow to 512 MiB
 //      (types/long-string.ts)
+//  22  searches in large lists count less work (types/collection.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -78,5 +79,6 @@ export const watchedSpacesLevel = 20;
 export const sortedIntegersLevel = 21;
 export const storedReadScriptsLevel = 21;
 export const hugeStringsLevel = 21;
+export const listSearchLevel = 22;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 21;
+export const newestFeatureLevel = 22;

@@ -10,6 +10,9 @@
 
 import { type LeaseId, type Revision, StacklessError, type Steps } from "../base/index.ts";
 import type { BatchOperation } from "../storage/engine.ts";
+import type { HistoryExport, ValueExport } from "./export-contract.ts";
+
+export type * from "./export-contract.ts";
 
 /**
  * Thrown by reads and writes: load `keys` from the engine, call `load`, run again. Without keys:
@@ -233,6 +236,8 @@ export interface ValueReader {
     isReverse: boolean,
     bytesMax?: number,
   ): readonly Uint8Array[];
+  /** Finds the rows that have a value. Costs little in pages that were searched before. */
+  search(query: SearchQuery): SearchResult;
   /**
    * Shows the rows, and makes nothing of them: the cheapest way through very many. Values are read
    * if `wantsValues`.
@@ -269,6 +274,28 @@ export interface RowQuery {
   readonly limit: number;
   readonly isReverse: boolean;
   readonly wantsValues: boolean;
+}
+
+export interface SearchQuery extends Omit<RowQuery, "wantsValues"> {
+  readonly value: Uint8Array;
+  /** At least 1. */
+  readonly matchesMax: number;
+  /** It ends with the row at which the values have more bytes. */
+  readonly bytesMax: number;
+  readonly wantsKeys: boolean;
+  /** It pauses after reading about so many. That depends on caches, so it is not for the log. */
+  readonly stepRows: number | undefined;
+}
+
+export interface SearchResult {
+  /** For each match, how many rows were searched before it. */
+  readonly ranks: readonly number[];
+  readonly keys: readonly Uint8Array[];
+  /** Of all rows that were searched, read or not. */
+  readonly rowCount: number;
+  readonly valueBytes: number;
+  /** The key of the last of them, if the search is not over. */
+  readonly pausedAt: Uint8Array | undefined;
 }
 
 /** Reads what was the latest when it was made. `keyAt` looks at each key before its own. */
@@ -446,42 +473,6 @@ export interface ValueStore extends Store, ValueReader {
    * data store.
    */
   readonly liveBytes: number;
-}
-
-/** One event of history, with its KeyValue encoded; that of a delete has only the key. */
-export interface ExportedEvent {
-  readonly revision: Revision;
-  readonly sub: number;
-  readonly isTombstone: boolean;
-  readonly keyValue: Uint8Array;
-}
-
-export interface HistoryExport {
-  /** The next events in order, maybe none; undefined at the end. May throw MissingRecords. */
-  next(): readonly ExportedEvent[] | undefined;
-}
-
-/** Keys that follow each other, by the positions of their newest events. */
-export interface KeyRun {
-  readonly revisions: readonly number[];
-  readonly subs: readonly number[];
-  /** Where the next run begins; undefined behind the last one. */
-  readonly next: Uint8Array | undefined;
-}
-
-export type PutVisitor = (
-  revision: number,
-  sub: number,
-  key: Uint8Array,
-  value: Uint8Array,
-) => void;
-
-/** Both methods may throw MissingRecords, before they have shown anything. */
-export interface ValueExport {
-  /** The keys from `start` on, until there are so many or their events have so many bytes. */
-  keyRun(start: Uint8Array, keysMax: number, bytesMax: number): KeyRun;
-  /** Shows the puts of the next block of history, outdated ones too. False at the end. */
-  nextPuts(visitor: PutVisitor): boolean;
 }
 
 /**

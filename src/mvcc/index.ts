@@ -38,6 +38,7 @@
 //                  the pages in which keys were created or deleted since
 //   range          pages up to the limit, and the blocks of the returned pairs (range.ts,
 //                  plain-range.ts), or joined copies where ranges read often (joined-pairs.ts)
+//   search         for a value: the pages, and the blocks of those that have changed (search.ts)
 //   tombstones     skipped by a bitmap of the page and by sums of its group (visible-slots.ts)
 //   old version    at most 8 events on each of 7 levels, however many versions (versions.ts)
 //   compaction     proportional to the compacted changes, in steps (compaction.ts)

@@ -9,7 +9,7 @@
 
 import type { HistoryBlock } from "./history-block.ts";
 import type { PairReader } from "./key-value-codec.ts";
-import { getU32 } from "./numbers.ts";
+import { hashOfPart } from "./numbers.ts";
 
 /** Places that a hash may have. */
 const bucketPlaces = 4;
@@ -189,15 +189,5 @@ function isOf(place: number, hash: number): boolean {
 }
 
 export function hashOf(key: Uint8Array): number {
-  let hash = key.length;
-  let at = 0;
-  for (; at + 4 <= key.length; at += 4) {
-    hash = Math.imul(hash ^ getU32(key, at), 0x9e37_79b1);
-    hash ^= hash >>> 15;
-  }
-  for (; at < key.length; at++) {
-    hash = Math.imul(hash ^ (key[at] as number), 0x9e37_79b1);
-  }
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
-  return hash ^ (hash >>> 13);
+  return hashOfPart(key, 0, key.length);
 }

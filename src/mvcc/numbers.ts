@@ -182,3 +182,18 @@ export class VarintReader {
     return this.at;
   }
 }
+
+/** For caches in memory; it is never stored. */
+export function hashOfPart(bytes: Uint8Array, start: number, end: number): number {
+  let hash = end - start;
+  let at = start;
+  for (; at + 4 <= end; at += 4) {
+    hash = Math.imul(hash ^ getU32(bytes, at), 0x9e37_79b1);
+    hash ^= hash >>> 15;
+  }
+  for (; at < end; at++) {
+    hash = Math.imul(hash ^ (bytes[at] as number), 0x9e37_79b1);
+  }
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
+  return hash ^ (hash >>> 13);
+}

@@ -27,6 +27,7 @@ import {
   putHead,
   slotBytes,
 } from "./page-layout.ts";
+import type { ValueHashes } from "./value-hashes.ts";
 import type { VisibleSlots } from "./visible-slots.ts";
 
 export const extrasMax = 7;
@@ -53,9 +54,10 @@ export class Page {
   isHeld = false;
   /** Never evicted: the page that new entries are appended to without asking. */
   pinned = false;
-  /** A range has read the pairs of its keys since it changed last; see joined-pairs.ts. */
+  /** Its pairs were read since it changed last; see joined-pairs.ts and search.ts. */
   wasPassed = false;
   joined: JoinedPairs | undefined;
+  valueHashes: ValueHashes | undefined;
   /** Entries that changed since the record was written have a later revision than this. */
   writtenRevision = 0;
   /** Not all have: entries have gone since then, or have come from another page. */

@@ -13,6 +13,7 @@ import { Page } from "./page.ts";
 import { applyPatch, makePatch } from "./page-parts.ts";
 import { describeRecord } from "./record-keys.ts";
 import type { RecordSpace } from "./record-keys.ts";
+import type { ValueHashes } from "./value-hashes.ts";
 
 /** What an object of a page in memory costs besides its buffer, bytes (measured, rounded up). */
 export const pageOverheadBytes = 400;
@@ -258,7 +259,7 @@ export class Pager {
   /** The reverse of `enter`. */
   leave(ref: PageRef): void {
     const page = ref.page as Page;
-    this.joined.drop(page);
+    this.#dropDerived(page);
     const last = this.#ring.pop() as PageRef;
     if (last !== ref) {
       this.#ring[ref.ring] = last;
@@ -268,6 +269,20 @@ export class Pager {
     ref.ring = -1;
     this.memoryBytes -= page.bytes.length + pageOverheadBytes;
     this.markClean(page);
+  }
+
+  /** The page has none yet. */
+  keepHashes(page: Page, hashes: ValueHashes): void {
+    page.valueHashes = hashes;
+    this.memoryBytes += hashes.costBytes;
+  }
+
+  #dropDerived(page: Page): void {
+    this.joined.drop(page);
+    if (page.valueHashes !== undefined) {
+      this.memoryBytes -= page.valueHashes.costBytes;
+      page.valueHashes = undefined;
+    }
   }
 
   /** A page's buffer was replaced by one of another size. */
@@ -290,7 +305,7 @@ export class Pager {
   /** The page is about to differ, or differs, from what is on disk. */
   markDirty(group: Group, page: Page): void {
     page.wasPassed = false;
-    this.joined.drop(page);
+    this.#dropDerived(page);
     if (!page.dirty) {
       page.dirty = true;
       this.dirtyBytes += page.bytes.length;

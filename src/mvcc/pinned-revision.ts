@@ -8,6 +8,8 @@ import {
   type ReadSteps,
   type RowQuery,
   type RowVisitor,
+  type SearchQuery,
+  type SearchResult,
   type ValueRow,
 } from "./contract.ts";
 import { modRevisionAt } from "./key-entry.ts";
@@ -16,6 +18,7 @@ import { countKeys, isUnchangedSince, readPresence, readValue } from "./latest.t
 import { readMeta } from "./range.ts";
 import { visitInSteps } from "./rows-in-steps.ts";
 import { readKeys, readRows, visitRows } from "./rows.ts";
+import { search } from "./search.ts";
 import type { StoreState } from "./state.ts";
 import { metaOf } from "./transaction.ts";
 import { seekVersion } from "./versions.ts";
@@ -92,6 +95,10 @@ export class PinnedRevision implements PinnedReader {
 
   keys(start: Uint8Array, end: Uint8Array, limit: number, isReverse: boolean): Uint8Array[] {
     return readKeys(this.#whole, start, end, limit, isReverse, this.#revision);
+  }
+
+  search(query: SearchQuery): SearchResult {
+    return search(this.#whole, query, this.#revision);
   }
 
   visit(

@@ -16,6 +16,8 @@ import type {
   RangeResult,
   ReadAhead,
   RowVisitor,
+  SearchQuery,
+  SearchResult,
   StoredEvent,
   StoredKeyValue,
   StoreReader,
@@ -31,6 +33,7 @@ import { range, readAt, readMeta, readPair } from "./range.ts";
 import { rangeSizeBytes } from "./range-size.ts";
 import { latest } from "./row-walk.ts";
 import { readKeys, readRows, visitRows } from "./rows.ts";
+import { search } from "./search.ts";
 import { attachedKeyAt, attachmentKey, attachmentsEnd } from "./attachments.ts";
 import type { StoreState } from "./state.ts";
 import type { Writer } from "./transaction.ts";
@@ -155,6 +158,10 @@ export class Reader implements StoreReader, ValueReader {
     bytesMax?: number,
   ): Uint8Array[] {
     return readKeys(this.whole, start, end, limit, isReverse, latest, bytesMax);
+  }
+
+  search(query: SearchQuery): SearchResult {
+    return search(this.whole, query);
   }
 
   visit(

@@ -165,7 +165,7 @@ class UnreadRow implements ValueRow {
   }
 }
 
-abstract class PairCollector extends Collector {
+export abstract class PairCollector extends Collector {
   #found = new FoundBlocks(this.state.history);
 
   override goBack(): Uint8Array | undefined {

@@ -7,15 +7,24 @@
 import {
   compareBytes,
   emptyBytes,
+  listSearchLevel,
   newBytes,
   noLease,
   partOf,
   putBytes,
   shortWalksLevel,
-  successor,
   totalLength,
 } from "../base/index.ts";
-import type { RowVisitor, ValueRow } from "../mvcc/contract.ts";
+import type { RowVisitor, SearchQuery, SearchResult, ValueRow } from "../mvcc/contract.ts";
+import {
+  ElementRow,
+  keyAt,
+  packedPart,
+  type Read,
+  rowAt,
+  walk,
+  walkedRows,
+} from "./collection-rows.ts";
 import type { DataReader, DataWriter, TakePart } from "./data-store.ts";
 import { PackedMap, packedElementsMax } from "./packed-map.ts";
 import { recordKeys } from "./passing-keys.ts";
@@ -23,8 +32,6 @@ import { abandonedKey, droppedKey, elementBound } from "./records.ts";
 import { Visit } from "./visit.ts";
 import type { Work } from "./work.ts";
 
-/** Elements that are read together where not all may be needed. */
-const walkedRows = 256;
 /** A walk begins with so few, as it may end soon. */
 const firstWalkedRows = 8;
 
@@ -44,35 +51,8 @@ export interface CollectionState {
   store(): void;
 }
 
-/** An element of a large collection, as its record has it. */
-class ElementRow implements ValueRow {
-  readonly #row: ValueRow;
-  readonly #prefixBytes: number;
-  readonly #work: Work;
-
-  constructor(row: ValueRow, prefixBytes: number, work: Work) {
-    this.#row = row;
-    this.#prefixBytes = prefixBytes;
-    this.#work = work;
-  }
-
-  get key(): Uint8Array {
-    return this.keyFrom(0);
-  }
-
-  keyFrom(offset: number): Uint8Array {
-    const from = this.#prefixBytes + offset;
-    const key = this.#row.keyFrom?.(from) ?? partOf(this.#row.key, from);
-    this.#work.read(0, key.length);
-    return key;
-  }
-
-  get value(): Uint8Array {
-    const { value } = this.#row;
-    this.#work.read(0, value.length);
-    return value;
-  }
-}
+export type ElementSearch = Omit<SearchQuery, "start" | "end" | "bytesMax">;
+export type Matches = Omit<SearchResult, "valueBytes">;
 
 export class Collection {
   isChanged = false;
@@ -301,6 +281,32 @@ export class Collection {
     return keys.map((key) => partOf(key, this.#prefix.length));
   }
 
+  /** Whether `search` can be called: for a large one. */
+  get isSearchable(): boolean {
+    const { isReadOnly, work } = this.#store;
+    return this.#packed === undefined && (isReadOnly || work.featureLevel >= listSearchLevel);
+  }
+
+  /** Finds the elements of [start, end) that have a value. */
+  search(wanted: ElementSearch, start: Uint8Array = emptyBytes, end?: Uint8Array): Matches {
+    const { reader, work } = this.#store;
+    const { ranks, keys, rowCount, valueBytes, pausedAt } = reader.search({
+      start: this.#recordOf(start),
+      end: this.#endOf(end),
+      limit: Math.min(wanted.limit, work.comparableElements),
+      isReverse: wanted.isReverse,
+      value: wanted.value,
+      matchesMax: wanted.matchesMax,
+      bytesMax: work.readableBytes,
+      wantsKeys: wanted.wantsKeys,
+      stepRows: wanted.stepRows,
+    });
+    // Throws if the bound on work has cut it short.
+    work.compare(1 + rowCount, valueBytes);
+    const ownPart = (key: Uint8Array): Uint8Array => partOf(key, this.#prefix.length);
+    return { ranks, keys: keys.map(ownPart), rowCount, pausedAt: pausedAt && ownPart(pausedAt) };
+  }
+
   /** Whether `visitOf` can be called: for a large one, by who only reads. */
   get isVisitable(): boolean {
     const { isReadOnly, reader } = this.#store;
@@ -436,52 +442,4 @@ export class Collection {
       this.#store.writer.put(this.#elementOf(key), value, noLease);
     }
   }
-}
-
-type Read<T> = (
-  limit: number,
-  start: Uint8Array | undefined,
-  end: Uint8Array | undefined,
-) => readonly T[];
-
-function* walk<T>(
-  read: Read<T>,
-  firstLimit: number,
-  keyOf: (element: T) => Uint8Array,
-  start: Uint8Array | undefined,
-  end: Uint8Array | undefined,
-  isReverse: boolean,
-): Generator<T, void, undefined> {
-  let limit = firstLimit;
-  let piece = read(limit, start, end);
-  yield* piece;
-  while (piece.length === limit) {
-    const last = keyOf(piece.at(-1) as T);
-    limit = Math.min(walkedRows, 2 * limit);
-    piece = isReverse ? read(limit, start, last) : read(limit, successor(last), end);
-    yield* piece;
-  }
-}
-
-const keyAt = (packed: PackedMap, index: number): Uint8Array => packed.keyAt(index);
-const rowAt = (packed: PackedMap, index: number): ValueRow => packed.rowAt(index);
-
-function packedPart<T>(
-  packed: PackedMap,
-  work: Work,
-  limit: number,
-  start: Uint8Array,
-  end: Uint8Array | undefined,
-  isReverse: boolean,
-  read: (packed: PackedMap, index: number) => T,
-): T[] {
-  const from = start.length === 0 ? 0 : packed.lowerBound(start);
-  const to = end === undefined ? packed.size : packed.lowerBound(end);
-  const count = Math.min(limit, to - from);
-  work.read(1 + Math.max(0, count), 0);
-  const part: T[] = [];
-  for (let index = 0; index < count; index++) {
-    part.push(read(packed, isReverse ? to - 1 - index : from + index));
-  }
-  return part;
 }

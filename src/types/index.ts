@@ -15,9 +15,9 @@
 // - A transaction keeps the keys that it uses as objects and writes each once, in the end.
 // - Elements and bytes are counted as they are used, so that a command can be bounded (work.ts).
 
-export { ByteRun, compareParts } from "./byte-run.ts";
+export { ByteRun } from "./byte-run.ts";
 export * from "./clock.ts";
-export type { Collection } from "./collection.ts";
+export type { Collection, ElementSearch, Matches } from "./collection.ts";
 export { Database, type ScannedKeys, WrongTypeError } from "./database.ts";
 export { hashOf, settingsKey } from "./records.ts";
 export * from "./eviction.ts";

@@ -1,8 +1,8 @@
 // The elements of a list, each a value under its position (positions.ts) in the collection.
 
-import { emptyBytes } from "../base/index.ts";
+import { emptyBytes, equalBytes, successor } from "../base/index.ts";
 import type { RowVisitor, ValueRow } from "../mvcc/contract.ts";
-import type { Collection } from "./collection.ts";
+import type { Collection, ElementSearch, Matches } from "./collection.ts";
 import type { TakePart } from "./data-store.ts";
 import { positionAfter, positionBefore, positionBetween } from "./positions.ts";
 import type { Visit } from "./visit.ts";
@@ -40,13 +40,11 @@ export class ListElements {
     return this.#collection.isVisitable;
   }
 
-  /** To show the same elements to `take`. If reverse, `index` is below `size` and counts backwards. */
-  visitOf(index: number, limit: number, take: TakePart, isReverse = false): Visit {
-    const edge = this.#collection.keyAt(isReverse ? this.size - index : index);
+  /** To show the same elements to `take`. */
+  visitOf(index: number, limit: number, take: TakePart): Visit {
+    const start = this.#collection.keyAt(index);
     const show: RowVisitor = (_key, _keyStart, _keyEnd, value, from, to) => take(value, from, to);
-    return isReverse
-      ? this.#collection.visitOf(show, true, limit, emptyBytes, edge, true)
-      : this.#collection.visitOf(show, true, edge === undefined ? 0 : limit, edge);
+    return this.#collection.visitOf(show, true, start === undefined ? 0 : limit, start);
   }
 
   /** `index` is at least 0 and below `size`. */
@@ -99,6 +97,43 @@ export class ListElements {
   /** All elements from the left, or from the right, read bit by bit as they are asked for. */
   rows(isReverse: boolean): Iterable<ValueRow> {
     return this.#collection.walk(undefined, undefined, isReverse);
+  }
+
+  /** `pausedAt` is from the search that this one continues. The keys are positions. */
+  search(wanted: ElementSearch, pausedAt?: Uint8Array): Matches {
+    if (!this.#collection.isSearchable) {
+      return this.#searchRows(wanted);
+    }
+    return wanted.isReverse
+      ? this.#collection.search(wanted, emptyBytes, pausedAt)
+      : this.#collection.search(wanted, pausedAt && successor(pausedAt));
+  }
+
+  #searchRows({ value, isReverse, limit, matchesMax, wantsKeys }: ElementSearch): Matches {
+    const ranks: number[] = [];
+    const keys: Uint8Array[] = [];
+    let rowCount = 0;
+    for (const row of this.rows(isReverse)) {
+      // Earlier versions count the key of each row as work.
+      const key = wantsKeys ? row.key : undefined;
+      if (equalBytes(row.value, value)) {
+        ranks.push(rowCount);
+        if (key !== undefined) {
+          keys.push(key);
+        }
+      }
+      if (++rowCount === limit || ranks.length === matchesMax) {
+        break;
+      }
+    }
+    return { ranks, keys, rowCount, pausedAt: undefined };
+  }
+
+  /** Of the first `matchesMax` elements with this value, or of the last ones backwards. */
+  positionsOf(value: Uint8Array, matchesMax: number, isReverse: boolean): readonly Uint8Array[] {
+    const limit = Number.MAX_SAFE_INTEGER;
+    const wanted = { value, isReverse, limit, matchesMax, wantsKeys: true, stepRows: undefined };
+    return this.search(wanted).keys;
   }
 
   /** `position` is the key of a row. */

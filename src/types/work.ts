@@ -9,6 +9,7 @@ import { boundedKeysLevel, countedUnpackingLevel, storedKeyBytesMax } from "../b
 
 /** To find an element or a key, and to hand it out. */
 const stepsPerElement = 20;
+const stepsPerComparison = 18;
 /** Bytes that are compared, hashed or copied in a step. */
 const readBytesPerStep = 8;
 /** Bytes that stay in memory until the command has ended count for more. */
@@ -45,6 +46,11 @@ export class Work {
     return (this.#stepsMax - this.steps + 1) * readBytesPerStep;
   }
 
+  /** `compare` throws for so many. */
+  get comparableElements(): number {
+    return Math.ceil((this.#stepsMax - this.steps + 1) / stepsPerComparison);
+  }
+
   /** What follows may take so many steps. */
   allow(steps: number): void {
     this.#stepsMax = this.steps + steps;
@@ -73,7 +79,12 @@ export class Work {
     this.spend(elements * stepsPerElement + Math.floor(bytes / readBytesPerStep));
   }
 
-  /** The same for what is made of far fewer bytes: of a dump, or of an entry of a stream. */
+  /** The same for elements that are only compared, where they lie. */
+  compare(elements: number, bytes: number): void {
+    this.spend(elements * stepsPerComparison + Math.floor(bytes / readBytesPerStep));
+  }
+
+  /** As `read`, for what is made of far fewer bytes: of a dump, or of an entry of a stream. */
   unpack(elements: number, bytes: number): void {
     if (this.featureLevel >= countedUnpackingLevel) {
       this.read(elements, bytes);

@@ -8,6 +8,7 @@ import type { LeaseId, Revision, SeededRng } from "../../src/base/index.ts";
 import {
   numberMark,
   type Presence,
+  type SearchQuery,
   type StoreReader,
   type ValueReader,
 } from "../../src/mvcc/contract.ts";
@@ -48,6 +49,7 @@ export function readLatest(
   expect(rows).toEqual(expected.map(({ key, value }) => [hex(key), hex(value)]));
   const keys = attempt(() => store.keys(start, end, limit, isReverse));
   expect(keys.map(hex)).toEqual(expected.map(({ key }) => hex(key)));
+  searchRows(store, { start, end, isReverse }, pairs, rank, attempt);
   const count = attempt(() => store.count(start, end));
   assert.equal(count, pairs.length);
   const at = attempt(() => store.keyAt(start, end, rank));
@@ -63,6 +65,42 @@ export function readLatest(
     assert.deepEqual(presence, value?.[0] === 0 ? "zero" : value);
   }
   return presence;
+}
+
+/** Several times, since the first ones leave hashes. `draw` chooses the value and the bounds. */
+function searchRows(
+  store: ValueReader,
+  range: Pick<SearchQuery, "start" | "end" | "isReverse">,
+  pairs: readonly ModelEvent[],
+  draw: number,
+  attempt: <T>(work: () => T) => T,
+): void {
+  const query: SearchQuery = {
+    ...range,
+    value: pairs[draw]?.value ?? emptyBytes,
+    limit: draw % 3 === 0 ? draw : Number.MAX_SAFE_INTEGER,
+    matchesMax: 1 + (draw % 4),
+    bytesMax: draw % 5 === 0 ? 20 * draw : Number.POSITIVE_INFINITY,
+    wantsKeys: true,
+    stepRows: undefined,
+  };
+  const expected = { ranks: [] as number[], keys: [] as string[], rowCount: 0, valueBytes: 0 };
+  const rows = (range.isReverse ? pairs.toReversed() : pairs).slice(0, query.limit);
+  for (const { key, value } of rows) {
+    if (compareBytes(value, query.value) === 0) {
+      expected.ranks.push(expected.rowCount);
+      expected.keys.push(hex(key));
+    }
+    expected.rowCount++;
+    expected.valueBytes += value.length;
+    if (expected.ranks.length === query.matchesMax || expected.valueBytes > query.bytesMax) {
+      break;
+    }
+  }
+  for (let round = 0; round < 3; round++) {
+    const found = attempt(() => store.search(query));
+    assert.deepEqual({ ...found, keys: found.keys.map(hex) }, { ...expected, pausedAt: undefined });
+  }
 }
 
 /** The keys of a lease, and whether it has any between two others. */

@@ -118,7 +118,7 @@ const reads = [
   ),
   "LPOS ids 7 RANK 2",
   "LPOS ids 63 RANK -2",
-  "LPOS list missing MAXLEN 101",
+  "LPOS list missing MAXLEN 701",
   "SORT ids",
   "SORT ids DESC LIMIT 10 30",
   "SORT list",

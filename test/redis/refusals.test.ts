@@ -44,6 +44,10 @@ class Counting {
       keyAt: (start, end, rank) => count(inner.keyAt(start, end, rank)),
       rows: (...query) => list("rows", ...query),
       keys: (...query) => list("keys", ...query),
+      search: (query) => {
+        const result = inner.search(query);
+        return count(result, result.rowCount);
+      },
       put: (key, value, lease) => count(inner.put(key, value, lease)),
       delete: (key, wantPrevious) => count(inner.delete(key, wantPrevious)),
       visit: (start, end, limit, isReverse, wantsValues, visitor) =>
@@ -65,6 +69,7 @@ function earlier(guard: GuardedTransaction): DataTransaction {
     keyAt: (start, end, rank) => guard.keyAt(start, end, rank),
     rows: (start, end, limit, isReverse) => guard.rows(start, end, limit, isReverse),
     keys: (...query) => guard.keys(...query),
+    search: (query) => guard.search(query),
     put: (key, value, lease) => guard.put(key, value, lease),
     delete: (key, wantPrevious) => guard.delete(key, wantPrevious),
   };

@@ -29,6 +29,7 @@ it("tries out what a command stores from large collections", () => {
       isUnchangedSince: (...query) => inner.isUnchangedSince(...query),
       meta: (key) => inner.meta(key),
       count: (...range) => inner.count(...range),
+      search: (query) => inner.search(query),
       keyAt: (...query) => inner.keyAt(...query),
       rows: (...query) => inner.rows(...query),
       keys: (...query) => inner.keys(...query),

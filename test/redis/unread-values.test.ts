@@ -42,6 +42,7 @@ function workOf(world: CommandWorld, line: string, isEarlier: boolean): Work {
       isUnchangedSince: (...query) => inner.isUnchangedSince(...query),
       meta: (key) => inner.meta(key),
       count: (...range) => inner.count(...range),
+      search: (query) => inner.search(query),
       keyAt: (...query) => inner.keyAt(...query),
       rows: (...query) => inner.rows(...query),
       keys: (...query) => inner.keys(...query),

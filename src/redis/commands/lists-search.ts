@@ -1,11 +1,10 @@
 // Commands that look for elements of a list by value: LPOS, LREM, LINSERT.
 
-import { equalBytes } from "../../base/index.ts";
-import { compareParts, ListElements, type TakePart, type Visit } from "../../types/index.ts";
+import { type ElementSearch, ListElements, type Matches } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
-import { type LongRead, visitUntil } from "./long-reads.ts";
+import type { LongRead } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -13,8 +12,7 @@ const rankIsZero =
   "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
   "or use negative to start from the end of the list";
 
-/** Elements that are read together: few at first, since the search may end soon. */
-const visitedMin = 8;
+const all = Number.MAX_SAFE_INTEGER;
 
 interface SearchOptions {
   rank: number;
@@ -49,49 +47,55 @@ function parseSearchOptions(args: Args): SearchOptions {
   return options;
 }
 
-/** Is shown the elements in the order in which LPOS looks at them. */
+/** What LPOS has found so far. */
 class Search {
-  readonly isReverse: boolean;
-  readonly size: number;
-  comparisons = 0;
-  isOver = false;
-  readonly #wanted: Uint8Array;
+  /** Behind this position it must go on. */
+  pausedAt: Uint8Array | undefined;
+  readonly #value: Uint8Array;
   readonly #options: SearchOptions;
+  readonly #size: number;
   readonly #indexes: number[] = [];
-  #skipped: number;
+  #comparisons = 0;
+  #matches = 0;
 
-  constructor(wanted: Uint8Array, options: SearchOptions, size: number) {
-    this.isReverse = options.rank < 0;
-    this.size = size;
-    this.#wanted = wanted;
+  constructor(value: Uint8Array, options: SearchOptions, size: number) {
+    this.#value = value;
     this.#options = options;
-    this.#skipped = Math.abs(options.rank) - 1;
+    this.#size = size;
   }
 
   /** How many elements it may still look at. */
   get leftCount(): number {
-    return Math.min(this.size, this.#options.comparisonsMax || this.size) - this.comparisons;
+    return Math.min(this.#size, this.#options.comparisonsMax || this.#size) - this.#comparisons;
   }
 
   get reply(): Reply {
     return this.#options.count === undefined ? (this.#indexes[0] ?? null) : this.#indexes;
   }
 
-  readonly see: TakePart = (bytes, start, end) => {
-    if (this.isOver) {
-      return;
+  rest(stepRows: number | undefined): ElementSearch {
+    const { rank, count = 1, comparisonsMax } = this.#options;
+    return {
+      value: this.#value,
+      isReverse: rank < 0,
+      limit: (comparisonsMax || all) - this.#comparisons,
+      matchesMax: count === 0 ? all : Math.abs(rank) - 1 + count - this.#matches,
+      wantsKeys: false,
+      stepRows,
+    };
+  }
+
+  add({ ranks, rowCount, pausedAt }: Matches): void {
+    const { rank } = this.#options;
+    for (const found of ranks) {
+      const at = this.#comparisons + found;
+      if (++this.#matches >= Math.abs(rank)) {
+        this.#indexes.push(rank < 0 ? this.#size - 1 - at : at);
+      }
     }
-    const { count = 1, comparisonsMax } = this.#options;
-    const wanted = this.#wanted;
-    const at = this.comparisons++;
-    const isEqual =
-      end - start === wanted.length &&
-      compareParts(bytes, start, end, wanted, 0, end - start) === 0;
-    if (isEqual && this.#skipped-- <= 0) {
-      this.isOver = this.#indexes.push(this.isReverse ? this.size - 1 - at : at) === count;
-    }
-    this.isOver ||= this.comparisons === comparisonsMax;
-  };
+    this.#comparisons += rowCount;
+    this.pausedAt = pausedAt;
+  }
 }
 
 function lpos({ database, deferring }: CommandContext, args: Args): Reply {
@@ -99,47 +103,22 @@ function lpos({ database, deferring }: CommandContext, args: Args): Reply {
   const options = parseSearchOptions(rest);
   const list = new ListElements(database.collection(key, "list"));
   const search = new Search(wanted, options, list.size);
-  if (deferring !== undefined && list.isVisitable) {
-    return searchAtOnce(search, list, deferring.elementsAtOnceMax)
-      ? search.reply
-      : deferring.defer(restOf(search, list));
-  }
-  for (const { value } of list.rows(search.isReverse)) {
-    search.see(value, 0, value.length);
-    if (search.isOver) {
-      break;
-    }
-  }
-  return search.reply;
+  search.add(list.search(search.rest(deferring?.elementsAtOnceMax)));
+  return deferring === undefined || search.pausedAt === undefined
+    ? search.reply
+    : deferring.defer(restOf(search, key, deferring.elementsAtOnceMax));
 }
 
-/** False if it has looked at `comparisonsMax` elements, and must go on. */
-function searchAtOnce(search: Search, list: ListElements, comparisonsMax: number): boolean {
-  const end = Math.min(search.leftCount, comparisonsMax);
-  // A trial run is shown fewer than it asks for, where they are not in memory.
-  for (let index = 0; index < end && index === search.comparisons && !search.isOver; ) {
-    const count = Math.min(visitedMin + (index >> 1), end - index);
-    list.visitOf(index, count, search.see, search.isReverse).run();
-    index += count;
-  }
-  return search.isOver || search.comparisons < comparisonsMax;
-}
-
-/** A visit reads far ahead, so each is only as long as all that was searched before it. */
-function restOf(search: Search, list: ListElements): LongRead {
-  const { comparisons, leftCount, isReverse, see } = search;
-  const end = comparisons + leftCount;
-  const visits: Visit[] = [];
-  for (let index = comparisons; index < end; index *= 2) {
-    visits.push(list.visitOf(index, Math.min(index, end - index), see, isReverse));
-  }
+function restOf(search: Search, key: Uint8Array, stepRows: number): LongRead {
+  const step = ({ database }: CommandContext): Matches => {
+    const list = new ListElements(database.collection(key, "list"));
+    return list.search(search.rest(stepRows), search.pausedAt);
+  };
   return {
-    elementCount: leftCount,
+    elementCount: search.leftCount,
     *steps(moment) {
-      for (const visit of visits) {
-        if (yield* visitUntil(moment, visit, () => search.isOver)) {
-          break;
-        }
+      while (search.pausedAt !== undefined) {
+        search.add(yield* moment.read("own", step));
       }
       return search.reply;
     },
@@ -150,15 +129,9 @@ function lrem({ database, notify }: CommandContext, args: Args): Reply {
   const [key, limit, wanted] = args as [Uint8Array, Uint8Array, Uint8Array];
   const count = parseCount(limit);
   const list = new ListElements(database.collection(key, "list"));
-  let removed = 0;
-  for (const { key: position, value } of list.rows(count < 0)) {
-    if (equalBytes(value, wanted)) {
-      list.delete(position);
-      if (++removed === Math.abs(count)) {
-        break;
-      }
-    }
-  }
+  const positions = list.positionsOf(wanted, Math.abs(count) || all, count < 0);
+  positions.forEach((position) => list.delete(position));
+  const removed = positions.length;
   if (removed > 0) {
     notify("l", "lrem", key);
     if (list.isEmpty) {
@@ -178,14 +151,13 @@ function linsert({ database, notify }: CommandContext, args: Args): Reply {
   if (list.isEmpty) {
     return 0;
   }
-  for (const { key: position, value } of list.rows(false)) {
-    if (equalBytes(value, pivot)) {
-      list.insert(inserted, position, side === "BEFORE");
-      notify("l", "linsert", key);
-      return list.size;
-    }
+  const [position] = list.positionsOf(pivot, 1, false);
+  if (position === undefined) {
+    return -1;
   }
-  return -1;
+  list.insert(inserted, position, side === "BEFORE");
+  notify("l", "linsert", key);
+  return list.size;
 }
 
 const one = [1, 1, 1] as const;
