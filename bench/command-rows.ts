@@ -102,6 +102,7 @@ export const commandRows: readonly string[] = [
   "ZUNION 2 zset other-zset",
   "ZINTERSTORE target 2 zset other-zset",
   "ZUNIONSTORE target 2 zset other-zset",
+  "ZUNIONSTORE other-zset 2 other-zset small-zset",
   "GEOSEARCH places FROMLONLAT 0.3 0.3 BYRADIUS 5 km ASC",
   "XLEN stream",
   "XRANGE stream - + COUNT 100",

@@ -43,7 +43,8 @@
 //  21  small sets of integers are listed in order (redis/commands/integer-sets.ts); scripts that
 //      only read are stored too (redis/read-only-scripts.ts); strings may grow to 512 MiB
 //      (types/long-string.ts)
-//  22  searches in large lists count less work (types/collection.ts)
+//  22  searches in large lists count less work (types/collection.ts); a union or difference
+//      may change its target in place (redis/commands/combined-in-place.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -80,5 +81,6 @@ export const sortedIntegersLevel = 21;
 export const storedReadScriptsLevel = 21;
 export const hugeStringsLevel = 21;
 export const listSearchLevel = 22;
+export const combinedInPlaceLevel = 22;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 22;

@@ -119,6 +119,6 @@ export function weighted({ weight }: Source, score: number): number {
   return numberOr0(weight * score);
 }
 
-export function smallestFirst(sources: Sources): Sources {
-  return sources.toSorted((a, b) => a.size - b.size) as [Source, ...Source[]];
+export function smallestFirst<Some extends readonly Source[]>(sources: Some): Some {
+  return sources.toSorted((a, b) => a.size - b.size) as readonly Source[] as Some;
 }

@@ -12,6 +12,7 @@ import {
 import { ErrorReply, type Reply, SetReply } from "../reply.ts";
 import { latin1, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import { countLarge } from "./combined-count.ts";
+import { inPlaceOf, noteStored } from "./combined-in-place.ts";
 import { Source, withWeights } from "./combined-sources.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { inListedOrder, ListedMembers } from "./integer-sets.ts";
@@ -155,7 +156,15 @@ function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[]
     flags: ["write", "denyoom"],
     keys: [1, -1, 1],
     execute(context, [target, ...keys]) {
-      const members = combine(setsOf(context, keys));
+      const sets = setsOf(context, keys);
+      const inPlace = inPlaceOf(context, algebra, target as Uint8Array, keys, sets);
+      if (inPlace !== undefined) {
+        const { own, others } = inPlace;
+        unionOf(others).forEach((each) => (algebra === "union" ? own.add(each) : own.delete(each)));
+        noteStored(context, "s", store.name, target as Uint8Array);
+        return own.size;
+      }
+      const members = combine(sets);
       const wasThere = context.database.delete(target as Uint8Array);
       const [set] = setsOf(context, [target as Uint8Array]) as [SetMembers];
       set.fill(members);

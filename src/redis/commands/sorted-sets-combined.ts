@@ -6,11 +6,13 @@ import { type Algebra, packedElementsMax, type ScoredMember } from "../../types/
 import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, parseDouble, syntaxError } from "./arguments.ts";
 import { countLarge } from "./combined-count.ts";
+import { inPlaceOf, noteStored } from "./combined-in-place.ts";
 import { combinedInSteps } from "./combined-long.ts";
 import {
   type Aggregate,
   numberOr0,
   smallestFirst,
+  type Source,
   sourceOf,
   type Sources,
   weighted,
@@ -19,7 +21,7 @@ import {
 import type { Command, CommandContext } from "./command.ts";
 import { FoundMembers } from "./found-members.ts";
 import { numberedKeysAt } from "./numbered-keys.ts";
-import { membersReply, storeMembers } from "./sorted-sets-access.ts";
+import { membersReply, scoredMembers, storeMembers } from "./sorted-sets-access.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -92,7 +94,7 @@ function expectUnion({ keySpace }: CommandContext, sources: Sources, isStored: b
   keySpace.expect(all, isStored ? 2 * greatestOf(sizes) : 0);
 }
 
-const union: Combine = (sources, aggregate) => {
+function union(sources: readonly Source[], aggregate: Aggregate): ScoredMember[] {
   const found = new FoundMembers();
   for (const source of smallestFirst(sources)) {
     source.visitAll((bytes, start, end, score) =>
@@ -100,7 +102,7 @@ const union: Combine = (sources, aggregate) => {
     );
   }
   return found.list();
-};
+}
 
 /** Goes through the smallest one, and looks its members up in the others. */
 function* shared(sources: Sources, aggregate: Aggregate): Iterable<ScoredMember> {
@@ -128,6 +130,39 @@ const difference: Combine = ([first, ...others]) =>
   [...first.walk()].filter(({ member }) =>
     others.every((other) => other.scoreOf(member) === undefined),
   );
+
+/** Returns the size of the target; undefined if that must be made anew. */
+function combineInPlace(
+  context: CommandContext,
+  algebra: Algebra,
+  target: Uint8Array,
+  sources: Sources,
+  aggregate: Aggregate,
+): number | undefined {
+  const keys = sources.map(({ key }) => key);
+  const inPlace = inPlaceOf(context, algebra, target, keys, sources);
+  if (inPlace?.own.weight !== 1 || context.database.typeOf(target) !== "zset") {
+    return undefined;
+  }
+  const set = scoredMembers(context.database, target);
+  for (const { member, score } of union(inPlace.others, aggregate)) {
+    const before = set.scoreOf(member);
+    if (before === undefined) {
+      if (algebra === "union") {
+        set.add(member, score);
+      }
+    } else if (algebra === "difference") {
+      set.delete({ member, score: before });
+    } else {
+      // The largest source comes last in any union, so sums are rounded alike.
+      const after = aggregate(score, before);
+      if (after !== before) {
+        set.move(member, before, after);
+      }
+    }
+  }
+  return set.size;
+}
 
 function byScore(a: ScoredMember, b: ScoredMember): number {
   return a.score === b.score ? compareBytes(a.member, b.member) : a.score < b.score ? -1 : 1;
@@ -167,11 +202,7 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
     const { sources, options } = parseSources(context, args, command);
     const isStored = command !== name;
     const parsed = parseOptions(options, sources.length, algebra !== "difference", isStored);
-    const weightedSources = withWeights(sources, parsed.weights);
-    if (algebra === "union") {
-      expectUnion(context, weightedSources, isStored);
-    }
-    return { sources: weightedSources, ...parsed };
+    return { sources: withWeights(sources, parsed.weights), ...parsed };
   };
   const combine: Combine = (...parts) => combines[algebra](...parts).sort(byScore);
   const store = `${name}store`;
@@ -185,6 +216,9 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
       keysOf: numberedKeysAt(0),
       execute(context, args) {
         const { sources, aggregate, withScores } = parse(context, args, name);
+        if (algebra === "union") {
+          expectUnion(context, sources, false);
+        }
         const { deferring } = context;
         const long = combinedInSteps(sources, algebra, aggregate, withScores);
         return deferring !== undefined && long.elementCount > deferring.elementsAtOnceMax
@@ -201,6 +235,14 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
       keysOf: (args) => [...args.slice(0, 1), ...numberedKeysAt(1)(args)],
       execute(context, [target, ...args]) {
         const { sources, aggregate } = parse(context, args, store);
+        const size = combineInPlace(context, algebra, target as Uint8Array, sources, aggregate);
+        if (size !== undefined) {
+          noteStored(context, "z", store, target as Uint8Array);
+          return size;
+        }
+        if (algebra === "union") {
+          expectUnion(context, sources, true);
+        }
         return storeMembers(context, target as Uint8Array, combine(sources, aggregate), store);
       },
     },
