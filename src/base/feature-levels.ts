@@ -44,7 +44,8 @@
 //      only read are stored too (redis/read-only-scripts.ts); strings may grow to 512 MiB
 //      (types/long-string.ts)
 //  22  searches in large lists count less work (types/collection.ts); a union or difference
-//      may change its target in place (redis/commands/combined-in-place.ts)
+//      may change its target in place (redis/commands/combined-in-place.ts); an entry ends
+//      with a command that is too much work (redis/commands/transaction.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -82,5 +83,6 @@ export const storedReadScriptsLevel = 21;
 export const hugeStringsLevel = 21;
 export const listSearchLevel = 22;
 export const combinedInPlaceLevel = 22;
+export const endingRefusalsLevel = 22;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 22;

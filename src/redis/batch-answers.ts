@@ -35,8 +35,8 @@ export class BatchAnswers {
   }
 
   /**
-   * Answers the commands before `count` that have no answer yet; `count` is never within a
-   * transaction. With `hasFailed` no reply is that of its command.
+   * Answers the commands before `count` that have no answer yet, but for a transaction that goes
+   * on behind them. With `hasFailed` no reply is that of its command.
    */
   upTo(count: number, replyOf: (at: number) => Reply, hasFailed = false): void {
     const elapsedMs = performance.now() - this.#sinceMs;
@@ -46,7 +46,7 @@ export class BatchAnswers {
       if (turn?.at === this.#answered && turn.at + turn.count <= count) {
         this.#turnsAnswered++;
         this.#answerTurn(turn, replyOf, hasFailed, elapsedMs);
-      } else if (this.#answered < count) {
+      } else if (this.#answered < count && turn?.at !== this.#answered) {
         const reply = this.#take(replyOf, elapsedMs);
         tracked?.beforeReply();
         this.#answer(reply);

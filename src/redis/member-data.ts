@@ -203,17 +203,15 @@ export class MemberData implements DataAccess {
     if (!commands.some(changesData)) {
       return this.#read(caller, commands, onExecuted, readsMsMax);
     }
-    const [first] = commands as [DataCommand];
-    return commands.length === 1 && first.inTransaction === undefined && mayTakeSteps(first)
-      ? this.#remove(caller, first, onExecuted)
-      : this.#addWrites(caller, commands, onExecuted, onReplies);
+    return this.#addWrites(caller, commands, onExecuted, onReplies);
   }
 
   #addWrites(
     caller: Caller,
     commands: readonly DataCommand[],
     onExecuted: OnExecuted | undefined,
-    onReplies?: OnReplies<Reply>,
+    onReplies: OnReplies<Reply> | undefined,
+    isStep = false,
   ): Promise<readonly Reply[]> {
     const write = (first: number, onSome?: OnReplies<Reply>): Promise<readonly Reply[]> => {
       const rest = first === 0 ? commands : commands.slice(first);
@@ -227,7 +225,17 @@ export class MemberData implements DataAccess {
       return this.#writes.add(caller, rest, onSome);
     };
     const nextTurn = (): Promise<void> => new Promise((resolve) => this.#clock.soon(resolve));
-    return writeToEnd(write, nextTurn, onReplies);
+    const onRefused = (at: number): Promise<Reply> | Reply => {
+      const command = commands[at] as DataCommand;
+      return isStep || !mayTakeSteps(command)
+        ? tooLarge
+        : this.#removeInSteps(
+            caller,
+            command,
+            onExecuted && ((_, ...rest) => onExecuted(at, ...rest)),
+          );
+    };
+    return writeToEnd({ write, nextTurn, onRefused }, onReplies);
   }
 
   /** In one entry, with commands of other connections. */
@@ -264,25 +272,20 @@ export class MemberData implements DataAccess {
     }
   }
 
-  /** In one step if possible. */
-  async #remove(
+  #removeInSteps(
     caller: Caller,
     command: DataCommand,
     onExecuted: OnExecuted | undefined,
-  ): Promise<readonly Reply[]> {
-    const [reply] = (await this.#addWrites(caller, [command], onExecuted)) as [Reply];
-    if (reply !== tooLarge) {
-      return [reply];
-    }
+  ): Promise<Reply> {
     const run: Run = async (name, ...args) => {
       const bytes = args.map((arg) => (typeof arg === "number" ? utf8(String(arg)) : arg));
       const part = { ...command, name, args: bytes };
       const replies = changesData(part)
-        ? this.#addWrites(caller, [part], onExecuted)
+        ? this.#addWrites(caller, [part], onExecuted, undefined, true)
         : this.#read(caller, [part], undefined);
       return (await replies)[0] as Reply;
     };
-    return [await removeInSteps(run, command, tooLarge, removedMax)];
+    return removeInSteps(run, command, tooLarge, removedMax);
   }
 
   /** What is refused has its error, and the rest is executed. */

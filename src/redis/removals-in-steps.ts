@@ -1,6 +1,6 @@
 // Removes more elements than one entry of the log may: in several entries, each of which removes
-// some of those that are meant. Others may see what is left between them. In a transaction, a
-// script or a pipeline a command is one step, and is refused instead.
+// some of those that are meant. Others may see what is left between them. In a transaction or a
+// script a command is one step, and is refused instead.
 //
 // Others write between the steps, and may trim the same key. So where a command says how many
 // elements stay, each step says so too: one that counted what is too much would remove it twice.
@@ -151,8 +151,8 @@ const removals: Readonly<Record<string, Removal>> = {
   },
 };
 
-export function mayTakeSteps({ name }: DataCommand): boolean {
-  return removals[name] !== undefined;
+export function mayTakeSteps({ name, inTransaction }: DataCommand): boolean {
+  return inTransaction === undefined && removals[name] !== undefined;
 }
 
 /** `refusal` is the answer when it cannot be done in steps. */

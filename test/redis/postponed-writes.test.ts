@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { postponed } from "../../src/redis/commands/transaction.ts";
 import { writeToEnd } from "../../src/redis/postponed-writes.ts";
 
@@ -7,9 +8,12 @@ const commands = ["a", "b", "c", "d", "e"];
 it("proposes again what had no time in its entry, in order, and tells of the rest", async () => {
   const heard: unknown[] = [];
   const replies = await writeToEnd(
-    (first) =>
-      Promise.resolve(commands.slice(first).map((name, at) => (at < 2 ? name : postponed))),
-    () => Promise.resolve(),
+    {
+      write: (first) =>
+        Promise.resolve(commands.slice(first).map((name, at) => (at < 2 ? name : postponed))),
+      nextTurn: () => Promise.resolve(),
+      onRefused: () => tooLarge,
+    },
     (at, some) => heard.push([at, ...some]),
   );
   expect(replies).toEqual(commands);
@@ -17,4 +21,22 @@ it("proposes again what had no time in its entry, in order, and tells of the res
     [0, "a", "b"],
     [2, "c", "d"],
   ]);
+});
+
+it("keeps a refusal if a later command was executed, and tells of none before it", async () => {
+  const heard: unknown[] = [];
+  const replies = await writeToEnd(
+    {
+      write(_first, onReplies) {
+        onReplies?.(0, ["a", tooLarge]);
+        onReplies?.(2, ["c"]);
+        return Promise.resolve(["a", tooLarge, "c"]);
+      },
+      nextTurn: () => Promise.resolve(),
+      onRefused: () => "b",
+    },
+    (at, some) => heard.push([at, ...some]),
+  );
+  expect(replies).toEqual(["a", tooLarge, "c"]);
+  expect(heard).toEqual([[0, "a"]]);
 });

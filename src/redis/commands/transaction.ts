@@ -4,7 +4,7 @@
 // A version that adds a command, or changes what one does, must let members of earlier versions
 // know by a new feature level: each member executes the commands by itself.
 
-import { DecodeError } from "../../base/index.ts";
+import { DecodeError, endingRefusalsLevel } from "../../base/index.ts";
 import type { DataOperation, Failure, OperationParts } from "../../node/handle.ts";
 import { databasesMax, KeySpace, TooMuchWork } from "../../types/index.ts";
 import { type RedisCommand, RedisTransaction, sharedWriter } from "../../wire/index.ts";
@@ -155,11 +155,15 @@ function runCommands(
   const replies: Reply[] = [];
   const joined = request.joined.length === 0 ? undefined : new Set(request.joined);
   let isPostponed = false;
+  // A refusal may have taken long, and its member may yet do it in steps, before what follows.
+  const endsAtRefusal = mayEndEarly && execution.work.featureLevel >= endingRefusalsLevel;
+  let hasEnded = false;
   try {
     for (let at = first; at < sent.length; at++) {
       if (joined?.has(at) !== true) {
         const isOver = isPipeline && at > first && (parts.isLong || execution.isLong);
-        isPostponed = isOver && mayEndEarly && (parts.isVeryLong || execution.isVeryLong);
+        isPostponed =
+          hasEnded || (isOver && mayEndEarly && (parts.isVeryLong || execution.isVeryLong));
         if (isOver && !isPostponed) {
           parts.leave(at);
           break;
@@ -174,6 +178,9 @@ function runCommands(
       } else {
         const isExhausted = failure === "postponed" && isPipeline && !isPostponed;
         replies.push(isExhausted ? exhausted : failures[failure]);
+        if (endsAtRefusal && failure === "tooLarge") {
+          hasEnded = true;
+        }
       }
       eventEnds.push(execution.events.length);
     }
