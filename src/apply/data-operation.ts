@@ -69,8 +69,8 @@ class Parts implements OperationParts {
     this.next = next;
   }
 
-  begin(): Failure | undefined {
-    const hasTime = this.#guard.beginPart();
+  begin(isBrief = false): Failure | undefined {
+    const hasTime = this.#guard.beginPart(isBrief);
     this.current = this.#count++;
     return hasTime ? this.#failures.get(this.current) : "postponed";
   }

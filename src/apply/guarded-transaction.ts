@@ -31,6 +31,7 @@ const readAheadBytesMax = 450_000_000;
 export class GuardedTransaction implements DataTransaction {
   readonly onWork: DataTransaction["onWork"];
   readonly #inner: DataTransaction;
+  #allowed = readRecordsMax;
   #left = readRecordsMax;
   /** Of the parts before this one. */
   #spent = 0;
@@ -56,23 +57,24 @@ export class GuardedTransaction implements DataTransaction {
   }
 
   /**
-   * What follows has the whole bound for itself. Returns whether the parts before it have left time
-   * for more.
+   * What follows has the whole bound for itself, or a low one if it `isBrief`. Returns whether the
+   * parts before it have left time for more.
    */
-  beginPart(): boolean {
-    this.#spent += readRecordsMax - this.#left;
-    this.#left = readRecordsMax;
+  beginPart(isBrief = false): boolean {
+    this.#spent += this.#allowed - this.#left;
+    this.#allowed = isBrief ? entryRecordsMax : readRecordsMax;
+    this.#left = this.#allowed;
     return this.#spent < readRecordsMax / 2;
   }
 
   /** Whether others should have their turn before the next part. */
   get isLong(): boolean {
-    return this.#spent + readRecordsMax - this.#left >= togetherRecordsMax;
+    return this.#spent + this.#allowed - this.#left >= togetherRecordsMax;
   }
 
   /** Whether that should be other entries of the log. */
   get isVeryLong(): boolean {
-    return this.#spent + readRecordsMax - this.#left >= entryRecordsMax;
+    return this.#spent + this.#allowed - this.#left >= entryRecordsMax;
   }
 
   #spend(records: number): void {

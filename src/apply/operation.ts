@@ -82,9 +82,9 @@ export interface OperationParts {
   leave(next: number): void;
   /**
    * Begins the next part; undefined unless it is to be left out. After one that is postponed all
-   * are.
+   * are. One that `isBrief` is too much work as soon as it would be very long.
    */
-  begin(): Failure | undefined;
+  begin(isBrief?: boolean): Failure | undefined;
   /** What follows concerns all parts. */
   end(): void;
   /** Nothing that this transaction has written stays, and no further part is executed. */

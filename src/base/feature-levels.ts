@@ -45,7 +45,7 @@
 //      (types/long-string.ts)
 //  22  searches in large lists count less work (types/collection.ts); a union or difference
 //      may change its target in place (redis/commands/combined-in-place.ts); an entry ends
-//      with a command that is too much work (redis/commands/transaction.ts)
+//      with a command that is too much work, or with a long read (redis/commands/transaction.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;

@@ -226,14 +226,9 @@ export class MemberData implements DataAccess {
     };
     const nextTurn = (): Promise<void> => new Promise((resolve) => this.#clock.soon(resolve));
     const onRefused = (at: number): Promise<Reply> | Reply => {
-      const command = commands[at] as DataCommand;
-      return isStep || !mayTakeSteps(command)
-        ? tooLarge
-        : this.#removeInSteps(
-            caller,
-            command,
-            onExecuted && ((_, ...rest) => onExecuted(at, ...rest)),
-          );
+      const onStep: OnExecuted | undefined =
+        onExecuted && ((_, ...rest) => onExecuted(at, ...rest));
+      return isStep ? tooLarge : this.#inSteps(caller, commands[at] as DataCommand, onStep);
     };
     return writeToEnd({ write, nextTurn, onRefused }, onReplies);
   }
@@ -272,11 +267,15 @@ export class MemberData implements DataAccess {
     }
   }
 
-  #removeInSteps(
+  /** What was too much work for one entry of the log. */
+  async #inSteps(
     caller: Caller,
     command: DataCommand,
     onExecuted: OnExecuted | undefined,
   ): Promise<Reply> {
+    if (!changesData(command) && !isJoined(command)) {
+      return (await this.#read(caller, [command], onExecuted))[0] as Reply;
+    }
     const run: Run = async (name, ...args) => {
       const bytes = args.map((arg) => (typeof arg === "number" ? utf8(String(arg)) : arg));
       const part = { ...command, name, args: bytes };
@@ -285,7 +284,7 @@ export class MemberData implements DataAccess {
         : this.#read(caller, [part], undefined);
       return (await replies)[0] as Reply;
     };
-    return removeInSteps(run, command, tooLarge, removedMax);
+    return mayTakeSteps(command) ? removeInSteps(run, command, tooLarge, removedMax) : tooLarge;
   }
 
   /** What is refused has its error, and the rest is executed. */

@@ -2,11 +2,11 @@
 // that is too much work must not depend on those beside it, nor the other way round.
 
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
-import { GuardedTransaction } from "../../src/apply/guarded-transaction.ts";
+import { GuardedTransaction, readRecordsMax } from "../../src/apply/guarded-transaction.ts";
+import { Reader } from "../../src/mvcc/reader.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { postponed } from "../../src/redis/commands/transaction.ts";
 import { startTestCluster, type TestCluster, type TestMember } from "../../src/testing/index.ts";
-import { TooMuchWork } from "../../src/types/index.ts";
 import { apply } from "./apply-entry.ts";
 import { CommandWorld } from "./command-world.ts";
 import { commandOf } from "./redis-cluster.ts";
@@ -19,10 +19,14 @@ let cluster: TestCluster;
 
 beforeAll(async () => {
   // A lower limit, which one step of a removal still keeps.
-  vi.spyOn(GuardedTransaction.prototype, "expect").mockImplementation((_reads, writes) => {
-    if (writes > 4_500) {
-      throw new TooMuchWork("too many records");
-    }
+  const { prototype } = GuardedTransaction;
+  const usual = Reflect.get(prototype, "expect");
+  vi.spyOn(prototype, "expect").mockImplementation(function (
+    this: GuardedTransaction,
+    reads,
+    writes,
+  ) {
+    usual.call(this, reads, writes > 4_500 ? readRecordsMax : writes);
   });
   cluster = await startTestCluster(3);
 });
@@ -32,11 +36,20 @@ afterAll(async () => {
   vi.restoreAllMocks();
 });
 
-async function sendTogether(index: number, lines: readonly string[]): Promise<Value[]> {
+async function sendTogether(
+  index: number,
+  lines: readonly string[],
+  preparations: readonly string[] = [],
+): Promise<Value[]> {
   const { clientUrl } = cluster.members[index] as TestMember;
   const client = await Resp3Client.connect(Number(new URL(clientUrl).port));
   onTestFinished(() => client.close());
-  for (const line of ["FLUSHALL", filling, `CLIENT TRACKING ${index === 2 ? "ON" : "OFF"}`]) {
+  for (const line of [
+    "FLUSHALL",
+    filling,
+    ...preparations,
+    `CLIENT TRACKING ${index === 2 ? "ON" : "OFF"}`,
+  ]) {
     await client.send(line);
   }
   const replies: Promise<Value>[] = [];
@@ -64,6 +77,24 @@ it.each([
   expect((await sendTogether(0, lines)).slice(-2)).toEqual([[2, ...replies], 10_000]);
 });
 
+const lengthening = [filling, filling];
+
+it.each([0, 1, 2])("leaves a long read among writes to member %i alone", async (at) => {
+  using listed = vi.spyOn(Reader.prototype, "rows");
+  const read = "LRANGE l 0 -1";
+  const lines = ["LSET l 0 a", read, "LSET l 0 b", "MULTI", read, "EXEC", "LSET l 0 c"];
+  const replies = await sendTogether(at, lines, lengthening);
+  const [first, [second]] = [replies[1], replies[5]] as [Value[], [Value[]]];
+  expect([first[0], first.length, second[0], second.length]).toEqual(["a", 30_000, "b", 30_000]);
+  expect(listed.mock.calls.filter(([, , limit]) => limit === 30_000)).toEqual([]);
+});
+
+it("executes a long read within the transaction that it is part of", async () => {
+  const search = "LPOS l 9999 RANK 3";
+  const lines = ["MULTI", search, "LPOP l", search, "EXEC"];
+  expect((await sendTogether(0, lines, lengthening)).at(-1)).toEqual([29_999, "0", 29_998]);
+});
+
 it("executes the commands beside many that are refused", async () => {
   const copies = Array.from({ length: 12 }, () => "COPY l other");
   const replies = await sendTogether(0, ["INCR n", ...copies, "INCR n"]);
@@ -76,7 +107,13 @@ it.each([
   [22, true, postponed],
 ])("at level %i, an entry with mayEndEarly %s goes on or ends", (level, mayEndEarly, second) => {
   const world = new CommandWorld();
-  world.run(filling);
+  [filling, ...lengthening].forEach((line) => world.run(line));
   const request = { commands: [trimming, "INCR n"].map(commandOf), isPipeline: true, mayEndEarly };
   expect(apply(world, request, level).replies).toEqual([tooLarge, second]);
+  const [found] = apply(
+    world,
+    { commands: [commandOf("LPOS l none")], mayEndEarly },
+    level,
+  ).replies;
+  expect(found).toBe(second === postponed ? tooLarge : null);
 });

@@ -38,6 +38,12 @@ const failures: Readonly<Record<Failure, ErrorReply>> = {
   postponed,
 };
 
+const plainReads: ReadonlySet<string> = new Set(
+  [...loggedCommands.values()]
+    .filter(({ flags, group }) => flags.includes("readonly") && group !== "scripting")
+    .map(({ name }) => name),
+);
+
 /** What a transaction has done, on every member. */
 export class RedisOutcome {
   /**
@@ -171,7 +177,9 @@ function runCommands(
       }
       const { databaseIndex, name, args } = sent[at] as RedisCommand;
       const hasTime = !isPostponed && execution.hasTime;
-      const failure = hasTime ? parts.begin() : "postponed";
+      // Its member repeats a long read by itself, so that the others need not wait for it.
+      const isBrief = endsAtRefusal && plainReads.has(name) && !isInTransaction(joined, at);
+      const failure = hasTime ? parts.begin(isBrief) : "postponed";
       if (failure === undefined) {
         replies.push(turns?.take(at) ?? execution.run(databaseIndex, name, args));
         execution.calledByScripts?.reads.end(at - first);
@@ -191,6 +199,10 @@ function runCommands(
     }
   }
   return { replies, eventEnds };
+}
+
+function isInTransaction(joined: ReadonlySet<number> | undefined, at: number): boolean {
+  return joined !== undefined && (joined.has(at) || joined.has(at + 1));
 }
 
 function encode(request: RedisTransaction): Uint8Array {
