@@ -45,7 +45,8 @@
 //      (types/long-string.ts)
 //  22  searches in large lists count less work (types/collection.ts); a union or difference
 //      may change its target in place (redis/commands/combined-in-place.ts); an entry ends
-//      with a command that is too much work, or with a long read (redis/commands/transaction.ts)
+//      with a command that is too much work, or with a long read (redis/commands/transaction.ts);
+//      members of equal scores are removed in steps (redis/removals-in-steps.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -84,5 +85,6 @@ export const hugeStringsLevel = 21;
 export const listSearchLevel = 22;
 export const combinedInPlaceLevel = 22;
 export const endingRefusalsLevel = 22;
+export const limitedRemovalLevel = 22;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 22;

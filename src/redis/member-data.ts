@@ -284,7 +284,9 @@ export class MemberData implements DataAccess {
         : this.#read(caller, [part], undefined);
       return (await replies)[0] as Reply;
     };
-    return mayTakeSteps(command) ? removeInSteps(run, command, tooLarge, removedMax) : tooLarge;
+    return mayTakeSteps(command)
+      ? removeInSteps(run, command, tooLarge, removedMax, this.#handle.data.limitsRemovals)
+      : tooLarge;
   }
 
   /** What is refused has its error, and the rest is executed. */

@@ -7,6 +7,7 @@
 
 import { utf8 } from "../base/index.ts";
 import { doubleBytes, latin1 } from "./commands/arguments.ts";
+import { limitedRemovalCommand } from "./commands/sorted-sets-by-range.ts";
 import type { DataCommand } from "./data-access.ts";
 import { DoubleReply, ErrorReply, PairsReply, type Reply } from "./reply.ts";
 
@@ -98,6 +99,15 @@ function removeUpTo(
   };
 }
 
+/** Unlike a bound, a limit also divides members of equal scores. */
+const removeByLimit: Removal = async (run, stepMax, key, args) => {
+  let removed = 0;
+  for (let count = stepMax; count === stepMax; removed += count) {
+    count = numberOf(await run(limitedRemovalCommand.name, key, ...args, stepMax));
+  }
+  return removed;
+};
+
 const removals: Readonly<Record<string, Removal>> = {
   zremrangebyscore: removeUpTo("zremrangebyscore", "", async (run, ...args) => {
     const reply = await run("zrangebyscore", ...args, utf8("WITHSCORES"));
@@ -155,16 +165,21 @@ export function mayTakeSteps({ name, inTransaction }: DataCommand): boolean {
   return inTransaction === undefined && removals[name] !== undefined;
 }
 
-/** `refusal` is the answer when it cannot be done in steps. */
+/**
+ * `refusal` is the answer when it cannot be done in steps. `mayLimit`: all members know
+ * `limitedRemovalCommand`.
+ */
 export async function removeInSteps(
   run: Run,
   { name, args }: DataCommand,
   refusal: ErrorReply,
   stepMax: number,
+  mayLimit: boolean,
 ): Promise<Reply> {
+  const removal = mayLimit && name === "zremrangebyscore" ? removeByLimit : removals[name];
   const [key, ...rest] = args as [Uint8Array, ...Uint8Array[]];
   try {
-    return (await (removals[name] as Removal)(run, stepMax, key, rest)) ?? refusal;
+    return (await (removal as Removal)(run, stepMax, key, rest)) ?? refusal;
   } catch (error) {
     if (error instanceof ErrorReply) {
       return error;

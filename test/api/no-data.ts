@@ -22,6 +22,7 @@ export function noDataOf(memberId: MemberId): DataHandle {
     mixesPipelines: true,
     countsScriptReceivers: true,
     storesReadScripts: true,
+    limitsRemovals: true,
     areStreamsExtended: true,
     advanceFeatureLevel: () => undefined,
     roomFor: () => undefined,

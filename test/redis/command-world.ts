@@ -5,7 +5,7 @@ import type { ValueStore } from "../../src/mvcc/contract.ts";
 import { dataRecords, Recovery, storeConfigDefault } from "../../src/mvcc/index.ts";
 import { Execution, type KeyEvent } from "../../src/redis/commands/execution.ts";
 import type { CalledCommands } from "../../src/redis/commands/called-commands.ts";
-import { commands } from "../../src/redis/commands/index.ts";
+import { loggedCommands } from "../../src/redis/commands/index.ts";
 import { isWrite } from "../../src/redis/commands/rights.ts";
 import { Turns } from "../../src/redis/commands/turns.ts";
 import type { LineNews } from "../../src/redis/commands/waiting-lines.ts";
@@ -119,7 +119,7 @@ export class CommandWorld {
     if (this.#shared !== undefined) {
       return this.#executeOn(this.#shared, databaseIndex, name, args);
     }
-    const command = commands.get(name);
+    const command = loggedCommands.get(name);
     if (command === undefined || !isWrite(command, args)) {
       const keySpace = new KeySpace(this.store);
       const execution = new Execution(keySpace, this.nowMs, this.#seed++, luaEngine);

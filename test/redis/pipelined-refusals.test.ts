@@ -26,7 +26,7 @@ beforeAll(async () => {
     reads,
     writes,
   ) {
-    usual.call(this, reads, writes > 4_500 ? readRecordsMax : writes);
+    usual.call(this, reads, reads > 4_500 && writes > 0 ? readRecordsMax : writes);
   });
   cluster = await startTestCluster(3);
 });
@@ -60,6 +60,18 @@ async function sendTogether(
 it.each([0, 1, 2])("removes in steps at its place in a pipeline, through member %i", async (at) => {
   const lines = ["INCR n", "LPOP l", trimming, "PING", "LPOP l", "INCR n", "LLEN l"];
   expect(await sendTogether(at, lines)).toEqual([1, "0", "OK", "PONG", "5001", 2, 4_998]);
+});
+
+it("removes in steps what has one score", async () => {
+  const scored = Array.from({ length: 10_000 }, (_, at) => `${at % 2} m${at}`).join(" ");
+  const lines = ["ZREMRANGEBYSCORE z -inf 0", "ZCOUNT z 1 1", "ZREMSOMEBYSCORE z 1 1 1", "ZCARD z"];
+  const unknown = expect.stringContaining("unknown command");
+  expect(await sendTogether(0, lines, [`ZADD z ${scored}`])).toEqual([
+    5_000,
+    5_000,
+    unknown,
+    5_000,
+  ]);
 });
 
 it("removes in steps at the end of a pipeline", async () => {

@@ -25,13 +25,14 @@ function inSteps(
   world: CommandWorld,
   line: string,
   beforeStep?: (name: string) => void,
+  mayLimit = false,
 ): Promise<Reply> {
   const run: Run = async (name, ...args) => {
     beforeStep?.(name);
     const bytes = args.map((arg) => (typeof arg === "number" ? utf8(String(arg)) : arg));
     return world.execute(0, name, bytes);
   };
-  return removeInSteps(run, commandOf(line), refusal, 5);
+  return removeInSteps(run, commandOf(line), refusal, 5, mayLimit);
 }
 
 it.each([
@@ -59,6 +60,19 @@ it.each([
   }
   expect(contentOf(stepped)).toEqual(contentOf(whole));
 });
+
+it.each(["same 1 1", "same -inf (2", "k (2 17", "k 3 16"])(
+  "limits the steps for %s",
+  async (range) => {
+    const [stepped, whole] = [filled(), filled()];
+    const line = `ZREMRANGEBYSCORE ${range}`;
+    const sizes: unknown[] = [];
+    const noteSize = () => sizes.push(stepped.run(`ZCARD ${range.split(" ")[0]}`));
+    expect(await inSteps(stepped, line, noteSize, true)).toBe(whole.run(line));
+    expect(sizes.slice(0, 3)).toEqual([20, 15, 10]);
+    expect(contentOf(stepped)).toEqual(contentOf(whole));
+  },
+);
 
 const bounds = [0, 1, 3, 16, 19, 100, -1, -2, -4, -17, -20, -100];
 const lines = [

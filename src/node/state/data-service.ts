@@ -20,6 +20,7 @@ import {
   frequencyEvictionLevel,
   greatestOf,
   InternalError,
+  limitedRemovalLevel,
   mixedPipelinesLevel,
   operationsLevel,
   pacedRemovalLevel,
@@ -247,6 +248,10 @@ export class DataService implements DataHandle {
 
   get countsScriptReceivers(): boolean {
     return this.#core.machine.state.features.value >= scriptReceiversLevel;
+  }
+
+  get limitsRemovals(): boolean {
+    return this.#core.machine.state.features.value >= limitedRemovalLevel;
   }
 
   get storesReadScripts(): boolean {

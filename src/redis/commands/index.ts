@@ -17,6 +17,7 @@ import { publishingCommands } from "./publishing.ts";
 import { scriptCommands, storeScriptCommand } from "./scripts.ts";
 import { setCommands } from "./sets.ts";
 import { sortCommands } from "./sort.ts";
+import { limitedRemovalCommand } from "./sorted-sets-by-range.ts";
 import { sortedSetCommands } from "./sorted-sets.ts";
 import { conditionalStringCommands } from "./strings-conditional.ts";
 import { streamCommands } from "./streams.ts";
@@ -53,10 +54,9 @@ export const earlierCommands: ReadonlyMap<string, Command> = new Map(
   [...commands].filter(([, command]) => command.needsExtendedStreams !== true),
 );
 
-/** With those that are no commands on data, but may stand among them in the log. */
+/** With those that only members send, or that are not on data but stand among these in the log. */
 export const loggedCommands: ReadonlyMap<string, Command> = new Map(
-  [...commands.values(), ...publishingCommands, storeScriptCommand].map((command) => [
-    command.name,
-    command,
-  ]),
+  [...commands.values(), ...publishingCommands, storeScriptCommand, limitedRemovalCommand].map(
+    (command) => [command.name, command],
+  ),
 );

@@ -4,7 +4,7 @@
 import { allScores, type ScoredMembers } from "../../types/index.ts";
 import { BulkStrings, listedMax } from "../bulk-strings.ts";
 import type { Reply } from "../reply.ts";
-import { formatDouble } from "./arguments.ts";
+import { formatDouble, parseCount } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { membersReply, notifyRemoval, scoredMembers, storeMembers } from "./sorted-sets-access.ts";
 import {
@@ -98,12 +98,13 @@ function removalCommand(name: string, kind: RangeKind): Command {
     flags: ["write"],
     keys: one,
     execute(context, args) {
-      const [key, first, last] = args as [Uint8Array, Uint8Array, Uint8Array];
+      const [key, first, last, limit] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array?];
+      const countMax = limit === undefined ? Number.POSITIVE_INFINITY : parseCount(limit);
       const find = parseRange(kind, first, last);
       const members = scoredMembers(context.database, key);
       const part = find(members);
-      const count = countPart(members, part);
-      if (count === 0) {
+      const count = Math.min(countMax, countPart(members, part));
+      if (count <= 0) {
         return 0;
       }
       if (count === members.size) {
@@ -118,6 +119,16 @@ function removalCommand(name: string, kind: RangeKind): Command {
     },
   };
 }
+
+/**
+ * ZREMRANGEBYSCORE with a limit as its last argument. Members send it for a removal in steps, from
+ * `limitedRemovalLevel` on.
+ */
+export const limitedRemovalCommand: Command = {
+  ...removalCommand("zremrangebyscore", "score"),
+  name: "zremsomebyscore",
+  arity: 5,
+};
 
 export const rangeCommands: readonly Command[] = [
   rangeCommand("zrange", {}),
