@@ -34,9 +34,17 @@ interface Version {
 const nameOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
 
 export function stored(pair: KeyValue): StoredKeyValue {
-  const message = KeyValue.encode(pair);
-  return { field: concatBytes([lengthPrefix(2, message.length), message]), message };
+  let encoded = encodedPairs.get(pair);
+  if (encoded === undefined) {
+    const message = KeyValue.encode(pair);
+    encoded = { field: concatBytes([lengthPrefix(2, message.length), message]), message };
+    encodedPairs.set(pair, encoded);
+  }
+  return encoded;
 }
+
+/** As in the real store, a read copies nothing: a thousand large ones would allocate gigabytes. */
+const encodedPairs = new WeakMap<KeyValue, StoredKeyValue>();
 
 function inRange(key: Uint8Array, { key: from, rangeEnd }: KeyRange): boolean {
   if (rangeEnd.length === 0) {
