@@ -152,6 +152,38 @@ export class ScoredMembers {
     members.forEach(({ member, score }) => this.add(member, score));
   }
 
+  /**
+   * Changes distinct members of a large set; an undefined score stands for no member. Too many
+   * changes are refused before any is written.
+   */
+  merge(
+    members: readonly ScoredMember[],
+    scoreAfter: (score: number, before: number | undefined) => number | undefined,
+  ): void {
+    const changes: [member: Uint8Array, before: number | undefined, after: number | undefined][] =
+      [];
+    let reads = members.length;
+    let writes = 0;
+    for (const { member, score } of members) {
+      const before = this.scoreOf(member);
+      const after = scoreAfter(score, before);
+      if (after !== before) {
+        changes.push([member, before, after]);
+        writes += before === undefined || after === undefined ? 2 : 3;
+      }
+      this.#collection.expect(--reads, writes);
+    }
+    for (const [member, before, after] of changes) {
+      if (before === undefined) {
+        this.add(member, after as number);
+      } else if (after === undefined) {
+        this.delete({ member, score: before });
+      } else {
+        this.move(member, before, after);
+      }
+    }
+  }
+
   /** Gives another score to a member that has the score `from`. */
   move(member: Uint8Array, from: number, to: number): void {
     this.#collection.delete(orderedKey(from, member));

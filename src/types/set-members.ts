@@ -44,6 +44,20 @@ export class SetMembers {
     members.forEach((member) => this.add(member));
   }
 
+  /** Distinct ones, to a large set. Too many are refused before any is written. */
+  addAll(members: readonly Uint8Array[]): void {
+    this.#collection.expect(members.length, 0);
+    const added = members.filter((member) => !this.has(member));
+    this.#collection.expect(0, added.length);
+    added.forEach((member) => this.#collection.set(scatteredKey(memberTag, member), emptyBytes));
+  }
+
+  /** For a large one, where a deletion counts even if the member is not there. */
+  deleteAll(members: readonly Uint8Array[]): void {
+    this.#collection.expect(0, members.length);
+    members.forEach((member) => this.delete(member));
+  }
+
   /** Returns whether it was there. */
   delete(member: Uint8Array): boolean {
     return this.#collection.delete(scatteredKey(memberTag, member));

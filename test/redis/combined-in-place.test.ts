@@ -1,7 +1,9 @@
 // A union or difference that is stored in its large source costs what the other sources have.
 
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { SeededRng, utf8 } from "../../src/base/index.ts";
+import { tooLarge } from "../../src/redis/commands/limits.ts";
+import { Collection } from "../../src/types/collection.ts";
 import { KeySpace } from "../../src/types/index.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { CommandWorld } from "./command-world.ts";
@@ -23,6 +25,32 @@ it.each([
   const replica = new Replica();
   filling.forEach((each) => replica.apply(each));
   expect(replica.apply(line.split(" "), { records: 50 }).reply).toBe(textOf(size));
+});
+
+it.each([
+  "SUNIONSTORE set set others",
+  "SUNIONSTORE set set half",
+  "SDIFFSTORE set set half",
+  "ZUNIONSTORE zset 2 zset others",
+  "ZUNIONSTORE zset 2 zset half",
+  "ZUNIONSTORE zset 2 zset half AGGREGATE MAX",
+  "ZDIFFSTORE zset 2 zset half",
+  "ZDIFFSTORE zset 2 zset others",
+])("%s is refused before it writes, and only if it does not fit", (text) => {
+  const half = members.slice(0, 1_000);
+  const sources = [
+    ["SADD", "half", ...half],
+    ["SADD", "others", ...half.map((each) => `${each}!`)],
+  ];
+  const [free, bounded] = [new Replica(), new Replica()];
+  [...filling, ...sources].forEach((each) => [free, bounded].forEach((one) => one.apply(each)));
+  const line = text.split(" ");
+  const { reply, records } = free.apply(line);
+  using set = vi.spyOn(Collection.prototype, "set");
+  using deleted = vi.spyOn(Collection.prototype, "delete");
+  expect(bounded.apply(line, { records: records - 50 }).reply).toBe(textOf(tooLarge));
+  expect(set.mock.calls.length + deleted.mock.calls.length).toBe(0);
+  expect(bounded.apply(line, { records }).reply).toBe(reply);
 });
 
 it.each([

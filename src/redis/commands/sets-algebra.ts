@@ -160,7 +160,11 @@ function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[]
       const inPlace = inPlaceOf(context, algebra, target as Uint8Array, keys, sets);
       if (inPlace !== undefined) {
         const { own, others } = inPlace;
-        unionOf(others).forEach((each) => (algebra === "union" ? own.add(each) : own.delete(each)));
+        if (algebra === "union") {
+          own.addAll(unionOf(others));
+        } else {
+          own.deleteAll(unionOf(others));
+        }
         noteStored(context, "s", store.name, target as Uint8Array);
         return own.size;
       }

@@ -145,21 +145,14 @@ function combineInPlace(
     return undefined;
   }
   const set = scoredMembers(context.database, target);
-  for (const { member, score } of union(inPlace.others, aggregate)) {
-    const before = set.scoreOf(member);
-    if (before === undefined) {
-      if (algebra === "union") {
-        set.add(member, score);
-      }
-    } else if (algebra === "difference") {
-      set.delete({ member, score: before });
-    } else {
-      // The largest source comes last in any union, so sums are rounded alike.
-      const after = aggregate(score, before);
-      if (after !== before) {
-        set.move(member, before, after);
-      }
-    }
+  const members = union(inPlace.others, aggregate);
+  if (algebra === "union") {
+    // The largest source comes last in any union, so sums are rounded alike.
+    set.merge(members, (score, before) =>
+      before === undefined ? score : aggregate(score, before),
+    );
+  } else {
+    set.merge(members, () => undefined);
   }
   return set.size;
 }
