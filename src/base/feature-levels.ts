@@ -47,6 +47,8 @@
 //      may change its target in place (redis/commands/combined-in-place.ts); an entry ends
 //      with a command that is too much work, or with a long read (redis/commands/transaction.ts);
 //      members of equal scores are removed in steps (redis/removals-in-steps.ts)
+//  23  commands on many elements count them first, and are refused before they begin
+//      (types/collection.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -86,5 +88,6 @@ export const listSearchLevel = 22;
 export const combinedInPlaceLevel = 22;
 export const endingRefusalsLevel = 22;
 export const limitedRemovalLevel = 22;
+export const earlyRefusalsLevel = 23;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 22;
+export const newestFeatureLevel = 23;

@@ -6,6 +6,7 @@
 
 import {
   compareBytes,
+  earlyRefusalsLevel,
   emptyBytes,
   listSearchLevel,
   newBytes,
@@ -198,6 +199,18 @@ export class Collection {
     }
   }
 
+  /** The same where some may be abandoned: these are read and not copied. */
+  expectPartialCopy(): void {
+    if (this.isWorthCounting(Number.POSITIVE_INFINITY)) {
+      const { size } = this;
+      const copied = this.#abandonedRanges().reduce(
+        (left, range) => left - this.count(...range),
+        size,
+      );
+      this.expect(size, copied > packedElementsMax ? copied : 0);
+    }
+  }
+
   /** So many elements are to be read, and so many written. Those of a small one count nothing. */
   expect(reads: number, writes: number): void {
     if (Math.max(reads, writes) > packedElementsMax) {
@@ -205,8 +218,24 @@ export class Collection {
     }
   }
 
+  /**
+   * Whether a command on up to `limit` elements should count them for `expect`. Counting is work
+   * too, which earlier versions do not do.
+   */
+  isWorthCounting(limit: number): boolean {
+    const { isReadOnly, work } = this.#store;
+    const isLarge = limit > packedElementsMax && this.#packed === undefined;
+    return isLarge && !isReadOnly && work.featureLevel >= earlyRefusalsLevel;
+  }
+
   /** Whether an element is one of those that may still be found. Asks once for all of them. */
   isAbandoned(): (key: Uint8Array) => boolean {
+    const bounds = this.#abandonedRanges();
+    return (key) =>
+      bounds.some(([start, end]) => compareBytes(key, start) >= 0 && compareBytes(key, end) < 0);
+  }
+
+  #abandonedRanges(): (readonly [start: Uint8Array, end: Uint8Array])[] {
     const ranges =
       this.#id === 0
         ? []
@@ -216,9 +245,7 @@ export class Collection {
             Number.MAX_SAFE_INTEGER,
             false,
           );
-    const bounds = ranges.map(({ key, value }) => [key.subarray(9), value] as const);
-    return (key) =>
-      bounds.some(([start, end]) => compareBytes(key, start) >= 0 && compareBytes(key, end) < 0);
+    return ranges.map(({ key, value }) => [key.subarray(9), value]);
   }
 
   /** How many keys lie in [start, end); no `end` means all from `start` on. */

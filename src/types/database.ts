@@ -315,8 +315,9 @@ export class Database {
     const source = entry.collection(type);
     source.state?.store();
     const copy = target.#entry(to).collection(type);
-    if (type !== "stream") {
-      // Of a stream, not all of them need be copied.
+    if (type === "stream") {
+      source.expectPartialCopy();
+    } else {
       source.expectCopy();
     }
     const isAbandoned = source.isAbandoned();

@@ -48,6 +48,7 @@ export {
 } from "./merged-members.ts";
 export { SetMembers, unionOf } from "./set-members.ts";
 export { SharedCount } from "./shared-count.ts";
+export { GroupCosts } from "./stream-costs.ts";
 export {
   encodeFields,
   type StreamEntry,

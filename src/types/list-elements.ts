@@ -63,6 +63,9 @@ export class ListElements {
 
   /** Takes up to `limit` elements from an end; the outermost is the first. */
   pop(limit: number, isLeft: boolean): Uint8Array[] {
+    if (this.#collection.isWorthCounting(limit) && limit <= this.size) {
+      this.#collection.expect(limit, limit);
+    }
     const rows = this.#collection.rows(limit, emptyBytes, undefined, !isLeft);
     if (rows.length < limit) {
       this.#collection.clear();
@@ -136,9 +139,10 @@ export class ListElements {
     return this.search(wanted).keys;
   }
 
-  /** `position` is the key of a row. */
-  delete(position: Uint8Array): void {
-    this.#collection.delete(position);
+  /** `positions` are keys of rows. */
+  delete(positions: readonly Uint8Array[]): void {
+    this.#collection.expect(0, positions.length);
+    positions.forEach((position) => this.#collection.delete(position));
   }
 
   /** Adds a value next to the element at `position`. */

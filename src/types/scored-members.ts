@@ -216,6 +216,21 @@ export class ScoredMembers {
     kept.forEach(({ member, score }) => this.add(member, score));
   }
 
+  /** So many members are to be found and deleted. All of them go at once, with their key. */
+  expectPops(count: number): void {
+    if (this.#collection.isWorthCounting(count) && count < this.size) {
+      this.#collection.expect(count, 2 * count);
+    }
+  }
+
+  /** What `list` gives is to be stored in another one. */
+  expectCopy(range: ScoreRange, offset: number, limit: number): void {
+    if (this.#collection.isWorthCounting(limit)) {
+      const count = Math.min(limit, this.count(range) - offset);
+      this.#collection.expect(count, 2 * count);
+    }
+  }
+
   /** How many members stand before it. `score` is the one that it has. */
   rankOf({ member, score }: ScoredMember): number {
     return this.#collection.count(allScores.start, orderedKey(score, member));

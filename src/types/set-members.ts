@@ -1,6 +1,6 @@
 // The members of a set, each a key without a value in its collection.
 
-import { compareBytes, emptyBytes } from "../base/index.ts";
+import { compareBytes, earlyRefusalsLevel, emptyBytes } from "../base/index.ts";
 import type { Collection } from "./collection.ts";
 import type { TakePart } from "./data-store.ts";
 import { memberTag, nameAt, scanNames, scatteredKey, scatteredName } from "./scattered.ts";
@@ -41,7 +41,11 @@ export class SetMembers {
   /** Adds members to an empty one. */
   fill(members: readonly Uint8Array[]): void {
     this.#collection.expect(0, members.length);
-    members.forEach((member) => this.add(member));
+    if (this.#collection.work.featureLevel < earlyRefusalsLevel) {
+      members.forEach((member) => this.add(member));
+    } else {
+      this.#addNew(members);
+    }
   }
 
   /** Distinct ones, to a large set. Too many are refused before any is written. */
@@ -49,7 +53,16 @@ export class SetMembers {
     this.#collection.expect(members.length, 0);
     const added = members.filter((member) => !this.has(member));
     this.#collection.expect(0, added.length);
-    added.forEach((member) => this.#collection.set(scatteredKey(memberTag, member), emptyBytes));
+    this.#addNew(added);
+  }
+
+  #addNew(members: readonly Uint8Array[]): void {
+    members.forEach((member) => this.#collection.set(scatteredKey(memberTag, member), emptyBytes));
+  }
+
+  /** So many members are to be found and deleted one by one. */
+  expectPops(count: number): void {
+    this.#collection.expect(count, count);
   }
 
   /** For a large one, where a deletion counts even if the member is not there. */

@@ -133,6 +133,11 @@ export class StreamGroup {
     };
   }
 
+  /** Of its stream. */
+  get collection(): Collection {
+    return this.#collection;
+  }
+
   get position(): GroupPosition {
     return this.#position;
   }

@@ -1,8 +1,11 @@
 // The sorted sets that ZUNION and its kin combine, and plain sets, whose members have the score 1.
 
+import { greatestOf } from "../../base/index.ts";
 import {
+  type Algebra,
   allScores,
   type Collection,
+  packedElementsMax,
   type ScoredMember,
   ScoredMembers,
   SetMembers,
@@ -121,4 +124,26 @@ export function weighted({ weight }: Source, score: number): number {
 
 export function smallestFirst<Some extends readonly Source[]>(sources: Some): Some {
   return sources.toSorted((a, b) => a.size - b.size) as readonly Source[] as Some;
+}
+
+/** Refuses a combination by the least that it reads, and writes with `recordsPerMember`. */
+export function expectCombined(
+  { keySpace }: CommandContext,
+  algebra: Algebra,
+  sources: readonly { readonly size: number }[],
+  recordsPerMember: number,
+): void {
+  // The members of a small set have no records.
+  const charged = (size: number): number => (size > packedElementsMax ? size : 0);
+  const sizes = sources.map(({ size }) => size);
+  if (algebra === "union" || sizes.length === 1) {
+    const all = sizes.reduce((sum, size) => sum + charged(size), 0);
+    keySpace.expect(all, recordsPerMember * charged(greatestOf(sizes)));
+  } else if (algebra === "intersection") {
+    // Each member of the smallest is looked up in another one.
+    keySpace.expect(2 * charged(sizes.reduce((least, size) => Math.min(least, size))), 0);
+  } else {
+    const kept = sizes.reduce((left, size) => left - size);
+    keySpace.expect(charged(sizes[0] as number), recordsPerMember * charged(kept));
+  }
 }

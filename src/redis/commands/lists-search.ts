@@ -130,7 +130,7 @@ function lrem({ database, notify }: CommandContext, args: Args): Reply {
   const count = parseCount(limit);
   const list = new ListElements(database.collection(key, "list"));
   const positions = list.positionsOf(wanted, Math.abs(count) || all, count < 0);
-  positions.forEach((position) => list.delete(position));
+  list.delete(positions);
   const removed = positions.length;
   if (removed > 0) {
     notify("l", "lrem", key);

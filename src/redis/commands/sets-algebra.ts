@@ -1,6 +1,6 @@
 // What sets have in common, together, and apart: SINTER, SUNION, SDIFF, and what stores the result.
 
-import { utf8 } from "../../base/index.ts";
+import { earlyRefusalsLevel, utf8 } from "../../base/index.ts";
 import type { ReadSteps } from "../../mvcc/contract.ts";
 import {
   type Algebra,
@@ -13,7 +13,7 @@ import { ErrorReply, type Reply, SetReply } from "../reply.ts";
 import { latin1, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import { countLarge } from "./combined-count.ts";
 import { inPlaceOf, noteStored } from "./combined-in-place.ts";
-import { Source, withWeights } from "./combined-sources.ts";
+import { expectCombined, Source, withWeights } from "./combined-sources.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { inListedOrder, ListedMembers } from "./integer-sets.ts";
 import { filledBy, type Moment } from "./long-reads.ts";
@@ -167,6 +167,9 @@ function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[]
         }
         noteStored(context, "s", store.name, target as Uint8Array);
         return own.size;
+      }
+      if (context.featureLevel >= earlyRefusalsLevel) {
+        expectCombined(context, algebra, sets, 1);
       }
       const members = combine(sets);
       const wasThere = context.database.delete(target as Uint8Array);

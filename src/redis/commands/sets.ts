@@ -94,6 +94,7 @@ function popFrom(context: CommandContext, set: SetMembers, count: number): Uint8
     }
     return all;
   }
+  set.expectPops(count);
   return Array.from({ length: count }, (_, taken) => {
     const member = set.at(randomRank(size - taken, context.random));
     set.delete(member);

@@ -1,10 +1,11 @@
 // SORT: the elements of a list, a set or a sorted set in the order of numbers or texts, which may
 // stand in other keys.
 
-import { emptyBytes, finish } from "../../base/index.ts";
+import { earlyRefusalsLevel, emptyBytes, finish } from "../../base/index.ts";
 import {
   allScores,
   ListElements,
+  packedElementsMax,
   SetMembers,
   type TakePart,
   WrongTypeError,
@@ -88,13 +89,29 @@ function sorted(context: CommandContext, key: Uint8Array, options: SortOptions):
   return Array.from(finish(rows.order()), (index) => rows.elements.at(index));
 }
 
+function expectStore({ database }: CommandContext, key: Uint8Array, options: SortOptions): void {
+  const type = database.typeOf(key);
+  if (type !== "list" && type !== "set" && type !== "zset") {
+    return;
+  }
+  const source = database.collection(key, type);
+  if (source.isWorthCounting(options.limit)) {
+    const { size } = type === "zset" ? scoredMembers(database, key) : source;
+    const count = Math.max(0, Math.min(options.limit, size - options.offset));
+    const written = count * Math.max(1, options.get.length);
+    source.expect(options.isSorted ? size : count, written > packedElementsMax ? written : 0);
+  }
+}
+
 function store(
   { database, notify }: CommandContext,
   target: Uint8Array,
   values: readonly Uint8Array[],
 ): number {
   const wasThere = database.delete(target);
-  new ListElements(database.collection(target, "list")).push(values, false);
+  const collection = database.collection(target, "list");
+  collection.expect(0, values.length);
+  new ListElements(collection).push(values, false);
   if (values.length > 0) {
     notify("l", "sortstore", target);
   } else if (wasThere) {
@@ -117,6 +134,9 @@ function sort(isReadOnly: boolean) {
       options.isSorted = true;
       options.isText = true;
       options.by = undefined;
+    }
+    if (target !== undefined && context.featureLevel >= earlyRefusalsLevel) {
+      expectStore(context, key as Uint8Array, options);
     }
     const elements = options.isSorted
       ? sorted(context, key as Uint8Array, options)

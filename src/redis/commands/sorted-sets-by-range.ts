@@ -70,8 +70,11 @@ function writePart(
 
 function zrangestore(context: CommandContext, [target, source, ...rest]: Args): Reply {
   const query = parseRangeQuery(rest, { isStored: true });
-  const members = listPart(scoredMembers(context.database, source as Uint8Array), query);
-  return storeMembers(context, target as Uint8Array, members, "zrangestore");
+  const members = scoredMembers(context.database, source as Uint8Array);
+  const { range, offset, limit } = query.find(members);
+  members.expectCopy(range, offset, limit);
+  const part = members.list(range, offset, limit, query.isReverse);
+  return storeMembers(context, target as Uint8Array, part, "zrangestore");
 }
 
 function countCommand(name: string, kind: RangeKind): Command {

@@ -1,8 +1,8 @@
 // Sorted sets made of several others, or of plain sets, whose members all have the score 1: ZUNION,
 // ZINTER, ZDIFF, what stores their results, and ZINTERCARD.
 
-import { compareBytes, greatestOf } from "../../base/index.ts";
-import { type Algebra, packedElementsMax, type ScoredMember } from "../../types/index.ts";
+import { compareBytes, earlyRefusalsLevel } from "../../base/index.ts";
+import type { Algebra, ScoredMember } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, parseDouble, syntaxError } from "./arguments.ts";
 import { countLarge } from "./combined-count.ts";
@@ -10,6 +10,7 @@ import { inPlaceOf, noteStored } from "./combined-in-place.ts";
 import { combinedInSteps } from "./combined-long.ts";
 import {
   type Aggregate,
+  expectCombined,
   numberOr0,
   smallestFirst,
   type Source,
@@ -85,13 +86,6 @@ function parseOptions(
     }
   }
   return { weights, aggregate, withScores };
-}
-
-/** A union reads all members, and none is lost. Those of small sets cost nothing to read. */
-function expectUnion({ keySpace }: CommandContext, sources: Sources, isStored: boolean) {
-  const sizes = sources.map(({ size }) => (size > packedElementsMax ? size : 0));
-  const all = sizes.reduce((sum, size) => sum + size, 0);
-  keySpace.expect(all, isStored ? 2 * greatestOf(sizes) : 0);
 }
 
 function union(sources: readonly Source[], aggregate: Aggregate): ScoredMember[] {
@@ -210,7 +204,7 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
       execute(context, args) {
         const { sources, aggregate, withScores } = parse(context, args, name);
         if (algebra === "union") {
-          expectUnion(context, sources, false);
+          expectCombined(context, algebra, sources, 0);
         }
         const { deferring } = context;
         const long = combinedInSteps(sources, algebra, aggregate, withScores);
@@ -233,8 +227,8 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
           noteStored(context, "z", store, target as Uint8Array);
           return size;
         }
-        if (algebra === "union") {
-          expectUnion(context, sources, true);
+        if (algebra === "union" || context.featureLevel >= earlyRefusalsLevel) {
+          expectCombined(context, algebra, sources, 2);
         }
         return storeMembers(context, target as Uint8Array, combine(sources, aggregate), store);
       },

@@ -25,6 +25,7 @@ export function popMembers(
   isMax: boolean,
 ): ScoredMember[] {
   const members = scoredMembers(context.database, key);
+  members.expectPops(count);
   const popped = members.list(allScores, 0, count, isMax);
   if (popped.length === 0) {
     return popped;

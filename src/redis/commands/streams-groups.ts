@@ -1,7 +1,7 @@
 // XGROUP: making and removing consumer groups and consumers.
 
 import { fromUtf8 } from "../../base/index.ts";
-import type { StreamId } from "../../types/index.ts";
+import { GroupCosts, type StreamId } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { latin1, optionOf, parseCount } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
@@ -138,6 +138,7 @@ function xgroup(context: CommandContext, args: Args): Reply {
     return 0;
   }
   const pending = group.pendingCount(consumer.number);
+  new GroupCosts(group).expectRemovals(pending);
   group.removeConsumer(consumer);
   notify("t", "xgroup-delconsumer", key);
   return pending;

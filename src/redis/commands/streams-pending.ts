@@ -6,6 +6,7 @@ import {
   type ClockOffset,
   type Consumer,
   fromUnixMs,
+  GroupCosts,
   type PendingEntry,
   type StreamEntries,
   type StreamGroup,
@@ -222,6 +223,8 @@ function xautoclaim({ database, nowMs, notify }: CommandContext, args: Args): Re
     notify("t", "xgroup-createconsumer", key),
   );
   const { entries } = streamOf(database, key);
+  const redelivery = { first, limit: count, consumer: consumer.number, nowMs };
+  new GroupCosts(group).expectClaims(redelivery, idleMsMin, isJustId ? 2 : 3);
   const options = { deliveredMs: nowMs, deliveries: undefined, isJustId };
   const claim = new Claim(entries, group, consumer, options);
   const deleted: Reply[] = [];

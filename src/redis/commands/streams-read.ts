@@ -5,6 +5,7 @@ import { extendedStreamsLevel, fromUtf8, utf8 } from "../../base/index.ts";
 import {
   type Consumer,
   type Database,
+  GroupCosts,
   type StreamEntries,
   type StreamEntry,
   type StreamGroup,
@@ -260,6 +261,7 @@ function history(
   limit: number,
   nowMs: number,
 ): Reply[] {
+  new GroupCosts(group).expectHistory({ first: from, limit, consumer: consumer.number, nowMs });
   const replies: Reply[] = [];
   for (const entry of group.walkPending(from, consumer.number)) {
     const fields = entries.fieldsOf(entry.id);
@@ -299,6 +301,9 @@ function deliver(
   read: StreamRead,
   nowMs: number,
 ): StreamEntry[] {
+  if (!read.isAcknowledged) {
+    new GroupCosts(group).expectDeliveries(limitOf(read));
+  }
   const found = entries.list(group.position.lastId + 1n, streamIdMax, limitOf(read));
   if (found.length === 0) {
     return [];

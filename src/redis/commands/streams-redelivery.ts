@@ -8,6 +8,7 @@ import {
   deliveriesOf,
   type Delivery,
   fatalDeliveries,
+  GroupCosts,
   type PendingEntry,
   type StreamEntries,
   type StreamGroup,
@@ -41,6 +42,8 @@ export function claimIdle(
   group: StreamGroup,
   { consumer, idleMsMin, limit, nowMs }: IdleClaim,
 ): Reply[] {
+  const redelivery = { first: 0n, limit, consumer: consumer.number, nowMs };
+  new GroupCosts(group).expectClaims(redelivery, idleMsMin, 4);
   const claimed: (readonly [PendingEntry, fields: Args])[] = [];
   let forgotten = 0;
   let after: Delivery | undefined;

@@ -2,6 +2,7 @@
 // same options of XADD and XTRIM.
 
 import {
+  GroupCosts,
   type StreamEntries,
   type StreamGroup,
   type StreamId,
@@ -37,6 +38,7 @@ function isReferenced(groups: readonly StreamGroup[], id: StreamId): boolean {
 export function trimWithReferences({ entries, groups }: Stream, count: number): number {
   const [first, last] = [entries.firstId, entries.idAt(count - 1, 0n)];
   for (const group of groups.all()) {
+    new GroupCosts(group).expectTrimming(count, last);
     for (const { id } of [...group.walkPending(first, undefined, last)]) {
       if (entries.has(id)) {
         group.acknowledge(id);
