@@ -48,7 +48,7 @@
 //      with a command that is too much work, or with a long read (redis/commands/transaction.ts);
 //      members of equal scores are removed in steps (redis/removals-in-steps.ts)
 //  23  commands on many elements count them first, and are refused before they begin
-//      (types/collection.ts)
+//      (types/collection.ts); LREM and XGROUP DELCONSUMER take steps (redis/removals-in-steps.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -89,5 +89,6 @@ export const combinedInPlaceLevel = 22;
 export const endingRefusalsLevel = 22;
 export const limitedRemovalLevel = 22;
 export const earlyRefusalsLevel = 23;
+export const resumedRemovalLevel = 23;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 23;

@@ -213,8 +213,6 @@ export interface DataHandle {
   readonly countsScriptReceivers: boolean;
   /** Whether members store scripts that only read. */
   readonly storesReadScripts: boolean;
-  /** Whether members know how to remove only some members of a range of scores. */
-  readonly limitsRemovals: boolean;
   /** Whether feature level 16 is in force. */
   readonly areStreamsExtended: boolean;
   /** Raises the feature level as far as all members know. Undefined if that is in force. */

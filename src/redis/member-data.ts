@@ -54,15 +54,16 @@ import { writeToEnd } from "./postponed-writes.ts";
 import { QueryAnswers } from "./query-answers.ts";
 import { reachOf } from "./reach.ts";
 import { ReadOnlyScripts } from "./read-only-scripts.ts";
-import { mayTakeSteps, removeInSteps, type Run } from "./removals-in-steps.ts";
+import { retryInSteps } from "./refused-writes.ts";
 import type { ErrorReply, Reply } from "./reply.ts";
 import { luaEngine } from "./scripts/engine.ts";
+import type { Run } from "./step-size.ts";
 
 /**
- * Elements that one entry of the log removes, of a command that removes very many: others have
- * their turn between them. What so many need from disk is found in one trial run.
+ * Elements that one entry of the log takes, of a command on very many: others have their turn
+ * between them. What so many need from disk is found in one trial run.
  */
-const removedMax = 4_000;
+const stepMax = 4_000;
 
 /** For the reads of a pipeline. What is loaded beyond might be evicted before its turn. */
 const loadedAheadBytesMax = 16 * 1024 * 1024;
@@ -276,7 +277,7 @@ export class MemberData implements DataAccess {
     if (!changesData(command) && !isJoined(command)) {
       return (await this.#read(caller, [command], onExecuted))[0] as Reply;
     }
-    const run: Run = async (name, ...args) => {
+    const run: Run = async (name, args) => {
       const bytes = args.map((arg) => (typeof arg === "number" ? utf8(String(arg)) : arg));
       const part = { ...command, name, args: bytes };
       const replies = changesData(part)
@@ -284,9 +285,7 @@ export class MemberData implements DataAccess {
         : this.#read(caller, [part], undefined);
       return (await replies)[0] as Reply;
     };
-    return mayTakeSteps(command)
-      ? removeInSteps(run, command, tooLarge, removedMax, this.#handle.data.limitsRemovals)
-      : tooLarge;
+    return retryInSteps(run, command, stepMax, this.#handle.status().featureLevel);
   }
 
   /** What is refused has its error, and the rest is executed. */

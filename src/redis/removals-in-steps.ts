@@ -5,22 +5,28 @@
 // Others write between the steps, and may trim the same key. So where a command says how many
 // elements stay, each step says so too: one that counted what is too much would remove it twice.
 
-import { utf8 } from "../base/index.ts";
-import { doubleBytes, latin1 } from "./commands/arguments.ts";
+import { emptyBytes, limitedRemovalLevel, resumedRemovalLevel, utf8 } from "../base/index.ts";
+import { formatStreamId } from "../types/index.ts";
+import { doubleBytes, latin1, optionOf, parseCount } from "./commands/arguments.ts";
+import { tooLarge } from "./commands/limits.ts";
+import { listRemovalCommand } from "./commands/lists-search.ts";
 import { limitedRemovalCommand } from "./commands/sorted-sets-by-range.ts";
+import { pendingRemovalCommand } from "./commands/streams-pending.ts";
+import { parseTrimming } from "./commands/streams-trimming.ts";
 import type { DataCommand } from "./data-access.ts";
 import { DoubleReply, ErrorReply, PairsReply, type Reply } from "./reply.ts";
+import { type Run, type Step, StepSize } from "./step-size.ts";
 
 /** Larger ones mean the same, and would not be written exactly. */
 const boundMax = 2 ** 52;
 
-export type Run = (name: string, ...args: readonly (Uint8Array | number)[]) => Promise<Reply>;
+/** Comparing so many elements of a list takes less than removing one. */
+const searchedPerRemoved = 8;
 
 /** `stepMax`: elements that one entry removes. Undefined for what cannot be done in steps. */
 type Removal = (
   run: Run,
   stepMax: number,
-  key: Uint8Array,
   args: readonly Uint8Array[],
 ) => Promise<Reply | undefined>;
 
@@ -32,13 +38,11 @@ function numberOf(reply: Reply): number {
   return typeof reply === "number" ? reply : 0;
 }
 
+/** They follow the key. */
 function boundsOf(args: readonly Uint8Array[]): readonly [first: number, last: number] {
   const exact = (bound: number): number => Math.max(-boundMax, Math.min(boundMax, bound));
-  return args.map((arg) => exact(Number(latin1(arg)))) as [number, number];
+  return args.slice(1).map((arg) => exact(Number(latin1(arg)))) as [number, number];
 }
-
-/** Gives the reply of a command that removes so many elements, or all but so many. */
-type Step = (count: number) => Promise<Reply>;
 
 /** Returns the sum of the replies, as does `leaveOnly`. */
 async function removeSome(count: number, stepMax: number, remove: Step): Promise<number> {
@@ -79,13 +83,13 @@ function removeUpTo(
   included: string,
   next: (run: Run, ...args: readonly Uint8Array[]) => Promise<string>,
 ): Removal {
-  return async (run, stepMax, key, args) => {
-    const [first, last] = args as [Uint8Array, Uint8Array];
+  return async (run, stepMax, args) => {
+    const [key, first, last] = args as [Uint8Array, Uint8Array, Uint8Array];
     const limit = ["LIMIT", String(stepMax), "1"].map(utf8);
     for (let removed = 0; ; ) {
       const bound = await next(run, key, first, last, ...limit);
       const end = bound === "" ? last : Buffer.from(`(${bound}`, "latin1");
-      const count = numberOf(await run(name, key, first, end));
+      const count = numberOf(await run(name, [key, first, end]));
       removed += count;
       if (bound === "") {
         return removed;
@@ -93,38 +97,93 @@ function removeUpTo(
       if (count === 0) {
         // More than one step can remove have the same score.
         const equal = Buffer.from(included + bound, "latin1");
-        removed += numberOf(await run(name, key, equal, equal));
+        removed += numberOf(await run(name, [key, equal, equal]));
       }
     }
   };
 }
 
-/** Unlike a bound, a limit also divides members of equal scores. */
-const removeByLimit: Removal = async (run, stepMax, key, args) => {
+/** Until a step removes fewer than it may, or `total` are gone. */
+async function removeByLimit(
+  stepMax: number,
+  remove: Step,
+  total = Number.POSITIVE_INFINITY,
+): Promise<number> {
+  const size = new StepSize(stepMax);
   let removed = 0;
-  for (let count = stepMax; count === stepMax; removed += count) {
-    count = numberOf(await run(limitedRemovalCommand.name, key, ...args, stepMax));
+  const step: Step = (count) => remove(Math.min(count, total - removed));
+  for (let count = stepMax; count === size.count && removed < total; removed += count) {
+    count = numberOf(await size.fit(step));
+  }
+  return removed;
+}
+
+/** Unlike a bound, a limit also divides members of equal scores. */
+const removeScores: Removal = (run, stepMax, args) =>
+  removeByLimit(stepMax, (count) => run(limitedRemovalCommand.name, [...args, count]));
+
+/** The cursor is a position, which does not move when others push and pop. */
+const removeFromList: Removal = async (run, stepMax, args) => {
+  const [key, limit, value] = args as [Uint8Array, Uint8Array, Uint8Array];
+  const wanted = parseCount(limit) || Number.POSITIVE_INFINITY;
+  const size = new StepSize(stepMax);
+  let removed = 0;
+  let cursor: Uint8Array | null = emptyBytes;
+  const step: Step = (count) => {
+    const matches = Math.sign(wanted) * Math.min(count, Math.abs(wanted) - removed);
+    const part = [cursor as Uint8Array, count * searchedPerRemoved];
+    return run(listRemovalCommand.name, [key, matches, value, ...part]);
+  };
+  while (cursor !== null && removed < Math.abs(wanted)) {
+    const reply = await size.fit(step);
+    if (reply instanceof ErrorReply) {
+      return reply;
+    }
+    const [count, next] = reply as readonly [number, Uint8Array | null];
+    removed += count;
+    cursor = next;
   }
   return removed;
 };
 
+const removeConsumer: Removal = async (run, stepMax, args) => {
+  if (optionOf(args[0]) !== "DELCONSUMER") {
+    return undefined;
+  }
+  const step: Step = (count) => run(pendingRemovalCommand.name, [...args.slice(1), count]);
+  return (await removeByLimit(stepMax, step)) + numberOf(await run("xgroup", args));
+};
+
+/** With DELREF and ACKED, "~" is as exact as "=", and allows a limit. */
+const trimStream: Removal = async (run, stepMax, args) => {
+  const { bound, limit, policy } = parseTrimming(args, true);
+  if (policy === "KEEPREF") {
+    return undefined;
+  }
+  const strategy =
+    bound.kind === "length" ? `MAXLEN ~ ${bound.length}` : `MINID ~ ${formatStreamId(bound.id)}`;
+  const options = `${strategy} ${policy} LIMIT`.split(" ").map(utf8);
+  const step: Step = (count) => run("xtrim", [args[0] as Uint8Array, ...options, count]);
+  return removeByLimit(stepMax, step, limit || undefined);
+};
+
 const removals: Readonly<Record<string, Removal>> = {
   zremrangebyscore: removeUpTo("zremrangebyscore", "", async (run, ...args) => {
-    const reply = await run("zrangebyscore", ...args, utf8("WITHSCORES"));
+    const reply = await run("zrangebyscore", [...args, utf8("WITHSCORES")]);
     const [, score] = reply instanceof PairsReply ? reply.items : [];
     return score instanceof DoubleReply ? latin1(doubleBytes(score.value)) : "";
   }),
   zremrangebylex: removeUpTo("zremrangebylex", "[", async (run, ...args) => {
-    const reply = await run("zrangebylex", ...args);
+    const reply = await run("zrangebylex", args);
     const [name] = Array.isArray(reply) ? (reply as readonly Reply[]) : [];
     return name instanceof Uint8Array ? latin1(name) : "";
   }),
-  async zremrangebyrank(run, stepMax, key, args) {
-    const sizeOf = (): Promise<Reply> => run("zcard", key);
-    const remove = (...ends: (Uint8Array | number)[]) => run("zremrangebyrank", key, ...ends);
+  async zremrangebyrank(run, stepMax, args) {
+    const [key, start, stop] = args as [Uint8Array, Uint8Array, Uint8Array];
+    const sizeOf = (): Promise<Reply> => run("zcard", [key]);
+    const remove = (...ends: (Uint8Array | number)[]) => run("zremrangebyrank", [key, ...ends]);
     const size = numberOf(await sizeOf());
     const [first, last] = boundsOf(args);
-    const [start, stop] = args as [Uint8Array, Uint8Array];
     const [from, to] = partOf(args, size);
     if (from === 0) {
       return last < 0
@@ -139,9 +198,10 @@ const removals: Readonly<Record<string, Removal>> = {
       ? removeSome(to - from, stepMax, (count) => remove(-count, -1))
       : leaveOnly(first, stepMax, sizeOf, (count) => remove(count, stop));
   },
-  async ltrim(run, stepMax, key, args) {
-    const sizeOf = (): Promise<Reply> => run("llen", key);
-    const trim = (start: number, stop: number) => run("ltrim", key, start, stop);
+  async ltrim(run, stepMax, args) {
+    const key = args[0] as Uint8Array;
+    const sizeOf = (): Promise<Reply> => run("llen", [key]);
+    const trim = (start: number, stop: number) => run("ltrim", [key, start, stop]);
     const size = numberOf(await sizeOf());
     const [first, last] = boundsOf(args);
     const limited = (count: number): number => Math.min(count, size);
@@ -159,31 +219,24 @@ const removals: Readonly<Record<string, Removal>> = {
     await removeSome(limited(-1 - last), stepMax, (count) => trim(0, -1 - count));
     return "OK";
   },
+  xtrim: trimStream,
 };
 
-export function mayTakeSteps({ name, inTransaction }: DataCommand): boolean {
-  return inTransaction === undefined && removals[name] !== undefined;
-}
+/** These send commands that members know from a feature level on. */
+const laterRemovals: Readonly<Record<string, readonly [level: number, Removal]>> = {
+  zremrangebyscore: [limitedRemovalLevel, removeScores],
+  lrem: [resumedRemovalLevel, removeFromList],
+  xgroup: [resumedRemovalLevel, removeConsumer],
+};
 
-/**
- * `refusal` is the answer when it cannot be done in steps. `mayLimit`: all members know
- * `limitedRemovalCommand`.
- */
+/** `tooLarge` is the answer for what cannot be done in steps. Throws ErrorReply. */
 export async function removeInSteps(
   run: Run,
   { name, args }: DataCommand,
-  refusal: ErrorReply,
   stepMax: number,
-  mayLimit: boolean,
+  featureLevel: number,
 ): Promise<Reply> {
-  const removal = mayLimit && name === "zremrangebyscore" ? removeByLimit : removals[name];
-  const [key, ...rest] = args as [Uint8Array, ...Uint8Array[]];
-  try {
-    return (await (removal as Removal)(run, stepMax, key, rest)) ?? refusal;
-  } catch (error) {
-    if (error instanceof ErrorReply) {
-      return error;
-    }
-    throw error;
-  }
+  const later = laterRemovals[name];
+  const removal = later !== undefined && featureLevel >= later[0] ? later[1] : removals[name];
+  return (await removal?.(run, stepMax, args)) ?? tooLarge;
 }

@@ -139,6 +139,33 @@ export class ListElements {
     return this.search(wanted).keys;
   }
 
+  /**
+   * The same among about `limit` elements behind the position `cursor`, which is empty for the
+   * first ones. The next cursor is undefined at the end of the list.
+   */
+  positionsBehind(
+    cursor: Uint8Array,
+    wanted: Pick<ElementSearch, "value" | "matchesMax" | "isReverse" | "limit">,
+  ): { positions: readonly Uint8Array[]; next: Uint8Array | undefined } {
+    const { value, matchesMax, isReverse, limit } = wanted;
+    if (!this.#collection.isSearchable) {
+      const positions = this.positionsOf(value, matchesMax, isReverse);
+      return { positions, next: positions.length < matchesMax ? undefined : emptyBytes };
+    }
+    const from = cursor.length === 0 ? undefined : cursor;
+    const { keys, rowCount } = this.search(
+      { wantsKeys: true, stepRows: undefined, ...wanted },
+      from,
+    );
+    if (rowCount < limit && keys.length < matchesMax) {
+      return { positions: keys, next: undefined };
+    }
+    const next = isReverse
+      ? this.#collection.keyAt(this.#collection.count(emptyBytes, from) - rowCount)
+      : this.#collection.keyAt(rowCount - 1, from && successor(from));
+    return { positions: keys, next };
+  }
+
   /** `positions` are keys of rows. */
   delete(positions: readonly Uint8Array[]): void {
     this.#collection.expect(0, positions.length);

@@ -22,7 +22,6 @@ export function noDataOf(memberId: MemberId): DataHandle {
     mixesPipelines: true,
     countsScriptReceivers: true,
     storesReadScripts: true,
-    limitsRemovals: true,
     areStreamsExtended: true,
     advanceFeatureLevel: () => undefined,
     roomFor: () => undefined,

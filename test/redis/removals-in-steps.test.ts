@@ -1,12 +1,13 @@
 import { expect, it } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
-import { removeInSteps, type Run } from "../../src/redis/removals-in-steps.ts";
-import { ErrorReply, type Reply } from "../../src/redis/reply.ts";
+import { tooLarge } from "../../src/redis/commands/limits.ts";
+import { retryInSteps } from "../../src/redis/refused-writes.ts";
+import type { Reply } from "../../src/redis/reply.ts";
+import type { Run } from "../../src/redis/step-size.ts";
 import { CommandWorld, plain } from "./command-world.ts";
 import { commandOf } from "./redis-cluster.ts";
 
 const members = Array.from({ length: 20 }, (_, at) => `${String(at).padStart(2, "0")}`);
-const refusal = new ErrorReply("ERR refused");
 
 function filled(): CommandWorld {
   const world = new CommandWorld();
@@ -25,14 +26,14 @@ function inSteps(
   world: CommandWorld,
   line: string,
   beforeStep?: (name: string) => void,
-  mayLimit = false,
+  featureLevel = 21,
 ): Promise<Reply> {
-  const run: Run = async (name, ...args) => {
+  const run: Run = async (name, args) => {
     beforeStep?.(name);
     const bytes = args.map((arg) => (typeof arg === "number" ? utf8(String(arg)) : arg));
     return world.execute(0, name, bytes);
   };
-  return removeInSteps(run, commandOf(line), refusal, 5, mayLimit);
+  return retryInSteps(run, commandOf(line), 5, featureLevel);
 }
 
 it.each([
@@ -42,19 +43,19 @@ it.each([
   ["ZREMRANGEBYLEX same [03 (17", 14],
   ["ZREMRANGEBYRANK k 0 -4", 17],
   ["ZREMRANGEBYRANK k 9 -1", 11],
-  ["ZREMRANGEBYRANK k 1 15", "ERR refused"],
+  ["ZREMRANGEBYRANK k 1 15", tooLarge.message],
   ["LTRIM l 3 16", "OK"],
   ["LTRIM l -8 100", "OK"],
   ["LTRIM l -8 -1", "OK"],
   ["LTRIM l 12 -1", "OK"],
   ["LTRIM l 1 0", "OK"],
-  ["LTRIM l -8 15", "ERR refused"],
+  ["LTRIM l -8 15", tooLarge.message],
 ])("does %s in small steps as in one", async (line, expected) => {
   const [stepped, whole] = [filled(), filled()];
   let steps = 0;
   const reply = await inSteps(stepped, line, () => steps++);
   expect(plain(reply)).toEqual(expected);
-  if (reply !== refusal) {
+  if (reply !== tooLarge) {
     expect(whole.run(line)).toEqual(expected);
     expect(steps).toBeGreaterThan(2);
   }
@@ -68,7 +69,7 @@ it.each(["same 1 1", "same -inf (2", "k (2 17", "k 3 16"])(
     const line = `ZREMRANGEBYSCORE ${range}`;
     const sizes: unknown[] = [];
     const noteSize = () => sizes.push(stepped.run(`ZCARD ${range.split(" ")[0]}`));
-    expect(await inSteps(stepped, line, noteSize, true)).toBe(whole.run(line));
+    expect(await inSteps(stepped, line, noteSize, 22)).toBe(whole.run(line));
     expect(sizes.slice(0, 3)).toEqual([20, 15, 10]);
     expect(contentOf(stepped)).toEqual(contentOf(whole));
   },
@@ -87,7 +88,7 @@ it.each([1, 2])("leaves what %i clients at once would leave one after the other"
   for (const line of lines) {
     const [stepped, whole] = [filled(), filled()];
     const replies = await Promise.all(Array.from({ length: count }, () => inSteps(stepped, line)));
-    const done = replies.filter((reply) => reply !== refusal).map(plain);
+    const done = replies.filter((reply) => reply !== tooLarge).map(plain);
     refused += count - done.length;
     const expected = done.map(() => whole.run(line));
     const sumOf = (all: readonly unknown[]) =>
@@ -111,4 +112,96 @@ it("tells the error of a step", async () => {
     (name) => name === "ltrim" && world.run("SET l text"),
   );
   expect(String(plain(reply))).toMatch(/^WRONGTYPE/);
+});
+
+/** Every `period`th element is "x". */
+function listOf(length: number, period: number): CommandWorld {
+  const world = new CommandWorld();
+  world.run("RPUSH", "l", ...Array.from({ length }, (_, at) => (at % period === 0 ? "x" : at)));
+  return world;
+}
+
+it.each([0, 1, -1, 5, 7, -7, 1_000, -1_000])("does LREM l %i x as in one step", async (count) => {
+  for (const length of [100, 200, 201]) {
+    for (const period of [1, 3, 39, 40, 41, 199]) {
+      const [stepped, whole] = [listOf(length, period), listOf(length, period)];
+      const line = `LREM l ${count} x`;
+      const reply = await inSteps(stepped, line, undefined, 23);
+      expect([reply, contentOf(stepped)]).toEqual([whole.run(line), contentOf(whole)]);
+    }
+  }
+});
+
+it.each([
+  [0, "LPOP l 30"],
+  [-100, "RPOP l 30"],
+])("passes over nothing in LREM l %i x while others %s", async (count, popping) => {
+  const world = listOf(400, 9);
+  let steps = 0;
+  await inSteps(world, `LREM l ${count} x`, () => steps++ > 0 && world.run(popping), 23);
+  expect(steps).toBeGreaterThan(9);
+  expect([world.run("LPOS l x"), world.run("EXISTS l")]).toEqual([null, 1]);
+});
+
+/** Of 30 entries, 1 to 17 are pending for "c" and 18 for "d"; the others are acknowledged. */
+function stream(): CommandWorld {
+  const world = new CommandWorld();
+  for (let id = 1; id <= 30; id++) {
+    world.run(`XADD x ${id} f v`);
+  }
+  world.run("XGROUP CREATE x g 0");
+  for (const reader of ["c COUNT 17", "d COUNT 1", "d NOACK"]) {
+    world.run(`XREADGROUP GROUP g ${reader} STREAMS x >`);
+  }
+  return world;
+}
+
+it.each([
+  ["XGROUP DELCONSUMER x g c", 17],
+  ["XTRIM x MAXLEN 14 DELREF", 16],
+  ["XTRIM x DELREF MINID = 16", 15],
+  ["XTRIM x MAXLEN ~ 0 LIMIT 12 DELREF", 12],
+  ["XTRIM x MAXLEN ~ 0 LIMIT 15 DELREF", 15],
+  ["XTRIM x MAXLEN ~ 0 LIMIT 0 DELREF", 30],
+  ["XTRIM x MAXLEN 0 ACKED", 12],
+])("does %s on a stream as in one step", async (line, count) => {
+  const [stepped, whole] = [stream(), stream()];
+  let steps = 0;
+  expect([await inSteps(stepped, line, () => steps++, 23), whole.run(line)]).toEqual([
+    count,
+    count,
+  ]);
+  expect(steps).toBeGreaterThan(2);
+  const all = "XINFO STREAM x FULL COUNT 0";
+  expect(stepped.run(all)).toEqual(whole.run(all));
+});
+
+it("leaves pending what is claimed while its consumer is removed", async () => {
+  const world = stream();
+  let steps = 0;
+  const claim = () => ++steps === 2 && world.run("XCLAIM x g d 0 6");
+  expect(await inSteps(world, "XGROUP DELCONSUMER x g c", claim, 23)).toBe(16);
+  expect(world.run("XPENDING x g")).toEqual([2, "6-0", "18-0", [["d", "2"]]]);
+});
+
+it.each([
+  ["LREM l 0 x", 22],
+  ["XGROUP DELCONSUMER x g c", 22],
+  ["XGROUP DESTROY x g", 23],
+  ["XTRIM x MAXLEN 1", 23],
+])("sends nothing for %s at level %i", async (line, level) => {
+  expect(await inSteps(stream(), line, () => expect.unreachable(), level)).toBe(tooLarge);
+});
+
+it("goes on with smaller steps after one was refused", async () => {
+  const world = stream();
+  const limits: unknown[] = [];
+  const run: Run = async (name, args) => {
+    const limit = args.at(-1) as number;
+    limits.push(limit);
+    const bytes = args.with(-1, utf8(String(limit))) as Uint8Array[];
+    return limit > 10 ? tooLarge : world.execute(0, name, bytes);
+  };
+  expect(await retryInSteps(run, commandOf("XTRIM x MAXLEN 5 DELREF"), 160, 23)).toBe(25);
+  expect(limits).toEqual([160, 10, 10, 10]);
 });

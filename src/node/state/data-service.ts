@@ -20,7 +20,6 @@ import {
   frequencyEvictionLevel,
   greatestOf,
   InternalError,
-  limitedRemovalLevel,
   mixedPipelinesLevel,
   operationsLevel,
   pacedRemovalLevel,
@@ -248,10 +247,6 @@ export class DataService implements DataHandle {
 
   get countsScriptReceivers(): boolean {
     return this.#core.machine.state.features.value >= scriptReceiversLevel;
-  }
-
-  get limitsRemovals(): boolean {
-    return this.#core.machine.state.features.value >= limitedRemovalLevel;
   }
 
   get storesReadScripts(): boolean {

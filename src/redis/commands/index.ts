@@ -13,6 +13,7 @@ import { hyperLogLogCommands } from "./hyperloglog.ts";
 import { keyCommands } from "./keys.ts";
 import { lcsCommand } from "./lcs.ts";
 import { listCommands } from "./lists.ts";
+import { listRemovalCommand } from "./lists-search.ts";
 import { publishingCommands } from "./publishing.ts";
 import { scriptCommands, storeScriptCommand } from "./scripts.ts";
 import { setCommands } from "./sets.ts";
@@ -21,6 +22,7 @@ import { limitedRemovalCommand } from "./sorted-sets-by-range.ts";
 import { sortedSetCommands } from "./sorted-sets.ts";
 import { conditionalStringCommands } from "./strings-conditional.ts";
 import { streamCommands } from "./streams.ts";
+import { pendingRemovalCommand } from "./streams-pending.ts";
 import { stringCommands } from "./strings.ts";
 
 const families: readonly (readonly Command[])[] = [
@@ -56,7 +58,12 @@ export const earlierCommands: ReadonlyMap<string, Command> = new Map(
 
 /** With those that only members send, or that are not on data but stand among these in the log. */
 export const loggedCommands: ReadonlyMap<string, Command> = new Map(
-  [...commands.values(), ...publishingCommands, storeScriptCommand, limitedRemovalCommand].map(
-    (command) => [command.name, command],
-  ),
+  [
+    ...commands.values(),
+    ...publishingCommands,
+    storeScriptCommand,
+    limitedRemovalCommand,
+    listRemovalCommand,
+    pendingRemovalCommand,
+  ].map((command) => [command.name, command]),
 );

@@ -125,11 +125,30 @@ function restOf(search: Search, key: Uint8Array, stepRows: number): LongRead {
   };
 }
 
-function lrem({ database, notify }: CommandContext, args: Args): Reply {
+function lrem(context: CommandContext, args: Args): Reply {
   const [key, limit, wanted] = args as [Uint8Array, Uint8Array, Uint8Array];
   const count = parseCount(limit);
-  const list = new ListElements(database.collection(key, "list"));
-  const positions = list.positionsOf(wanted, Math.abs(count) || all, count < 0);
+  const list = new ListElements(context.database.collection(key, "list"));
+  return remove(context, key, list, list.positionsOf(wanted, Math.abs(count) || all, count < 0));
+}
+
+function lremsome(context: CommandContext, args: Args): Reply {
+  const [key, matches, value, cursor] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
+  const count = parseCount(matches);
+  const limit = Math.max(1, parseCount(args[4] as Uint8Array));
+  const list = new ListElements(context.database.collection(key, "list"));
+  const wanted = { value, matchesMax: Math.abs(count) || all, isReverse: count < 0, limit };
+  const { positions, next } = list.positionsBehind(cursor, wanted);
+  const nextCursor = next?.slice() ?? null;
+  return [remove(context, key, list, positions), nextCursor];
+}
+
+function remove(
+  { notify }: CommandContext,
+  key: Uint8Array,
+  list: ListElements,
+  positions: readonly Uint8Array[],
+): number {
   list.delete(positions);
   const removed = positions.length;
   if (removed > 0) {
@@ -162,6 +181,19 @@ function linsert({ database, notify }: CommandContext, args: Args): Reply {
 
 const one = [1, 1, 1] as const;
 const group = "list";
+
+/**
+ * LREM with a cursor and a limit on the elements that it looks at; the reply has the next cursor
+ * too. Members send it for a removal in steps, from `resumedRemovalLevel` on.
+ */
+export const listRemovalCommand: Command = {
+  name: "lremsome",
+  arity: 6,
+  group,
+  flags: ["write"],
+  keys: one,
+  execute: lremsome,
+};
 
 export const listSearchCommands: readonly Command[] = [
   { name: "lpos", arity: -3, group, flags: ["readonly"], keys: one, execute: lpos },

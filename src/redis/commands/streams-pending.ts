@@ -42,6 +42,25 @@ function xack({ database }: CommandContext, [key, name, ...names]: Args): Reply 
   return ids.filter((id) => group.acknowledge(id)).length;
 }
 
+function xacksome({ database }: CommandContext, args: Args): Reply {
+  const [key, name, owner, limit] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
+  const countMax = parseCount(limit);
+  const group = streamOf(database, key).groups.get(name);
+  const consumer = group?.consumer(owner);
+  if (group === undefined || consumer === undefined) {
+    return 0;
+  }
+  let count = 0;
+  for (const { id } of group.walkPending(0n, consumer.number)) {
+    if (count >= countMax) {
+      break;
+    }
+    group.acknowledge(id);
+    count++;
+  }
+  return count;
+}
+
 interface ClaimOptions {
   deliveredMs: number;
   /** Undefined to count one more, unless only ids are asked for. */
@@ -186,7 +205,7 @@ function xclaim({ database, keySpace, nowMs, notify }: CommandContext, args: Arg
   return claim.replies;
 }
 
-function parseAutomaticOptions(args: Args): { count: number; isJustId: boolean } {
+export function parseAutomaticOptions(args: Args): { count: number; isJustId: boolean } {
   const options = { count: claimedDefault, isJustId: false };
   for (let at = 0; at < args.length; at++) {
     const option = optionOf(args[at]);
@@ -248,6 +267,19 @@ function xautoclaim({ database, nowMs, notify }: CommandContext, args: Args): Re
 const group = "stream";
 const one = [1, 1, 1] as const;
 const fastWrite = ["write", "fast"] as const;
+
+/**
+ * XACK of so many entries of one consumer. Members send it for XGROUP DELCONSUMER in steps, from
+ * `resumedRemovalLevel` on. XACK by ids would also drop what others have claimed meanwhile.
+ */
+export const pendingRemovalCommand: Command = {
+  name: "xacksome",
+  arity: 5,
+  group,
+  flags: ["write"],
+  keys: one,
+  execute: xacksome,
+};
 
 export const pendingCommands: readonly Command[] = [
   { name: "xack", arity: -4, group, flags: fastWrite, keys: one, execute: xack },

@@ -5,7 +5,7 @@
 
 import type { StreamEntries, StreamId } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
-import { latin1, optionOf, parseCount } from "./arguments.ts";
+import { latin1, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import { parseStreamId, type Stream } from "./streams-access.ts";
 import {
   isReferencePolicy,
@@ -98,6 +98,19 @@ export class TrimmingParser {
     const { bound, isApproximate } = trimming;
     return { bound, isApproximate, limit, policy: this.#policy ?? "KEEPREF" };
   }
+}
+
+/** The arguments of XTRIM. Throws ErrorReply. */
+export function parseTrimming(args: readonly Uint8Array[], knowsPolicies: boolean): Trimming {
+  const parser = new TrimmingParser(knowsPolicies);
+  for (let at = 1; at < args.length; ) {
+    const next = parser.take(args, at);
+    if (next === at) {
+      throw new ErrorReply(syntaxError);
+    }
+    at = next;
+  }
+  return parser.finish(true) as Trimming;
 }
 
 function notNegative(arg: Uint8Array, option: string): number {

@@ -33,7 +33,7 @@ import { pendingCommands } from "./streams-pending.ts";
 import { readCommands } from "./streams-read.ts";
 import { releaseCommand } from "./streams-redelivery.ts";
 import { referenceCommands } from "./streams-references.ts";
-import { type Trimming, TrimmingParser, trimStream } from "./streams-trimming.ts";
+import { parseTrimming, type Trimming, TrimmingParser, trimStream } from "./streams-trimming.ts";
 import { filledBy } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
@@ -164,15 +164,7 @@ function addEntry(
 function xtrim(context: CommandContext, args: Args): Reply {
   const { database, streamNodeEntries, notify } = context;
   const key = args[0] as Uint8Array;
-  const parser = new TrimmingParser(context.featureLevel >= extendedStreamsLevel);
-  for (let at = 1; at < args.length; ) {
-    const next = parser.take(args, at);
-    if (next === at) {
-      throw new ErrorReply(syntaxError);
-    }
-    at = next;
-  }
-  const trimming = parser.finish(true) as Trimming;
+  const trimming = parseTrimming(args, context.featureLevel >= extendedStreamsLevel);
   const deleted = trimStream(streamOf(database, key), trimming, streamNodeEntries);
   if (deleted > 0) {
     notify("t", "xtrim", key);

@@ -37,6 +37,8 @@ const furtherTexts = [
   `{EVALSHA|EVALSHA_RO} ${sha1} 0`,
   "SETBIT <string> {536870912|4294967295} 1",
   "STORESCRIPT <script>",
+  "LREMSOME <list> <count> <member> <member> <count>",
+  "XACKSOME <stream> <group> <consumer> <count>",
   "ZREMSOMEBYSCORE <zset> <bound> <bound> <count>",
   "DELEX <string> [{IFEQ|IFNE} <value>|IFDNE 0123456789abcdef]",
   "DELIFEQ <string> <value>",
