@@ -5,8 +5,9 @@
 // valid up to one revision. Group headers stay in memory; references and pages are loaded on
 // demand and can be evicted.
 
-import { commonLength, compareBytes, CorruptionError, emptyBytes } from "../base/index.ts";
-import { headOf, putVarint, VarintReader, varintLength } from "./numbers.ts";
+import { compareBytes, CorruptionError, emptyBytes } from "../base/index.ts";
+import { FirstKeys } from "./first-keys.ts";
+import { putVarint, VarintReader, varintLength } from "./numbers.ts";
 import type { Page } from "./page.ts";
 import { PrefixSums } from "./prefix-sums.ts";
 
@@ -152,83 +153,6 @@ export class Group {
       this.newest = Math.max(this.newest, ref.newest);
       this.loadedPages += ref.page === undefined ? 0 : 1;
     }
-  }
-}
-
-/**
- * Finds, in a list sorted by first key, the last item whose first key is not above a key; the
- * first item counts as lowest. Prefix and heads (the four bytes behind it) settle nearly every
- * step in one small array. Made anew when the list changes.
- */
-export class FirstKeys {
-  readonly #items: readonly { readonly firstKey: Uint8Array }[];
-  /** Common to all keys but the first. */
-  readonly #prefix: Uint8Array;
-  readonly #heads: Uint32Array;
-
-  constructor(items: readonly { readonly firstKey: Uint8Array }[]) {
-    this.#items = items;
-    const second = items[1]?.firstKey ?? emptyBytes;
-    const last = items[items.length - 1]?.firstKey ?? emptyBytes;
-    this.#prefix = second.subarray(0, commonLength(second, last));
-    this.#heads = new Uint32Array(items.length);
-    for (let i = 1; i < items.length; i++) {
-      const { firstKey } = items[i] as { readonly firstKey: Uint8Array };
-      this.#heads[i] = headOf(firstKey, this.#prefix.length, firstKey.length);
-    }
-  }
-
-  find(key: Uint8Array): number {
-    const heads = this.#heads;
-    let high = heads.length - 1;
-    if (high === 0) {
-      return 0;
-    }
-    const prefix = this.#prefix;
-    for (let i = 0; i < prefix.length; i++) {
-      if (i >= key.length) {
-        return 0;
-      }
-      const difference = (key[i] as number) - (prefix[i] as number);
-      if (difference !== 0) {
-        return difference < 0 ? 0 : high;
-      }
-    }
-    const head = headOf(key, prefix.length, key.length);
-    let low = 0;
-    // How much the key has in common with the items at both ends, and so with those between.
-    let lowCommon = prefix.length;
-    let highCommon = prefix.length;
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      const at = heads[middle] as number;
-      if (at !== head) {
-        if (at > head) {
-          high = middle - 1;
-        } else {
-          low = middle;
-        }
-        continue;
-      }
-      const { firstKey } = this.#items[middle] as { readonly firstKey: Uint8Array };
-      const end = Math.min(firstKey.length, key.length);
-      let common = Math.min(lowCommon, highCommon);
-      while (common < end && firstKey[common] === key[common]) {
-        common++;
-      }
-      const isAbove =
-        common < end
-          ? (firstKey[common] as number) > (key[common] as number)
-          : firstKey.length > key.length;
-      if (isAbove) {
-        high = middle - 1;
-        highCommon = common;
-      } else {
-        low = middle;
-        lowCommon = common;
-      }
-    }
-    return low;
   }
 }
 

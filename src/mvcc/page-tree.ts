@@ -7,7 +7,8 @@
 // directory on disk is consistent after every batch.
 
 import { compareBytes } from "../base/index.ts";
-import { FirstKeys, Group, PageRef, separator } from "./directory.ts";
+import { Group, PageRef, separator } from "./directory.ts";
+import { FirstKeys } from "./first-keys.ts";
 import { type ImageWriter, Page } from "./page.ts";
 import { appendPage } from "./page-parts.ts";
 import type { Pager } from "./pager.ts";

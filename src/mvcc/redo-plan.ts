@@ -7,7 +7,8 @@
 
 import type { Row } from "../storage/engine.ts";
 import { decodeMeta } from "./checkpoint.ts";
-import { FirstKeys, type Group, groupsOfTree, pageCountOf } from "./directory.ts";
+import { type Group, groupsOfTree, pageCountOf } from "./directory.ts";
+import { FirstKeys } from "./first-keys.ts";
 import { EventHead } from "./history-block.ts";
 import { keyImageBytesMax, keyLayout, leaseLayout } from "./key-entry.ts";
 import { PairReader } from "./key-value-codec.ts";

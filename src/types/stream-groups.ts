@@ -17,6 +17,7 @@
 
 import { concatBytes, emptyBytes, readU64, successor, writeU64 } from "../base/index.ts";
 import type { Collection } from "./collection.ts";
+import { elementKeys } from "./passing-keys.ts";
 import type { StreamEntries } from "./stream-entries.ts";
 import {
   readStreamId,
@@ -234,8 +235,8 @@ export class StreamGroup {
     const [tag, number] =
       consumer === undefined ? [pendingTag, this.#number] : [ownedTag, consumer];
     return [
-      numberedId(tag, number, first),
-      last === streamIdMax ? numbered(tag, number + 1) : numberedId(tag, number, last + 1n),
+      numberedId(tag, number, first).slice(),
+      last === streamIdMax ? numbered(tag, number + 1) : numberedId(tag, number, last + 1n).slice(),
     ];
   }
 
@@ -300,7 +301,7 @@ export class StreamGroup {
   #timeRange(deliveredMs: number): readonly [Uint8Array, Uint8Array] {
     return [
       numbered(timeTag, this.#number),
-      timedId(this.#number, Math.max(0, deliveredMs + 1), 0n),
+      timedId(this.#number, Math.max(0, deliveredMs + 1), 0n).slice(),
     ];
   }
 
@@ -354,8 +355,9 @@ function numbered(tag: number, number: number): Uint8Array {
   return key;
 }
 
+/** Good until the next key of an element is made, as is that of `timedId`. */
 function numberedId(tag: number, number: number, id: StreamId): Uint8Array {
-  const key = new Uint8Array(numberedAt + streamIdBytes);
+  const key = elementKeys.make(numberedAt + streamIdBytes);
   key[0] = tag;
   writeU64(key, 1, number);
   writeStreamId(key, numberedAt, id);
@@ -363,7 +365,7 @@ function numberedId(tag: number, number: number, id: StreamId): Uint8Array {
 }
 
 function timedId(group: number, timeMs: number, id: StreamId): Uint8Array {
-  const key = new Uint8Array(timedIdAt + streamIdBytes);
+  const key = elementKeys.make(timedIdAt + streamIdBytes);
   key[0] = timeTag;
   writeU64(key, 1, group);
   writeU64(key, numberedAt, timeMs);
