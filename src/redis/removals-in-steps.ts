@@ -8,10 +8,11 @@
 import { emptyBytes, limitedRemovalLevel, resumedRemovalLevel, utf8 } from "../base/index.ts";
 import { formatStreamId } from "../types/index.ts";
 import { doubleBytes, latin1, optionOf, parseCount } from "./commands/arguments.ts";
+import type { Command } from "./commands/command.ts";
 import { tooLarge } from "./commands/limits.ts";
 import { listRemovalCommand } from "./commands/lists-search.ts";
 import { limitedRemovalCommand } from "./commands/sorted-sets-by-range.ts";
-import { pendingRemovalCommand } from "./commands/streams-pending.ts";
+import { consumerRemovalCommand, pendingRemovalCommand } from "./commands/streams-removal-steps.ts";
 import { parseTrimming } from "./commands/streams-trimming.ts";
 import type { DataCommand } from "./data-access.ts";
 import { DoubleReply, ErrorReply, PairsReply, type Reply } from "./reply.ts";
@@ -146,12 +147,18 @@ const removeFromList: Removal = async (run, stepMax, args) => {
   return removed;
 };
 
-const removeConsumer: Removal = async (run, stepMax, args) => {
-  if (optionOf(args[0]) !== "DELCONSUMER") {
-    return undefined;
+const removeConsumers: Removal = async (run, stepMax, args) => {
+  const removeBy = ({ name }: Command): Promise<number> =>
+    removeByLimit(stepMax, (count) => run(name, [...args.slice(1), count]));
+  switch (optionOf(args[0])) {
+    case "DELCONSUMER":
+      return (await removeBy(pendingRemovalCommand)) + numberOf(await run("xgroup", args));
+    case "DESTROY":
+      await removeBy(consumerRemovalCommand);
+      return run("xgroup", args);
+    default:
+      return undefined;
   }
-  const step: Step = (count) => run(pendingRemovalCommand.name, [...args.slice(1), count]);
-  return (await removeByLimit(stepMax, step)) + numberOf(await run("xgroup", args));
 };
 
 /** With DELREF and ACKED, "~" is as exact as "=", and allows a limit. */
@@ -226,7 +233,7 @@ const removals: Readonly<Record<string, Removal>> = {
 const laterRemovals: Readonly<Record<string, readonly [level: number, Removal]>> = {
   zremrangebyscore: [limitedRemovalLevel, removeScores],
   lrem: [resumedRemovalLevel, removeFromList],
-  xgroup: [resumedRemovalLevel, removeConsumer],
+  xgroup: [resumedRemovalLevel, removeConsumers],
 };
 
 /** `tooLarge` is the answer for what cannot be done in steps. Throws ErrorReply. */

@@ -158,6 +158,7 @@ function stream(): CommandWorld {
 
 it.each([
   ["XGROUP DELCONSUMER x g c", 17],
+  ["XGROUP DESTROY x g", 1],
   ["XTRIM x MAXLEN 14 DELREF", 16],
   ["XTRIM x DELREF MINID = 16", 15],
   ["XTRIM x MAXLEN ~ 0 LIMIT 12 DELREF", 12],
@@ -176,6 +177,19 @@ it.each([
   expect(stepped.run(all)).toEqual(whole.run(all));
 });
 
+it("removes the consumers of a group, and of no other, before it destroys the group", async () => {
+  const world = stream();
+  world.run("XGROUP CREATE x other 0");
+  world.run("XREADGROUP GROUP other c STREAMS x >");
+  members.slice(0, 7).forEach((name) => world.run(`XGROUP CREATECONSUMER x g ${name}`));
+  const left: unknown[] = [];
+  const sizeOf = (line: string): number => (world.run(line) as unknown[]).length;
+  const note = () => left.push(sizeOf("XINFO CONSUMERS x g") + sizeOf("XPENDING x g - + 99"));
+  expect(await inSteps(world, "XGROUP DESTROY x g", note, 23)).toBe(1);
+  expect(left).toEqual([27, 22, 17, 12, 7, 2, 0]);
+  expect(sizeOf("XPENDING x other - + 99 c")).toBe(30);
+});
+
 it("leaves pending what is claimed while its consumer is removed", async () => {
   const world = stream();
   let steps = 0;
@@ -187,7 +201,7 @@ it("leaves pending what is claimed while its consumer is removed", async () => {
 it.each([
   ["LREM l 0 x", 22],
   ["XGROUP DELCONSUMER x g c", 22],
-  ["XGROUP DESTROY x g", 23],
+  ["XGROUP SETID x g 0", 23],
   ["XTRIM x MAXLEN 1", 23],
 ])("sends nothing for %s at level %i", async (line, level) => {
   expect(await inSteps(stream(), line, () => expect.unreachable(), level)).toBe(tooLarge);

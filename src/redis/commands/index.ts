@@ -22,7 +22,7 @@ import { limitedRemovalCommand } from "./sorted-sets-by-range.ts";
 import { sortedSetCommands } from "./sorted-sets.ts";
 import { conditionalStringCommands } from "./strings-conditional.ts";
 import { streamCommands } from "./streams.ts";
-import { pendingRemovalCommand } from "./streams-pending.ts";
+import { consumerRemovalCommand, pendingRemovalCommand } from "./streams-removal-steps.ts";
 import { stringCommands } from "./strings.ts";
 
 const families: readonly (readonly Command[])[] = [
@@ -65,5 +65,6 @@ export const loggedCommands: ReadonlyMap<string, Command> = new Map(
     limitedRemovalCommand,
     listRemovalCommand,
     pendingRemovalCommand,
+    consumerRemovalCommand,
   ].map((command) => [command.name, command]),
 );

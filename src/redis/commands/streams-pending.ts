@@ -42,25 +42,6 @@ function xack({ database }: CommandContext, [key, name, ...names]: Args): Reply 
   return ids.filter((id) => group.acknowledge(id)).length;
 }
 
-function xacksome({ database }: CommandContext, args: Args): Reply {
-  const [key, name, owner, limit] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
-  const countMax = parseCount(limit);
-  const group = streamOf(database, key).groups.get(name);
-  const consumer = group?.consumer(owner);
-  if (group === undefined || consumer === undefined) {
-    return 0;
-  }
-  let count = 0;
-  for (const { id } of group.walkPending(0n, consumer.number)) {
-    if (count >= countMax) {
-      break;
-    }
-    group.acknowledge(id);
-    count++;
-  }
-  return count;
-}
-
 interface ClaimOptions {
   deliveredMs: number;
   /** Undefined to count one more, unless only ids are asked for. */
@@ -267,19 +248,6 @@ function xautoclaim({ database, nowMs, notify }: CommandContext, args: Args): Re
 const group = "stream";
 const one = [1, 1, 1] as const;
 const fastWrite = ["write", "fast"] as const;
-
-/**
- * XACK of so many entries of one consumer. Members send it for XGROUP DELCONSUMER in steps, from
- * `resumedRemovalLevel` on. XACK by ids would also drop what others have claimed meanwhile.
- */
-export const pendingRemovalCommand: Command = {
-  name: "xacksome",
-  arity: 5,
-  group,
-  flags: ["write"],
-  keys: one,
-  execute: xacksome,
-};
 
 export const pendingCommands: readonly Command[] = [
   { name: "xack", arity: -4, group, flags: fastWrite, keys: one, execute: xack },

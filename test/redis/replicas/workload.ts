@@ -39,6 +39,7 @@ const furtherTexts = [
   "STORESCRIPT <script>",
   "LREMSOME <list> <count> <member> <member> <count>",
   "XACKSOME <stream> <group> <consumer> <count>",
+  "XDELCONSUMERS <stream> <group> <count>",
   "ZREMSOMEBYSCORE <zset> <bound> <bound> <count>",
   "DELEX <string> [{IFEQ|IFNE} <value>|IFDNE 0123456789abcdef]",
   "DELIFEQ <string> <value>",
