@@ -103,6 +103,7 @@ export class GroupCosts {
     return last < first ? 0 : this.#group.pendingCount(consumer, first, last);
   }
 
+  /** Too low where XSETID has hidden deletions. A command that just fits may be refused then. */
   #lastDoubtfulId(): StreamId {
     const { firstId, state } = this.#entries;
     if (firstId === 0n) {

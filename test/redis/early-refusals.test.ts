@@ -16,6 +16,8 @@ beforeAll(() => {
   calls.forEach((call) => replica.apply(forEach(call)));
   for (const line of [
     "SADD few 1 2",
+    "COPY l words",
+    "RPUSH words word",
     "XGROUP CREATE x behind 0",
     "XGROUP CREATE x g 0",
     "XREADGROUP GROUP g c STREAMS x >",
@@ -65,8 +67,8 @@ it.each([
   "ZMPOP 1 z MAX COUNT 1999",
   "ZRANGESTORE d z 0 -1",
   "ZRANGESTORE d z 200 +inf BYSCORE LIMIT 100 1500",
-  "SORT l STORE d",
-  "SORT z LIMIT 500 5000 GET # GET # STORE d",
+  "SORT l ALPHA STORE d",
+  "SORT z ALPHA LIMIT 500 5000 GET # GET # STORE d",
   "SORT z BY nosort LIMIT 0 1000 STORE d",
   "SUNIONSTORE d s few",
   "SINTERSTORE d s",
@@ -98,7 +100,7 @@ it.each([
   "LPOP l 2001",
   "SPOP s 2000",
   "ZPOPMIN z 2000",
-  "SORT l LIMIT 1990 1000 STORE d",
+  "SORT l ALPHA LIMIT 1990 1000 STORE d",
   "SORT z BY nosort LIMIT 0 10 STORE d",
   "SINTERSTORE d s few",
   "SDIFFSTORE d s s",
@@ -113,4 +115,8 @@ it.each([
   "XTRIM trimmed MAXLEN 10 DELREF",
 ])("executes %s, which costs less than its size suggests", (line) => {
   refusalOf(line);
+});
+
+it("tells that SORT has met no number, though its result would not fit", () => {
+  expect(attempt("SORT words STORE d", 3_000).reply).toContain("converted into double");
 });

@@ -135,7 +135,9 @@ function sort(isReadOnly: boolean) {
       options.isText = true;
       options.by = undefined;
     }
-    if (target !== undefined && context.featureLevel >= earlyRefusalsLevel) {
+    // An element that is no number has an error of its own.
+    const mayFail = options.isSorted && !options.isText;
+    if (target !== undefined && !mayFail && context.featureLevel >= earlyRefusalsLevel) {
       expectStore(context, key as Uint8Array, options);
     }
     const elements = options.isSorted
