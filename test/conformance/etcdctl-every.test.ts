@@ -42,11 +42,15 @@ describe.runIf(etcdctlInstalled).concurrent.each(scenes)("etcdctl against %s", (
 
   test("runs every command, with every flag and format", async () => {
     for (const run of new Set(Object.values(cases))) {
+      if (run === cases["auth enable"]) {
+        // A connection that it made while authentication is off would have no token afterwards.
+        await perf;
+      }
       await run(scene);
     }
-    const { out } = await perf;
+    const { out, err } = await perf;
     // Whether it is fast enough is up to the machine; that it wrote, and that nothing failed, not.
-    expect(out).toMatch(/(PASS: Throughput is|FAIL: Throughput too low:) [1-9]\d* writes\/s/);
+    expect(out, err).toMatch(/(PASS: Throughput is|FAIL: Throughput too low:) [1-9]\d* writes\/s/);
     expect(out).not.toContain("ERROR");
     expect(await scene.ctl("get", "/perf/", "--prefix", "--limit=1")).toBe("");
     await using grown = await open();
