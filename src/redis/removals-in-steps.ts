@@ -47,9 +47,10 @@ function boundsOf(args: readonly Uint8Array[]): readonly [first: number, last: n
 
 /** Returns the sum of the replies, as does `leaveOnly`. */
 async function removeSome(count: number, stepMax: number, remove: Step): Promise<number> {
+  const size = new StepSize(stepMax);
   let removed = 0;
-  for (let left = count; left > 0; left -= stepMax) {
-    removed += numberOf(await remove(Math.min(left, stepMax)));
+  for (let left = count; left > 0; left -= size.count) {
+    removed += numberOf(await size.fit((most) => remove(Math.min(left, most))));
   }
   return removed;
 }
@@ -60,10 +61,11 @@ async function leaveOnly(
   sizeOf: () => Promise<Reply>,
   leave: Step,
 ): Promise<number> {
+  const size = new StepSize(stepMax);
   let removed = 0;
-  for (let left = Number.POSITIVE_INFINITY; left > count; ) {
-    left = Math.max(count, numberOf(await sizeOf()) - stepMax);
-    removed += numberOf(await leave(left));
+  for (let left = Number.POSITIVE_INFINITY; left > count; left -= size.count) {
+    left = numberOf(await sizeOf());
+    removed += numberOf(await size.fit((most) => leave(Math.max(count, left - most))));
   }
   return removed;
 }
@@ -86,11 +88,14 @@ function removeUpTo(
 ): Removal {
   return async (run, stepMax, args) => {
     const [key, first, last] = args as [Uint8Array, Uint8Array, Uint8Array];
-    const limit = ["LIMIT", String(stepMax), "1"].map(utf8);
+    const size = new StepSize(stepMax);
+    let bound = "";
+    const step: Step = async (most) => {
+      bound = await next(run, key, first, last, ...["LIMIT", String(most), "1"].map(utf8));
+      return run(name, [key, first, bound === "" ? last : Buffer.from(`(${bound}`, "latin1")]);
+    };
     for (let removed = 0; ; ) {
-      const bound = await next(run, key, first, last, ...limit);
-      const end = bound === "" ? last : Buffer.from(`(${bound}`, "latin1");
-      const count = numberOf(await run(name, [key, first, end]));
+      const count = numberOf(await size.fit(step));
       removed += count;
       if (bound === "") {
         return removed;

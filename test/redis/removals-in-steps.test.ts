@@ -219,3 +219,22 @@ it("goes on with smaller steps after one was refused", async () => {
   expect(await retryInSteps(run, commandOf("XTRIM x MAXLEN 5 DELREF"), 160, 23)).toBe(25);
   expect(limits).toEqual([160, 10, 10, 10]);
 });
+
+it.each([
+  "LTRIM l 12 -1",
+  "LTRIM l 0 3",
+  "ZREMRANGEBYRANK k 0 11",
+  "ZREMRANGEBYRANK k 0 -4",
+  "ZREMRANGEBYLEX same [03 (17",
+])("finishes %s where its elements become too large for a step", async (line) => {
+  const [stepped, whole] = [filled(), filled()];
+  let writes = 0;
+  const run: Run = async (name, args) => {
+    const bytes = args.map((arg) => (typeof arg === "number" ? utf8(String(arg)) : arg));
+    const isRefused = name === commandOf(line).name && ++writes === 2;
+    return isRefused ? tooLarge : stepped.execute(0, name, bytes);
+  };
+  expect(await retryInSteps(run, commandOf(line), 5, 23)).toBe(whole.run(line));
+  expect(contentOf(stepped)).toEqual(contentOf(whole));
+  expect(writes).toBeGreaterThan(8);
+});
