@@ -48,7 +48,8 @@
 //      with a command that is too much work, or with a long read (redis/commands/transaction.ts);
 //      members of equal scores are removed in steps (redis/removals-in-steps.ts)
 //  23  commands on many elements count them first, and are refused before they begin
-//      (types/collection.ts); LREM and XGROUP take steps (redis/removals-in-steps.ts)
+//      (types/collection.ts); LREM and XGROUP take steps (redis/removals-in-steps.ts); a stored
+//      set is filled without lookups (types/set-members.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;

@@ -167,7 +167,7 @@ const removeConsumers: Removal = async (run, stepMax, args) => {
 };
 
 /** With DELREF and ACKED, "~" is as exact as "=", and allows a limit. */
-const trimStream: Removal = async (run, stepMax, args) => {
+const removeFromStream: Removal = async (run, stepMax, args) => {
   const { bound, limit, policy } = parseTrimming(args, true);
   if (policy === "KEEPREF") {
     return undefined;
@@ -231,7 +231,7 @@ const removals: Readonly<Record<string, Removal>> = {
     await removeSome(limited(-1 - last), stepMax, (count) => trim(0, -1 - count));
     return "OK";
   },
-  xtrim: trimStream,
+  xtrim: removeFromStream,
 };
 
 /** These send commands that members know from a feature level on. */

@@ -216,7 +216,7 @@ export class ScoredMembers {
     kept.forEach(({ member, score }) => this.add(member, score));
   }
 
-  /** So many members are to be found and deleted. All of them go at once, with their key. */
+  /** So many members are to be found and deleted. Popping all only deletes the key. */
   expectPops(count: number): void {
     if (this.#collection.isWorthCounting(count) && count < this.size) {
       this.#collection.expect(count, 2 * count);
