@@ -44,6 +44,8 @@ export interface CollectionStore {
   readonly work: Work;
   /** An id for a collection that becomes large. */
   nextId(): number;
+  /** Hears of a key that has expired, and whose record is now replaced or removed. */
+  readonly onExpired?: (head: Uint8Array) => void;
 }
 
 /** What a type knows of its collection while a transaction lasts. */

@@ -454,7 +454,10 @@ export class Database {
 
   /** Before the stored keys are read, which a script may do between all its calls. */
   #flushUsed(): void {
-    const { work } = this.#store;
+    const { isReadOnly, work } = this.#store;
+    if (isReadOnly) {
+      return;
+    }
     if (this.#usedSince === undefined) {
       this.flush();
     } else {
@@ -467,8 +470,11 @@ export class Database {
     }
   }
 
-  /** Writes what has changed. */
+  /** Writes what has changed. In a read, an expired key that was opened only seems changed. */
   flush(): void {
+    if (this.#store.isReadOnly) {
+      return;
+    }
     this.#store.work.spend(this.#entries?.size ?? 0);
     for (const first of this.#entries?.values() ?? []) {
       for (let entry: KeyEntry | undefined = first; entry !== undefined; entry = entry.next) {

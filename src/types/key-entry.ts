@@ -79,6 +79,8 @@ export class KeyEntry {
   #isStored = false;
   /** Whether there was such a key when `hasAppeared` was asked last. */
   #wasThere = false;
+  /** Its record is of a key that has expired, of which nobody has been told. */
+  #isExpired = false;
 
   /**
    * A key whose deadline is up to `expiredMs` is gone, though its record is still there. Who
@@ -103,6 +105,7 @@ export class KeyEntry {
     }
     if (this.#deadlineMs !== 0 && this.#deadlineMs <= expiredMs) {
       this.#clear();
+      this.#isExpired = true;
     }
     this.#wasThere = this.#type !== undefined;
   }
@@ -218,7 +221,16 @@ export class KeyEntry {
     return text;
   }
 
+  /** Before its record is changed: the removal of expired keys will not find it then. */
+  #tellExpiry(): void {
+    if (this.#isExpired) {
+      this.#isExpired = false;
+      this.#store.onExpired?.(this.head);
+    }
+  }
+
   #setText(text: Uint8Array): void {
+    this.#tellExpiry();
     if (this.type === undefined) {
       this.#deadlineMs = 0;
     }
@@ -322,6 +334,7 @@ export class KeyEntry {
   /** Only for a key of that type, or for none: then it is made with its first element. */
   collection(type: CollectionType): Collection {
     if (this.type === undefined) {
+      this.#tellExpiry();
       this.#clear();
       this.#type = type;
       this.#collection = new Collection(this.#store, emptyBytes, 0, 0);
@@ -366,6 +379,7 @@ export class KeyEntry {
   /** Becomes what `from` is, deadline included; `from` is gone then. */
   take(from: KeyEntry): void {
     const { type } = from;
+    this.#tellExpiry();
     this.#leaveCollection();
     this.#isChanged = true;
     this.#type = type;

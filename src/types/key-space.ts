@@ -12,9 +12,11 @@ import {
   deadlineKey,
   emptiedKey,
   headKey,
+  nameOfHead,
   nextIdKey,
   readU48,
   spaceKey,
+  spaceOfHead,
   writeU48,
 } from "./records.ts";
 import { Work } from "./work.ts";
@@ -50,12 +52,16 @@ function refuse(): never {
   throw new AssertionError("a read writes nothing");
 }
 
+function ignore(): void {}
+
 export class KeySpace implements StateClock {
   readonly reader: DataReader;
   readonly clockMs: number;
   readonly clockOffsetMs: number;
   /** Without a bound until somebody sets one. */
   readonly work: Work;
+  /** Hears of each expired key that the transaction removes or replaces, before it does. */
+  onExpired: ((databaseIndex: number, key: Uint8Array) => void) | undefined;
   readonly #writer: DataWriter;
   readonly #store: CollectionStore;
   readonly #databases: (Database | undefined)[] = [];
@@ -75,7 +81,21 @@ export class KeySpace implements StateClock {
     this.clockMs = clockMs;
     this.clockOffsetMs = clockOffsetMs;
     const isReadOnly = writer === readOnly;
-    this.#store = { reader, writer, isReadOnly, work: this.work, nextId: () => this.takeId() };
+    this.#store = {
+      reader,
+      writer,
+      isReadOnly,
+      work: this.work,
+      nextId: () => this.takeId(),
+      onExpired: isReadOnly ? ignore : (head) => this.#tellExpired(head),
+    };
+  }
+
+  /** Unlike `indexOf` it reads no record, which would count towards the bounds of a command. */
+  #tellExpired(head: Uint8Array): void {
+    const space = spaceOfHead(head);
+    const index = this.#databases.findIndex((database) => database?.space === space);
+    this.onExpired?.(index, nameOfHead(head));
   }
 
   get isReadOnly(): boolean {

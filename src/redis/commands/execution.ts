@@ -8,7 +8,13 @@ import {
   extendedStreamsLevel,
   newestFeatureLevel,
 } from "../../base/index.ts";
-import { type KeySpace, TooMuchWork, type Work, WrongTypeError } from "../../types/index.ts";
+import {
+  databasesMax,
+  type KeySpace,
+  TooMuchWork,
+  type Work,
+  WrongTypeError,
+} from "../../types/index.ts";
 import type { RedisMessage, RedisTransaction } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { CalledCommands } from "./called-commands.ts";
@@ -129,11 +135,20 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.#isWorkBounded = featureLevel >= boundedWorkLevel;
     this.keySpace = keySpace;
     keySpace.work.featureLevel = featureLevel;
+    if (!keySpace.isReadOnly) {
+      keySpace.onExpired = (databaseIndex, key) => this.#noteExpired(databaseIndex, key);
+    }
     this.nowMs = nowMs;
     this.engine = engine.inEdition(editionAt(featureLevel));
     this.commands = featureLevel >= extendedStreamsLevel ? commands : earlierCommands;
     this.#sender = sender;
     this.random = seededRandom(seed);
+  }
+
+  #noteExpired(databaseIndex: number, key: Uint8Array): void {
+    if (databaseIndex < databasesMax) {
+      this.events.push({ eventClass: "x", event: "expired", key, databaseIndex });
+    }
   }
 
   get isFull(): boolean {

@@ -13,7 +13,7 @@ import { RenewedWrites, type Requests } from "../../requests/index.ts";
 import { databasesMax } from "../../types/index.ts";
 import { BlockedClients } from "../blocking/blocked-clients.ts";
 import { commands } from "../commands/index.ts";
-import type { DataAccess } from "../data-access.ts";
+import type { DataAccess, Happened } from "../data-access.ts";
 import { Subscriptions } from "../pubsub/subscriptions.ts";
 import type { ErrorReply } from "../reply.ts";
 import { CommandStatistics } from "../statistics/command-statistics.ts";
@@ -114,6 +114,8 @@ export class RedisMember {
   readonly samples: Samples;
   statistics = new Statistics({ refusedConnections: 0, expiredKeys: 0, evictedKeys: 0 });
   #lastId: number;
+  /** Expired keys that commands have removed. The member counts those that it removes itself. */
+  #expiredByCommands = 0;
 
   constructor(
     { data, requests, clock, registry, connections, isStandalone = false }: RedisMemberParts,
@@ -154,6 +156,15 @@ export class RedisMember {
     data.useSubscribers?.(this.subscriptions);
     this.outage = new Outage(requests.handle, clock, (refusal) => this.#sendListenersAway(refusal));
     this.failoverNews = new FailoverNews(requests.handle, clock);
+    data.follow((happened) => this.#countExpired(happened));
+  }
+
+  #countExpired({ events, eventEnds }: Happened): void {
+    if (eventEnds !== undefined) {
+      for (const { eventClass } of events) {
+        this.#expiredByCommands += eventClass === "x" ? 1 : 0;
+      }
+    }
   }
 
   /** Clients that only wait get no timeout that would tell them of an outage. */
@@ -170,7 +181,7 @@ export class RedisMember {
     const { expiredKeys, evictedKeys } = this.requests.handle.data;
     return {
       refusedConnections: this.connections.refused(),
-      expiredKeys: ofClients(expiredKeys),
+      expiredKeys: ofClients(expiredKeys) + this.#expiredByCommands,
       evictedKeys: ofClients(evictedKeys),
     };
   }
