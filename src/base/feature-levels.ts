@@ -50,6 +50,8 @@
 //  23  commands on many elements count them first, and are refused before they begin
 //      (types/collection.ts); LREM and XGROUP take steps (redis/removals-in-steps.ts); a stored
 //      set is filled without lookups (types/set-members.ts)
+//  24  results of any size are stored in steps (redis/large-results.ts), and LINSERT searches in
+//      steps (redis/commands/lists-search.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -91,5 +93,7 @@ export const endingRefusalsLevel = 22;
 export const limitedRemovalLevel = 22;
 export const earlyRefusalsLevel = 23;
 export const resumedRemovalLevel = 23;
+export const draftsLevel = 24;
+export const resumedInsertionLevel = 24;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 23;
+export const newestFeatureLevel = 24;

@@ -91,6 +91,25 @@ export class BulkStrings {
     return Array.from({ length: this.count }, next);
   }
 
+  /** Those in it and in its arrays, as views; a null is an empty one. It has no numbers. */
+  *strings(): Iterable<Uint8Array> {
+    for (const chunk of this.chunks) {
+      for (let at = 0; at < chunk.length; ) {
+        const marker = chunk[at];
+        const isNull = chunk[at + 1] === minus;
+        let length = 0;
+        for (at++; chunk[at] !== carriageReturn; at++) {
+          length = 10 * length + (chunk[at] as number) - zero;
+        }
+        at += 2;
+        if (marker === dollar) {
+          yield isNull ? emptyBytes : partOf(chunk, at, at + length);
+          at += isNull ? 0 : length + 2;
+        }
+      }
+    }
+  }
+
   /** For pairs, as version 3 has them: an array for each. Scores are doubles there. */
   get nestedChunks(): readonly Uint8Array[] {
     const hasScores = this.shape === "scores";

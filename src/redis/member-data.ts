@@ -48,6 +48,7 @@ import {
 } from "./gate.ts";
 import { GatheredMessages } from "./gathered-messages.ts";
 import { happenedIn } from "./happened.ts";
+import { LargeResults } from "./large-results.ts";
 import { LogEntries } from "./log-entries.ts";
 import { MemberReads, type Read, type Replies, runAll } from "./member-reads.ts";
 import { writeToEnd } from "./postponed-writes.ts";
@@ -86,6 +87,7 @@ export class MemberData implements DataAccess {
   readonly #writes: GatheredWrites<DataCommand, Reply>;
   readonly #entries: LogEntries;
   readonly #scripts: ReadOnlyScripts;
+  readonly #results: LargeResults;
   readonly #messages: GatheredMessages;
   /** Of the writes under way those of which somebody wants to know when they are executed. */
   readonly #observed = new PassingMap<
@@ -123,6 +125,7 @@ export class MemberData implements DataAccess {
       answers: this.#answers,
     });
     this.#scripts = new ReadOnlyScripts(handle, this.#entries, this.#answers);
+    this.#results = new LargeResults(this, this.#reads, requestBytesMax);
     this.#clock = clock;
     this.#left = new LeftPlaces(clock, (left) => this.#entries.execute(system, { left }));
     const soon = (callback: () => void): void => {
@@ -285,7 +288,9 @@ export class MemberData implements DataAccess {
         : this.#read(caller, [part], undefined);
       return (await replies)[0] as Reply;
     };
-    return retryInSteps(run, command, stepMax, this.#handle.status().featureLevel);
+    const store = () =>
+      this.#results.store(caller, command, onExecuted, () => run(command.name, command.args));
+    return retryInSteps(run, command, stepMax, this.#handle.status().featureLevel, store);
   }
 
   /** What is refused has its error, and the rest is executed. */

@@ -22,7 +22,7 @@ import { type Run, type Step, StepSize } from "./step-size.ts";
 const boundMax = 2 ** 52;
 
 /** Comparing so many elements of a list takes less than removing one. */
-const searchedPerRemoved = 8;
+export const searchedPerRemoved = 8;
 
 /** `stepMax`: elements that one entry removes. Undefined for what cannot be done in steps. */
 type Removal = (

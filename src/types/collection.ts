@@ -45,7 +45,7 @@ export interface CollectionStore {
   /** An id for a collection that becomes large. */
   nextId(): number;
   /** Hears of a key that has expired, and whose record is now replaced or removed. */
-  readonly onExpired?: (head: Uint8Array) => void;
+  readonly onExpired?: ((head: Uint8Array) => void) | undefined;
 }
 
 /** What a type knows of its collection while a transaction lasts. */

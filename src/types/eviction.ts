@@ -86,7 +86,7 @@ export function findEvictable(reader: SizedReader, search: EvictionSearch): Uint
   const isByUse = policy.endsWith("-lru") || evictsByFrequency(policy);
   const keySpace = new KeySpace(reader);
   const candidates: Candidate[] = [];
-  for (const head of headsFor(reader, search, keysMax)) {
+  for (const head of headsFor(keySpace, search, keysMax)) {
     const meta = isOfClients(keySpace, head) ? reader.meta(head) : undefined;
     if (meta !== undefined) {
       const hash = hashOfHead(head);
@@ -103,10 +103,11 @@ export function findEvictable(reader: SizedReader, search: EvictionSearch): Uint
 
 /** Records of keys that the policy lets go, to choose from. */
 function headsFor(
-  reader: DataReader,
+  keySpace: KeySpace,
   { policy, places }: EvictionSearch,
   keysMax: number,
 ): readonly Uint8Array[] {
+  const { reader } = keySpace;
   switch (policy) {
     case "noeviction":
       return [];
@@ -121,7 +122,10 @@ function headsFor(
         sample(reader, deadlinesRange, places, keysMax * sampledShare, runOfDeadlines),
       );
     case "volatile-ttl":
-      return headsOf(reader.keys(...deadlinesRange, keysMax, false, runBytesMax));
+      // The first ones may be drafts of large results.
+      return headsOf(reader.keys(...deadlinesRange, keysMax + runOfHeads, false, runBytesMax))
+        .filter((head) => isOfClients(keySpace, head))
+        .slice(0, keysMax);
   }
 }
 

@@ -32,7 +32,7 @@ export {
   functionDatabase,
   KeySpace,
   scriptDatabase,
-  waiterDatabase,
+  transientDatabase,
 } from "./key-space.ts";
 export { KnownPlaces } from "./known-places.ts";
 export { ListElements } from "./list-elements.ts";

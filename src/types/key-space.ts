@@ -29,8 +29,8 @@ export const commonDatabase: number = databasesMax;
 export const scriptDatabase: number = databasesMax + 1;
 /** And one for their libraries of functions. */
 export const functionDatabase: number = databasesMax + 2;
-/** And one for the clients that wait for elements. */
-export const waiterDatabase: number = databasesMax + 3;
+/** And one for commands under way: clients that wait for elements, and drafts of large results. */
+export const transientDatabase: number = databasesMax + 3;
 const databaseCount = databasesMax + 4;
 
 /** The space of a database that is empty for whoever reads it; no database ever gets it. */
@@ -51,8 +51,6 @@ const readOnly: DataWriter = {
 function refuse(): never {
   throw new AssertionError("a read writes nothing");
 }
-
-function ignore(): void {}
 
 export class KeySpace implements StateClock {
   readonly reader: DataReader;
@@ -87,7 +85,7 @@ export class KeySpace implements StateClock {
       isReadOnly,
       work: this.work,
       nextId: () => this.takeId(),
-      onExpired: isReadOnly ? ignore : (head) => this.#tellExpired(head),
+      onExpired: isReadOnly ? undefined : (head) => this.#tellExpired(head),
     };
   }
 

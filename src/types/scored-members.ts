@@ -146,7 +146,7 @@ export class ScoredMembers {
     this.#collection.set(orderedKey(score, member), emptyBytes);
   }
 
-  /** Adds members to an empty one. */
+  /** Adds distinct members that it does not have. */
   fill(members: readonly ScoredMember[]): void {
     this.#collection.expect(0, 2 * members.length);
     members.forEach(({ member, score }) => this.add(member, score));

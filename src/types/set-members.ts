@@ -38,7 +38,7 @@ export class SetMembers {
     return !this.#collection.has(key) && this.#collection.set(key, emptyBytes);
   }
 
-  /** Adds members to an empty one. */
+  /** Adds distinct members that it does not have. */
   fill(members: readonly Uint8Array[]): void {
     this.#collection.expect(0, members.length);
     if (this.#collection.work.featureLevel < earlyRefusalsLevel) {

@@ -11,7 +11,7 @@ import { makeBackup } from "../../src/node/state/backup.ts";
 import { loading } from "../../src/node/state/loading.ts";
 import { openStore } from "../../src/node/state/open-store.ts";
 import { diskAt } from "../../src/storage/index.ts";
-import { KeySpace, waiterDatabase } from "../../src/types/index.ts";
+import { KeySpace, transientDatabase } from "../../src/types/index.ts";
 
 const members = [{ name: "default", peerUrls: ["http://localhost:2380"] }];
 const rng = new SeededRng(1);
@@ -35,7 +35,9 @@ test("a restored member has all of it", async () => {
     store.transact((transaction) => transaction.delete(keys[3] as Uint8Array, false));
     store.transact((transaction) => {
       const keySpace = new KeySpace(transaction, transaction);
-      keySpace.database(waiterDatabase).setString(utf8("places"), utf8("of a client that waits"));
+      keySpace
+        .database(transientDatabase)
+        .setString(utf8("places"), utf8("of a client that waits"));
       keySpace.database(0).setString(utf8("key"), utf8("of a client"));
       keySpace.flush();
     });
@@ -82,7 +84,7 @@ test("a restored member has all of it", async () => {
     // But nobody waits any more.
     const sizes = await read(() => {
       const keySpace = new KeySpace(data);
-      return [0, waiterDatabase].map((database) => keySpace.database(database).keyCount);
+      return [0, transientDatabase].map((database) => keySpace.database(database).keyCount);
     });
     expect(sizes).toEqual([1, 0]);
     await second.disk.close();

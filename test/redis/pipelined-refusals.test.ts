@@ -108,9 +108,9 @@ it("executes a long read within the transaction that it is part of", async () =>
 });
 
 it("executes the commands beside many that are refused", async () => {
-  const copies = Array.from({ length: 12 }, () => "COPY l other");
-  const replies = await sendTogether(0, ["INCR n", ...copies, "INCR n"]);
-  expect(replies).toEqual([1, ...copies.map(() => refusal), 2]);
+  const pops = Array.from({ length: 12 }, () => "LPOP l 5000");
+  const replies = await sendTogether(0, ["INCR n", ...pops, "INCR n"]);
+  expect(replies).toEqual([1, ...pops.map(() => refusal), 2]);
 });
 
 it.each([

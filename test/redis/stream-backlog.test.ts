@@ -1,15 +1,16 @@
 // Consumers catch up with a backlog that is too much for one command.
 
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
-import { GuardedTransaction, readRecordsMax } from "../../src/apply/guarded-transaction.ts";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { startTestCluster, type TestCluster, type TestMember } from "../../src/testing/index.ts";
+import { limitRecords, type RecordLimit } from "./lowered-records.ts";
 import { Resp3Client } from "./resp3-client.ts";
 
 const backlog = 5_500;
 const ids = Array.from({ length: backlog }, (_, at) => `${at + 1}-0`);
 const refusal = expect.stringContaining(tooLarge.message);
 let cluster: TestCluster;
+let limit: RecordLimit;
 
 async function connect(index: number): Promise<Resp3Client> {
   const { clientUrl } = cluster.members[index] as TestMember;
@@ -31,13 +32,7 @@ function idsIn(reply: unknown): string[] {
 
 beforeAll(async () => {
   // A lower limit, which delivering 4,000 entries still keeps, and claiming them does not.
-  const { prototype } = GuardedTransaction;
-  const usual = Reflect.get(prototype, "beginPart");
-  vi.spyOn(prototype, "beginPart").mockImplementation(function (this: GuardedTransaction, isBrief) {
-    usual.call(this, isBrief);
-    this.expendReads(isBrief === true ? 0 : readRecordsMax - 40_000);
-    return true;
-  });
+  limit = limitRecords(40_000);
   cluster = await startTestCluster(3);
   const client = await connect(0);
   await client.send(`EVAL for\ti=1,${backlog}\tdo\tredis.call('xadd','x',i,'f','v')end 0`);
@@ -46,7 +41,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
-  vi.restoreAllMocks();
+  limit[Symbol.dispose]();
 });
 
 it.each([

@@ -6,7 +6,7 @@ import { linesOf, type TurnReply } from "../../src/redis/commands/turns.ts";
 import { commands } from "../../src/redis/commands/index.ts";
 import type { Wait } from "../../src/redis/commands/command.ts";
 import type { LineNews } from "../../src/redis/commands/waiting-lines.ts";
-import { KeySpace, waiterDatabase } from "../../src/types/index.ts";
+import { KeySpace, transientDatabase } from "../../src/types/index.ts";
 import type { RedisPlace } from "../../src/wire/index.ts";
 import { CommandWorld, type Plain, plain } from "./command-world.ts";
 import { commandOf } from "./redis-cluster.ts";
@@ -42,7 +42,7 @@ class Queue {
   }
 
   get collections(): number {
-    return new KeySpace(this.world.store).database(waiterDatabase).keyCount;
+    return new KeySpace(this.world.store).database(transientDatabase).keyCount;
   }
 }
 

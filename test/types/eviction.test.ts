@@ -8,6 +8,7 @@ import {
   findEvictable,
   KeySpace,
   scriptDatabase,
+  transientDatabase,
 } from "../../src/types/index.ts";
 import { randomOf, TypeWorld } from "./type-world.ts";
 
@@ -85,6 +86,16 @@ test("volatile policies take keys with deadlines alone, volatile-ttl the first o
   expect(all).toHaveLength(100 - 5 - 10);
   expect(evicted(world, "volatile-lru", 1_000)).toEqual([]);
   expect(evicted(world, "allkeys-random", 1_000).length).toBeGreaterThan(3);
+});
+
+test("volatile-ttl passes over a draft that expires first", () => {
+  const world = worldOf(2, (at) => 2_000_000 + at);
+  world.store.transact((transaction) => {
+    const keySpace = new KeySpace(transaction, transaction);
+    keySpace.database(transientDatabase).setString(utf8("draft"), utf8("value"), 1_000_000);
+    keySpace.flush();
+  });
+  expect(evicted(world, "volatile-ttl", 1)).toEqual([0]);
 });
 
 test("neither a key that was changed meanwhile nor a script is evicted", () => {

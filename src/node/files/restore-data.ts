@@ -5,7 +5,7 @@ import { FeatureLevel } from "../../apply/index.ts";
 import type { EtcdSnapshot } from "../../etcd-snapshot/index.ts";
 import { dataRecords } from "../../mvcc/index.ts";
 import type { Engine, Row } from "../../storage/engine.ts";
-import { KeySpace, waiterDatabase } from "../../types/index.ts";
+import { KeySpace, transientDatabase } from "../../types/index.ts";
 import { loading } from "../state/loading.ts";
 import { openStore } from "../state/open-store.ts";
 import type { OriginHash } from "./origin-hash.ts";
@@ -42,9 +42,11 @@ export async function restoreData(
   if (isEmpty) {
     return;
   }
-  // Nobody waits in a cluster that has not started.
+  // No command is under way in a cluster that has not started.
   await loading(engine, store, () =>
-    store.transact((transaction) => new KeySpace(transaction, transaction).clear(waiterDatabase)),
+    store.transact((transaction) =>
+      new KeySpace(transaction, transaction).clear(transientDatabase),
+    ),
   );
   store.writeBack();
   do {

@@ -2,7 +2,7 @@
 // and must come to the same, so `execute` is a pure function of its arguments.
 
 import type { KeyRange } from "../../mvcc/contract.ts";
-import type { Database, KeySpace, Work } from "../../types/index.ts";
+import type { CollectionType, Database, KeySpace, Work } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
 import type { ScriptSurroundings } from "./script-runner.ts";
 import type { Deferring } from "./long-reads.ts";
@@ -102,6 +102,27 @@ export interface Wait {
   };
 }
 
+/** What a copy has of its original beside the rows, as `Collection` and `Database` tell it. */
+export interface Copied {
+  readonly deadlineMs: number;
+  readonly dueMs: number;
+  readonly counter: number;
+}
+
+/** What a command would store. */
+export interface StoredResult {
+  readonly target: Uint8Array;
+  readonly targetIndex: number;
+  readonly type: CollectionType;
+  readonly event: readonly [EventClass, name: string];
+  /**
+   * As a read returns them, so they may be deferred. Members of a sorted set are followed by their
+   * scores. Of a copy they are the keys and values of the rows of its collection.
+   */
+  readonly elements: Reply;
+  readonly copied?: Copied;
+}
+
 export interface Command {
   /** In lower case. */
   readonly name: string;
@@ -138,6 +159,14 @@ export interface Command {
   readonly rangesOf?: (databaseIndex: number, args: readonly Uint8Array[]) => readonly KeyRange[];
   /** Whether it reads keys that its arguments do not name. */
   readonly readsOthers?: (args: readonly Uint8Array[]) => boolean;
+  /**
+   * For a command that replaces a key by a collection: makes that in a read, to be stored in steps.
+   * Undefined where it would store something else, or nothing. Throws as `execute` does.
+   */
+  readonly result?: (
+    context: CommandContext,
+    args: readonly Uint8Array[],
+  ) => StoredResult | undefined;
   /**
    * `args` are without the name; their number fits the arity. Throws ErrorReply before it changes
    * anything, and WrongTypeError likewise. MissingRecords must pass through.

@@ -259,12 +259,17 @@ export class Execution implements ScriptSurroundings, Deferring {
    * transaction it throws TooMuchWork, since what it has written must be taken back.
    */
   run(databaseIndex: number, name: string, args: readonly Uint8Array[]): Reply {
-    this.#commandCount++;
-    this.#args = args;
     const command = loggedCommands.get(name);
     if (command === undefined) {
+      this.#commandCount++;
       return new ErrorReply(`ERR unknown command '${name}'`);
     }
+    return this.runCommand(databaseIndex, command, args);
+  }
+
+  runCommand(databaseIndex: number, command: Command, args: readonly Uint8Array[]): Reply {
+    this.#commandCount++;
+    this.#args = args;
     const { isReadOnly, work } = this.keySpace;
     if (this.#isWorkBounded) {
       work.allow(isReadOnly && command.group !== "scripting" ? readStepsMax : stepsMax);

@@ -7,7 +7,7 @@ import type { Command, CommandContext } from "./command.ts";
 import { findMembers, type FoundMember, listMembers } from "./geo-found.ts";
 import { positionOf } from "./geo-hash.ts";
 import { parseSearch, type SearchForm, type SearchOptions } from "./geo-options.ts";
-import { scoredMembers, storeMembers } from "./sorted-sets-access.ts";
+import { membersResult, scoredMembers, storeMembers } from "./sorted-sets-access.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -25,8 +25,13 @@ function rowOf(found: FoundMember, options: SearchOptions): Reply {
   ];
 }
 
-function run(form: SearchForm) {
-  return (context: CommandContext, all: Args): Reply => {
+function scoreOf({ score, distance }: FoundMember, options: SearchOptions): number {
+  return options.storesDistance ? distance / options.unit : score;
+}
+
+function search(form: SearchForm): Pick<Required<Command>, "execute" | "result"> {
+  const event = form.isStored === true ? "geosearchstore" : "georadiusstore";
+  const parse = (context: CommandContext, all: Args) => {
     const [target, key, ...args] = (form.isStored === true ? all : [undefined, ...all]) as [
       Uint8Array | undefined,
       Uint8Array,
@@ -34,16 +39,31 @@ function run(form: SearchForm) {
     ];
     const members = scoredMembers(context.database, key);
     const options = parseSearch(args, members, form);
-    const stored = target ?? options.target;
-    if (stored === undefined) {
-      return listMembers(context, members, options, (found) => rowOf(found, options));
-    }
-    const scored = findMembers(members, options, ({ member, score, distance }) => ({
-      member,
-      score: options.storesDistance ? distance / options.unit : score,
-    }));
-    const event = form.isStored === true ? "geosearchstore" : "georadiusstore";
-    return storeMembers(context, stored, scored, event);
+    return { members, options, target: target ?? options.target };
+  };
+  return {
+    execute(context, args) {
+      const { members, options, target } = parse(context, args);
+      if (target === undefined) {
+        return listMembers(context, members, options, (found) => rowOf(found, options));
+      }
+      const scored = findMembers(members, options, (found) => ({
+        member: found.member,
+        score: scoreOf(found, options),
+      }));
+      return storeMembers(context, target, scored, event);
+    },
+    result(context, args) {
+      const { members, options, target } = parse(context, args);
+      const pairOf = (found: FoundMember): Reply => [
+        found.member,
+        new DoubleReply(scoreOf(found, options)),
+      ];
+      return (
+        target &&
+        membersResult(context, target, listMembers(context, members, options, pairOf), event)
+      );
+    },
   };
 }
 
@@ -58,7 +78,7 @@ function older(name: string, arity: number, place: SearchForm["place"]): Command
       keys: [1, 1, 1],
       keysOf: (args) => [args[0], storeTarget(args)].filter((key) => key !== undefined),
       writes: (args) => storeTarget(args) !== undefined,
-      execute: run({ name, place }),
+      ...search({ name, place }),
     },
     {
       name: `${name}_ro`,
@@ -66,7 +86,7 @@ function older(name: string, arity: number, place: SearchForm["place"]): Command
       group: "geo",
       flags: ["readonly"],
       keys: [1, 1, 1],
-      execute: run({ name, place, isReadOnly: true }),
+      execute: search({ name, place, isReadOnly: true }).execute,
     },
   ];
 }
@@ -78,7 +98,7 @@ export const geoSearchCommands: readonly Command[] = [
     group: "geo",
     flags: ["readonly"],
     keys: [1, 1, 1],
-    execute: run({ name: "geosearch", place: "options" }),
+    execute: search({ name: "geosearch", place: "options" }).execute,
   },
   {
     name: "geosearchstore",
@@ -86,7 +106,7 @@ export const geoSearchCommands: readonly Command[] = [
     group: "geo",
     flags: ["write", "denyoom"],
     keys: [1, 2, 1],
-    execute: run({ name: "geosearchstore", place: "options", isStored: true }),
+    ...search({ name: "geosearchstore", place: "options", isStored: true }),
   },
   ...older("georadius", -6, "coordinates"),
   ...older("georadiusbymember", -5, "member"),

@@ -4,6 +4,7 @@ import { bitfieldCommands } from "./bitfield.ts";
 import { bitmapCommands } from "./bitmaps.ts";
 import { blockingCommands } from "./blocking.ts";
 import type { Command } from "./command.ts";
+import { addToDraftCommand, dropDraftCommand, storeDraftCommand } from "./drafts.ts";
 import { dumpCommands } from "./dump.ts";
 import { elementScanCommands } from "./element-scans.ts";
 import { functionCommands } from "./functions.ts";
@@ -13,7 +14,7 @@ import { hyperLogLogCommands } from "./hyperloglog.ts";
 import { keyCommands } from "./keys.ts";
 import { lcsCommand } from "./lcs.ts";
 import { listCommands } from "./lists.ts";
-import { listRemovalCommand } from "./lists-search.ts";
+import { listInsertionCommand, listRemovalCommand } from "./lists-search.ts";
 import { publishingCommands } from "./publishing.ts";
 import { scriptCommands, storeScriptCommand } from "./scripts.ts";
 import { setCommands } from "./sets.ts";
@@ -66,5 +67,9 @@ export const loggedCommands: ReadonlyMap<string, Command> = new Map(
     listRemovalCommand,
     pendingRemovalCommand,
     consumerRemovalCommand,
+    listInsertionCommand,
+    addToDraftCommand,
+    storeDraftCommand,
+    dropDraftCommand,
   ].map((command) => [command.name, command]),
 );

@@ -3,10 +3,11 @@
 import { emptyBytes, equalBytes } from "../../base/index.ts";
 import type { KeyRange } from "../../mvcc/contract.ts";
 import { databasesMax } from "../../types/index.ts";
+import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { integerOf, noSuchKey, optionOf, parseCount, syntaxError } from "./arguments.ts";
-import type { Command, CommandContext } from "./command.ts";
-import { inSlices } from "./long-reads.ts";
+import type { Command, CommandContext, StoredResult } from "./command.ts";
+import { filledBy, inSlices } from "./long-reads.ts";
 import { rangeOfKey } from "./rights.ts";
 import { expiryCommands } from "./keys-expiry.ts";
 import { objectCommand } from "./keys-object.ts";
@@ -51,7 +52,7 @@ function renameTo(context: CommandContext, args: Args, mayReplace: boolean): boo
   return true;
 }
 
-function databaseIndexOf(arg: Uint8Array, fault?: string): number {
+export function databaseIndexOf(arg: Uint8Array, fault?: string): number {
   const index = parseCount(arg, fault);
   if (index < 0 || index >= databasesMax) {
     throw new ErrorReply(noSuchDatabase);
@@ -76,9 +77,10 @@ function move(context: CommandContext, args: Args): Reply {
   return 1;
 }
 
-function copy(context: CommandContext, args: Args): Reply {
+/** Undefined if there is nothing to copy, or the target must stay. */
+function parseCopy(context: CommandContext, args: Args) {
   const [from, to] = args as [Uint8Array, Uint8Array];
-  const { database, databaseIndex, notify } = context;
+  const { database, databaseIndex } = context;
   let targetIndex = databaseIndex;
   let mayReplace = false;
   for (let at = 2; at < args.length; at++) {
@@ -95,16 +97,54 @@ function copy(context: CommandContext, args: Args): Reply {
     throw new ErrorReply(sameObjects);
   }
   const target = context.keySpace.database(targetIndex);
-  if (!database.has(from) || (!mayReplace && target.has(to))) {
+  const isPossible = database.has(from) && (mayReplace || !target.has(to));
+  return isPossible ? { from, to, target, targetIndex } : undefined;
+}
+
+function copy(context: CommandContext, args: Args): Reply {
+  const parsed = parseCopy(context, args);
+  if (parsed === undefined) {
     return 0;
   }
-  database.copy(from, target, to);
-  notify("g", "copy_to", to, targetIndex);
+  const { from, to, target, targetIndex } = parsed;
+  context.database.copy(from, target, to);
+  context.notify("g", "copy_to", to, targetIndex);
   return 1;
 }
 
+function copyResult(context: CommandContext, args: Args): StoredResult | undefined {
+  const { database, work } = context;
+  const parsed = parseCopy(context, args);
+  const type = parsed && database.typeOf(parsed.from);
+  if (parsed === undefined || type === undefined || type === "string") {
+    return undefined;
+  }
+  const { from, to, targetIndex } = parsed;
+  const source = database.collection(from, type);
+  if (!source.isVisitable) {
+    return undefined;
+  }
+  const rows = new BulkStrings("array");
+  const isAbandoned = source.isAbandoned();
+  const visit = source.visitOf((key, keyStart, keyEnd, value, valueStart, valueEnd) => {
+    if (!isAbandoned(key.subarray(keyStart, keyEnd))) {
+      work.keep(0, keyEnd - keyStart + valueEnd - valueStart);
+      rows.add(key, keyStart, keyEnd);
+      rows.add(value, valueStart, valueEnd);
+    }
+  }, true);
+  return {
+    target: to,
+    targetIndex,
+    type,
+    event: ["g", "copy_to"],
+    elements: filledBy(context, [visit], rows),
+    copied: { deadlineMs: database.deadlineOf(from), dueMs: source.dueMs, counter: source.counter },
+  };
+}
+
 /** A key in the database that an argument names; nothing if the command fails for that argument. */
-function rangeIn(database: Uint8Array | undefined, key: Uint8Array): KeyRange[] {
+export function rangeIn(database: Uint8Array | undefined, key: Uint8Array): KeyRange[] {
   const index = Number(integerOf(database ?? emptyBytes) ?? -1);
   return index < 0 || index >= databasesMax ? [] : [rangeOfKey(index, key)];
 }
@@ -217,6 +257,7 @@ export const keyCommands: readonly Command[] = [
     flags: ["write", "denyoom"],
     keys: two,
     rangesOf: rangesOfCopy,
+    result: copyResult,
     execute: copy,
   },
   {

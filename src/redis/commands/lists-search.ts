@@ -160,7 +160,12 @@ function remove(
   return removed;
 }
 
-function linsert({ database, notify }: CommandContext, args: Args): Reply {
+/** `find` gives the position of the pivot. */
+function insert(
+  { database, notify }: CommandContext,
+  args: Args,
+  find: (list: ListElements, pivot: Uint8Array) => Uint8Array | undefined,
+): number {
   const [key, where, pivot, inserted] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
   const side = optionOf(where);
   if (side !== "BEFORE" && side !== "AFTER") {
@@ -170,13 +175,29 @@ function linsert({ database, notify }: CommandContext, args: Args): Reply {
   if (list.isEmpty) {
     return 0;
   }
-  const [position] = list.positionsOf(pivot, 1, false);
+  const position = find(list, pivot);
   if (position === undefined) {
     return -1;
   }
   list.insert(inserted, position, side === "BEFORE");
   notify("l", "linsert", key);
   return list.size;
+}
+
+function linsert(context: CommandContext, args: Args): Reply {
+  return insert(context, args, (list, pivot) => list.positionsOf(pivot, 1, false)[0]);
+}
+
+function linsertnear(context: CommandContext, args: Args): Reply {
+  const limit = Math.max(1, parseCount(args[5] as Uint8Array));
+  let cursor: Uint8Array | undefined;
+  const size = insert(context, args, (list, value) => {
+    const wanted = { value, matchesMax: 1, isReverse: false, limit };
+    const { positions, next } = list.positionsBehind(args[4] as Uint8Array, wanted);
+    cursor = positions.length === 0 ? next?.slice() : undefined;
+    return positions[0];
+  });
+  return cursor ?? size;
 }
 
 const one = [1, 1, 1] as const;
@@ -193,6 +214,19 @@ export const listRemovalCommand: Command = {
   flags: ["write"],
   keys: one,
   execute: lremsome,
+};
+
+/**
+ * The same for LINSERT, from `resumedInsertionLevel` on. Its reply is the next cursor while the
+ * search must go on.
+ */
+export const listInsertionCommand: Command = {
+  name: "linsertnear",
+  arity: 7,
+  group,
+  flags: ["write", "denyoom"],
+  keys: one,
+  execute: linsertnear,
 };
 
 export const listSearchCommands: readonly Command[] = [

@@ -155,6 +155,13 @@ function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[]
     group: "set",
     flags: ["write", "denyoom"],
     keys: [1, -1, 1],
+    result: (context, [target, ...keys]) => ({
+      target: target as Uint8Array,
+      targetIndex: context.databaseIndex,
+      type: "set",
+      event: ["s", store.name],
+      elements: read.execute(context, keys),
+    }),
     execute(context, [target, ...keys]) {
       const sets = setsOf(context, keys);
       const inPlace = inPlaceOf(context, algebra, target as Uint8Array, keys, sets);

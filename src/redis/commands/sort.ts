@@ -12,7 +12,7 @@ import {
 } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
 import { targetOf } from "./arguments.ts";
-import type { Command, CommandContext } from "./command.ts";
+import type { Command, CommandContext, StoredResult } from "./command.ts";
 import { inListedOrder } from "./integer-sets.ts";
 import { sortLong } from "./sort-long.ts";
 import { hasPattern, listPart, lookUp, parseOptions, type SortOptions } from "./sort-options.ts";
@@ -120,43 +120,71 @@ function store(
   return values.length;
 }
 
+function optionsOf(
+  context: CommandContext,
+  [key, ...args]: Args,
+  isReadOnly: boolean,
+): SortOptions {
+  const options = parseOptions(args, isReadOnly);
+  const isOrdered = options.target !== undefined || context.isInScript;
+  if (!options.isSorted && isOrdered && isSet(context, key as Uint8Array)) {
+    // What is stored of a set, or given to a script, has an order in any case.
+    options.isSorted = true;
+    options.isText = true;
+    options.by = undefined;
+  }
+  return options;
+}
+
+function listAtOnce(
+  context: CommandContext,
+  key: Uint8Array,
+  options: SortOptions,
+): (Uint8Array | null)[] {
+  const { offset, limit, get } = options;
+  const elements = options.isSorted
+    ? sorted(context, key, options)
+    : elementsOf(context, key, offset, limit, options.isDescending);
+  return get.length === 0
+    ? elements
+    : elements.flatMap((element) =>
+        get.map((pattern) => lookUp(context, pattern, element) ?? null),
+      );
+}
+
+function list(context: CommandContext, key: Uint8Array, options: SortOptions): Reply {
+  const long = sortLong(context, key, options);
+  return long === undefined ? listAtOnce(context, key, options) : long;
+}
+
 function sort(isReadOnly: boolean) {
-  return (context: CommandContext, [key, ...args]: Args): Reply => {
-    const options = parseOptions(args, isReadOnly);
-    const long = sortLong(context, key as Uint8Array, options);
-    if (long !== undefined) {
-      return long;
-    }
-    const { offset, limit, target, get } = options;
-    const isOrdered = target !== undefined || context.isInScript;
-    if (!options.isSorted && isOrdered && isSet(context, key as Uint8Array)) {
-      // What is stored of a set, or given to a script, has an order in any case.
-      options.isSorted = true;
-      options.isText = true;
-      options.by = undefined;
+  return (context: CommandContext, args: Args): Reply => {
+    const key = args[0] as Uint8Array;
+    const options = optionsOf(context, args, isReadOnly);
+    if (options.target === undefined) {
+      return list(context, key, options);
     }
     // An element that is no number has an error of its own.
     const mayFail = options.isSorted && !options.isText;
-    if (target !== undefined && !mayFail && context.featureLevel >= earlyRefusalsLevel) {
-      expectStore(context, key as Uint8Array, options);
+    if (!mayFail && context.featureLevel >= earlyRefusalsLevel) {
+      expectStore(context, key, options);
     }
-    const elements = options.isSorted
-      ? sorted(context, key as Uint8Array, options)
-      : elementsOf(context, key as Uint8Array, offset, limit, options.isDescending);
-    const results =
-      get.length === 0
-        ? elements
-        : elements.flatMap((element) =>
-            get.map((pattern) => lookUp(context, pattern, element) ?? null),
-          );
-    return target === undefined
-      ? results
-      : store(
-          context,
-          target,
-          results.map((value) => value ?? emptyBytes),
-        );
+    const values = listAtOnce(context, key, options).map((value) => value ?? emptyBytes);
+    return store(context, options.target, values);
   };
+}
+
+function sortResult(context: CommandContext, args: Args): StoredResult | undefined {
+  const options = optionsOf(context, args, false);
+  return (
+    options.target && {
+      target: options.target,
+      targetIndex: context.databaseIndex,
+      type: "list",
+      event: ["l", "sortstore"],
+      elements: list(context, args[0] as Uint8Array, options),
+    }
+  );
 }
 
 function isSet({ database }: CommandContext, key: Uint8Array): boolean {
@@ -178,6 +206,7 @@ export const sortCommands: readonly Command[] = [
     keysOf: (args) => [args[0], sortTarget(args)].filter((key) => key !== undefined),
     writes: (args) => sortTarget(args) !== undefined,
     readsOthers: hasPattern,
+    result: sortResult,
     execute: sort(false),
   },
   {

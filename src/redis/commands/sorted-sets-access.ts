@@ -2,7 +2,7 @@
 
 import { type Database, type ScoredMember, ScoredMembers } from "../../types/index.ts";
 import { DoubleReply, inTurns, PairsReply, type Reply } from "../reply.ts";
-import type { CommandContext } from "./command.ts";
+import type { CommandContext, StoredResult } from "./command.ts";
 
 /** Throws WrongTypeError. */
 export function scoredMembers(database: Database, key: Uint8Array): ScoredMembers {
@@ -31,6 +31,16 @@ export function notifyRemoval(
   if (!database.has(key)) {
     notify("g", "del", key);
   }
+}
+
+/** What `storeMembers` would store, from a reply that has the members with their scores. */
+export function membersResult(
+  { databaseIndex }: CommandContext,
+  target: Uint8Array,
+  elements: Reply,
+  event: string,
+): StoredResult {
+  return { target, targetIndex: databaseIndex, type: "zset", event: ["z", event], elements };
 }
 
 /** Replaces `key`, whatever it was; without members it is gone. Returns how many there are. */

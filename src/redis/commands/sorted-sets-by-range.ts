@@ -5,8 +5,14 @@ import { allScores, type ScoredMembers } from "../../types/index.ts";
 import { BulkStrings, listedMax } from "../bulk-strings.ts";
 import type { Reply } from "../reply.ts";
 import { formatDouble, parseCount } from "./arguments.ts";
-import type { Command, CommandContext } from "./command.ts";
-import { membersReply, notifyRemoval, scoredMembers, storeMembers } from "./sorted-sets-access.ts";
+import type { Command, CommandContext, StoredResult } from "./command.ts";
+import {
+  membersReply,
+  membersResult,
+  notifyRemoval,
+  scoredMembers,
+  storeMembers,
+} from "./sorted-sets-access.ts";
 import {
   countPart,
   listPart,
@@ -30,15 +36,15 @@ function rangeCommand(name: string, form: RangeForm): Command {
     group,
     flags: ["readonly"],
     keys: one,
-    execute(context, [key, ...rest]) {
-      const query = parseRangeQuery(rest, form);
-      const members = scoredMembers(context.database, key as Uint8Array);
-      const written = context.isInScript ? undefined : writePart(context, members, query);
-      return written === undefined
-        ? membersReply(listPart(members, query), query.withScores)
-        : written;
-    },
+    execute: (context, [key, ...rest]) =>
+      listRange(context, key as Uint8Array, parseRangeQuery(rest, form)),
   };
+}
+
+function listRange(context: CommandContext, key: Uint8Array, query: RangeQuery): Reply {
+  const members = scoredMembers(context.database, key);
+  const written = context.isInScript ? undefined : writePart(context, members, query);
+  return written === undefined ? membersReply(listPart(members, query), query.withScores) : written;
 }
 
 /** Undefined for a part that is small or must be listed. */
@@ -75,6 +81,12 @@ function zrangestore(context: CommandContext, [target, source, ...rest]: Args): 
   members.expectCopy(range, offset, limit);
   const part = members.list(range, offset, limit, query.isReverse);
   return storeMembers(context, target as Uint8Array, part, "zrangestore");
+}
+
+function rangeResult(context: CommandContext, [target, source, ...rest]: Args): StoredResult {
+  const query = { ...parseRangeQuery(rest, { isStored: true }), withScores: true };
+  const members = listRange(context, source as Uint8Array, query);
+  return membersResult(context, target as Uint8Array, members, "zrangestore");
 }
 
 function countCommand(name: string, kind: RangeKind): Command {
@@ -146,6 +158,7 @@ export const rangeCommands: readonly Command[] = [
     group,
     flags: ["write", "denyoom"],
     keys: [1, 2, 1],
+    result: rangeResult,
     execute: zrangestore,
   },
   countCommand("zcount", "score"),

@@ -22,7 +22,7 @@ import {
 import type { Command, CommandContext } from "./command.ts";
 import { FoundMembers } from "./found-members.ts";
 import { numberedKeysAt } from "./numbered-keys.ts";
-import { membersReply, scoredMembers, storeMembers } from "./sorted-sets-access.ts";
+import { membersReply, membersResult, scoredMembers, storeMembers } from "./sorted-sets-access.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -192,6 +192,17 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
     return { sources: withWeights(sources, parsed.weights), ...parsed };
   };
   const combine: Combine = (...parts) => combines[algebra](...parts).sort(byScore);
+  const list = (
+    { deferring }: CommandContext,
+    sources: Sources,
+    aggregate: Aggregate,
+    withScores: boolean,
+  ): Reply => {
+    const long = combinedInSteps(sources, algebra, aggregate, withScores);
+    return deferring !== undefined && long.elementCount > deferring.elementsAtOnceMax
+      ? deferring.defer(long)
+      : membersReply(combine(sources, aggregate), withScores);
+  };
   const store = `${name}store`;
   return [
     {
@@ -206,11 +217,7 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
         if (algebra === "union") {
           expectCombined(context, algebra, sources, 0);
         }
-        const { deferring } = context;
-        const long = combinedInSteps(sources, algebra, aggregate, withScores);
-        return deferring !== undefined && long.elementCount > deferring.elementsAtOnceMax
-          ? deferring.defer(long)
-          : membersReply(combine(sources, aggregate), withScores);
+        return list(context, sources, aggregate, withScores);
       },
     },
     {
@@ -220,6 +227,11 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
       flags: ["write", "denyoom", "movablekeys"],
       keys: [1, 1, 1],
       keysOf: (args) => [...args.slice(0, 1), ...numberedKeysAt(1)(args)],
+      result(context, [target, ...args]) {
+        const { sources, aggregate } = parse(context, args, store);
+        const members = list(context, sources, aggregate, true);
+        return membersResult(context, target as Uint8Array, members, store);
+      },
       execute(context, [target, ...args]) {
         const { sources, aggregate } = parse(context, args, store);
         const size = combineInPlace(context, algebra, target as Uint8Array, sources, aggregate);

@@ -28,7 +28,7 @@ import {
   type KeySpace,
   ListElements,
   streamIdMax,
-  waiterDatabase,
+  transientDatabase,
 } from "../../types/index.ts";
 import type { RedisPlace } from "../../wire/index.ts";
 import { ErrorReply } from "../reply.ts";
@@ -129,12 +129,12 @@ export class WaitingLines {
   }
 
   get #members(): Collection {
-    return this.#keySpace.database(waiterDatabase).collection(membersKey, "hash");
+    return this.#keySpace.database(transientDatabase).collection(membersKey, "hash");
   }
 
   #placesOf(member: string | Uint8Array): Collection {
     const key = concatBytes([placesPrefix, typeof member === "string" ? utf8(member) : member]);
-    return this.#keySpace.database(waiterDatabase).collection(key, "hash");
+    return this.#keySpace.database(transientDatabase).collection(key, "hash");
   }
 
   /** How many clients stand before the one with `ticket`; before a newcomer, whose ticket is 0. */
