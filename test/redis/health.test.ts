@@ -115,6 +115,18 @@ it("tells of the commands of the last second, however often it is asked", async 
   await expect.poll(rate).toBeGreaterThan(0);
 });
 
+it("tells of the bytes of the last second, in KiB", async () => {
+  const client = await clientOf(await startOne(10));
+  const rates = async (): Promise<number> => {
+    await client.send(["ECHO", "x".repeat(10_000)]);
+    const names = ["instantaneous_input_kbps", "instantaneous_output_kbps"];
+    const values = await Promise.all(names.map((name) => field(client, "stats", name)));
+    return Math.min(...values.map(Number));
+  };
+  await expect.poll(rates).toBeGreaterThan(1);
+  expect(await rates()).toBeLessThan(1_000);
+});
+
 it("has another run_id after each start", async () => {
   await using cluster = await startTestCluster(1);
   const [member] = cluster.members as [TestMember];
@@ -139,14 +151,14 @@ it("samples the commands of each second while there are clients", () => {
     },
     {
       hasClients: () => state.hasClients,
-      commands: () => state.commands,
+      traffic: () => ({ commands: state.commands, inputBytes: 0, outputBytes: 0 }),
       sizeBytes: () => state.sizeBytes,
     },
   );
   const pass = (ms: number, change: Partial<typeof state>): number => {
     Object.assign(state, change, { nowMs: state.nowMs + ms });
     due.shift()?.();
-    return samples.commandsPerSecond;
+    return samples.perSecond.commands;
   };
   samples.start();
   samples.start();

@@ -90,6 +90,41 @@ test("INFO tells how many keys of each database expire, and how soon on average"
   await ask("FLUSHALL");
 });
 
+test("INFO has the percentiles that are asked for, or none", async () => {
+  const setting = "latency-tracking-info-percentiles";
+  const figuresWith = async (name: string, value: string): Promise<Value> => {
+    expect(await client.send(["CONFIG", "SET", name, value])).toBe("OK");
+    return ask("GET text", "INFO latencystats");
+  };
+  expect(await figuresWith(setting, "0.0 75 100")).toMatch(/_get:p0=[\d.]+,p75=[\d.]+,p100=/);
+  expect(await figuresWith(setting, "")).not.toContain("_get");
+  expect(await figuresWith(setting, "50 99 99.9")).toContain("_get:p50=");
+  expect(await figuresWith("latency-tracking", "no")).not.toContain("_get");
+  expect(await figuresWith("latency-tracking", "yes")).toContain("_get:p50=");
+  expect(await ask(`CONFIG SET ${setting} 101`)).toContain("should sit between");
+  expect(await ask(`CONFIG SET ${setting} p99`)).toContain(`Invalid ${setting} parameters`);
+});
+
+test("INFO counts clients that subscribe, watch and wait", async () => {
+  const commands = ["SUBSCRIBE news", "WATCH a b", "BLPOP x y z 0", "BLPOP x 0"];
+  const others = await Promise.all(commands.map(() => Resp3Client.connect(world.port)));
+  others.forEach((other, at) => void other.send(commands[at] as string));
+  const counts = async (): Promise<number[]> => {
+    const figures = String(await ask("INFO clients"));
+    const names = [
+      "pubsub_clients",
+      "watching_clients",
+      "total_watched_keys",
+      "total_blocking_keys",
+    ];
+    return names.map((name) => Number(new RegExp(`${name}:(\\d+)`).exec(figures)?.[1]));
+  };
+  await expect.poll(counts).toEqual([1, 1, 2, 3]);
+  expect(await others[1]?.send("CLIENT INFO")).toContain(" watch=2");
+  others.forEach((other) => other.close());
+  await expect.poll(counts).toEqual([0, 0, 0, 0]);
+});
+
 test("SLOWLOG has the newest commands that took long, shortened and without passwords", async () => {
   await ask("CONFIG SET slowlog-log-slower-than 0", "CLIENT SETNAME me", "SLOWLOG RESET");
   await ask(`SET text ${"x".repeat(130)}`, "AUTH default secret", "CONFIG SET slowlog-max-len 3");

@@ -69,6 +69,11 @@ export class BlockedClients {
     return count;
   }
 
+  /** For how many keys. */
+  get keyCount(): number {
+    return this.#lines.keyCount;
+  }
+
   has(client: BlockedClient): boolean {
     return this.#waiters.get(client)?.isBlocked === true;
   }

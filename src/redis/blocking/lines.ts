@@ -122,6 +122,10 @@ export class Lines<Waiter extends Waiting> {
   /** By database and key, then by purpose, or by the client that shares with nobody. */
   readonly #lines = new NameMap<PassingMap<string | Waiter, LocalLine<Waiter>>>();
 
+  get keyCount(): number {
+    return this.#lines.size;
+  }
+
   join(waiter: Waiter, databaseIndex: number, key: Uint8Array): LocalLine<Waiter> {
     const name = nameOf(databaseIndex, key);
     const ofKey = this.#lines.get(name) ?? new PassingMap<string | Waiter, LocalLine<Waiter>>();

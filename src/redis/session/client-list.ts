@@ -73,6 +73,7 @@ export function describeClient(session: Session): string {
     ["resp", link.protocolVersion],
     ["lib-name", session.libraryName],
     ["lib-ver", session.libraryVersion],
+    ["watch", session.watched.size],
   ];
   return fields.map(([name, value]) => `${name}=${value}`).join(" ");
 }

@@ -1,5 +1,6 @@
 // INFO: figures that clients look for when they connect, and that dashboards show.
 
+import { totalmem } from "node:os";
 import { databasesMax, scriptDatabase } from "../../types/index.ts";
 import { viewReplication } from "./cluster-view.ts";
 import type { Session } from "./session.ts";
@@ -25,18 +26,27 @@ const server: Section = ({ member, link }) => {
     ["process_id", process.pid],
     ["run_id", member.runId],
     ["tcp_port", link.localAddress.slice(link.localAddress.lastIndexOf(":") + 1)],
+    ["server_time_usec", Math.floor(member.clock.wallMs() * 1_000)],
     ["uptime_in_seconds", uptimeSeconds],
     ["uptime_in_days", Math.floor(uptimeSeconds / 86_400)],
     ["hz", 10],
   ];
 };
 
-const clients: Section = ({ member }) => [
-  ["connected_clients", member.sessions.size],
-  ["maxclients", member.connections.max],
-  ["blocked_clients", member.blocked.count + member.pause.clients.size],
-  ["tracking_clients", member.tracking.counts.clients],
-];
+const clients: Section = ({ member }) => {
+  const sessions = [...member.sessions.values()];
+  const watching = sessions.filter(({ watched }) => watched.size > 0);
+  return [
+    ["connected_clients", sessions.length],
+    ["maxclients", member.connections.max],
+    ["blocked_clients", member.blocked.count + member.pause.clients.size],
+    ["tracking_clients", member.tracking.counts.clients],
+    ["pubsub_clients", sessions.filter(({ isSubscriber }) => isSubscriber).length],
+    ["watching_clients", watching.length],
+    ["total_watched_keys", watching.reduce((sum, { watched }) => sum + watched.size, 0)],
+    ["total_blocking_keys", member.blocked.keyCount],
+  ];
+};
 
 /** What is used is the data, for which the limit is; the process has only caches in memory. */
 const memory: Section = async ({ member, caller }) => {
@@ -57,6 +67,8 @@ const memory: Section = async ({ member, caller }) => {
       `${(peakBytes === 0 ? 100 : (100 * sizeInUseBytes) / peakBytes).toFixed(2)}%`,
     ],
     ["used_memory_dataset", sizeInUseBytes],
+    ["total_system_memory", totalmem()],
+    ["total_system_memory_human", human(totalmem())],
     ["number_of_cached_scripts", typeof scripts === "number" ? scripts : 0],
     ["maxmemory", limits.bytesMax],
     ["maxmemory_human", human(limits.bytesMax)],
@@ -85,13 +97,16 @@ const stats: Section = ({ member }) => {
   const { statistics, subscriptions } = member;
   const tracking = member.tracking.counts;
   const [total, before] = [member.totals, statistics.totalsBefore];
+  const { perSecond } = member.samples;
   const { hits, misses } = member.data.lookups;
   return [
     ["total_connections_received", statistics.connections],
     ["total_commands_processed", statistics.commands],
-    ["instantaneous_ops_per_sec", member.samples.commandsPerSecond],
+    ["instantaneous_ops_per_sec", Math.round(perSecond.commands)],
     ["total_net_input_bytes", statistics.inputBytes],
     ["total_net_output_bytes", statistics.outputBytes],
+    ["instantaneous_input_kbps", (perSecond.inputBytes / 1024).toFixed(2)],
+    ["instantaneous_output_kbps", (perSecond.outputBytes / 1024).toFixed(2)],
     ["rejected_connections", total.refusedConnections - before.refusedConnections],
     ["expired_keys", total.expiredKeys - before.expiredKeys],
     ["evicted_keys", total.evictedKeys - before.evictedKeys],
@@ -176,17 +191,20 @@ const errorStatistics: Section = ({ member }) =>
     ([code, count]) => [`errorstat_${code}`, `count=${count}`] as const,
   );
 
-const latencyPercentiles = [50, 99, 99.9];
-
-const latencyStatistics: Section = ({ member }) =>
-  [...member.statistics.byCommand.commands]
+const latencyStatistics: Section = ({ member: { settings, statistics } }) => {
+  const percentiles = settings.get("latency-tracking-info-percentiles");
+  if (settings.get("latency-tracking") === "no" || percentiles === "") {
+    return [];
+  }
+  return [...statistics.byCommand.commands]
     .filter(([, { latency }]) => latency.count > 0)
     .map(([name, { latency }]) => {
-      const values = latencyPercentiles.map(
-        (percent) => `p${percent}=${latency.percentile(percent).toFixed(3)}`,
-      );
+      const values = percentiles
+        .split(" ")
+        .map((percent) => `p${percent}=${latency.percentile(Number(percent)).toFixed(3)}`);
       return [`latency_percentiles_usec_${name}`, values.join(",")] as const;
     });
+};
 
 /** Shown only to those who ask for them, or for all. */
 const onRequest = new Set(["Commandstats", "Latencystats"]);

@@ -129,7 +129,7 @@ export class RedisMember {
     this.isStandalone = isStandalone;
     this.samples = new Samples(clock, {
       hasClients: () => this.sessions.size > 0,
-      commands: () => this.statistics.commands,
+      traffic: () => this.statistics,
       sizeBytes: () => requests.handle.data.sizeInUseBytes,
     });
     this.#lastId = clientIdBaseOf(requests.handle.status().memberId);

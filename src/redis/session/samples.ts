@@ -4,16 +4,23 @@ import type { Clock, Timer } from "../../base/index.ts";
 
 const sampleMs = 1_000;
 
+export interface Traffic {
+  readonly commands: number;
+  readonly inputBytes: number;
+  readonly outputBytes: number;
+}
+
 export interface Sampled {
   /** Nobody asks while there are none, and the member is left alone. */
   hasClients(): boolean;
-  commands(): number;
+  /** So far. */
+  traffic(): Traffic;
   sizeBytes(): number;
 }
 
 export class Samples {
   /** In the last second that was sampled. */
-  commandsPerSecond = 0;
+  perSecond: Traffic = { commands: 0, inputBytes: 0, outputBytes: 0 };
   readonly #clock: Pick<Clock, "after" | "monotonicMs">;
   readonly #sampled: Sampled;
   #peakBytes = 0;
@@ -35,15 +42,21 @@ export class Samples {
     if (this.#timer !== undefined) {
       return;
     }
-    const [sinceMs, before] = [this.#clock.monotonicMs(), this.#sampled.commands()];
+    const sinceMs = this.#clock.monotonicMs();
+    const { commands, inputBytes, outputBytes } = this.#sampled.traffic();
     this.#timer = this.#clock.after(sampleMs, () => {
       this.#timer = undefined;
-      // The count falls when it is reset.
-      const count = Math.max(0, this.#sampled.commands() - before);
       const seconds = (this.#clock.monotonicMs() - sinceMs) / 1_000;
-      this.commandsPerSecond = Math.round(count / seconds);
+      const now = this.#sampled.traffic();
+      // The counts fall when they are reset.
+      const rateOf = (added: number): number => Math.max(0, added) / seconds;
+      this.perSecond = {
+        commands: rateOf(now.commands - commands),
+        inputBytes: rateOf(now.inputBytes - inputBytes),
+        outputBytes: rateOf(now.outputBytes - outputBytes),
+      };
       this.peakBytes();
-      if (count > 0 || this.#sampled.hasClients()) {
+      if (Object.values(this.perSecond).some((rate) => rate > 0) || this.#sampled.hasClients()) {
         this.start();
       }
     });

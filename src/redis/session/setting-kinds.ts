@@ -107,6 +107,25 @@ export const savePoints: SettingKind = (given) => {
   return given;
 };
 
+/** INFO has each of them for every command. */
+const percentilesMax = 100;
+
+export const percentiles: SettingKind = (given) => {
+  const words = given === "" ? [] : given.split(" ", percentilesMax + 1);
+  const values = words.map((word) =>
+    /^-?\d{1,9}(?:\.\d{1,20})?$/.test(word) ? Number(word) : Number.NaN,
+  );
+  if (values.some(Number.isNaN) || values.length > percentilesMax) {
+    throw new SettingError("Invalid latency-tracking-info-percentiles parameters");
+  }
+  if (values.some((value) => value < 0 || value > 100)) {
+    throw new SettingError(
+      "latency-tracking-info-percentiles parameters should sit between [0.0,100.0]",
+    );
+  }
+  return values.map((value) => Number(value.toFixed(6))).join(" ");
+};
+
 /** Taken without an error, and without effect. */
 export function kept(value: string): SettingKind {
   return () => value;

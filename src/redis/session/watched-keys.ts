@@ -81,6 +81,10 @@ export class WatchedKeys {
     return [...this.#seen.values()];
   }
 
+  get size(): number {
+    return this.#seen.size;
+  }
+
   get isEmpty(): boolean {
     return this.#seen.size === 0 && !this.#hasRefused;
   }
