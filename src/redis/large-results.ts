@@ -2,9 +2,7 @@
 // (docs/decisions/large-results.md). The member makes the result in a long read, sends it to a
 // draft in parts, and has that replace the target (commands/drafts.ts).
 
-import { type Caller, emptyBytes, system, utf8 } from "../base/index.ts";
-import { BulkStrings } from "./bulk-strings.ts";
-import { doubleBytes } from "./commands/arguments.ts";
+import { type Caller, system, utf8 } from "../base/index.ts";
 import type { Command, StoredResult } from "./commands/command.ts";
 import {
   addToDraftCommand,
@@ -19,15 +17,13 @@ import type { DataAccess, DataCommand, OnExecuted } from "./data-access.ts";
 import { errorReplyOf } from "./errors.ts";
 import { firstDenialOf } from "./gate.ts";
 import type { MemberReads, Read } from "./member-reads.ts";
-import { DoubleReply, ErrorReply, PairsReply, type Reply, SetReply } from "./reply.ts";
+import { ErrorReply, type Reply } from "./reply.ts";
+import { partsOf } from "./result-rows.ts";
 
 /** Of a command whose target is changed each time. */
 const attemptsMax = 4;
 
-const partWordsMax = 4_000;
 const partBytesMax = 512 * 1024;
-/** What a word takes in the log beside its bytes, at most. */
-const wordOverheadBytes = 6;
 
 const cancelled = new ErrorReply(
   "ERR the command was not begun: its client has closed the connection",
@@ -110,18 +106,16 @@ export class LargeResults {
           throw reply;
         }
       };
-      const form = copied === undefined ? "elements" : "rows";
-      const wordsEach = form === "rows" || type === "zset" ? 2 : 1;
-      let [partCount, wordCount] = [0, 0];
-      for (const words of partsOf(wordsOf(result.elements), wordsEach, this.#partBytesMax)) {
+      let [partCount, rowCount] = [0, 0];
+      for (const part of partsOf(result, this.#partBytesMax)) {
         hasDraft = true;
-        await send(addToDraftCommand, [partCount++, type, form, ...words]);
-        wordCount += words.length;
+        await send(addToDraftCommand, [partCount++, type, ...part]);
+        rowCount += part.length / 2;
       }
       const { deadlineMs = 0, dueMs = 0, counter = 0 } = copied ?? {};
       await send(storeDraftCommand, [partCount, ...event, deadlineMs, dueMs, counter], onExecuted);
       hasDraft = false;
-      return copied === undefined ? wordCount / wordsEach : 1;
+      return copied === undefined ? rowCount / (type === "zset" ? 2 : 1) : 1;
     } catch (error) {
       if (error instanceof ErrorReply) {
         return error;
@@ -174,46 +168,4 @@ type Word = Uint8Array | string | number;
 function stepOf(command: DataCommand, { name }: Command, words: readonly Word[]): DataCommand {
   const args = words.map((word) => (word instanceof Uint8Array ? word : utf8(String(word))));
   return { ...command, name, args };
-}
-
-/** The strings and doubles in a reply; null stands for an empty string. */
-function* wordsOf(reply: Reply): Iterable<Uint8Array> {
-  if (reply instanceof BulkStrings) {
-    yield* reply.strings();
-  } else if (reply instanceof DoubleReply) {
-    yield doubleBytes(reply.value);
-  } else if (reply instanceof Uint8Array || reply === null) {
-    yield reply ?? emptyBytes;
-  } else {
-    const hasItems = reply instanceof PairsReply || reply instanceof SetReply;
-    for (const item of hasItems ? reply.items : (reply as readonly Reply[])) {
-      yield* wordsOf(item);
-    }
-  }
-}
-
-/** Each has whole elements, and more than `bytesMax` only if it has a single one. */
-function* partsOf(
-  words: Iterable<Uint8Array>,
-  wordsEach: number,
-  bytesMax: number,
-): Iterable<Uint8Array[]> {
-  let part: Uint8Array[] = [];
-  let [partBytes, elementBytes] = [0, 0];
-  for (const word of words) {
-    elementBytes += word.length + wordOverheadBytes;
-    if (part.push(word) % wordsEach === 0) {
-      const isOver = part.length > partWordsMax || partBytes + elementBytes > bytesMax;
-      if (isOver && part.length > wordsEach) {
-        const next = part.splice(-wordsEach);
-        yield part;
-        [part, partBytes] = [next, 0];
-      }
-      partBytes += elementBytes;
-      elementBytes = 0;
-    }
-  }
-  if (part.length > 0) {
-    yield part;
-  }
 }

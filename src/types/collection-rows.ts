@@ -5,6 +5,9 @@ import type { ValueRow } from "../mvcc/contract.ts";
 import type { PackedMap } from "./packed-map.ts";
 import type { Work } from "./work.ts";
 
+/** As `Collection.set` takes it. */
+export type CollectionRow = readonly [key: Uint8Array, value: Uint8Array];
+
 /** Elements that are read together where not all may be needed. */
 export const walkedRows = 256;
 

@@ -18,6 +18,7 @@
 export { ByteRun } from "./byte-run.ts";
 export * from "./clock.ts";
 export type { Collection, ElementSearch, Matches } from "./collection.ts";
+export type { CollectionRow } from "./collection-rows.ts";
 export { Database, type ScannedKeys, WrongTypeError } from "./database.ts";
 export { hashOf, settingsKey } from "./records.ts";
 export * from "./eviction.ts";
@@ -39,6 +40,7 @@ export { ListElements } from "./list-elements.ts";
 export { joinedBytesMax, pieceBytes, type StringPart } from "./long-string.ts";
 export * from "./maintenance.ts";
 export { packedElementsMax } from "./packed-map.ts";
+export { positionAfter } from "./positions.ts";
 export * from "./scored-members.ts";
 export {
   type Algebra,
@@ -46,7 +48,7 @@ export {
   isWorthReadingAll,
   MergedMembers,
 } from "./merged-members.ts";
-export { SetMembers, unionOf } from "./set-members.ts";
+export { rowOfSetMember, SetMembers, unionOf } from "./set-members.ts";
 export { SharedCount } from "./shared-count.ts";
 export { GroupCosts } from "./stream-costs.ts";
 export {

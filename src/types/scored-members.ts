@@ -6,8 +6,10 @@
 // So ranks, counts and ranges cost O(log n) and what they return.
 
 import {
+  copyBytes,
   copyOfPart,
   emptyBytes,
+  newBytes,
   partOf,
   putBytes,
   readU32,
@@ -16,6 +18,7 @@ import {
 } from "../base/index.ts";
 import type { RowVisitor } from "../mvcc/contract.ts";
 import type { Collection } from "./collection.ts";
+import type { CollectionRow } from "./collection-rows.ts";
 import { elementKeys } from "./passing-keys.ts";
 import { newRecord } from "./records.ts";
 import { memberTag, scanScattered, scatteredKey, scatteredName } from "./scattered.ts";
@@ -122,6 +125,21 @@ function nameEdge(score: number, name: Uint8Array, isEnd: boolean): Uint8Array {
   return isEnd ? successor(key) : key;
 }
 
+/** What `add` writes. The rows `byName` stand in the order of `hashPrefix`, which is below 1,024. */
+export function rowsOfScoredMember(
+  member: Uint8Array,
+  score: number,
+): { byScore: CollectionRow; byName: CollectionRow; hashPrefix: number } {
+  const key = copyBytes(scatteredKey(memberTag, member));
+  const value = newBytes(8);
+  writeScore(value, 0, score);
+  return {
+    byScore: [copyBytes(orderedKey(score, member)), emptyBytes],
+    byName: [key, value],
+    hashPrefix: readU32(key, 1) >>> 22,
+  };
+}
+
 export class ScoredMembers {
   readonly #collection: Collection;
 
@@ -146,7 +164,7 @@ export class ScoredMembers {
     this.#collection.set(orderedKey(score, member), emptyBytes);
   }
 
-  /** Adds distinct members that it does not have. */
+  /** Adds members to an empty one. */
   fill(members: readonly ScoredMember[]): void {
     this.#collection.expect(0, 2 * members.length);
     members.forEach(({ member, score }) => this.add(member, score));

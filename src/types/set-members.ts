@@ -1,7 +1,8 @@
 // The members of a set, each a key without a value in its collection.
 
-import { compareBytes, earlyRefusalsLevel, emptyBytes } from "../base/index.ts";
+import { compareBytes, copyBytes, earlyRefusalsLevel, emptyBytes } from "../base/index.ts";
 import type { Collection } from "./collection.ts";
+import type { CollectionRow } from "./collection-rows.ts";
 import type { TakePart } from "./data-store.ts";
 import { memberTag, nameAt, scanNames, scatteredKey, scatteredName } from "./scattered.ts";
 import type { Visit } from "./visit.ts";
@@ -10,6 +11,11 @@ export interface ScannedMembers {
   /** Where to go on; 0 at the end. */
   readonly cursor: number;
   readonly members: readonly Uint8Array[];
+}
+
+/** What `add` writes. */
+export function rowOfSetMember(member: Uint8Array): CollectionRow {
+  return [copyBytes(scatteredKey(memberTag, member)), emptyBytes];
 }
 
 export class SetMembers {
@@ -38,7 +44,7 @@ export class SetMembers {
     return !this.#collection.has(key) && this.#collection.set(key, emptyBytes);
   }
 
-  /** Adds distinct members that it does not have. */
+  /** Adds members to an empty one. */
   fill(members: readonly Uint8Array[]): void {
     this.#collection.expect(0, members.length);
     if (this.#collection.work.featureLevel < earlyRefusalsLevel) {

@@ -1,8 +1,10 @@
 // Commands that store more than one entry of the log may.
 
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { utf8 } from "../../src/base/index.ts";
 import { addToDraftCommand, targetChanged } from "../../src/redis/commands/drafts.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
+import { partsOf } from "../../src/redis/result-rows.ts";
 import { startTestCluster, type TestCluster, type TestMember } from "../../src/testing/index.ts";
 import { limitRecords, type RecordLimit } from "./lowered-records.ts";
 import { Resp3Client, type Value } from "./resp3-client.ts";
@@ -102,6 +104,35 @@ it.each([
   await client.send(line);
   expect(await client.send("EXEC")).toEqual([expect.stringContaining(tooLarge.message)]);
   expect(await outcome()).toEqual(expected);
+});
+
+it("finds the members of a stored sorted set by name, and goes on with a stored list", async () => {
+  await client.send("ZUNIONSTORE d 2 z odd");
+  expect(await client.send("ZMSCORE d m7 m17999 top none")).toEqual(["-3", "-9000", "inf", null]);
+  expect([await client.send("ZREM d m7"), await client.send("ZCARD d")]).toEqual([1, 13_501]);
+  await client.send("SORT l STORE d");
+  await Promise.all(["LPUSH d left", "RPUSH d right"].map((line) => client.send(line)));
+  expect(await Promise.all([0, -2, -1].map((at) => client.send(`LINDEX d ${at}`)))).toEqual([
+    "left",
+    "10006",
+    "right",
+  ]);
+});
+
+it("writes the rows of a sorted set about in the order of the index", () => {
+  const elements = Array.from({ length: 20_000 }, (_, at) => [utf8(`m${at}`), utf8(`${at}`)]);
+  const result = {
+    target: utf8("d"),
+    targetIndex: 0,
+    type: "zset",
+    event: ["z", ""],
+    elements,
+  } as const;
+  const starts = [...partsOf(result, 1e6)]
+    .flat()
+    .filter((_, at) => at % 2 === 0)
+    .map((key) => Buffer.from(key).toString("hex", 0, 2));
+  expect(starts.filter((start, at) => start < (starts[at - 1] ?? ""))).toHaveLength(1);
 });
 
 it("removes the expired fields of a copied hash", async () => {

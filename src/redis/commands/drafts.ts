@@ -6,17 +6,9 @@
 // when the result was read, and the name of the draft.
 
 import { concatBytes, emptyBytes, utf8 } from "../../base/index.ts";
-import {
-  type Collection,
-  type CollectionType,
-  dataTypes,
-  ListElements,
-  ScoredMembers,
-  SetMembers,
-  transientDatabase,
-} from "../../types/index.ts";
+import { dataTypes, transientDatabase } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
-import { latin1, parseCount, parseDouble, syntaxError } from "./arguments.ts";
+import { latin1, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext, EventClass, StoredResult } from "./command.ts";
 import { databaseIndexOf, rangeIn } from "./keys.ts";
 
@@ -61,29 +53,10 @@ function open(context: CommandContext, args: Args) {
   return { target, targetIndex, database, drafts, key: draftKey(name) };
 }
 
-function pairsOf<T>(words: Args, make: (first: Uint8Array, second: Uint8Array) => T): T[] {
-  return Array.from({ length: words.length >> 1 }, (_, at) =>
-    make(words[2 * at] as Uint8Array, words[2 * at + 1] as Uint8Array),
-  );
-}
-
-function addElements(collection: Collection, type: CollectionType, words: Args): void {
-  if (type === "list") {
-    new ListElements(collection).push(words, false);
-  } else if (type === "set") {
-    new SetMembers(collection).fill(words);
-  } else if (type === "zset") {
-    const members = pairsOf(words, (member, score) => ({ member, score: parseDouble(score) }));
-    new ScoredMembers(collection).fill(members);
-  } else {
-    throw new ErrorReply(syntaxError);
-  }
-}
-
-/** Further arguments: the number of the part from 0, the type, "elements" or "rows", and those. */
+/** Further arguments: the number of the part from 0, the type, and the key and value of rows. */
 function add(context: CommandContext, args: Args): Reply {
   const { drafts, key } = open(context, args);
-  const [part, typeName, form] = args.slice(4, 7) as [Uint8Array, Uint8Array, Uint8Array];
+  const [part, typeName] = args.slice(4, 6) as [Uint8Array, Uint8Array];
   const type = dataTypes.find((name) => name === latin1(typeName));
   if (type === undefined || type === "string") {
     throw new ErrorReply(syntaxError);
@@ -92,10 +65,8 @@ function add(context: CommandContext, args: Args): Reply {
     throw draftExpired;
   }
   const collection = drafts.collection(key, type);
-  if (latin1(form) === "rows") {
-    pairsOf(args.slice(7), (row, value) => collection.set(row, value));
-  } else {
-    addElements(collection, type, args.slice(7));
+  for (let at = 6; at + 1 < args.length; at += 2) {
+    collection.set(args[at] as Uint8Array, args[at + 1] as Uint8Array);
   }
   drafts.setDeadline(key, context.nowMs + draftLifeMs);
   return "OK";

@@ -59,10 +59,10 @@ function search(form: SearchForm): Pick<Required<Command>, "execute" | "result">
         found.member,
         new DoubleReply(scoreOf(found, options)),
       ];
-      return (
-        target &&
-        membersResult(context, target, listMembers(context, members, options, pairOf), event)
-      );
+      // They are written faster in the order of their scores.
+      const order = options.order ?? (options.storesDistance ? "ASC" : undefined);
+      const found = listMembers(context, members, { ...options, order }, pairOf);
+      return target && membersResult(context, target, found, event);
     },
   };
 }

@@ -40,7 +40,7 @@ const preparations = [
 /** Leaves the replica as its last checkpoint has it. */
 function outcomeOf(replica: Replica, line: CommandLine): string {
   if (line[0] === "DRAFTSTORE" || line[0] === "DRAFTDROP") {
-    replica.apply("DRAFTADD new 0 0.0.0 a 0 set elements a b".split(" "));
+    replica.apply("DRAFTADD new 0 0.0.0 a 0 list a b".split(" "));
   }
   const { store } = replica.disk;
   const revision = (store.revision + 1) as Revision;
