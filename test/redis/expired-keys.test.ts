@@ -2,13 +2,14 @@
 // records in between.
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { fromUtf8, SeededRng } from "../../src/base/index.ts";
+import { GuardedTransaction } from "../../src/apply/guarded-transaction.ts";
+import { equalBytes, fromUtf8, SeededRng } from "../../src/base/index.ts";
 import { Execution } from "../../src/redis/commands/execution.ts";
 import { commands } from "../../src/redis/commands/index.ts";
 import { luaEngine } from "../../src/redis/scripts/engine.ts";
 import { startTestCluster, type TestMember } from "../../src/testing/index.ts";
 import { backlogOf, KeySpace } from "../../src/types/index.ts";
-import * as maintenance from "../../src/types/maintenance.ts";
+import { deadlinesRange } from "../../src/types/records.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { CommandWorld, plain } from "./command-world.ts";
 import { drawSequence } from "./compare/compare.ts";
@@ -75,7 +76,15 @@ it("tells of each one exactly once, or leaves that to its removal", () => {
 });
 
 it("invalidates a client's cache, and counts the key, when another client removes it", async () => {
-  using _ = vi.spyOn(maintenance, "removeExpired").mockReturnValue([]);
+  // The member finds nothing to remove, as if other keys stood before this one.
+  const { prototype } = GuardedTransaction;
+  const usual = Reflect.get(prototype, "keys");
+  using _ = vi.spyOn(prototype, "keys").mockImplementation(function (
+    this: GuardedTransaction,
+    ...query
+  ) {
+    return equalBytes(query[0], deadlinesRange[0]) ? [] : usual.apply(this, query);
+  });
   await using cluster = await startTestCluster(1);
   const port = Number(new URL((cluster.members[0] as TestMember).clientUrl).port);
   const pushed: Value[] = [];
