@@ -4,6 +4,10 @@ import { chooseOptions } from "./options.ts";
 import type { SimOptions } from "./options.ts";
 import { playLife } from "./run.ts";
 import type { Report } from "./run.ts";
+import { watched } from "./watchdog.ts";
+
+/** Of the processor's time. The longest lives take a tenth of it on a slow machine. */
+const lifeSecondsMax = 240;
 
 export interface PlayOrder {
   readonly seed: number;
@@ -20,7 +24,7 @@ Error.stackTraceLimit = 3;
 
 async function play({ seed, wanted }: PlayOrder): Promise<void> {
   const started = process.cpuUsage();
-  const report = await playLife(chooseOptions(seed, wanted));
+  const report = await watched(() => playLife(chooseOptions(seed, wanted)), lifeSecondsMax);
   const { user, system } = process.cpuUsage(started);
   const played: Played = { report, cpuSeconds: (user + system) / 1e6 };
   process.send?.(played);

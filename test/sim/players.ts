@@ -9,18 +9,26 @@ import { chooseOptions } from "./options.ts";
 import type { SimOptions } from "./options.ts";
 import type { PlayOrder, Played } from "./player.ts";
 import type { Report } from "./run.ts";
-
-/** A life takes some hundred milliseconds; after this it hangs, however busy the machine is. */
-const lifeSecondsMax = 240;
+import { causeOfEnd } from "./watchdog.ts";
 
 /** Most of what a life allocates is garbage soon, and costs nothing if it dies young. */
 const youngGeneration = ["--min-semi-space-size=64", "--max-semi-space-size=64"];
+
+/** Lives take turns with their code, which is worth keeping, and each leaves much to collect. */
+const rareCollections = [
+  "--initial-old-space-size=512",
+  "--heap-growing-percent=300",
+  "--no-memory-reducer",
+  "--no-flush-bytecode",
+];
 
 /**
  * V8's helper threads take CPU from the life beside this one, and half as much again as the same
  * work takes in place.
  */
-const usualThreads = { execArgv: [...process.execArgv, ...youngGeneration, "--single-threaded"] };
+const usualThreads = {
+  execArgv: [...process.execArgv, ...youngGeneration, ...rareCollections, "--single-threaded"],
+};
 
 /** V8's helpers, and a pool of another size than Node's own. */
 const otherThreads = { env: { ...process.env, UV_THREADPOOL_SIZE: "13" } };
@@ -94,18 +102,13 @@ export async function playAll(config: PlayersConfig): Promise<void> {
 function playIn(child: ChildProcess, order: PlayOrder): Promise<Played | string> {
   return new Promise((resolve) => {
     const settle = (outcome: Played | string): void => {
-      clearTimeout(timer);
       child.off("message", onMessage);
       child.off("exit", onExit);
       resolve(outcome);
     };
     const onMessage = (message: unknown): void => settle(message as Played);
     const onExit = (code: number | null, signal: string | null): void =>
-      settle(`the process that played it ended: ${signal ?? code}`);
-    const timer = setTimeout(
-      () => settle(`it did not end within ${lifeSecondsMax} seconds`),
-      lifeSecondsMax * 1000,
-    );
+      settle(causeOfEnd(code, signal));
     child.on("message", onMessage);
     child.on("exit", onExit);
     child.send(order);
