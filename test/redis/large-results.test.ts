@@ -6,6 +6,7 @@ import { addToDraftCommand, targetChanged } from "../../src/redis/commands/draft
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { partsOf } from "../../src/redis/result-rows.ts";
 import { startTestCluster, type TestCluster, type TestMember } from "../../src/testing/index.ts";
+import { CommandWorld } from "./command-world.ts";
 import { limitRecords, type RecordLimit } from "./lowered-records.ts";
 import { Resp3Client, type Value } from "./resp3-client.ts";
 
@@ -173,6 +174,18 @@ it("loses no write to a target that is also a source", async () => {
   await client.send("ZUNIONSTORE total 2 total odd");
   expect(await written).toBe(1);
   expect(await client.send("ZMSCORE total late m17999")).toEqual(["5", "-9000"]);
+});
+
+it("sees a write to the target in the entry that would replace it", () => {
+  const world = new CommandWorld();
+  const draft = "new 0 0.0.0 draft";
+  expect(world.run(`DRAFTADD ${draft} 0 list a b`)).toBe("OK");
+  const lines = ["SADD new x", `DRAFTSTORE ${draft} 1 l sortstore 0 0 0`];
+  expect(world.together(() => lines.map((line) => world.run(line)))).toEqual([
+    1,
+    targetChanged.message,
+  ]);
+  expect(world.run("SMEMBERS new")).toEqual(["x"]);
 });
 
 it("gives up on a target that is changed all the time", async () => {
