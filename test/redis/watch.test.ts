@@ -4,8 +4,10 @@ import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } fro
 import { utf8, watchedSpacesLevel } from "../../src/base/index.ts";
 import { Compactor } from "../../src/mvcc/compaction.ts";
 import { lookAt } from "../../src/redis/commands/watching.ts";
+import { unknownChanges } from "../../src/redis/happened.ts";
 import { MemberData } from "../../src/redis/index.ts";
 import { LogEntries } from "../../src/redis/log-entries.ts";
+import { DatabaseSwaps } from "../../src/redis/session/database-swaps.ts";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
 import { KeySpace } from "../../src/types/index.ts";
 import { apply } from "./apply-entry.ts";
@@ -107,6 +109,38 @@ test("SWAPDB changes a key, also for one that was written at the same revision",
   expect(await execAfter("k", "SWAPDB 2 3")).toEqual(["OK"]);
   expect(await execAfter("missing", "SWAPDB 0 1")).toEqual(["OK"]);
   expect(await execAfter("k", "SWAPDB 0 1")).toBe(null);
+});
+
+test.each([
+  ["both", "SWAPDB 0 1", "SWAPDB 1 0"],
+  ["there", "SWAPDB 0 1", "SWAPDB 0 1"],
+  ["there", "SWAPDB 1 0", "SWAPDB 0 2"],
+  ["there", "SWAPDB 0 1", "FLUSHDB"],
+  ["there", "SWAPDB 0 1", "FLUSHALL"],
+])("the key %s has changed by %s, in spite of %s", async (key, swap, undo) => {
+  const lines = ["SELECT 1", "MSET both 1 there 1", "SELECT 0", "SET both 0"];
+  const fill = () => Promise.all(lines.map((line) => other.send(line)));
+  await fill();
+  expect(await execAfter(key, swap, undo)).toBe(null);
+  // Also where that overtakes EXEC.
+  await other.send("FLUSHALL");
+  await fill();
+  delayExec(() => other.send(undo));
+  expect(await execAfter(key, swap)).toBe(null);
+});
+
+test("swaps of other databases, and those before WATCH, change nothing", async () => {
+  await Promise.all(["SWAPDB 0 1", "SET k 1"].map((line) => other.send(line)));
+  const swaps = ["SWAPDB 2 3", "SWAPDB 2 3", "SWAPDB 0 0", "SWAPDB 0 0"];
+  expect(await execAfter("k missing", ...swaps)).toEqual(["OK"]);
+  expect(await execAfter("missing", "FLUSHDB", "FLUSHDB", "SWAPDB 0 1")).toEqual(["OK"]);
+});
+
+test("a swap may undo one that a member has missed by installing a snapshot", () => {
+  const swaps = new DatabaseSwaps();
+  unknownChanges().events.forEach((event) => swaps.hear(event));
+  swaps.hear({ eventClass: "-", event: "swapdb", key: Uint8Array.of(0, 1), databaseIndex: 0 });
+  expect([0, 1, 2].map((index) => swaps.wasSwappedSince(index, 0))).toEqual([true, true, false]);
 });
 
 test("the database of a key counts only once all members compare it", () => {

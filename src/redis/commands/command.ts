@@ -34,6 +34,7 @@ export type CommandGroup =
 /**
  * The classes of `notify-keyspace-events`: generic, string, list, set, hash, sorted set, stream,
  * expired, evicted, new key, key miss. Subscribers do not hear of "-": any key may have changed.
+ * In place of a key, its event "swapdb" has the two databases.
  */
 export type EventClass = "g" | "$" | "l" | "s" | "h" | "z" | "t" | "x" | "e" | "n" | "m" | "-";
 

@@ -190,8 +190,9 @@ function swapdb({ keySpace, notify }: CommandContext, args: Args): Reply {
   const [first, second] = args as [Uint8Array, Uint8Array];
   parseCount(first, "ERR invalid first DB index");
   const secondIndex = databaseIndexOf(second, "ERR invalid second DB index");
-  keySpace.swap(databaseIndexOf(first), secondIndex);
-  notify("-", "swapdb", emptyBytes);
+  const firstIndex = databaseIndexOf(first);
+  keySpace.swap(firstIndex, secondIndex);
+  notify("-", "swapdb", Uint8Array.of(firstIndex, secondIndex));
   return "OK";
 }
 

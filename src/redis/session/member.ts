@@ -24,6 +24,7 @@ import { clientIdBaseOf } from "./client-ids.ts";
 import type { SessionCommand } from "./command.ts";
 import { CommandMetrics } from "./command-metrics.ts";
 import { CommandTable } from "./command-table.ts";
+import { DatabaseSwaps } from "./database-swaps.ts";
 import { Denials } from "./denials.ts";
 import { FailoverNews } from "./failover-news.ts";
 import { Monitors } from "./monitors.ts";
@@ -108,6 +109,7 @@ export class RedisMember {
   readonly blocked: BlockedClients;
   readonly tracking: Tracking;
   readonly missingKeys: MissingKeys;
+  readonly swaps = new DatabaseSwaps();
   readonly slowLog: SlowLog;
   readonly latency = new LatencyMonitor();
   readonly denials = new Denials();
@@ -156,13 +158,15 @@ export class RedisMember {
     data.useSubscribers?.(this.subscriptions);
     this.outage = new Outage(requests.handle, clock, (refusal) => this.#sendListenersAway(refusal));
     this.failoverNews = new FailoverNews(requests.handle, clock);
-    data.follow((happened) => this.#countExpired(happened));
+    data.follow((happened) => this.#onHappened(happened));
   }
 
-  #countExpired({ events, eventEnds }: Happened): void {
-    if (eventEnds !== undefined) {
-      for (const { eventClass } of events) {
-        this.#expiredByCommands += eventClass === "x" ? 1 : 0;
+  #onHappened({ events, eventEnds }: Happened): void {
+    for (const event of events) {
+      if (event.eventClass === "-") {
+        this.swaps.hear(event);
+      } else if (event.eventClass === "x" && eventEnds !== undefined) {
+        this.#expiredByCommands++;
       }
     }
   }

@@ -82,7 +82,7 @@ export class Session {
     this.id = id;
     this.member = member;
     this.link = link;
-    this.watched = new WatchedKeys(member.missingKeys);
+    this.watched = new WatchedKeys(member.missingKeys, member.swaps);
     this.#client = this.#stranger();
   }
 

@@ -110,17 +110,19 @@ async function execute(session: Session): Promise<Answer> {
       chosen.set(queued, await run(session, queued));
     }
   }
-  const { all: keys, isBroken, areStillMissing } = watched;
+  const { all: keys, isBroken, swapped, areStillMissing } = watched;
   const published = messagesOf(session, transaction);
   const messages = [...published.values()];
   const isEmpty = onData.length === 0 && keys.length === 0 && messages.length === 0;
   const { blocked, data, subscriptions } = session.member;
   const calls = new ScriptCalls();
+  const look = (index: number, names: readonly Uint8Array[]) =>
+    data.watch(session.caller, index, names);
   const onExecuted = calls.observe(session.tracked?.begin(onData, true));
   const sinceMs = performance.now();
   let replies: readonly Reply[] | undefined;
   try {
-    if (!isBroken) {
+    if (!isBroken && !(swapped.length > 0 && (await watched.haveChangedIn(swapped, look)))) {
       const running = isEmpty
         ? []
         : data.transact(session.caller, onData, keys, onExecuted, messages, areStillMissing);

@@ -9,6 +9,7 @@ import { totalLength } from "../../base/index.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { DataAccess, Happened, WatchedKey } from "../data-access.ts";
 import { ErrorReply } from "../reply.ts";
+import type { DatabaseSwaps } from "./database-swaps.ts";
 
 /** Of one client. A key counts twice, as bytes and as a name. */
 const memoryBytesMax = 64 * 1024 * 1024;
@@ -16,6 +17,11 @@ const keyOverheadBytes = 500;
 
 function nameOf(databaseIndex: number, key: Uint8Array): string {
   return `${databaseIndex} ${latin1(key)}`;
+}
+
+function isSame(seen: WatchedKey, found: WatchedKey): boolean {
+  const { revision, spaceMark } = seen;
+  return found.revision === revision && (revision === 0 || found.spaceMark === spaceMark);
 }
 
 /** What all clients of a member have found missing. */
@@ -63,6 +69,9 @@ export class MissingKeys {
 /** Of one client. */
 export class WatchedKeys {
   readonly #missing: MissingKeys;
+  readonly #swaps: DatabaseSwaps;
+  /** For each database with watched keys, the number of swaps at the first look. */
+  readonly #swapCounts = new Map<number, number>();
   readonly #seen = new Map<string, WatchedKey>();
   /** Names of keys that are missing or being looked at: the member tells when they are made. */
   readonly #awaited = new Set<string>();
@@ -72,8 +81,9 @@ export class WatchedKeys {
   /** The client may have sent EXEC before it reads the refusal. */
   #hasRefused = false;
 
-  constructor(missing: MissingKeys) {
+  constructor(missing: MissingKeys, swaps: DatabaseSwaps) {
     this.#missing = missing;
+    this.#swaps = swaps;
   }
 
   /** As they were seen first. */
@@ -89,9 +99,39 @@ export class WatchedKeys {
     return this.#seen.size === 0 && !this.#hasRefused;
   }
 
-  /** A key was missing and has been made since, or could not be watched. */
+  /** A key was missing and has been made since, or it cannot be told whether one has changed. */
   get isBroken(): boolean {
+    for (const [index, count] of this.#swapCounts) {
+      if (this.#swaps.wasSwappedSince(index, count)) {
+        return true;
+      }
+    }
     return this.#made.size > 0 || this.#hasRefused;
+  }
+
+  /** Databases that have been swapped for others. That may be undone before the log has EXEC. */
+  get swapped(): readonly number[] {
+    return [...this.#swapCounts]
+      .filter(([index, count]) => this.#swaps.isSwappedSince(index, count))
+      .map(([index]) => index);
+  }
+
+  /** Looks at the keys of these databases again. */
+  async haveChangedIn(
+    databases: readonly number[],
+    look: (databaseIndex: number, keys: readonly Uint8Array[]) => Promise<readonly WatchedKey[]>,
+  ): Promise<boolean> {
+    for (const index of databases) {
+      const seen = this.all.filter(({ databaseIndex }) => databaseIndex === index);
+      const found = await look(
+        index,
+        seen.map(({ key }) => key),
+      );
+      if (!seen.every((key, at) => isSame(key, found[at] as WatchedKey))) {
+        return true;
+      }
+    }
+    return this.isBroken;
   }
 
   /** Some keys were missing, and none of them has been made since. */
@@ -121,8 +161,12 @@ export class WatchedKeys {
     unseen.forEach((_, name) => this.#await(name));
     try {
       // What the member has applied to catch up was before the look.
-      const onLook = (): void => unseen.forEach((_, name) => this.#made.delete(name));
-      const found = await look([...unseen.values()], onLook);
+      let swapCount = this.#swaps.count;
+      const found = await look([...unseen.values()], () => {
+        unseen.forEach((_, name) => this.#made.delete(name));
+        swapCount = this.#swaps.count;
+      });
+      this.#swapCounts.set(databaseIndex, this.#swapCounts.get(databaseIndex) ?? swapCount);
       found.forEach((key) => this.#see(key));
       this.#memoryBytes += addedBytes;
     } catch (error) {
@@ -157,6 +201,7 @@ export class WatchedKeys {
     this.#memoryBytes = 0;
     this.#hasRefused = false;
     this.#seen.clear();
+    this.#swapCounts.clear();
     this.#awaited.forEach((name) => this.#forget(name));
   }
 }
