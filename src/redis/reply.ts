@@ -136,7 +136,7 @@ export function isList(reply: Reply): reply is readonly Reply[] {
 }
 
 export function mapReplyOf(fields: Readonly<Record<string, Reply>>): MapReply {
-  return new MapReply(Object.entries(fields).flatMap(([name, value]) => [utf8(name), value]));
+  return new MapReply(inTurns(Object.keys(fields), utf8, (name) => fields[name] as Reply));
 }
 
 /** Two items for each element. `flatMap` would take longer than reading them from the store. */
