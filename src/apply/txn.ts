@@ -327,14 +327,17 @@ function* runInSteps(
 ): Steps<TxnResult | ErrorResult> {
   const before = store.revision;
   try {
-    const transacted = yield* store.transactInSteps(function* (transaction) {
-      const run = new Run(store, reads, transaction, before);
-      return resultOf(run, path, yield* run.steps(path));
-    });
+    const transacted = yield* store.transactInSteps((transaction) =>
+      resultInSteps(new Run(store, reads, transaction, before), path),
+    );
     return committed(transacted, commits);
   } catch (error) {
     return refusalOf(error);
   }
+}
+
+function* resultInSteps(run: Run, path: Path): Steps<TxnResult> {
+  return resultOf(run, path, yield* run.steps(path));
 }
 
 function resultOf(run: Run, { succeeded }: Path, responses: readonly TxnOpResult[]): TxnResult {

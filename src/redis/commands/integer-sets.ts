@@ -72,7 +72,9 @@ export class ListedMembers {
     }
   };
 
-  reply(): Reply {
+  /** `showing` are the steps that add members still. */
+  *replyAfter<Pause>(showing: Iterable<Pause>): Generator<Pause, Reply, undefined> {
+    yield* showing;
     return this.#integers === undefined
       ? this.#strings
       : new SetReply(this.#integers.sort(byValue));

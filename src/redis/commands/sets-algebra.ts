@@ -66,10 +66,7 @@ function readLarge(context: CommandContext, keys: Args, algebra: Algebra): Reply
   const members = new ListedMembers();
   if (algebra === "union" || isWorthMerging(ordered)) {
     const merged = new MergedMembers(ordered, algebra);
-    return filledBy(context, merged.visits, function* () {
-      yield* merged.show(members.add);
-      return members.reply();
-    });
+    return filledBy(context, merged.visits, () => members.replyAfter(merged.show(members.add)));
   }
   const { deferring } = context;
   const elementCount = named[0]?.size ?? 0;
@@ -79,10 +76,8 @@ function readLarge(context: CommandContext, keys: Args, algebra: Algebra): Reply
   const orderedKeys = named.map(({ key }) => key);
   return deferring.defer({
     elementCount,
-    *steps(moment) {
-      yield* lookUp(moment, orderedKeys, algebra === "intersection" ? 1 : 0, members);
-      return members.reply();
-    },
+    steps: (moment) =>
+      members.replyAfter(lookUp(moment, orderedKeys, algebra === "intersection" ? 1 : 0, members)),
   });
 }
 

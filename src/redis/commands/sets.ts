@@ -192,10 +192,7 @@ export const setCommands: readonly Command[] = [
         return new SetReply(inListedOrder(context, set.all()));
       }
       const members = new ListedMembers();
-      return filledBy(context, [set.visitOf(members.add)], function* () {
-        yield;
-        return members.reply();
-      });
+      return filledBy(context, [set.visitOf(members.add)], () => members.replyAfter([]));
     },
   },
   { name: "smove", arity: 4, group, flags: fastWrite, keys: [1, 2, 1], execute: smove },
