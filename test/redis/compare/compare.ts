@@ -59,7 +59,7 @@ export function drawSequence(rng: SeededRng): CommandLine[] {
     const line = template?.draw(rng, drawn) ?? ["PING"];
     lines.push(rng.below(30) === 0 ? spoiled(line, rng) : line);
   }
-  return [...withDefinedPositions(lines), ...questionsOn(names)];
+  return [...withDefinedTies(withDefinedPositions(lines)), ...questionsOn(names)];
 }
 
 /** C does not define which position a negative or infinite score is. */
@@ -70,6 +70,15 @@ function withDefinedPositions(lines: readonly CommandLine[]): CommandLine[] {
       args.some((arg) => /^-\d|inf$/.test(arg)),
   );
   return lines.filter(([name = ""], at) => first < 0 || at < first || !name.startsWith("GEO"));
+}
+
+/** With COUNT, Redis sorts seven members or more by a quicksort, which mixes equal distances. */
+function withDefinedTies(lines: readonly CommandLine[]): CommandLine[] {
+  const first = lines.findIndex((line) => line[0] === "ZADD" && line.length >= 2 + 2 * 7);
+  return lines.filter(
+    (line, at) =>
+      first < 0 || at < first || !(line[0]?.startsWith("GEO") && line.includes("COUNT")),
+  );
 }
 
 /** One argument more or less. */
