@@ -140,7 +140,7 @@ test("a swap may undo one that a member has missed by installing a snapshot", ()
   const swaps = new DatabaseSwaps();
   unknownChanges().events.forEach((event) => swaps.hear(event));
   swaps.hear({ eventClass: "-", event: "swapdb", key: Uint8Array.of(0, 1), databaseIndex: 0 });
-  expect([0, 1, 2].map((index) => swaps.wasSwappedSince(index, 0))).toEqual([true, true, false]);
+  expect([0, 1, 2].map((index) => swaps.isSwapUndoneSince(index, 0))).toEqual([true, true, false]);
 });
 
 test("the database of a key counts only once all members compare it", () => {

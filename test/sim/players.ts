@@ -14,7 +14,7 @@ import { causeOfEnd } from "./watchdog.ts";
 /** Most of what a life allocates is garbage soon, and costs nothing if it dies young. */
 const youngGeneration = ["--min-semi-space-size=64", "--max-semi-space-size=64"];
 
-/** Lives take turns with their code, which is worth keeping, and each leaves much to collect. */
+/** Fewer full collections, and bytecode that only some lives run is not compiled again. */
 const rareCollections = [
   "--initial-old-space-size=512",
   "--heap-growing-percent=300",

@@ -136,7 +136,8 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.keySpace = keySpace;
     keySpace.work.featureLevel = featureLevel;
     if (!keySpace.isReadOnly) {
-      // Not a function literal: that would get old, with all this (docs/decisions/redis-rate.md).
+      // A function literal here would keep this execution alive until a full collection
+      // (docs/decisions/redis-rate.md).
       keySpace.onExpired = this.#noteExpired.bind(this);
     }
     this.nowMs = nowMs;

@@ -59,10 +59,13 @@ function search(form: SearchForm): Pick<Required<Command>, "execute" | "result">
         found.member,
         new DoubleReply(scoreOf(found, options)),
       ];
+      if (target === undefined) {
+        return undefined;
+      }
       // They are written faster in the order of their scores.
       const order = options.order ?? (options.storesDistance ? "ASC" : undefined);
       const found = listMembers(context, members, { ...options, order }, pairOf);
-      return target && membersResult(context, target, found, event);
+      return membersResult(context, target, found, event);
     },
   };
 }

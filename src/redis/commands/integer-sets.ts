@@ -72,7 +72,7 @@ export class ListedMembers {
     }
   };
 
-  /** `showing` are the steps that add members still. */
+  /** Runs the steps of `showing`, which may add members, and then makes the reply. */
   *replyAfter<Pause>(showing: Iterable<Pause>): Generator<Pause, Reply, undefined> {
     yield* showing;
     return this.#integers === undefined

@@ -36,8 +36,8 @@ export class DatabaseSwaps {
     return (this.#current[index] as number) > count;
   }
 
-  /** Whether it has held that, and no longer does. */
-  wasSwappedSince(index: number, count: number): boolean {
+  /** Whether such a swap was followed by another one, or by a flush. */
+  isSwapUndoneSince(index: number, count: number): boolean {
     return (this.#undone[index] as number) > count;
   }
 }

@@ -122,7 +122,9 @@ async function execute(session: Session): Promise<Answer> {
   const sinceMs = performance.now();
   let replies: readonly Reply[] | undefined;
   try {
-    if (!isBroken && !(swapped.length > 0 && (await watched.haveChangedIn(swapped, look)))) {
+    const isChanged =
+      isBroken || (swapped.length > 0 && (await watched.haveChangedIn(swapped, look)));
+    if (!isChanged) {
       const running = isEmpty
         ? []
         : data.transact(session.caller, onData, keys, onExecuted, messages, areStillMissing);

@@ -102,7 +102,7 @@ export class WatchedKeys {
   /** A key was missing and has been made since, or it cannot be told whether one has changed. */
   get isBroken(): boolean {
     for (const [index, count] of this.#swapCounts) {
-      if (this.#swaps.wasSwappedSince(index, count)) {
+      if (this.#swaps.isSwapUndoneSince(index, count)) {
         return true;
       }
     }
