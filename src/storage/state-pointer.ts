@@ -8,7 +8,7 @@
 //   2  the same with a feature level above 0 (src/base/feature-levels.ts). The first release would
 //      not notice the level; every later version checks it.
 // A change of any format in the directory (log, records of the engine) that earlier versions cannot
-// read must add a format here, still read the earlier ones, and be listed in docs/operations.md.
+// read must add a format here, still read the earlier ones, and be listed in docs/upgrades.md.
 
 import { join } from "node:path";
 import { LaterVersionError } from "../base/index.ts";

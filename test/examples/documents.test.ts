@@ -177,8 +177,9 @@ describe("commands in the documents", () => {
   const incomplete =
     /\.\.\.|<|\bDIR\b|s3:|10\.0\.0|\$(?:MEETING|TOKEN)|\b(?:user|role|auth|member|top)\b/;
   // test/conformance/migrating.test.ts and test/tls/documented.test.ts run those of their pages.
+  const manuals = /^(?:README|docs-(?:operations|monitoring|upgrades))/;
   const commands = blocks
-    .filter(({ name, language }) => language === "sh" && /^(?:README|docs-operations)/.test(name))
+    .filter(({ name, language }) => language === "sh" && manuals.test(name))
     .flatMap(({ text }) => text.replaceAll("\\\n", " ").split("\n"))
     .map((line) => line.replace(/ +#.*/, ""))
     .filter((line) => /^(?:etcdctl|quoratectl|node|curl) /.test(line) && !incomplete.test(line));
