@@ -9,8 +9,9 @@ import { ConnectedClient } from "./redis-client.ts";
 import { compareData } from "./redis-data.ts";
 
 const thinkMs = 30;
-/** Of a client's turns, those that run scripts. */
-const scriptShare = 0.25;
+/** Of a hundred turns of a client, those that run scripts, and those on streams. */
+const scriptPercent = 25;
+const streamPercent = 10;
 
 export class RedisLoad {
   readonly #clients: readonly ConnectedClient[];
@@ -38,8 +39,14 @@ export class RedisLoad {
   async #live(client: ConnectedClient): Promise<void> {
     while (!this.#isOver) {
       await client.pause(client.rng.below(2 * thinkMs));
-      const isScript = client.rng.below(100) < 100 * scriptShare;
-      await (isScript ? this.#activities.playScript(client) : this.#activities.play(client));
+      const chance = client.rng.below(100);
+      if (chance < scriptPercent) {
+        await this.#activities.playScript(client);
+      } else if (chance < scriptPercent + streamPercent) {
+        await this.#activities.playJobs(client);
+      } else {
+        await this.#activities.play(client);
+      }
     }
   }
 

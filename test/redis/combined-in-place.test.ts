@@ -7,7 +7,8 @@ import { Collection } from "../../src/types/collection.ts";
 import { KeySpace } from "../../src/types/index.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { CommandWorld } from "./command-world.ts";
-import { Replica, textOf } from "./replicas/replica.ts";
+import { Replica } from "./replicas/replica.ts";
+import { textOf } from "./reply-text.ts";
 
 const members = Array.from({ length: 2_000 }, (_, at) => `m${at}`);
 const filling = [

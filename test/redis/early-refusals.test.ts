@@ -5,7 +5,8 @@ import { beforeAll, expect, it, vi } from "vitest";
 import { readRecordsMax } from "../../src/apply/guarded-transaction.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { Work } from "../../src/types/index.ts";
-import { Replica, textOf } from "./replicas/replica.ts";
+import { Replica } from "./replicas/replica.ts";
+import { textOf } from "./reply-text.ts";
 
 const replica = new Replica();
 const forEach = (call: string) => ["EVAL", `for i = 1, 2000 do redis.call(${call}) end`, "0"];

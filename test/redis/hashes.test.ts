@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { PairsReply } from "../../src/redis/reply.ts";
 import { CommandWorld } from "./command-world.ts";
-import { textOf } from "./replicas/replica.ts";
+import { textOf } from "./reply-text.ts";
 
 it("sets, reads and deletes fields, and keeps their order in a small hash", () => {
   const world = new CommandWorld();

@@ -6,7 +6,8 @@ import { SeededRng } from "../../src/base/index.ts";
 import { FoundBlocks } from "../../src/mvcc/found-blocks.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { chosenSeed } from "../support/seed.ts";
-import { Replica, textOf } from "./replicas/replica.ts";
+import { Replica } from "./replicas/replica.ts";
+import { textOf } from "./reply-text.ts";
 import { inScript } from "./replicas/workload.ts";
 
 const elements = (length: number): string[] => Array.from({ length }, (_, at) => `job:${at}`);

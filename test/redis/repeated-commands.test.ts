@@ -6,7 +6,8 @@ import { linearCommandsLevel, utf8 } from "../../src/base/index.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { apply } from "./apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "./command-world.ts";
-import { Replica, textOf } from "./replicas/replica.ts";
+import { Replica } from "./replicas/replica.ts";
+import { textOf } from "./reply-text.ts";
 
 function run(
   script: string,

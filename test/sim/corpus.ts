@@ -34,6 +34,7 @@ export function regressions(): Regression[] {
         operations: false,
         redis: false,
         scripts: false,
+        allCommands: false,
         leaseReads: false,
       };
       return { name, found, options: { ...chooseOptions(options.seed, later), ...options } };

@@ -1,7 +1,7 @@
 // What one life of a cluster is made from: everything is drawn from the seed, and printed when the
 // life fails, so that a part of it can be fixed or left out when it is played again.
 
-import { SeededRng } from "../../src/base/index.ts";
+import { type Rng, SeededRng } from "../../src/base/index.ts";
 
 export const faultKinds = [
   "crash",
@@ -97,11 +97,13 @@ export interface SimOptions {
   readonly redis: boolean;
   /** Whether Redis clients, if there are any, run scripts, too. */
   readonly scripts: boolean;
+  /** Whether further ones use streams, store large results, and send random commands. */
+  readonly allCommands: boolean;
   /** Whether leaders read by a lease, as soon as all members know how. */
   readonly leaseReads: boolean;
 }
 
-export function pick<T>(rng: SeededRng, choices: readonly T[]): T {
+export function pick<T>(rng: Rng, choices: readonly T[]): T {
   return choices[rng.below(choices.length)] as T;
 }
 
@@ -175,6 +177,7 @@ export function chooseOptions(seed: number, overrides: Partial<SimOptions> = {})
     operations: new SeededRng(seed, 19).below(2) === 0,
     redis: new SeededRng(seed, 20).below(3) === 0,
     scripts: new SeededRng(seed, 23).below(2) === 0,
+    allCommands: new SeededRng(seed, 24).below(3) === 0,
     leaseReads,
   };
   return { ...chosen, ...overrides };

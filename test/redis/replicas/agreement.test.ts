@@ -9,7 +9,8 @@ import { tooLarge } from "../../../src/redis/commands/limits.ts";
 import { chosenSeed } from "../../support/seed.ts";
 import type { CommandLine } from "../compare/connection.ts";
 import type { Template } from "../compare/templates.ts";
-import { Replica, textOf } from "./replica.ts";
+import { Replica } from "./replica.ts";
+import { textOf } from "../reply-text.ts";
 import { drawLine, fillingsOf, inScript, templates } from "./workload.ts";
 
 const roundsEach = 3;

@@ -9,9 +9,8 @@ import { readRecordsMax } from "../../../src/apply/guarded-transaction.ts";
 import type { DataTransaction } from "../../../src/apply/operation.ts";
 import { RecordingTransaction, tryOut } from "../../../src/apply/recording-transaction.ts";
 import { dataRecords, type StoreConfig } from "../../../src/mvcc/index.ts";
-import { latin1 } from "../../../src/redis/commands/arguments.ts";
 import { redisTransactionWith } from "../../../src/redis/commands/transaction.ts";
-import { ReplyWriter } from "../../../src/redis/protocol/reply-writer.ts";
+import { textOf } from "../reply-text.ts";
 import type { Reply } from "../../../src/redis/reply.ts";
 import { LuaEngine } from "../../../src/redis/scripts/engine.ts";
 import { Work } from "../../../src/types/index.ts";
@@ -121,13 +120,6 @@ function requestOf([name = "", ...words]: CommandLine): RedisTransaction {
   return RedisTransaction.create({
     commands: [{ databaseIndex: 0, name: name.toLowerCase(), args }],
   });
-}
-
-export function textOf(reply: Reply): string {
-  const writer = new ReplyWriter();
-  writer.version = 3;
-  writer.write(reply);
-  return latin1(writer.take());
 }
 
 /** The most that the transaction does not refuse. */

@@ -57,6 +57,32 @@ export const dataMutants: readonly Mutant[] = [
     flags: ["--redis"],
   },
   {
+    name: "draft-overwrites",
+    bug: "a large result replaces what was written to its target while it was made",
+    file: "src/redis/commands/drafts.ts",
+    find: ".${database.revisionOf(target)}`;",
+    replace: "`;",
+    flags: ["--redis"],
+  },
+  {
+    name: "step-too-many",
+    bug: "LTRIM in steps removes more than it should",
+    file: "src/redis/removals-in-steps.ts",
+    find: "remove(Math.min(left, most))",
+    replace: "remove(most)",
+    flags: ["--redis"],
+  },
+  {
+    name: "entry-skipped",
+    bug: "one of some dozen reads of a consumer group skips an entry",
+    file: "src/redis/commands/streams-read.ts",
+    find: "entries.list(group.position.lastId + 1n, streamIdMax, limitOf(read));",
+    replace:
+      "entries.list(group.position.lastId + 1n, streamIdMax, limitOf(read))" +
+      ".slice(entries.state.added % 30 === 0 ? 1 : 0);",
+    flags: ["--redis"],
+  },
+  {
     name: "piece-cut",
     bug: "the last byte of a long string is lost",
     file: "src/types/long-string.ts",

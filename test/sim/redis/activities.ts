@@ -7,6 +7,7 @@ import type { RedisClient } from "./client.ts";
 import { Collections } from "./collections.ts";
 import { Counters } from "./counters.ts";
 import type { Deadlines } from "./deadlines.ts";
+import { Jobs } from "./jobs.ts";
 import { Journal } from "./journal.ts";
 import { Queues } from "./queues.ts";
 import { Scripting } from "./scripting.ts";
@@ -21,6 +22,7 @@ export class Activities {
   readonly #strings = new Strings();
   readonly #queues = new Queues();
   readonly #scripting: Scripting;
+  readonly #jobs: Jobs;
   readonly #parts: readonly Part[];
   readonly #turns: number;
   readonly #settled: readonly { settle(client: RedisClient): Promise<void> }[];
@@ -30,6 +32,7 @@ export class Activities {
     this.#marks = marks;
     const accounts = new Accounts(marks);
     const journal = new Journal(marks);
+    this.#jobs = new Jobs(marks);
     const [counters, strings, queues] = [this.#counters, this.#strings, this.#queues];
     this.#parts = [
       [20, counters],
@@ -46,6 +49,7 @@ export class Activities {
       ...[counters, queues, accounts],
       ...(deadlines === undefined ? [] : [deadlines]),
       journal,
+      this.#jobs,
     ];
   }
 
@@ -60,6 +64,11 @@ export class Activities {
     return this.#scripting.play(client);
   }
 
+  /** With streams and their consumer groups. */
+  playJobs(client: RedisClient): Promise<void> {
+    return this.#jobs.play(client);
+  }
+
   /** Looks at what is left, once nobody does anything more and a quorum is healed. */
   async settle(client: RedisClient): Promise<void> {
     for (const part of this.#settled) {
@@ -72,5 +81,6 @@ export class Activities {
     this.#strings.check(this.#marks);
     this.#queues.check(this.#marks);
     this.#scripting.check(this.#marks);
+    this.#jobs.check();
   }
 }

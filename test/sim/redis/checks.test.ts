@@ -2,8 +2,10 @@
 
 import { describe, expect, it } from "vitest";
 import { SeededRng } from "../../../src/base/index.ts";
+import type { Plain } from "../../redis/command-world.ts";
 import { Call } from "./client.ts";
 import { type CounterCall, faultOfCounter } from "./counters.ts";
+import { faultOfGroup, type GroupCalls, type GroupState } from "./group-check.ts";
 import { faultOfScript } from "./known-scripts.ts";
 import { type Queue, QueueCheck } from "./queues.ts";
 
@@ -92,6 +94,60 @@ describe("queues", () => {
     expect(faultOf({ pushed, pops: [b, answered("a")], left: [] })).toMatch("left after it");
     expect(faultOf({ pushed, pops: [], left: ["a", "b"] })).toMatch("wrong place");
     expect(faultOf({ pushed, pops: [empty, a, b], left: [] })).toMatch("nothing was popped");
+  });
+});
+
+describe("consumer groups", () => {
+  const call = (callMs: number, ...replies: readonly Plain[]): Call =>
+    Object.assign(new Call(callMs), replies.length === 0 ? {} : { returnMs: callMs + 5, replies });
+  const [a, b] = [
+    { id: "1-0", job: "a" },
+    { id: "2-0", job: "b" },
+  ] as const;
+  const adds = [
+    { job: "a", call: call(0, a.id) },
+    { job: "b", call: call(10, b.id) },
+  ];
+  const told = [a.id, ["job", "a"]];
+  const read = { consumer: "reader", isClaim: false, call: call(20, told) };
+  const claim = { consumer: "claimer", isClaim: true, call: call(30, told) };
+  const pending = (consumer: string, deliveryCount: number) => ({
+    pending: [{ id: a.id, consumer, deliveryCount }],
+  });
+  const faultOf = (calls: Partial<GroupCalls>, end: Partial<GroupState> = {}): string | undefined =>
+    faultOfGroup(
+      { adds, deliveries: [read], acknowledgments: [], ...calls },
+      { call: call(100), entries: [a, b], lastDeliveredId: a.id, ...pending("reader", 1), ...end },
+    );
+
+  it("accepts what was answered, and what calls without an answer may have done", () => {
+    expect(faultOf({})).toBeUndefined();
+    expect(faultOf({ deliveries: [{ ...read, call: call(20) }] })).toBeUndefined();
+    const deliveries = [read, { ...claim, call: call(30) }];
+    expect(faultOf({ deliveries })).toBeUndefined();
+    expect(faultOf({ deliveries }, pending("claimer", 2))).toBeUndefined();
+    const acknowledgments = [{ id: a.id, call: call(40) }];
+    expect(faultOf({ acknowledgments })).toBeUndefined();
+    expect(faultOf({ acknowledgments }, { pending: [] })).toBeUndefined();
+  });
+
+  it("finds jobs that are lost, doubled or out of order", () => {
+    expect(faultOf({}, { entries: [a] })).toMatch("b is not at 2-0");
+    expect(faultOf({}, { entries: [a, b, { ...b, id: "3-0" }] })).toMatch("added twice");
+    expect(faultOf({}, { entries: [b, a] })).toMatch("before an earlier one");
+    expect(faultOf({ adds: adds.slice(0, 1) })).toMatch("nobody has added b");
+  });
+
+  it("finds wrong records of deliveries", () => {
+    expect(faultOf({ deliveries: [read, { ...claim, isClaim: false }] })).toMatch("as new twice");
+    expect(faultOf({}, { lastDeliveredId: "0-0" })).toMatch("would be again");
+    expect(faultOf({}, { lastDeliveredId: b.id })).toMatch("2-0 was skipped");
+    expect(faultOf({}, { pending: [] })).toMatch("neither pending nor acknowledged");
+    expect(faultOf({ deliveries: [read, claim] }, pending("reader", 2))).toMatch("not the last");
+    expect(faultOf({ deliveries: [read, claim] }, pending("claimer", 3))).toMatch("3 deliveries");
+    const done = { id: a.id, call: call(40, 1) };
+    expect(faultOf({ acknowledgments: [done] })).toMatch("and is pending");
+    expect(faultOf({ acknowledgments: [done, done] }, { pending: [] })).toMatch("twice");
   });
 });
 

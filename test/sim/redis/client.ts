@@ -13,7 +13,7 @@ export class Call {
   replies: readonly Plain[] | undefined;
   /** The call has surely done nothing. */
   isRefused = false;
-  /** It was refused since the script or function to be run was not known. */
+  /** It was refused with an error that is `missed`. */
   isMissed = false;
 
   constructor(callMs: number) {
@@ -38,7 +38,7 @@ export interface Asked {
 
 /** Errors that are right answers; any other is a fault. */
 export interface ExpectedErrors {
-  /** What says that a script is not known. */
+  /** What says that nothing was done, such as that a script is not known. */
   readonly missed?: RegExp | undefined;
   /** What is a reply like others. */
   readonly expected?: RegExp | undefined;
@@ -68,15 +68,18 @@ export interface RedisClient {
   watch(databaseIndex: number, keys: readonly string[]): Promise<object | undefined>;
 }
 
-/** The replies of a call that succeeds in the end; for members that were healed. */
+/** Succeeds in the end; for members that were healed. Several lines are a transaction. */
 export async function untilAnswered(
   client: RedisClient,
   databaseIndex: number,
-  line: string,
+  ...lines: readonly string[]
 ): Promise<Call> {
   for (let tries = 0; ; tries++) {
-    demand(tries < 1000, `no answer to ${line}`);
-    const { call, done } = client.run(databaseIndex, line);
+    demand(tries < 1000, `no answer to ${lines.join("; ")}`);
+    const { call, done } =
+      lines.length === 1
+        ? client.run(databaseIndex, ...lines)
+        : client.transact(databaseIndex, lines);
     await done;
     if (call.isAnswered) {
       return call;

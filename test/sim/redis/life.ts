@@ -1,12 +1,14 @@
 // Redis clients in the life of a cluster.
 
-import { SeededRng } from "../../../src/base/index.ts";
+import { newestFeatureLevel, SeededRng } from "../../../src/base/index.ts";
 import type { SimMember } from "../member.ts";
 import type { SimOptions } from "../options.ts";
 import type { World } from "../world.ts";
 import { Activities } from "./activities.ts";
 import type { RedisClient } from "./client.ts";
 import { type ClockRates, Deadlines } from "./deadlines.ts";
+import { LargeResults } from "./large-results.ts";
+import { OwnKeys } from "./own-keys.ts";
 import { MemberDoors, SimulatedClient } from "./simulated-client.ts";
 import { StoreWatch } from "./store-watch.ts";
 
@@ -16,23 +18,29 @@ const thinkMsMin = 100;
 /** The numbers of those that run scripts. Each run costs every member more than other commands. */
 const scriptClients = [4, 5];
 const scriptThinkMsMin = 400;
+/** The numbers of those that use streams and large results, and of the one with keys of its own. */
+const furtherClients = [6, 7];
+const ownerClient = 9;
 
 export class RedisLife {
   readonly #world: World;
   readonly #clients: readonly RedisClient[];
-  readonly #observer: RedisClient;
+  readonly #observer: SimulatedClient;
   readonly #activities: Activities;
   readonly #deadlines: Deadlines;
   readonly #store: StoreWatch;
   /** Clients that run scripts. */
   readonly #scripters: readonly RedisClient[];
+  readonly #further: readonly SimulatedClient[];
+  readonly #owner: SimulatedClient;
+  readonly #results: LargeResults;
   #isOver = false;
 
   constructor(world: World) {
     const { marks, options } = world;
     this.#world = world;
     const doors = new MemberDoors(new SeededRng(options.seed, 21));
-    const client = (number: number): RedisClient =>
+    const client = (number: number): SimulatedClient =>
       new SimulatedClient(world, number, new SeededRng(options.seed, 400 + number), doors);
     this.#clients = Array.from({ length: clients }, (_, number) => client(number));
     this.#observer = client(clients + (clients % 2 === 0 ? 1 : 0));
@@ -40,6 +48,9 @@ export class RedisLife {
     this.#deadlines = new Deadlines(marks, clockRates(options), world.blackoutsMs);
     this.#activities = new Activities(marks, this.#deadlines);
     this.#scripters = options.scripts ? scriptClients.map(client) : [];
+    this.#further = furtherClients.map(client);
+    this.#owner = client(ownerClient);
+    this.#results = new LargeResults(marks);
   }
 
   begin(): void {
@@ -50,6 +61,24 @@ export class RedisLife {
     for (const client of this.#scripters) {
       this.#guard(this.#live(client, scriptThinkMsMin, () => this.#activities.playScript(client)));
     }
+    if (this.#world.options.allCommands) {
+      this.#beginFurther();
+    }
+  }
+
+  #beginFurther(): void {
+    const { marks, members } = this.#world;
+    const isUpgraded = (): boolean =>
+      members.every(({ node, featureLevel }) => !node || featureLevel === newestFeatureLevel);
+    const begin = (client: RedisClient, turn: () => Promise<void>): void =>
+      this.#guard(this.#live(client, thinkMsMin, async () => (isUpgraded() ? turn() : undefined)));
+    for (const client of this.#further) {
+      begin(client, () =>
+        client.rng.below(4) === 0 ? this.#results.play(client) : this.#activities.playJobs(client),
+      );
+    }
+    const ownKeys = new OwnKeys(marks);
+    begin(this.#owner, () => ownKeys.play(this.#owner));
   }
 
   /** The clients ask for nothing more. */
@@ -81,6 +110,7 @@ export class RedisLife {
     let isDone = false;
     const look = async (): Promise<void> => {
       await this.#activities.settle(this.#observer);
+      await this.#results.settle(this.#observer);
       isDone = true;
     };
     this.#guard(look());
@@ -93,6 +123,7 @@ export class RedisLife {
 
   check(): void {
     this.#activities.check();
+    this.#results.check();
   }
 }
 

@@ -1,16 +1,29 @@
 // A Redis client without its connection: it asks a member through `MemberData`, and waits for the
 // answer as long as its patience lasts.
 
-import { QuorateError, StorageError, system, utf8 } from "../../../src/base/index.ts";
-import type { Rng } from "../../../src/base/index.ts";
+import {
+  newestFeatureLevel,
+  QuorateError,
+  StorageError,
+  system,
+  utf8,
+} from "../../../src/base/index.ts";
+import type { Rng, SeededRng } from "../../../src/base/index.ts";
 import { BlockedClients } from "../../../src/redis/blocking/blocked-clients.ts";
 import type { Wait } from "../../../src/redis/commands/command.ts";
 import { commands, MemberData } from "../../../src/redis/index.ts";
 import type { DataCommand, WatchedKey } from "../../../src/redis/index.ts";
 import type { ScriptEngine } from "../../../src/redis/commands/script-engine.ts";
+import { tooLarge } from "../../../src/redis/commands/limits.ts";
+import { LargeResults } from "../../../src/redis/large-results.ts";
+import { MemberReads } from "../../../src/redis/member-reads.ts";
+import { retryInSteps } from "../../../src/redis/refused-writes.ts";
+import { luaEngine } from "../../../src/redis/scripts/engine.ts";
+import type { Run } from "../../../src/redis/step-size.ts";
 import { ErrorReply } from "../../../src/redis/reply.ts";
 import type { Reply } from "../../../src/redis/reply.ts";
 import { plain } from "../../redis/command-world.ts";
+import { textOf } from "../../redis/reply-text.ts";
 import type { QuorateNode } from "../../../src/node/index.ts";
 import type { SimMember } from "../member.ts";
 import type { SimProcess } from "../process.ts";
@@ -19,15 +32,20 @@ import type { World } from "../world.ts";
 import { type Asked, Call, type ExpectedErrors, type RedisClient } from "./client.ts";
 
 function commandsOf(databaseIndex: number, lines: readonly string[]): DataCommand[] {
-  return lines.map((line) => {
-    const [name = "", ...args] = line.split(" ");
-    return { databaseIndex, name: name.toLowerCase(), args: args.map(utf8) };
-  });
+  return lines.map((line) => commandOf(databaseIndex, line.split(" ") as [string, ...string[]]));
+}
+
+export type Words = readonly [string, ...string[]];
+
+function commandOf(databaseIndex: number, [name, ...args]: Words): DataCommand {
+  return { databaseIndex, name: name.toLowerCase(), args: args.map(utf8) };
 }
 
 /** What clients find at each member; it gathers what they write at the same time. */
 interface MemberDoor {
   readonly data: MemberData;
+  /** Sends a few rows in each part. */
+  readonly results: LargeResults;
   readonly blocked: BlockedClients;
 }
 
@@ -51,7 +69,9 @@ export class MemberDoors {
           this.takenLate.add(String((plain(reply) as readonly unknown[])[1]));
         }
       });
-      door = { data, blocked: new BlockedClients(data, process.clock) };
+      const reads = new MemberReads(node, data, this.#rng, scripts ?? luaEngine);
+      const results = new LargeResults(data, reads, 3_000);
+      door = { data, results, blocked: new BlockedClients(data, process.clock) };
       this.#doors.set(process, door);
     }
     return door;
@@ -59,14 +79,14 @@ export class MemberDoors {
 }
 
 export class SimulatedClient implements RedisClient {
-  readonly rng: Rng;
+  readonly rng: SeededRng;
   readonly #doors: MemberDoors;
   readonly #world: World;
   readonly #number: number;
   /** The client always asks this member; others ask any. */
   readonly #home: SimMember | undefined;
 
-  constructor(world: World, number: number, rng: Rng, doors: MemberDoors) {
+  constructor(world: World, number: number, rng: SeededRng, doors: MemberDoors) {
     this.#doors = doors;
     this.#world = world;
     this.#number = number;
@@ -95,25 +115,48 @@ export class SimulatedClient implements RedisClient {
     return this.#ask(lines, ({ data }) => execute(data, commands, onReplies));
   }
 
-  send(
-    databaseIndex: number,
-    words: readonly [string, ...string[]],
-    errors: ExpectedErrors = {},
-  ): Asked {
-    const [name, ...args] = words;
-    const command = { databaseIndex, name: name.toLowerCase(), args: args.map(utf8) };
-    return this.#ask(words, ({ data }) => execute(data, [command]), errors);
+  send(databaseIndex: number, words: Words, errors: ExpectedErrors = {}): Asked {
+    const command = commandOf(databaseIndex, words);
+    const wait = commands.get(command.name)?.waits?.(command.args);
+    return wait === undefined
+      ? this.#ask(words, ({ data }) => execute(data, [command]), errors)
+      : this.#ask(words, async (door) => [await executeWaiting(door, command, wait)]);
+  }
+
+  /** As if the log had refused it as too large, where it has a way around that. */
+  sendInSteps(databaseIndex: number, words: Words, errors: ExpectedErrors): Asked {
+    const command = commandOf(databaseIndex, words);
+    return this.#ask(words, (door) => this.#inSteps(door, command), errors);
+  }
+
+  /** A pipeline, or one command as `sendInSteps`. The replies, errors too, are in RESP3. */
+  exchange(databaseIndex: number, lines: readonly Words[], isInSteps: boolean): Asked {
+    const commands = lines.map((words) => commandOf(databaseIndex, words));
+    return this.#ask(lines.flat(), async (door) => {
+      const replies = isInSteps
+        ? this.#inSteps(door, commands[0] as DataCommand)
+        : execute(door.data, commands);
+      return (await replies).map(textOf);
+    });
+  }
+
+  async #inSteps({ data, results }: MemberDoor, command: DataCommand): Promise<Reply[]> {
+    const run: Run = async (name, words) => {
+      const args = words.map((word) => (typeof word === "number" ? utf8(String(word)) : word));
+      return (await execute(data, [{ ...command, name, args }]))[0] as Reply;
+    };
+    const runWhole = (): Promise<Reply> => run(command.name, command.args);
+    const store = () => results.store(system, command, undefined, runWhole);
+    const stepMax = 1 + this.rng.below(4);
+    const reply = await retryInSteps(run, command, stepMax, newestFeatureLevel, store);
+    return [reply === tooLarge ? await runWhole() : reply];
   }
 
   wait(databaseIndex: number, line: string): Asked {
     const [command] = commandsOf(databaseIndex, [line]) as [DataCommand];
     const wait = commands.get(command.name)?.waits?.(command.args) as Wait;
-    return this.#ask([line], async ({ blocked }) => {
-      const reply = (await blocked.run({ caller: system }, command, wait)) as Reply;
-      if (reply instanceof ErrorReply) {
-        // An element may have been taken all the same.
-        throw new QuorateError("leaderChanged");
-      }
+    return this.#ask([line], async (door) => {
+      const reply = await executeWaiting(door, command, wait);
       return [Array.isArray(reply) ? (reply[1] as Reply) : null];
     });
   }
@@ -245,6 +288,15 @@ export class SimulatedClient implements RedisClient {
       this.#world.trace(`redis ${this.#number} ${line()}`);
     }
   }
+}
+
+async function executeWaiting(door: MemberDoor, command: DataCommand, wait: Wait): Promise<Reply> {
+  const reply = (await door.blocked.run({ caller: system }, command, wait)) as Reply;
+  if (reply instanceof ErrorReply) {
+    // An element may have been taken all the same.
+    throw new QuorateError("leaderChanged");
+  }
+  return reply;
 }
 
 /** As a connection does it. */

@@ -1,0 +1,135 @@
+// A client that sends random commands of all types on keys that nobody else uses. Each reply must
+// be that of a store which has all in memory, never fails, and executes every command in one step.
+// After a write without an answer the client takes other keys, since it may still happen.
+
+import { utf8 } from "../../../src/base/index.ts";
+import { loggedCommands } from "../../../src/redis/commands/index.ts";
+import { isWrite } from "../../../src/redis/commands/rights.ts";
+import { ErrorReply, type Reply } from "../../../src/redis/reply.ts";
+import { CommandWorld } from "../../redis/command-world.ts";
+import { families, keyNames, values } from "../../redis/compare/families.ts";
+import { type Draw, type Template, templatesOf } from "../../redis/compare/templates.ts";
+import { textOf } from "../../redis/reply-text.ts";
+import type { Marks } from "../marks.ts";
+import { pick } from "../options.ts";
+import { demand } from "../violation.ts";
+import type { SimulatedClient, Words } from "./simulated-client.ts";
+
+const databaseIndex = 3;
+/** On the same keys. */
+const turnsMax = 60;
+
+/** These depend on time or chance, or reach the data of others. */
+const unsuited = new RegExp(
+  "^(P?TTL|P?EXPIRETIME|OBJECT|XINFO|XPENDING|XCLAIM|XAUTOCLAIM|SPOP|\\w*RAND\\w*|" +
+    "KEYS|SCAN|MOVE|SWAPDB|FLUSH\\w*|EVAL\\w*|FCALL\\w*|FUNCTION) |^COPY .* DB |^EXPIRE .* [GL]T",
+);
+/** These deliver fewer entries, where the others go in steps. */
+const shortened = /^XREADGROUP$/;
+
+/** These are drawn more often. */
+const stepped = /store$|^(copy|linsert|lrem|ltrim|zremrange)/;
+
+const keys = new Set([...keyNames, "same"]);
+const [general = [], ...ofTypes] = families
+  .filter(({ texts }) => !texts.some((text) => text.startsWith("FUNCTION")))
+  .map(({ texts }) => texts.flatMap(templatesOf))
+  .map((all) => all.flatMap((each) => (stepped.test(each.name) ? [each, each, each] : [each])));
+
+/** A dozen of them are too many for one record. */
+const long = (number: number): string => `m${number}`.padEnd(200, ".");
+
+function dozen(words: (number: number) => readonly string[]): Draw {
+  return (rng) => {
+    const first = rng.below(12);
+    return Array.from({ length: 12 }, (_, at) => words(first + at)).flat();
+  };
+}
+
+const drawn: Readonly<Record<string, Draw>> = {
+  ...values,
+  member: (rng) => (rng.below(3) === 0 ? long(rng.below(24)) : (values["member"] as Draw)(rng)),
+  many: dozen((number) => [long(number)]),
+  pairs: dozen((number) => [long(number), String(number)]),
+  scored: dozen((number) => [String(number % 5), long(number)]),
+  // No life lasts so many milliseconds.
+  seconds: (rng) => pick(rng, ["90000000", "90000000", "0", "x"]),
+};
+
+export class OwnKeys {
+  readonly #marks: Marks;
+  #model = new CommandWorld();
+  #templates: readonly Template[] = [];
+  #turnsLeft = 0;
+  #generation = 0;
+
+  constructor(marks: Marks) {
+    this.#marks = marks;
+  }
+
+  async play(client: SimulatedClient): Promise<void> {
+    const { rng } = client;
+    if (this.#turnsLeft-- <= 0) {
+      await this.#takeOtherKeys(client);
+      return;
+    }
+    const lines = Array.from({ length: pick(rng, [1, 1, 2, 8]) }, () => this.#draw(client));
+    const expected = lines.map((line) => this.#execute(line));
+    const [first] = lines as [Words];
+    // Only what is valid is ever refused as too large.
+    const mayTakeSteps =
+      lines.length === 1 && !(expected[0] instanceof ErrorReply) && !shortened.test(first[0]);
+    const { call, done } = client.exchange(databaseIndex, lines, mayTakeSteps);
+    await done;
+    if (!call.isAnswered) {
+      this.#turnsLeft = lines.some(changesData) ? 0 : this.#turnsLeft;
+      return;
+    }
+    lines.forEach((line, at) => {
+      const [told, right] = [call.replies?.[at], textOf(expected[at] ?? null)];
+      demand(
+        told === right,
+        () => `${shown(line)} was answered ${shown(told)}, not ${shown(right)}`,
+      );
+    });
+    this.#marks.count("redis reply compared", lines.length);
+  }
+
+  async #takeOtherKeys(client: SimulatedClient): Promise<void> {
+    const old = [...keys].map((key) => this.#own(key));
+    this.#generation++;
+    this.#model = new CommandWorld();
+    this.#templates = pick(client.rng, ofTypes);
+    this.#turnsLeft = turnsMax;
+    await client.send(databaseIndex, ["DEL", ...old]).done;
+  }
+
+  #own(word: string): string {
+    return keys.has(word) || /^[ow]_/.test(word) ? `${this.#generation}:${word}` : word;
+  }
+
+  #draw({ rng }: SimulatedClient): Words {
+    for (;;) {
+      const template = pick(rng, rng.below(8) === 0 ? general : this.#templates);
+      const line = template.draw(rng, drawn);
+      const arity = loggedCommands.get(template.name)?.arity ?? 0;
+      const hasArity = arity < 0 ? line.length >= -arity : line.length === arity;
+      if (hasArity && !unsuited.test(`${line.join(" ")} `)) {
+        return line.map((word) => this.#own(word)) as [string, ...string[]];
+      }
+    }
+  }
+
+  #execute([name, ...args]: Words): Reply {
+    return this.#model.execute(databaseIndex, name.toLowerCase(), args.map(utf8));
+  }
+}
+
+function changesData([name, ...args]: Words): boolean {
+  const command = loggedCommands.get(name.toLowerCase());
+  return command !== undefined && isWrite(command, args.map(utf8));
+}
+
+function shown(value: unknown): string {
+  return JSON.stringify(value).replaceAll(/\.{100,}/g, "...");
+}
