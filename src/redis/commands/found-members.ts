@@ -4,6 +4,7 @@
 import { ByteRun, type ScoredMember } from "../../types/index.ts";
 
 const slotsMin = 64;
+const movedAtOnce = 2;
 
 export class FoundMembers {
   /** In the order in which they came. */
@@ -12,6 +13,9 @@ export class FoundMembers {
   readonly #hashes: number[] = [];
   /** By hash: the index of a member + 1, or 0. At most half full. */
   #slots = new Int32Array(slotsMin);
+  /** The smaller table, while the first so many members are only there. */
+  #former: Int32Array | undefined;
+  #unmovedCount = 0;
 
   /** A member that is there already gets what `aggregate` makes of its score and this one. */
   add(
@@ -22,53 +26,67 @@ export class FoundMembers {
     aggregate: (first: number, second: number) => number,
   ): void {
     const hash = hashOf(bytes, start, end);
-    const slot = this.#slotOf(hash, bytes, start, end);
-    const index = (this.#slots[slot] as number) - 1;
+    const index = this.#find(hash, bytes, start, end);
     if (index >= 0) {
       this.scores[index] = aggregate(this.scores[index] as number, score);
       return;
     }
     this.names.add(bytes, start, end);
-    this.#hashes.push(hash);
-    this.#slots[slot] = this.scores.push(score);
-    if (2 * this.scores.length >= this.#slots.length) {
-      this.#grow();
-    }
+    this.scores.push(score);
+    this.#enter(this.#hashes.push(hash) - 1);
+    this.#grow();
   }
 
   /** -1 for a member that is not there. */
   indexOf(bytes: Uint8Array, start: number, end: number): number {
-    return (this.#slots[this.#slotOf(hashOf(bytes, start, end), bytes, start, end)] as number) - 1;
-  }
-
-  /** Where the member is, or would be. */
-  #slotOf(hash: number, bytes: Uint8Array, start: number, end: number): number {
-    const mask = this.#slots.length - 1;
-    let slot = hash & mask;
-    for (; this.#slots[slot] !== 0; slot = (slot + 1) & mask) {
-      const index = (this.#slots[slot] as number) - 1;
-      if (this.#hashes[index] === hash && this.names.compareWith(index, bytes, start, end) === 0) {
-        break;
-      }
-    }
-    return slot;
+    return this.#find(hashOf(bytes, start, end), bytes, start, end);
   }
 
   list(): ScoredMember[] {
     return this.scores.map((score, index) => ({ member: this.names.at(index), score }));
   }
 
-  #grow(): void {
-    const slots = new Int32Array(4 * this.#slots.length);
+  #find(hash: number, bytes: Uint8Array, start: number, end: number): number {
+    const index = this.#findIn(this.#slots, hash, bytes, start, end);
+    return index >= 0 || this.#former === undefined
+      ? index
+      : this.#findIn(this.#former, hash, bytes, start, end);
+  }
+
+  #findIn(slots: Int32Array, hash: number, bytes: Uint8Array, start: number, end: number): number {
     const mask = slots.length - 1;
-    this.#hashes.forEach((hash, index) => {
-      let slot = hash & mask;
-      while (slots[slot] !== 0) {
-        slot = (slot + 1) & mask;
+    for (let slot = hash & mask; slots[slot] !== 0; slot = (slot + 1) & mask) {
+      const index = (slots[slot] as number) - 1;
+      if (this.#hashes[index] === hash && this.names.compareWith(index, bytes, start, end) === 0) {
+        return index;
       }
-      slots[slot] = index + 1;
-    });
-    this.#slots = slots;
+    }
+    return -1;
+  }
+
+  #enter(index: number): void {
+    const slots = this.#slots;
+    const mask = slots.length - 1;
+    let slot = (this.#hashes[index] as number) & mask;
+    while (slots[slot] !== 0) {
+      slot = (slot + 1) & mask;
+    }
+    slots[slot] = index + 1;
+  }
+
+  /** A little with each member: to move ten million at once would take seconds. */
+  #grow(): void {
+    if (2 * this.scores.length >= this.#slots.length) {
+      this.#former = this.#slots;
+      this.#unmovedCount = this.scores.length;
+      this.#slots = new Int32Array(4 * this.#former.length);
+    }
+    for (let left = Math.min(movedAtOnce, this.#unmovedCount); left > 0; left--) {
+      this.#enter(--this.#unmovedCount);
+    }
+    if (this.#unmovedCount === 0) {
+      this.#former = undefined;
+    }
   }
 }
 
