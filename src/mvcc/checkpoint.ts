@@ -4,9 +4,7 @@
 // and the store's meta record. It also contains groups of changed pages, the longest-changed
 // first, while one of these holds:
 //   - changed pages take more than half of the memory budget
-//   - a redo would read more than its limit
-//   - a redo will soon reach that limit: pages are then written in proportion to new history,
-//     starting as late as possible
+//   - a redo would soon read more than its limit (redo-schedule.ts)
 //   - compaction waits for its marks to become durable, or the member is stopping
 // So many changes of a page share one write, writes are spread evenly, and a restart has a bounded
 // redo. `redoRevision` in the meta record is the smallest revision since which a group has
@@ -15,7 +13,6 @@
 import { assert, CorruptionError } from "../base/index.ts";
 import type { BatchOperation } from "../storage/engine.ts";
 import { blockLayout } from "./block-entry.ts";
-import type { HistoryAmount } from "./block-starts.ts";
 import type { Checkpoint } from "./contract.ts";
 import { encodeGroup } from "./directory.ts";
 import type { Group, PageRef } from "./directory.ts";
@@ -25,6 +22,7 @@ import { putVarint, VarintReader, varintLength } from "./numbers.ts";
 import type { Page } from "./page.ts";
 import { makePatch } from "./page-parts.ts";
 import type { RecordSpace } from "./record-keys.ts";
+import { type DueGroups, dueGroups } from "./redo-schedule.ts";
 import type { StoreMeta, StoreState } from "./state.ts";
 
 const metaFormat = 1;
@@ -40,13 +38,16 @@ const pagesReadMany = 100;
  * stops a member gives it some seconds, and can only end it between two checkpoints.
  */
 const flushBytesMax = 16 * 1024 * 1024;
-/** Bytes of pages written for each byte of new history, once redo nears its bound. */
-const paceMin = 2;
-/** So many times a byte of history counts for a redo at most (`StoreConfig.redoKeysMany`). */
-const redoWeightMax = 4;
+/**
+ * Records of a checkpoint, beyond which pages that can wait are left to the next one. Nothing else
+ * runs while they are made, and the bytes above could be those of 50,000 patches.
+ */
+const recordsMax = 2_048;
+/** Bytes of pages that a busy member writes for compaction, for each byte of new history. */
+const compactionPace = 2;
 /**
  * With so much new history in a checkpoint the member is busy, and compaction's pages are written
- * at that pace, too. All at once, compressing and merging them would take most of its CPU time.
+ * at that pace. All at once, compressing and merging them would take most of its CPU time.
  */
 const busyBytesMin = 256 * 1024;
 
@@ -56,6 +57,9 @@ interface InFlight {
   readonly redoRevision: number;
   readonly walked: number;
 }
+
+/** Whether a group is written. `place` is its index among the changed ones, the oldest first. */
+type Policy = (group: Group, place: number) => boolean;
 
 class Batch {
   readonly operations: BatchOperation[] = [];
@@ -81,14 +85,13 @@ export class CheckpointBuilder {
   #writesPagesApart = false;
   /** How many pages had been read when the last one was taken. */
   #pagesRead = 0;
-  /** And how many events had been written. */
-  #events: number;
+  /** The last one has left pages for its size alone. */
+  #isCutShort = false;
 
   constructor(state: StoreState) {
     this.#state = state;
     this.#tail = state.history.tail;
     this.#tailEnd = state.history.tail.end;
-    this.#events = state.history.starts.endEvents;
   }
 
   get pendingBytes(): number {
@@ -96,7 +99,8 @@ export class CheckpointBuilder {
     const excessBytes = Math.max(0, pager.heldBytes - pager.heldBytesMax);
     // Of a swept block half is left at most.
     const rewrittenBytes = Math.ceil(history.replacedBytes / 2);
-    return history.appendedBytes + rewrittenBytes + excessBytes + (checkpointWanted ? 1 : 0);
+    const wantedBytes = this.#isCutShort ? flushBytesMax : Number(checkpointWanted);
+    return history.appendedBytes + rewrittenBytes + excessBytes + wantedBytes;
   }
 
   take(): Checkpoint {
@@ -104,7 +108,9 @@ export class CheckpointBuilder {
     const state = this.#state;
     const { history, pager } = state;
     const batch = new Batch();
-    this.#writesPagesApart = pager.pagesRead - this.#pagesRead >= pagesReadMany;
+    this.#writesPagesApart =
+      pager.pagesRead - this.#pagesRead >= pagesReadMany ||
+      (this.#isCutShort && this.#writesPagesApart);
     this.#pagesRead = pager.pagesRead;
     state.stamp++;
     // The tail is copied, and stored among the engine's rows: too costly for a large value.
@@ -115,7 +121,9 @@ export class CheckpointBuilder {
     state.checkpointWanted = false;
     this.#takeHistory(batch);
     const rewrites = this.#takeRewrites(batch);
-    this.#takeGroups(batch, this.#policy(batch));
+    const groups = oldestFirst(pager.dirtyGroups);
+    this.#isCutShort = false;
+    this.#takeGroups(batch, groups, this.#policy(batch, dueGroups(state, groups)));
     const { redoRevision, walked } = dirtyBounds(state);
     const meta: StoreMeta = {
       revision: state.revision,
@@ -128,7 +136,6 @@ export class CheckpointBuilder {
       stamp: state.stamp,
     };
     batch.put(pager.records.metaKey, encodeMeta(meta));
-    this.#events = history.starts.endEvents;
     history.appendedBytes = 0;
     history.replacedBytes = 0;
     this.#inFlight = { blocks: history.pending.length, rewrites, redoRevision, walked };
@@ -161,6 +168,7 @@ export class CheckpointBuilder {
     state.stamp++;
     this.#takeGroups(
       batch,
+      oldestFirst(pager.dirtyGroups),
       ({ tree, forced }) => tree !== blockLayout.id && (forced || batch.sizeBytes < bytesMax),
     );
     if (batch.operations.length === 0) {
@@ -204,13 +212,10 @@ export class CheckpointBuilder {
     return rewrites;
   }
 
-  #takeGroups(batch: Batch, isDue: (group: Group) => boolean): void {
+  #takeGroups(batch: Batch, groups: readonly Group[], isDue: Policy): void {
     const { pager } = this.#state;
-    const groups = [...pager.dirtyGroups].sort(
-      (a, b) => a.dirtySince - b.dirtySince || a.id - b.id,
-    );
-    for (const group of groups) {
-      if (isDue(group)) {
+    for (const [place, group] of groups.entries()) {
+      if (isDue(group, place)) {
         this.#takeGroup(batch, group);
       }
     }
@@ -223,26 +228,26 @@ export class CheckpointBuilder {
     pager.removedGroups.length = 0;
   }
 
-  #policy(batch: Batch): (group: Group) => boolean {
+  #policy(batch: Batch, { dueCount, overdueCount }: DueGroups): Policy {
     const { pager, history, config, flushBefore } = this.#state;
-    const { memoryBudgetBytes, redoSizeBytesMax } = config;
     const { heldBytesMax } = pager;
-    const pace = Math.max(paceMin, (2 * pager.dirtyBytes) / redoSizeBytesMax);
-    const latestStart = redoSizeBytesMax - pager.dirtyBytes / pace;
-    const { appendedBytes, starts } = history;
-    const appended = { events: starts.endEvents - this.#events, bytes: appendedBytes };
-    const shareEnd = batch.sizeBytes + redoBytesOf(appended, this.#state) * pace;
-    const pacedBytes = appendedBytes < busyBytesMin ? flushBytesMax : appendedBytes * paceMin;
-    const flushEnd = batch.sizeBytes + Math.min(memoryBudgetBytes / 16, flushBytesMax, pacedBytes);
-    return (group) => {
-      const redoBytes = redoBytesOf(starts.since(group.dirtySince), this.#state);
-      return (
-        group.forced ||
-        pager.heldBytes > heldBytesMax ||
-        redoBytes > redoSizeBytesMax ||
-        (redoBytes > latestStart && batch.sizeBytes < shareEnd) ||
-        (Math.min(group.dirtySince, group.dirtyWalk) < flushBefore && batch.sizeBytes < flushEnd)
-      );
+    const isBusy = history.appendedBytes >= busyBytesMin;
+    const pacedBytes = isBusy ? history.appendedBytes * compactionPace : flushBytesMax;
+    const flushEnd =
+      batch.sizeBytes + Math.min(config.memoryBudgetBytes / 16, flushBytesMax, pacedBytes);
+    const recordsEnd = batch.operations.length + recordsMax;
+    return (group, place) => {
+      if (group.forced || place < overdueCount || pager.heldBytes > heldBytesMax) {
+        return true;
+      }
+      const isFlushed =
+        Math.min(group.dirtySince, group.dirtyWalk) < flushBefore && batch.sizeBytes < flushEnd;
+      // Checkpoints that followed at once would not keep the pace.
+      if ((isFlushed && isBusy) || batch.operations.length < recordsEnd) {
+        return isFlushed || place < dueCount;
+      }
+      this.#isCutShort ||= isFlushed || place < dueCount;
+      return false;
     };
   }
 
@@ -309,10 +314,8 @@ export class CheckpointBuilder {
   }
 }
 
-/** What some history uses up of the nearer of a redo's two limits, in terms of that on bytes. */
-function redoBytesOf({ events, bytes }: HistoryAmount, { config, keys }: StoreState): number {
-  const weight = Math.min(redoWeightMax, Math.max(1, keys.total / config.redoKeysMany));
-  return Math.max(bytes * weight, (events / config.redoEventsMax) * config.redoSizeBytesMax);
+function oldestFirst(groups: Iterable<Group>): readonly Group[] {
+  return [...groups].sort((a, b) => a.dirtySince - b.dirtySince || a.id - b.id);
 }
 
 function deletePages(batch: Batch, group: Group, records: RecordSpace): void {

@@ -400,8 +400,8 @@ export interface Store extends StoreReader {
   checkpoint(): Checkpoint;
   checkpointDone(): void;
   /**
-   * Bytes of changes not yet handed to a checkpoint; the caller's cue to start one. Infinity while
-   * `isFullOfChanges`.
+   * Bytes of changes not yet handed to a checkpoint; the caller's cue to start one. Many if the
+   * last one has left pages to the next. Infinity while `isFullOfChanges`.
    */
   readonly pendingBytes: number;
   /** Whether changed pages or new history take so much memory that a checkpoint must come first. */

@@ -14,7 +14,7 @@
 // Flag bit 0 hides an entry from the `visible` count (a tombstone), 4 to 6 count extras, 1 and 2 are
 // free for the tree.
 
-import { commonLength, CorruptionError, putPart, skipEqual } from "../base/index.ts";
+import { commonLength, CorruptionError, newBytes, putPart, skipEqual } from "../base/index.ts";
 import type { JoinedPairs } from "./joined-pairs.ts";
 import { getU24, getU32, getU48, headOf, setU24, setU32, setU48 } from "./numbers.ts";
 import {
@@ -312,7 +312,7 @@ export class Page {
       this.#rebuild(undefined, 0);
     }
     const slots = this.count * slotBytes;
-    const record = new Uint8Array(this.#heapEnd + slots);
+    const record = newBytes(this.#heapEnd + slots);
     record.set(this.bytes.subarray(headerBytes, this.#heapEnd), headerBytes);
     record.set(this.bytes.subarray(this.bytes.length - slots), this.#heapEnd);
     putHead(record, this, this.#prefixBytes, this.#heapEnd);

@@ -72,7 +72,6 @@ export class Pager {
   pagesRead = 0;
   /** Of it, by references. They go with their group, and that only when all its pages have. */
   referenceBytes = 0;
-  dirtyBytes = 0;
   /** What cannot go before it is written: some of the dirty pages, and the patches kept. */
   heldBytes = 0;
   readonly dirtyGroups = new Set<Group>();
@@ -218,7 +217,6 @@ export class Pager {
       this.heldBytes -= patchBytes(keptPatch);
       this.#forgetPatch(ref);
       page.dirty = true;
-      this.dirtyBytes += page.bytes.length;
     }
   }
 
@@ -289,9 +287,6 @@ export class Pager {
   resized(page: Page, oldBytes: number): void {
     const grown = page.bytes.length - oldBytes;
     this.memoryBytes += grown;
-    if (page.dirty) {
-      this.dirtyBytes += grown;
-    }
     if (page.isHeld) {
       this.heldBytes += grown;
     }
@@ -308,7 +303,6 @@ export class Pager {
     this.#dropDerived(page);
     if (!page.dirty) {
       page.dirty = true;
-      this.dirtyBytes += page.bytes.length;
       if (this.#changedAt(group) === undefined) {
         this.#hold(page);
       }
@@ -327,10 +321,7 @@ export class Pager {
   }
 
   markClean(page: Page): void {
-    if (page.dirty) {
-      page.dirty = false;
-      this.dirtyBytes -= page.bytes.length;
-    }
+    page.dirty = false;
     if (page.isHeld) {
       page.isHeld = false;
       this.heldBytes -= page.bytes.length;

@@ -1,10 +1,10 @@
 // What a start after a crash may cost: history read again, records loaded, memory held.
 
-import { describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { compareBytes, fromUtf8, type LeaseId, SeededRng, utf8 } from "../../src/base/index.ts";
 import { groupsOfTree } from "../../src/mvcc/directory.ts";
 import { leaseLayout } from "../../src/mvcc/key-entry.ts";
-import { mainRecords, parseRecordKey } from "../../src/mvcc/record-keys.ts";
+import { dataRecords, mainRecords, parseRecordKey } from "../../src/mvcc/record-keys.ts";
 import { parseGroup } from "../../src/mvcc/redo-input.ts";
 import { attachmentKey } from "../../src/mvcc/attachments.ts";
 import { ColdStore } from "./cold-store.ts";
@@ -123,6 +123,73 @@ describe("redo", () => {
     expect(pageBytes).toBeGreaterThan(treeBytes * 8);
     expect(pageBytes).toBeLessThan((treeBytes * historyBytes) / (bound * 0.7));
     expect(largestShare).toBeLessThan(3);
+  });
+
+  describe("of an index that is larger than the bound, and written in patches", () => {
+    const [keys, putsEach, checkpointsForBound] = [20_000, 100, 40];
+    /** For each checkpoint, the share of all groups that it writes. */
+    const shares: number[] = [];
+
+    beforeAll(() => {
+      const cold = new ColdStore({
+        records: dataRecords,
+        redoSizeBytesMax: 400_000,
+        redoEventsMax: putsEach * checkpointsForBound,
+        groupPagesMax: 4,
+      });
+      const rng = new SeededRng(6);
+      for (let n = 0; n < keys; n++) {
+        cold.put(name(n), "old");
+      }
+      cold.checkpoint();
+      const groupCount = cold.engine.scanRange(dataRecords.groupRange).length;
+      while (shares.length < 8 * checkpointsForBound) {
+        for (let n = 0; n < putsEach; n++) {
+          cold.put(name(rng.below(keys)), "new");
+        }
+        const { operations } = cold.store.checkpoint();
+        cold.engine.write(operations, 0, true);
+        cold.store.checkpointDone();
+        const groups = operations.filter(({ key }) => parseRecordKey(key).kind === "group");
+        shares.push(groups.length / groupCount);
+      }
+    });
+
+    it("writes little of it at a time", () => {
+      expect(Math.max(...shares)).toBeLessThan(4 / checkpointsForBound);
+    });
+
+    it("writes it about once for each bound", () => {
+      const times = shares.reduce((sum, share) => sum + share) / 8;
+      expect(times).toBeGreaterThan(0.8);
+      expect(times).toBeLessThan(1.2);
+    });
+  });
+
+  it("writes thousands of patches in several checkpoints, each of which asks for the next", () => {
+    const cold = new ColdStore({ records: dataRecords, pageSizeBytesMax: 600, groupPagesMax: 16 });
+    const writeBack = (): number[] => {
+      const counts: number[] = [];
+      cold.store.writeBack();
+      do {
+        const { operations } = cold.store.checkpoint();
+        cold.engine.write(operations, 0, true);
+        cold.store.checkpointDone();
+        counts.push(operations.length);
+      } while (cold.store.pendingBytes >= 2 ** 20);
+      expect(cold.store.isWrittenBack).toBe(true);
+      return counts;
+    };
+    for (let n = 0; n < 45_000; n++) {
+      cold.put(name(n), "");
+    }
+    writeBack();
+    for (let n = 0; n < 45_000; n += 10) {
+      cold.put(name(n), "");
+    }
+    const counts = writeBack();
+    expect(counts.reduce((sum, count) => sum + count)).toBeGreaterThan(4_200);
+    expect(Math.max(...counts)).toBeLessThan(2_200);
   });
 
   it("has nothing to read once all is written back, a share at a time", () => {
