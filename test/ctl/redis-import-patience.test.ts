@@ -1,6 +1,8 @@
 // quoratectl import and export with --redis, while they write nothing for a long time.
 
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
@@ -51,8 +53,20 @@ it.skipIf(!isRedisInstalled())("ends an export whose prefix has found no key yet
   expect(await runControl(args, { XDG_CONFIG_HOME: "/nonexistent" }, io), io.err).toBe(5);
 });
 
-const open = ({ port }: RedisServer, answerMs: number): Promise<RedisConnection> =>
-  RedisConnection.open({ name: "server", host: "127.0.0.1", port }, { dialMs: 10_000, answerMs });
+it("ends an export that waits for an answer", async () => {
+  const io = new MemoryIo();
+  const silent = createServer((socket) => socket.once("data", () => io.interrupt()));
+  onTestFinished(() => void silent.close());
+  await once(silent.listen(0, "127.0.0.1"), "listening");
+  const { port } = silent.address() as AddressInfo;
+  const args = [`--endpoints=127.0.0.1:${port}`, "export", "--redis"];
+  expect(await runControl(args, { XDG_CONFIG_HOME: "/nonexistent" }, io), io.err).toBe(5);
+});
+
+function open({ port }: RedisServer, answerMs: number, busyMs?: number): Promise<RedisConnection> {
+  const address = { name: "server", host: "127.0.0.1", port };
+  return RedisConnection.open(address, { dialMs: 10_000, answerMs, busyMs });
+}
 
 it.skipIf(!isRedisInstalled())("keeps its connection where idle ones are closed", async () => {
   await using server = await RedisServer.start("--timeout", "3");
@@ -69,4 +83,19 @@ it.skipIf(!isRedisInstalled())("blames a silent server, but none for its own pau
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_100);
   expect(await reply).toBe(0);
   await expect(connection.run(["BLPOP", "k", "0"])).rejects.toThrow("no answer in time");
+});
+
+it.skipIf(!isRedisInstalled())("waits for a long command while others are answered", async () => {
+  await using server = await RedisServer.start();
+  using connection = await open(server, 2_000, 60_000);
+  expect(await connection.run(["BLPOP", "k", "3"])).toBeNull();
+});
+
+it.skipIf(!isRedisInstalled())("waits neither for ever, nor for a server that hangs", async () => {
+  await using server = await RedisServer.start();
+  using brief = await open(server, 500, 1_000);
+  await expect(brief.run(["BLPOP", "k", "0"])).rejects.toThrow("no answer in time");
+  using patient = await open(server, 500, 3_600_000);
+  const replies = patient.runAll([["CLIENT", "PAUSE", "3600000"], ["PING"]]);
+  await expect(replies).rejects.toThrow("no answer in time");
 });

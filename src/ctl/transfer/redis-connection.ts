@@ -2,6 +2,7 @@
 
 import { once } from "node:events";
 import { connect as connectPlain, isIP, type Socket } from "node:net";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import type { TlsOptions } from "../../client/index.ts";
 import { CommandError, exitCodes, textOf } from "../command-line/failure.ts";
@@ -25,6 +26,8 @@ export interface RedisTimeouts {
   readonly dialMs: number;
   /** How long a server may be silent while it owes an answer. */
   readonly answerMs: number;
+  /** The same for one that answers on another connection meanwhile. Without it none is tried. */
+  readonly busyMs?: number | undefined;
 }
 
 /** Strings are ASCII. */
@@ -36,30 +39,24 @@ interface Waiting {
 }
 
 const keepAliveMs = 1_000;
+const probeMs = 1_000;
 
 export class RedisConnection implements Disposable {
   readonly #socket: Socket;
-  readonly #name: string;
+  readonly #address: RedisAddress;
+  readonly #timeouts: RedisTimeouts;
   readonly #replies = new ReplyReader();
   readonly #waiting: Waiting[] = [];
   #failure: Error | undefined;
 
-  private constructor(socket: Socket, name: string, answerMs: number) {
+  private constructor(socket: Socket, address: RedisAddress, timeouts: RedisTimeouts) {
     this.#socket = socket;
-    this.#name = name;
+    this.#address = address;
+    this.#timeouts = timeouts;
     socket.on("data", (chunk: Buffer) => this.#take(chunk));
     socket.on("error", (error) => this.#fail(textOf(error)));
     socket.on("close", () => this.#fail("the connection was closed"));
-    socket.setTimeout(answerMs).on("timeout", () => {
-      // If this process was busy or stopped, the answer may only be unread.
-      const { bytesRead } = socket;
-      const [oldest] = this.#waiting;
-      setImmediate(() => {
-        if (oldest !== undefined && socket.bytesRead === bytesRead) {
-          this.#fail("no answer in time");
-        }
-      });
-    });
+    socket.setTimeout(timeouts.answerMs).on("timeout", () => void this.#endIfSilent());
     const pings = setInterval(() => this.#keepAlive(), keepAliveMs).unref();
     socket.on("close", () => clearInterval(pings));
   }
@@ -79,7 +76,7 @@ export class RedisConnection implements Disposable {
       });
     }
     socket.setNoDelay(true);
-    const connection = new RedisConnection(socket, address.name, timeouts.answerMs);
+    const connection = new RedisConnection(socket, address, timeouts);
     const { username = "", password = "" } = address;
     if (username !== "" || password !== "") {
       const reply = await connection.run([
@@ -113,6 +110,12 @@ export class RedisConnection implements Disposable {
     return Promise.all(replies);
   }
 
+  /** Nobody waits for an answer any longer. For who only reads. */
+  interrupt(): void {
+    this.#failure ??= new CommandError(exitCodes.interrupted, "interrupted");
+    this.#socket.destroy();
+  }
+
   [Symbol.dispose](): void {
     this.#socket.destroy();
   }
@@ -122,6 +125,35 @@ export class RedisConnection implements Disposable {
     if (this.#waiting.length === 0) {
       // The next command tells of a failure.
       this.run(["PING"]).catch(() => undefined);
+    }
+  }
+
+  async #endIfSilent(): Promise<void> {
+    const { answerMs, busyMs = 0 } = this.#timeouts;
+    const { bytesRead } = this.#socket;
+    const [oldest] = this.#waiting;
+    const isSilent = (): boolean =>
+      oldest !== undefined && this.#socket.bytesRead === bytesRead && this.#failure === undefined;
+    // If this process was busy or stopped, the answer may only be unread.
+    await nextTurn();
+    const untilMs = performance.now() + busyMs - answerMs;
+    while (isSilent() && performance.now() < untilMs && (await this.#isAlive())) {
+      await sleep(probeMs, undefined, { ref: false });
+    }
+    if (isSilent()) {
+      this.#fail("no answer in time", "--command-timeout lets it wait longer");
+    }
+  }
+
+  /** A refusal for want of a login is an answer too. */
+  async #isAlive(): Promise<boolean> {
+    const address = { ...this.#address, username: "", password: "" };
+    try {
+      using other = await RedisConnection.open(address, { ...this.#timeouts, busyMs: 0 });
+      await other.run(["PING"]);
+      return true;
+    } catch {
+      return false;
     }
   }
 
@@ -135,8 +167,9 @@ export class RedisConnection implements Disposable {
     }
   }
 
-  #fail(text: string): void {
-    this.#failure ??= new CommandError(exitCodes.badConnection, `${this.#name}: ${text}`);
+  #fail(text: string, hint?: string): void {
+    const message = `${this.#address.name}: ${text}`;
+    this.#failure ??= new CommandError(exitCodes.badConnection, message, hint);
     this.#socket.destroy();
     for (const { reject } of this.#waiting.splice(0)) {
       reject(this.#failure);
@@ -198,7 +231,10 @@ function addressOf(endpoint: string, { tls, auth }: Connection): RedisAddress {
 }
 
 /** To the first endpoint that answers, as a Redis client. Fails with CommandError. */
-export async function connectToCluster(connection: Connection): Promise<RedisConnection> {
+export async function connectToCluster(
+  connection: Connection,
+  busyMs?: number,
+): Promise<RedisConnection> {
   if (connection.token !== undefined) {
     throw new CommandError(
       exitCodes.badArguments,
@@ -206,7 +242,7 @@ export async function connectToCluster(connection: Connection): Promise<RedisCon
       "give --user and --password",
     );
   }
-  const timeouts = timeoutsOf(connection);
+  const timeouts = { ...timeoutsOf(connection), busyMs };
   let failure: unknown;
   for (const endpoint of connection.endpoints) {
     try {

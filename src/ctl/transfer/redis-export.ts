@@ -1,6 +1,7 @@
 // export --redis: writes the keys of Redis clients to a file as Redis saves it, which Redis and
 // import --redis read.
 
+import { addAbortListener } from "node:events";
 import { concatBytes } from "../../base/index.ts";
 import type { Context } from "../command-line/context.ts";
 import { CommandError, exitCodes } from "../command-line/failure.ts";
@@ -11,6 +12,8 @@ import { RedisServerKeys } from "./redis-source.ts";
 
 /** A write for each key would take longer than reading it. */
 const writtenBytesTarget = 256 * 1024;
+/** A member may take a minute to dump ten million elements, and others may be first in line. */
+const dumpMsMax = 15 * 60_000;
 
 export interface RedisExport {
   readonly keys: number;
@@ -25,8 +28,10 @@ export async function exportRedis(
   write: (bytes: Uint8Array) => Promise<void>,
 ): Promise<RedisExport> {
   const { contentOfDump, SavedFileWriter } = await import("../../redis/rdb/saved-file.ts");
-  using source = await connectToCluster(context.connection);
-  const server = new RedisServerKeys(source, "the cluster", context.io.interruption());
+  using source = await connectToCluster(context.connection, dumpMsMax);
+  const interruption = context.io.interruption();
+  using _ = addAbortListener(interruption, () => source.interrupt());
+  const server = new RedisServerKeys(source, "the cluster", interruption);
   const file = new SavedFileWriter();
   const found = prefix.length === 0 ? await server.libraries() : [];
   const libraries = found.filter((code) => code !== undefined);

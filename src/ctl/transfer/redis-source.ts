@@ -6,6 +6,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { totalLength } from "../../base/index.ts";
 import type { SavedExtras } from "../../redis/rdb/saved-file.ts";
 import { CommandError, exitCodes, failIfInterrupted } from "../command-line/failure.ts";
+import { visible } from "../output/visible.ts";
 import type { RedisAddress, RedisConnection } from "./redis-connection.ts";
 import { RedisRefusal, type RedisReply } from "./redis-replies.ts";
 
@@ -209,7 +210,7 @@ export class RedisServerKeys {
     for (const [at, key] of keys.entries()) {
       const dumped = replies[keys.length + 1 + at];
       if (dumped instanceof RedisRefusal && dumped.text.startsWith(tooMuch)) {
-        replies[keys.length + 1 + at] = await this.#dumpInParts(key, dumped);
+        replies[keys.length + 1 + at] = await this.#dumpInParts(databaseIndex, key);
       }
     }
     const bytes = totalLength(replies.filter((reply) => reply instanceof Uint8Array));
@@ -228,11 +229,15 @@ export class RedisServerKeys {
     });
   }
 
-  /** For a string that a member does not give at once; `refusal` for any other value. */
-  async #dumpInParts(key: Uint8Array, refusal: RedisRefusal): Promise<RedisReply> {
+  /** For a string that a member does not give at once. Fails for any other value. */
+  async #dumpInParts(databaseIndex: number, key: Uint8Array): Promise<RedisReply> {
     const length = await this.#server.run(["STRLEN", key]);
     if (typeof length !== "number") {
-      return refusal;
+      throw new CommandError(
+        exitCodes.error,
+        `key ${visible(key)} of database ${databaseIndex} is too large to be read at once`,
+        "snapshot save takes keys of any size",
+      );
     }
     const text = new Uint8Array(length);
     for (let start = 0; start < length; start += bytesAtOnceTarget) {
