@@ -9,7 +9,6 @@ import {
   PassingMap,
   type Rng,
   system,
-  utf8,
 } from "../base/index.ts";
 import type { KeyRange, NodeHandle } from "../node/handle.ts";
 import type { LargeReplies } from "../port/index.ts";
@@ -58,7 +57,7 @@ import { ReadOnlyScripts } from "./read-only-scripts.ts";
 import { retryInSteps } from "./refused-writes.ts";
 import type { ErrorReply, Reply } from "./reply.ts";
 import { luaEngine } from "./scripts/engine.ts";
-import type { Run } from "./step-size.ts";
+import { runWith } from "./step-size.ts";
 
 /**
  * Elements that one entry of the log takes, of a command on very many: others have their turn
@@ -280,14 +279,13 @@ export class MemberData implements DataAccess {
     if (!changesData(command) && !isJoined(command)) {
       return (await this.#read(caller, [command], onExecuted))[0] as Reply;
     }
-    const run: Run = async (name, args) => {
-      const bytes = args.map((arg) => (typeof arg === "number" ? utf8(String(arg)) : arg));
-      const part = { ...command, name, args: bytes };
+    const run = runWith(async (name, args) => {
+      const part = { ...command, name, args };
       const replies = changesData(part)
         ? this.#addWrites(caller, [part], onExecuted, undefined, true)
         : this.#read(caller, [part], undefined);
       return (await replies)[0] as Reply;
-    };
+    });
     const store = () =>
       this.#results.store(caller, command, onExecuted, () => run(command.name, command.args));
     return retryInSteps(run, command, stepMax, this.#handle.status().featureLevel, store);

@@ -1,10 +1,20 @@
 // How many elements one entry of the log takes, of a command that is too much work as a whole.
 
+import { utf8 } from "../base/index.ts";
 import { tooLarge } from "./commands/limits.ts";
 import type { Reply } from "./reply.ts";
 
 /** Executes a command in place of the client's. */
 export type Run = (name: string, args: readonly (Uint8Array | number)[]) => Promise<Reply>;
+
+/** For what takes all arguments as bytes. */
+export function runWith(execute: (name: string, args: Uint8Array[]) => Promise<Reply>): Run {
+  return (name, args) =>
+    execute(
+      name,
+      args.map((arg) => (typeof arg === "number" ? utf8(String(arg)) : arg)),
+    );
+}
 
 /** Gives the reply of a command on so many elements. */
 export type Step = (count: number) => Promise<Reply>;

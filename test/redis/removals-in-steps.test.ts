@@ -3,7 +3,7 @@ import { utf8 } from "../../src/base/index.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { retryInSteps } from "../../src/redis/refused-writes.ts";
 import type { Reply } from "../../src/redis/reply.ts";
-import type { Run } from "../../src/redis/step-size.ts";
+import { type Run, runWith } from "../../src/redis/step-size.ts";
 import { CommandWorld, plain } from "./command-world.ts";
 import { commandOf } from "./redis-cluster.ts";
 
@@ -28,11 +28,10 @@ function inSteps(
   beforeStep?: (name: string) => void,
   featureLevel = 21,
 ): Promise<Reply> {
-  const run: Run = async (name, args) => {
+  const run = runWith(async (name, args) => {
     beforeStep?.(name);
-    const bytes = args.map((arg) => (typeof arg === "number" ? utf8(String(arg)) : arg));
-    return world.execute(0, name, bytes);
-  };
+    return world.execute(0, name, args);
+  });
   return retryInSteps(run, commandOf(line), 5, featureLevel);
 }
 
@@ -229,11 +228,10 @@ it.each([
 ])("finishes %s where its elements become too large for a step", async (line) => {
   const [stepped, whole] = [filled(), filled()];
   let writes = 0;
-  const run: Run = async (name, args) => {
-    const bytes = args.map((arg) => (typeof arg === "number" ? utf8(String(arg)) : arg));
+  const run = runWith(async (name, args) => {
     const isRefused = name === commandOf(line).name && ++writes === 2;
-    return isRefused ? tooLarge : stepped.execute(0, name, bytes);
-  };
+    return isRefused ? tooLarge : stepped.execute(0, name, args);
+  });
   expect(await retryInSteps(run, commandOf(line), 5, 23)).toBe(whole.run(line));
   expect(contentOf(stepped)).toEqual(contentOf(whole));
   expect(writes).toBeGreaterThan(8);

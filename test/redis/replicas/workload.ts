@@ -72,10 +72,10 @@ const drawn: Readonly<Record<string, Draw>> = {
 };
 
 /** With as many arguments as the log takes. */
-export function drawLine(template: Template, rng: SeededRng): CommandLine {
+export function drawLine(template: Template, rng: SeededRng, words = drawn): CommandLine {
   const { arity } = loggedCommands.get(template.name) as { readonly arity: number };
   for (;;) {
-    const line = template.draw(rng, drawn);
+    const line = template.draw(rng, words);
     if (arity < 0 ? line.length >= -arity : line.length === arity) {
       return line;
     }

@@ -9,6 +9,7 @@ import { ErrorReply, type Reply } from "../../../src/redis/reply.ts";
 import { CommandWorld } from "../../redis/command-world.ts";
 import { families, keyNames, values } from "../../redis/compare/families.ts";
 import { type Draw, type Template, templatesOf } from "../../redis/compare/templates.ts";
+import { drawLine } from "../../redis/replicas/workload.ts";
 import { textOf } from "../../redis/reply-text.ts";
 import type { Marks } from "../marks.ts";
 import { pick } from "../options.ts";
@@ -111,10 +112,8 @@ export class OwnKeys {
   #draw({ rng }: SimulatedClient): Words {
     for (;;) {
       const template = pick(rng, rng.below(8) === 0 ? general : this.#templates);
-      const line = template.draw(rng, drawn);
-      const arity = loggedCommands.get(template.name)?.arity ?? 0;
-      const hasArity = arity < 0 ? line.length >= -arity : line.length === arity;
-      if (hasArity && !unsuited.test(`${line.join(" ")} `)) {
+      const line = drawLine(template, rng, drawn);
+      if (!unsuited.test(`${line.join(" ")} `)) {
         return line.map((word) => this.#own(word)) as [string, ...string[]];
       }
     }

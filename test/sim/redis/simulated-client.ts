@@ -19,7 +19,7 @@ import { LargeResults } from "../../../src/redis/large-results.ts";
 import { MemberReads } from "../../../src/redis/member-reads.ts";
 import { retryInSteps } from "../../../src/redis/refused-writes.ts";
 import { luaEngine } from "../../../src/redis/scripts/engine.ts";
-import type { Run } from "../../../src/redis/step-size.ts";
+import { runWith } from "../../../src/redis/step-size.ts";
 import { ErrorReply } from "../../../src/redis/reply.ts";
 import type { Reply } from "../../../src/redis/reply.ts";
 import { plain } from "../../redis/command-world.ts";
@@ -141,10 +141,9 @@ export class SimulatedClient implements RedisClient {
   }
 
   async #inSteps({ data, results }: MemberDoor, command: DataCommand): Promise<Reply[]> {
-    const run: Run = async (name, words) => {
-      const args = words.map((word) => (typeof word === "number" ? utf8(String(word)) : word));
-      return (await execute(data, [{ ...command, name, args }]))[0] as Reply;
-    };
+    const run = runWith(
+      async (name, args) => (await execute(data, [{ ...command, name, args }]))[0] as Reply,
+    );
     const runWhole = (): Promise<Reply> => run(command.name, command.args);
     const store = () => results.store(system, command, undefined, runWhole);
     const stepMax = 1 + this.rng.below(4);
