@@ -16,6 +16,7 @@ import {
   writeU64,
 } from "../base/index.ts";
 import { checksumBytes, journalKey, openValue, sealValue } from "./engine-records.ts";
+import { keyOf, nameOf } from "./key-names.ts";
 import type { Database, Snapshot, StoredRow } from "./level-reader.ts";
 
 type Batch = ReturnType<Database["batch"]>;
@@ -112,7 +113,7 @@ export class GuardedDeletions {
     const isQuiet = this.#openHolds === 0;
     const begunHolds = this.#begunHolds;
     if (isQuiet && this.#rowCount > 0) {
-      this.#unsettled.forEach((name) => batch.del(Buffer.from(name, "latin1")));
+      this.#unsettled.forEach((name) => batch.del(keyOf(name)));
     }
     this.#addJournal(batch, linkNumber);
     if (this.#rowCount > 0) {
@@ -159,10 +160,6 @@ export class GuardedDeletions {
     writeU32(head, 8, this.#rowCount);
     putJournalRow(batch, 0, head);
   }
-}
-
-function nameOf(key: Uint8Array): string {
-  return Buffer.from(key).toString("latin1");
 }
 
 function putJournalRow(batch: Batch, number: number, value: Uint8Array): void {

@@ -339,6 +339,7 @@ class LevelEngine implements Engine {
   }
 
   async #reclaim(isPressing: () => boolean): Promise<number> {
+    const valueBytes = this.#values.sizeBytes;
     let wonBytes: number;
     try {
       const reclaimed = await reclaimValues({
@@ -354,7 +355,8 @@ class LevelEngine implements Engine {
       });
       wonBytes = reclaimed.wonBytes;
       if (!this.#isStopped()) {
-        wonBytes += await this.#rows.reclaim(reclaimed.rowBytes);
+        const writtenBytes = this.#values.sizeBytes + wonBytes - valueBytes;
+        wonBytes += await this.#rows.reclaim(reclaimed.rowBytes, writtenBytes);
       }
     } catch (error) {
       throw readFailure(`reclaiming space in ${this.#database.location}`, error);

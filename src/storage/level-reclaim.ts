@@ -15,6 +15,7 @@
 //
 // It is given up when the value log grows meanwhile by more than it is likely to win. So many
 // writes make LevelDB merge by itself, and the size of its tables then counts as what they need.
+// It is not begun if that much has been written since the pass began.
 
 import { assert } from "../base/index.ts";
 import { reservedFrom } from "./engine-records.ts";
@@ -60,10 +61,10 @@ export class RowReclaimer {
   }
 
   /**
-   * Merges everything if that is worth it. `rowBytes`: what all rows have now. Resolves with what it
-   * has won, bytes.
+   * Merges everything if that is worth it. `rowBytes`: what all rows have now. `writtenBytes`: what
+   * others have added to the value log during this pass. Resolves with what it has won, bytes.
    */
-  async reclaim(rowBytes: number): Promise<number> {
+  async reclaim(rowBytes: number, writtenBytes: number): Promise<number> {
     const { database, isHeld } = this.#rows;
     assert(isCompactable(database), "LevelDB can be told to merge a range");
     const neededBytes = rowBytes * (this.#tableShare ?? 0);
@@ -72,16 +73,18 @@ export class RowReclaimer {
     const isLittle = garbageBytes < neededBytes * garbageShareMin + garbageBytesMin;
     // LevelDB drops no row that was replaced after a view was opened.
     const isVain = this.#wasHeld && isHeld();
-    if (isVain || (this.#tableShare !== undefined && isLittle)) {
+    const likelyBytes = beforeBytes / 2;
+    if (isVain || writtenBytes > likelyBytes || (this.#tableShare !== undefined && isLittle)) {
       return 0;
     }
     this.#wasHeld = isHeld();
-    const valueBytesMax = this.#rows.valueBytes() + beforeBytes / 2;
+    const valueBytesMax = this.#rows.valueBytes() + likelyBytes;
     await mergeAll(database, this.#rows, valueBytesMax);
     const isClean = !this.#wasHeld && !isHeld() && rowBytes > 0;
     const afterBytes = await tableBytes(database);
     this.#tableShare = isClean ? Math.min(tableShareMax, afterBytes / rowBytes) : undefined;
-    return beforeBytes - afterBytes;
+    // What was written meanwhile does not undo what the pass has won elsewhere.
+    return Math.max(0, beforeBytes - afterBytes);
   }
 }
 

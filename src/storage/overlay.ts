@@ -6,6 +6,7 @@ import type { ScratchFile } from "./byte-files.ts";
 import { checksum } from "./checksum.ts";
 import type { PlacedValue } from "./engine-records.ts";
 import type { BatchOperation, EngineReader, ReadOptions, Row, ScanRange } from "./engine.ts";
+import { keyOf, nameOf } from "./key-names.ts";
 import { isPlaced } from "./level-reader.ts";
 import { joinReads } from "./value-places.ts";
 
@@ -91,7 +92,7 @@ export class Overlay implements EngineReader {
     const end = to && nameOf(to);
     return [...this.#changes.keys()]
       .filter((name) => name >= first && (end === undefined || name < end))
-      .map((name) => new Uint8Array(Buffer.from(name, "latin1")));
+      .map((name) => new Uint8Array(keyOf(name)));
   }
 
   async #read(places: readonly PlacedValue[]): Promise<Uint8Array[]> {
@@ -111,9 +112,4 @@ export class Overlay implements EngineReader {
     });
     return values;
   }
-}
-
-/** One character for each byte, so names are ordered as their keys are. */
-function nameOf(key: Uint8Array): string {
-  return Buffer.from(key).toString("latin1");
 }

@@ -10,11 +10,17 @@
 // Files with nothing alive go first, and together. Each step takes turns with checkpoints, and one
 // of those may write more than a file has.
 //
+// Reading all rows takes a busy member seconds, in which garbage piles up. So the scan that counts
+// also lists the keys of files that may be chosen. A second one is needed only where a list is
+// missing.
+//
 // New values go to new files, so the files examined here only become emptier. Values that have been
 // replaced in the meantime are skipped. A file is deleted only after every row that referred to it
 // is durable in its new form.
 
+import { assert, greatestOf } from "../base/index.ts";
 import { openStored } from "./engine-records.ts";
+import { keyOf, nameOf } from "./key-names.ts";
 import { restSince } from "./level-reclaim.ts";
 import { isPlaced } from "./level-reader.ts";
 import type { StoredRow } from "./level-reader.ts";
@@ -26,7 +32,7 @@ const smallShare = 1 / 4;
 const smallFilesMax = 16;
 /** Values written in one go, bytes. */
 const stepBytes = 4 * 1024 * 1024;
-/** Keys that are remembered at a time: some ten MiB. What is behind them is counted again. */
+/** Keys that one scan remembers: some ten MiB. What is behind them is counted again. */
 const listedKeysMax = 250_000;
 /**
  * Copying from a file that a view holds frees nothing until the view ends. But views may follow
@@ -58,6 +64,8 @@ interface CountedFile {
   readonly sizeBytes: number;
   aliveBytes: number;
   aliveValues: number;
+  /** Of its values, as `nameOf` gives them, sorted; undefined where they were not kept. */
+  keys: string[] | undefined;
 }
 
 export interface Reclaimed {
@@ -67,13 +75,16 @@ export interface Reclaimed {
   readonly wonBytes: number;
 }
 
-export async function reclaimValues(store: ReclaimedStore): Promise<Reclaimed> {
+export async function reclaimValues(
+  store: ReclaimedStore,
+  keysMax: number = listedKeysMax,
+): Promise<Reclaimed> {
   let wonBytes = 0;
   for (;;) {
-    const { files, rowBytes } = await countFiles(store);
+    const { files, rowBytes } = await countFiles(store, keysMax);
     const clearable = files.filter((file) => mayClear(store, file));
     const wasteful = wastefulFiles(clearable, store.fileBytes());
-    const listed = firstOf(wasteful);
+    const listed = firstOf(wasteful, keysMax);
     if (listed.length > 0 && !store.isStopped()) {
       await store.endFile();
       wonBytes += await clearFiles(store, listed);
@@ -92,12 +103,17 @@ function mayClear(store: ReclaimedStore, { number, sizeBytes, aliveBytes }: Coun
 
 async function countFiles(
   store: ReclaimedStore,
+  keysMax: number,
 ): Promise<{ files: readonly CountedFile[]; rowBytes: number }> {
   const files = new Map<number, CountedFile>();
+  const last = greatestOf(store.files().map(({ number }) => number));
   for (const { number, sizeBytes } of store.files()) {
-    files.set(number, { number, sizeBytes, aliveBytes: 0, aliveValues: 0 });
+    // The last one may get values that the scan does not see.
+    const keys = number === last ? undefined : [];
+    files.set(number, { number, sizeBytes, aliveBytes: 0, aliveValues: 0, keys });
   }
   let rowBytes = 0;
+  let keptKeys = 0;
   for await (const rows of store.rows()) {
     for (const [key, stored] of rows) {
       rowBytes += key.length + stored.length;
@@ -106,6 +122,7 @@ async function countFiles(
       if (file !== undefined && isPlaced(found)) {
         file.aliveBytes += found.length;
         file.aliveValues++;
+        keptKeys += keepKey(file, key, keptKeys < keysMax);
       }
     }
     if (store.isStopped()) {
@@ -113,6 +130,20 @@ async function countFiles(
     }
   }
   return { files: [...files.values()], rowBytes };
+}
+
+/** Adds to the list of a file, or gives the list up. Returns how many more keys are kept now. */
+function keepKey(file: CountedFile, key: Uint8Array, hasRoom: boolean): number {
+  const { keys } = file;
+  if (keys === undefined) {
+    return 0;
+  }
+  if (hasRoom && deadBytesOf(file) > file.sizeBytes * deadShareMax) {
+    keys.push(nameOf(key));
+    return 1;
+  }
+  file.keys = undefined;
+  return -keys.length;
 }
 
 /** What is to be cleared, the deadest file first. */
@@ -138,31 +169,30 @@ function deadBytesOf({ sizeBytes, aliveBytes }: CountedFile): number {
 }
 
 /** As many files as have their keys remembered at a time, at least one. */
-function firstOf(files: readonly CountedFile[]): readonly CountedFile[] {
+function firstOf(files: readonly CountedFile[], keysMax: number): readonly CountedFile[] {
   let keys = 0;
   const end = files.findIndex(({ aliveValues }, i) => {
     keys += aliveValues;
-    return i > 0 && keys > listedKeysMax;
+    return i > 0 && keys > keysMax;
   });
   return end < 0 ? files : files.slice(0, end);
 }
 
 /** Resolves with what it has won, bytes. */
 async function clearFiles(store: ReclaimedStore, files: readonly CountedFile[]): Promise<number> {
-  const keys = await listKeys(store, files);
-  // The list may be incomplete then.
+  await listMissingKeys(store, files);
+  // The lists may be incomplete then.
   if (store.isStopped()) {
     return 0;
   }
-  const isDead = ({ number }: CountedFile): boolean => keys.get(number)?.length === 0;
+  const isDead = ({ keys }: CountedFile): boolean => keys?.length === 0;
   let wonBytes = await forget(store, files.filter(isDead));
   for (const file of files.filter((each) => !isDead(each))) {
     // A view may have been opened since the files were chosen.
     if (!mayClear(store, file)) {
       continue;
     }
-    await copyValues(store, file, keys.get(file.number) ?? []);
-    keys.delete(file.number);
+    await copyValues(store, file);
     if (store.isStopped()) {
       break;
     }
@@ -171,16 +201,14 @@ async function clearFiles(store: ReclaimedStore, files: readonly CountedFile[]):
   return wonBytes;
 }
 
-async function copyValues(
-  store: ReclaimedStore,
-  file: CountedFile,
-  keys: readonly string[],
-): Promise<void> {
+async function copyValues(store: ReclaimedStore, file: CountedFile): Promise<void> {
+  const { keys } = file;
+  assert(keys !== undefined, "the keys of a file are listed before it is cleared");
   const valueBytes = Math.max(1, file.aliveBytes / Math.max(1, file.aliveValues));
   const step = Math.ceil(stepBytes / valueBytes);
   for (let from = 0; from < keys.length && !store.isStopped(); from += step) {
     const startedMs = performance.now();
-    const some = keys.slice(from, from + step).map((key) => Buffer.from(key, "latin1"));
+    const some = keys.slice(from, from + step).map(keyOf);
     await store.rewrite(some, file.number);
     if (!store.isPressing()) {
       await restSince(startedMs);
@@ -196,25 +224,28 @@ async function forget(store: ReclaimedStore, files: readonly CountedFile[]): Pro
   return files.reduce((sum, file) => sum + deadBytesOf(file), 0);
 }
 
-/**
- * The keys whose values are in `files`, sorted, as text of one byte a character, which is small. A
- * file that had none when it was counted may have got some before it was ended.
- */
-async function listKeys(
+/** The files must have been ended. */
+async function listMissingKeys(
   store: ReclaimedStore,
   files: readonly CountedFile[],
-): Promise<Map<number, string[]>> {
-  const keys = new Map(files.map(({ number }) => [number, [] as string[]]));
+): Promise<void> {
+  const lists = new Map<number, string[]>();
+  for (const file of files.filter(({ keys }) => keys === undefined)) {
+    file.keys = [];
+    lists.set(file.number, file.keys);
+  }
+  if (lists.size === 0) {
+    return;
+  }
   for await (const rows of store.rows()) {
     for (const [key, stored] of rows) {
       const found = openStored(key, stored);
       if (isPlaced(found)) {
-        keys.get(found.file)?.push(Buffer.from(key).toString("latin1"));
+        lists.get(found.file)?.push(nameOf(key));
       }
     }
     if (store.isStopped()) {
       break;
     }
   }
-  return keys;
 }

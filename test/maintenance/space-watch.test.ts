@@ -151,6 +151,22 @@ test("under steady overwriting passes follow each other before the files have gr
   expect(world.passesAtMs.length).toBeLessThan(30);
 });
 
+test("the rest after a long pass that won little ends when much garbage has come", async () => {
+  const world = new World();
+  world.inUse = 500 * mebibyte;
+  world.isCompacting = true;
+  world.size = 900 * mebibyte;
+  world.afterPass = 890 * mebibyte;
+  world.passMs = 10_000;
+  await world.run(11_000);
+  world.size += 50 * mebibyte;
+  await world.run(10_000);
+  expect(world.passesAtMs).toEqual([0]);
+  world.size += 50 * mebibyte;
+  await world.run(1_000);
+  expect(world.passesAtMs).toEqual([0, 21_000]);
+});
+
 test("after a long pass, what compaction did last has time to get to the files", async () => {
   const world = new World();
   world.isCompacting = true;

@@ -11,6 +11,7 @@ async function slicesMerged(
   growthBytes: number,
   rowBytes = tablesBytes / 2,
   heldPasses = 0,
+  writtenBytes = 0,
 ): Promise<readonly number[]> {
   let slices = 0;
   let pass = 1;
@@ -27,10 +28,10 @@ async function slicesMerged(
     isStopped: () => false,
     valueBytes: () => slices * growthBytes,
   });
-  await reclaimer.reclaim(rowBytes);
+  await reclaimer.reclaim(rowBytes, writtenBytes);
   const first = slices;
   pass++;
-  await reclaimer.reclaim(rowBytes);
+  await reclaimer.reclaim(rowBytes, 0);
   return [first, slices - first];
 }
 
@@ -40,6 +41,23 @@ it("goes through all of them while few come", async () => {
 
 it("is given up where it would keep more from being freed than it wins", async () => {
   expect(await slicesMerged(100 * mebibyte)).toEqual([2, 0]);
+});
+
+it("waits for a pass during which less is written", async () => {
+  expect(await slicesMerged(mebibyte, tablesBytes / 2, 0, tablesBytes)).toEqual([0, 8]);
+});
+
+it("wins nothing, and no less, if the tables grow meanwhile", async () => {
+  let sizeBytes = mebibyte;
+  const reclaimer = new RowReclaimer({
+    database: { approximateSize: async () => sizeBytes, compactRange: async () => undefined },
+    touch: async () => void (sizeBytes += mebibyte),
+    merging: (merge) => merge(),
+    isHeld: () => false,
+    isStopped: () => false,
+    valueBytes: () => 0,
+  });
+  expect(await reclaimer.reclaim(mebibyte, 0)).toBe(0);
 });
 
 it("is not repeated before a view ends", async () => {

@@ -151,11 +151,53 @@ test("a pass gains on writes that fill more than a file between two of its steps
   expect(Math.max(...sizes)).toBeLessThan(20 * fullBytes);
 });
 
-test("a pass that is stopped while it lists the keys takes no file for dead", async () => {
+/** The file that is being written is the deadest. Its one key is the last of all rows. */
+function storeWithDeadEnd(): ModelStore {
   const store = makeStore(1);
-  const endFile = vi.spyOn(store, "endFile");
+  store.step = () => undefined;
+  for (let n = 0; n < 40; n++) {
+    store.put("last key");
+  }
+  return store;
+}
+
+test("a pass reads the rows once", async () => {
+  const store = makeStore(1);
+  store.put("in a new file");
+  const [before, rows] = [store.sizeBytes, vi.spyOn(store, "rows")];
+  await reclaimValues(store);
+  expect(store.sizeBytes).toBeLessThan(0.75 * before);
+  expect(rows).toHaveBeenCalledOnce();
+});
+
+test("a pass keeps what came to the last file after the count", async () => {
+  const store = storeWithDeadEnd();
+  const last = store.files().length;
+  const endFile = store.endFile.bind(store);
+  vi.spyOn(store, "endFile").mockImplementationOnce(() => {
+    store.put("late key");
+    return endFile();
+  });
+  await reclaimValues(store);
+  expect(store.places.get("late key")?.file).toBeGreaterThan(last);
+});
+
+test("a pass clears files with more keys than it remembers at a time", async () => {
+  const seed = chosenSeed();
+  const store = makeStore(seed);
+  const rows = vi.spyOn(store, "rows");
+  await reclaimValues(store, 60);
+  expect(rows.mock.calls.length, `seed ${seed}`).toBeGreaterThan(1);
+  expect(store.sizeBytes, `seed ${seed}`).toBeLessThan(
+    (1.25 * keyCount + store.writes) * valueBytes,
+  );
+});
+
+test.each([1, 2])("a pass that is stopped in scan %i takes no file for dead", async (scan) => {
+  const store = storeWithDeadEnd();
+  const rows = vi.spyOn(store, "rows");
   const forget = vi.spyOn(store, "forget");
-  store.isStopped = () => endFile.mock.calls.length > 0;
+  store.isStopped = () => rows.mock.calls.length >= scan;
   await reclaimValues(store);
   expect(forget).not.toHaveBeenCalled();
 });

@@ -34,6 +34,8 @@ const excessBytesMin = 16 * 1024 * 1024;
 /** And when that excess has grown since the last pass: by this share, and by so many bytes. */
 const growthShareMin = 1 / 16;
 const growthBytesMin = 8 * 1024 * 1024;
+/** So many times that growth ends the rest after a pass that won little. */
+const restingGrowthMax = 3;
 const reclaimPauseMs = 30_000;
 /** The pause after a pass that won little, and after many such passes, milliseconds. */
 const vainPauseMs = 600_000;
@@ -108,9 +110,11 @@ export class SpaceWatch {
     this.#disarmWhenRoom(inUse, nowMs);
     const { excess, worthBytes, stored } = this.#garbage();
     this.#leftBytes = Math.min(this.#leftBytes, excess);
-    const hasGrown = excess - this.#leftBytes > Math.max(growthBytesMin, stored * growthShareMin);
+    const growth = (excess - this.#leftBytes) / Math.max(growthBytesMin, stored * growthShareMin);
+    const hasGrown = growth > 1;
     const isDue = this.#isReclaimDue(hasGrown, nowMs);
-    const isUrgent = hasGrown && this.#isPressing() && nowMs >= this.#urgentNotBeforeMs;
+    const hasRested = nowMs >= this.#urgentNotBeforeMs || growth > restingGrowthMax;
+    const isUrgent = hasGrown && hasRested && this.#isPressing();
     if (excess > worthBytes && (isDue || isUrgent)) {
       this.reclaim();
     }
