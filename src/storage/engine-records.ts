@@ -94,9 +94,6 @@ export function openStored(key: Uint8Array, stored: Uint8Array): Uint8Array | Pl
   if (stored.length >= checksumBytes) {
     const value = stored.subarray(checksumBytes);
     const sum = readU32(stored, 0);
-    if (checksum(value, checksum(key)) === sum) {
-      return value;
-    }
     if (value.length === placeBytes && checksum(value, checksum(key, placeSeed)) === sum) {
       return {
         file: readU32(value, 0),
@@ -104,6 +101,9 @@ export function openStored(key: Uint8Array, stored: Uint8Array): Uint8Array | Pl
         length: readU32(value, 12),
         sum: readU32(value, 16),
       };
+    }
+    if (checksum(value, checksum(key)) === sum) {
+      return value;
     }
   }
   throw new CorruptionError(
