@@ -35,6 +35,7 @@ export function regressions(): Regression[] {
         redis: false,
         scripts: false,
         allCommands: false,
+        cache: false,
         leaseReads: false,
       };
       return { name, found, options: { ...chooseOptions(options.seed, later), ...options } };

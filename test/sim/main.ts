@@ -1,13 +1,13 @@
 // npm run sim -- [--seed N | --seeds A..B | --lives N] [--faults a,b,...] [--secs S] [--trace]
 //                [--jobs N] [--twice N] [--shrink] [--until-failure] [--no-corpus]
-//                [--auth] [--redis] [--lease-reads] [--least-speed H]
+//                [--auth] [--redis] [--cache] [--lease-reads] [--least-speed H]
 //
 // Plays lives of simulated clusters and fails when a promise was broken, or when the run was too
 // small to prove anything, or slower than so many simulated hours a CPU-minute. Without a seed it
 // plays fresh ones, one or as many as --lives says, and prints which. With --auth all lives have
-// users, with --redis Redis clients, and with --lease-reads leaders that read by a lease, not only
-// those whose seed says so. With --twice so many, from the first on, are played again in other
-// processes, and must go the same way.
+// users, with --redis Redis clients, with --cache those of a cache, and with --lease-reads leaders
+// that read by a lease, not only those whose seed says so. With --twice so many, from the first on,
+// are played again in other processes, and must go the same way.
 
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
@@ -44,6 +44,7 @@ const { values } = readArguments(() =>
       "no-corpus": { type: "boolean", default: false },
       auth: { type: "boolean", default: false },
       redis: { type: "boolean", default: false },
+      cache: { type: "boolean", default: false },
       "lease-reads": { type: "boolean", default: false },
       "least-speed": { type: "string", default: "0" },
     },
@@ -100,7 +101,8 @@ function seedsToRepeat(seeds: readonly number[]): readonly number[] {
 /** What a life can be told to have, whatever its seed says. */
 const wantedParts = {
   ...(values.auth && { auth: true }),
-  ...(values.redis && { redis: true }),
+  ...(values.redis && { redis: true, cache: false }),
+  ...(values.cache && { redis: true, cache: true }),
   ...(values["lease-reads"] && { leaseReads: true }),
 };
 

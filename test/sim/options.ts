@@ -99,6 +99,8 @@ export interface SimOptions {
   readonly scripts: boolean;
   /** Whether further ones use streams, store large results, and send random commands. */
   readonly allCommands: boolean;
+  /** Whether Redis clients, if there are any, do nothing but use a cache and publish. */
+  readonly cache: boolean;
   /** Whether leaders read by a lease, as soon as all members know how. */
   readonly leaseReads: boolean;
 }
@@ -138,6 +140,8 @@ export function chooseOptions(seed: number, overrides: Partial<SimOptions> = {})
   const heartbeatIntervalMs = pick(rng, [50, 100, 100, 200]);
   const tiny = rng.below(3) > 0;
   const leaseReads = overrides.leaseReads ?? new SeededRng(seed, 21).below(2) === 0;
+  const usesStore = new SeededRng(seed, 20).below(3) === 0;
+  const cache = overrides.cache ?? (!usesStore && new SeededRng(seed, 25).below(10) === 0);
   const chosen: SimOptions = {
     seed,
     members: pick(rng, [1, 3, 3, 3, 5]),
@@ -171,13 +175,15 @@ export function chooseOptions(seed: number, overrides: Partial<SimOptions> = {})
     auth: new SeededRng(seed, 8).below(4) === 0,
     readsDuringInstall: new SeededRng(seed, 13).below(2) === 0,
     transferMs: pick(new SeededRng(seed, 40), [0, 0, 300, 1_500]),
-    olderMembers: pick(new SeededRng(seed, 18), [0, 0, 0, 1, 2]),
+    // Older ones may stay to the end, and then there is no cache.
+    olderMembers: cache ? 0 : pick(new SeededRng(seed, 18), [0, 0, 0, 1, 2]),
     stepKeysMax: pick(new SeededRng(seed, 14), [1, 2, 256]),
     introductionIntervalMs: pick(new SeededRng(seed, 17), [1_000, 3_000, 60_000]),
     operations: new SeededRng(seed, 19).below(2) === 0,
-    redis: new SeededRng(seed, 20).below(3) === 0,
+    redis: usesStore || cache,
     scripts: new SeededRng(seed, 23).below(2) === 0,
     allCommands: new SeededRng(seed, 24).below(3) === 0,
+    cache,
     leaseReads,
   };
   return { ...chosen, ...overrides };

@@ -1,13 +1,15 @@
 // The checks check: right histories of Redis clients pass, and each kind of lie is found.
 
 import { describe, expect, it } from "vitest";
-import { SeededRng } from "../../../src/base/index.ts";
+import { SeededRng, utf8 } from "../../../src/base/index.ts";
+import type { Happened } from "../../../src/redis/data-access.ts";
 import type { Plain } from "../../redis/command-world.ts";
 import { Call } from "./client.ts";
 import { type CounterCall, faultOfCounter } from "./counters.ts";
 import { faultOfGroup, type GroupCalls, type GroupState } from "./group-check.ts";
 import { faultOfScript } from "./known-scripts.ts";
 import { type Queue, QueueCheck } from "./queues.ts";
+import { MessageOrder, Subscriber } from "./subscriber.ts";
 
 describe("counters", () => {
   /** Linearizable by construction: each call takes effect within its time. */
@@ -183,5 +185,63 @@ describe("known scripts", () => {
     expect(faultOfScript({ stored: [stored], offered: [], lookups: back }, [flush])).toMatch(
       "nobody had stored",
     );
+  });
+});
+
+describe("subscribers", () => {
+  /** `a` and `b` overlap, and `c` is sent when both are acknowledged. */
+  function hear(...lists: readonly string[]): MessageOrder {
+    const order = new MessageOrder();
+    for (const [text, callMs] of Object.entries({ a: 0, b: 1, c: 10 })) {
+      order.calls.set(text, Object.assign(new Call(callMs), { returnMs: callMs + 5 }));
+    }
+    for (const list of lists) {
+      const subscriber = new Subscriber(order);
+      list.split(" ").forEach((word) => subscriber.hear(happenedOf(word)));
+    }
+    return order;
+  }
+
+  /** A letter is a message, a longer word an event of the key `k`. */
+  function happenedOf(word: string): Happened {
+    const [text, key] = [utf8(word), utf8("k")];
+    return word.length === 1
+      ? { events: [], messages: [{ channel: key, text, isSharded: false }] }
+      : {
+          events: [{ eventClass: "g", event: word, key, databaseIndex: 0 }],
+          messages: [],
+          isGap: word === "gap",
+        };
+  }
+
+  it("may begin late, and miss what lies in a gap", () => {
+    expect(() => hear("b append a c", "a c", "b gap c").check()).not.toThrow();
+  });
+
+  it.each([
+    [["a b c", "a c"], "one heard b; another c"],
+    [["a b", "a evicted b"], "one heard b; another evicted k, b"],
+    [["a gap a"], "heard twice"],
+    [["c a"], "overtaken"],
+    [["d"], "never sent"],
+    [["evicted evicted"], "was gone"],
+  ])("finds the fault of %j", (lists, fault) => {
+    expect(() => hear(...lists)).toThrow(fault);
+  });
+
+  it("finds a message that was refused and heard", () => {
+    const order = hear("a");
+    (order.calls.get("a") as Call).isRefused = true;
+    expect(() => order.check()).toThrow("refused");
+  });
+
+  it("holds a read to what was heard at its moment", () => {
+    const subscriber = new Subscriber(new MessageOrder());
+    ["del", "append"].forEach((word) => subscriber.hear(happenedOf(word)));
+    const judge = subscriber.beginRead("k");
+    subscriber.hear(happenedOf("evicted"));
+    expect(() => judge(0)).toThrow("have heard of 1");
+    expect(judge(1)).toBe(true);
+    expect(subscriber.beginRead("k")(0)).toBe(true);
   });
 });

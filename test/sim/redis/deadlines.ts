@@ -1,5 +1,5 @@
-// Keys with a deadline, each set once. None is gone early by true time, whatever happens to leaders
-// and clocks; and once the cluster is healed, none stays.
+// Keys, or fields of hashes, with a deadline, each set once. None is gone early by true time,
+// whatever happens to leaders and clocks; and once the cluster is healed, none stays.
 //
 // The members count the time from when they began, each by its own clock. If all of them are down,
 // their wall clocks are all that tells the time, and these are right. What the count was behind
@@ -21,8 +21,31 @@ export interface ClockRates {
   readonly max: number;
 }
 
-interface Timed {
+/** The commands for the thing of a number. */
+export interface TimedKind {
   readonly name: string;
+  set(number: number, lifeMs: number): string;
+  get(number: number): string;
+}
+
+export const timedKeys: TimedKind = {
+  name: "key",
+  set: (number, lifeMs) => `SET timed${number} ${lifeMs} PX ${lifeMs}`,
+  get: (number) => `GET timed${number}`,
+};
+
+/** Some hashes stay in one record, and often lose their last field. One grows beyond that. */
+const hashOf = (number: number): string => (number % 4 === 0 ? `few${number >> 4}` : "many");
+
+export const timedFields: TimedKind = {
+  name: "field",
+  set: (number, lifeMs) =>
+    `HSETEX ${hashOf(number)} PX ${lifeMs} FIELDS 1 ${number} ${".".repeat(400)}`,
+  get: (number) => `HGET ${hashOf(number)} ${number}`,
+};
+
+interface Timed {
+  readonly number: number;
   readonly lifeMs: number;
   readonly set: Call;
   /** When somebody was first told that it is gone. */
@@ -30,6 +53,7 @@ interface Timed {
 }
 
 export class Deadlines {
+  readonly #kind: TimedKind;
   readonly #marks: Marks;
   readonly #rates: ClockRates;
   readonly #blackoutsMs: readonly number[];
@@ -38,7 +62,8 @@ export class Deadlines {
   healthySinceMs = Number.POSITIVE_INFINITY;
 
   /** `blackoutsMs`: when all members were down. */
-  constructor(marks: Marks, rates: ClockRates, blackoutsMs: readonly number[]) {
+  constructor(kind: TimedKind, marks: Marks, rates: ClockRates, blackoutsMs: readonly number[]) {
+    this.#kind = kind;
     this.#marks = marks;
     this.#rates = rates;
     this.#blackoutsMs = blackoutsMs;
@@ -58,21 +83,22 @@ export class Deadlines {
       await this.#look(client, this.#keys[at] as Timed);
       return;
     }
-    const name = `timed${this.#keys.length}`;
+    const number = this.#keys.length;
     const choice = lifeMsChoices[rng.below(lifeMsChoices.length)] as number;
     const lifeMs = choice + rng.below(choice);
-    const { call, done } = client.run(0, `SET ${name} ${lifeMs} PX ${lifeMs}`);
-    this.#keys.push({ name, lifeMs, set: call, goneMs: Number.POSITIVE_INFINITY });
+    const { call, done } = client.run(0, this.#kind.set(number, lifeMs));
+    this.#keys.push({ number, lifeMs, set: call, goneMs: Number.POSITIVE_INFINITY });
     await done;
   }
 
   async #look(client: RedisClient, key: Timed): Promise<void> {
-    const { call, done } = client.run(0, `GET ${key.name}`);
+    const { call, done } = client.run(0, this.#kind.get(key.number));
     await done;
     if (call.replies === undefined) {
       return;
     }
-    const { name, lifeMs, set } = key;
+    const { number, lifeMs, set } = key;
+    const name = `timed ${this.#kind.name} ${number}`;
     if (call.replies[0] === null) {
       if (set.isBefore(call)) {
         const madeUpMs = this.#madeUpMs(set.callMs, call.returnMs);
@@ -82,12 +108,12 @@ export class Deadlines {
           () => `${name} was gone ${(earliestMs - call.returnMs).toFixed(1)} ms early`,
         );
         key.goneMs = Math.min(key.goneMs, call.returnMs);
-        this.#marks.hit("redis key expired");
+        this.#marks.hit(`redis ${this.#kind.name} expired`);
       }
       return;
     }
     demand(call.callMs <= key.goneMs, () => `${name} was gone, and is there again`);
-    this.#marks.hit("redis key alive");
+    this.#marks.hit(`redis ${this.#kind.name} alive`);
     // Who did not hear that it was set knows no end of the call either.
     const beganMs = Math.max(this.healthySinceMs, set.returnMs);
     const latestMs = beganMs + lifeMs / this.#rates.min + lateMsMax;

@@ -5,8 +5,9 @@ import type { SimMember } from "../member.ts";
 import type { SimOptions } from "../options.ts";
 import type { World } from "../world.ts";
 import { Activities } from "./activities.ts";
+import { Cache } from "./cache.ts";
 import type { RedisClient } from "./client.ts";
-import { type ClockRates, Deadlines } from "./deadlines.ts";
+import { type ClockRates, Deadlines, timedFields, timedKeys } from "./deadlines.ts";
 import { LargeResults } from "./large-results.ts";
 import { OwnKeys } from "./own-keys.ts";
 import { MemberDoors, SimulatedClient } from "./simulated-client.ts";
@@ -21,6 +22,9 @@ const scriptThinkMsMin = 400;
 /** The numbers of those that use streams and large results, and of the one with keys of its own. */
 const furtherClients = [6, 7];
 const ownerClient = 9;
+/** It lets fields of hashes expire. */
+const fieldClient = 15;
+const cacheClients = [10, 11, 12, 13];
 
 export class RedisLife {
   readonly #world: World;
@@ -34,6 +38,11 @@ export class RedisLife {
   readonly #further: readonly SimulatedClient[];
   readonly #owner: SimulatedClient;
   readonly #results: LargeResults;
+  readonly #fields: Deadlines;
+  readonly #fieldClient: RedisClient;
+  readonly #cacheClients: readonly SimulatedClient[];
+  /** Where there is one, its clients are the only ones. */
+  readonly #cache: Cache | undefined;
   #isOver = false;
 
   constructor(world: World) {
@@ -45,16 +54,25 @@ export class RedisLife {
     this.#clients = Array.from({ length: clients }, (_, number) => client(number));
     this.#observer = client(clients + (clients % 2 === 0 ? 1 : 0));
     this.#store = new StoreWatch(world);
-    this.#deadlines = new Deadlines(marks, clockRates(options), world.blackoutsMs);
+    this.#deadlines = new Deadlines(timedKeys, marks, clockRates(options), world.blackoutsMs);
+    this.#fields = new Deadlines(timedFields, marks, clockRates(options), world.blackoutsMs);
     this.#activities = new Activities(marks, this.#deadlines);
     this.#scripters = options.scripts ? scriptClients.map(client) : [];
     this.#further = furtherClients.map(client);
     this.#owner = client(ownerClient);
     this.#results = new LargeResults(marks);
+    this.#fieldClient = client(fieldClient);
+    this.#cacheClients = cacheClients.map(client);
+    this.#cache = options.cache ? new Cache(world) : undefined;
   }
 
   begin(): void {
     this.#store.begin();
+    const cache = this.#cache;
+    if (cache !== undefined) {
+      this.#cacheClients.forEach((client) => this.#onceUpgraded(client, () => cache.play(client)));
+      return;
+    }
     for (const client of this.#clients) {
       this.#guard(this.#live(client, thinkMsMin, () => this.#activities.play(client)));
     }
@@ -67,18 +85,21 @@ export class RedisLife {
   }
 
   #beginFurther(): void {
-    const { marks, members } = this.#world;
-    const isUpgraded = (): boolean =>
-      members.every(({ node, featureLevel }) => !node || featureLevel === newestFeatureLevel);
-    const begin = (client: RedisClient, turn: () => Promise<void>): void =>
-      this.#guard(this.#live(client, thinkMsMin, async () => (isUpgraded() ? turn() : undefined)));
     for (const client of this.#further) {
-      begin(client, () =>
+      this.#onceUpgraded(client, () =>
         client.rng.below(4) === 0 ? this.#results.play(client) : this.#activities.playJobs(client),
       );
     }
-    const ownKeys = new OwnKeys(marks);
-    begin(this.#owner, () => ownKeys.play(this.#owner));
+    const ownKeys = new OwnKeys(this.#world.marks);
+    this.#onceUpgraded(this.#owner, () => ownKeys.play(this.#owner));
+    this.#onceUpgraded(this.#fieldClient, () => this.#fields.play(this.#fieldClient));
+  }
+
+  #onceUpgraded(client: RedisClient, turn: () => Promise<void>): void {
+    const { members } = this.#world;
+    const isUpgraded = (): boolean =>
+      members.every(({ node, featureLevel }) => !node || featureLevel === newestFeatureLevel);
+    this.#guard(this.#live(client, thinkMsMin, async () => (isUpgraded() ? turn() : undefined)));
   }
 
   /** The clients ask for nothing more. */
@@ -89,6 +110,7 @@ export class RedisLife {
   /** A quorum is up and connected from now on. */
   healed(): void {
     this.#deadlines.healthySinceMs = this.#world.scheduler.nowMs;
+    this.#fields.healthySinceMs = this.#world.scheduler.nowMs;
   }
 
   #guard(work: Promise<void>): void {
@@ -109,8 +131,13 @@ export class RedisLife {
   async settle(healed: readonly SimMember[]): Promise<void> {
     let isDone = false;
     const look = async (): Promise<void> => {
-      await this.#activities.settle(this.#observer);
-      await this.#results.settle(this.#observer);
+      if (this.#cache === undefined) {
+        await this.#activities.settle(this.#observer);
+        await this.#results.settle(this.#observer);
+        await this.#fields.settle(this.#observer);
+      } else {
+        await this.#cache.settle(this.#observer, healed);
+      }
       isDone = true;
     };
     this.#guard(look());
@@ -124,6 +151,7 @@ export class RedisLife {
   check(): void {
     this.#activities.check();
     this.#results.check();
+    this.#cache?.check();
   }
 }
 

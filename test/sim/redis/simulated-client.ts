@@ -31,7 +31,7 @@ import { briefly } from "../violation.ts";
 import type { World } from "../world.ts";
 import { type Asked, Call, type ExpectedErrors, type RedisClient } from "./client.ts";
 
-function commandsOf(databaseIndex: number, lines: readonly string[]): DataCommand[] {
+export function commandsOf(databaseIndex: number, lines: readonly string[]): DataCommand[] {
   return lines.map((line) => commandOf(databaseIndex, line.split(" ") as [string, ...string[]]));
 }
 
@@ -42,7 +42,8 @@ function commandOf(databaseIndex: number, [name, ...args]: Words): DataCommand {
 }
 
 /** What clients find at each member; it gathers what they write at the same time. */
-interface MemberDoor {
+export interface MemberDoor {
+  readonly node: QuorateNode;
   readonly data: MemberData;
   /** Sends a few rows in each part. */
   readonly results: LargeResults;
@@ -71,7 +72,7 @@ export class MemberDoors {
       });
       const reads = new MemberReads(node, data, this.#rng, scripts ?? luaEngine);
       const results = new LargeResults(data, reads, 3_000);
-      door = { data, results, blocked: new BlockedClients(data, process.clock) };
+      door = { node, data, results, blocked: new BlockedClients(data, process.clock) };
       this.#doors.set(process, door);
     }
     return door;
@@ -112,27 +113,27 @@ export class SimulatedClient implements RedisClient {
   run(databaseIndex: number, ...lines: readonly string[]): Asked {
     const commands = commandsOf(databaseIndex, lines);
     const onReplies = (): void => this.#world.marks.hit("redis pipeline answered in parts");
-    return this.#ask(lines, ({ data }) => execute(data, commands, onReplies));
+    return this.ask(lines, ({ data }) => execute(data, commands, onReplies));
   }
 
   send(databaseIndex: number, words: Words, errors: ExpectedErrors = {}): Asked {
     const command = commandOf(databaseIndex, words);
     const wait = commands.get(command.name)?.waits?.(command.args);
     return wait === undefined
-      ? this.#ask(words, ({ data }) => execute(data, [command]), errors)
-      : this.#ask(words, async (door) => [await executeWaiting(door, command, wait)]);
+      ? this.ask(words, ({ data }) => execute(data, [command]), errors)
+      : this.ask(words, async (door) => [await executeWaiting(door, command, wait)]);
   }
 
   /** As if the log had refused it as too large, where it has a way around that. */
   sendInSteps(databaseIndex: number, words: Words, errors: ExpectedErrors): Asked {
     const command = commandOf(databaseIndex, words);
-    return this.#ask(words, (door) => this.#inSteps(door, command), errors);
+    return this.ask(words, (door) => this.#inSteps(door, command), errors);
   }
 
   /** A pipeline, or one command as `sendInSteps`. The replies, errors too, are in RESP3. */
   exchange(databaseIndex: number, lines: readonly Words[], isInSteps: boolean): Asked {
     const commands = lines.map((words) => commandOf(databaseIndex, words));
-    return this.#ask(lines.flat(), async (door) => {
+    return this.ask(lines.flat(), async (door) => {
       const replies = isInSteps
         ? this.#inSteps(door, commands[0] as DataCommand)
         : execute(door.data, commands);
@@ -154,7 +155,7 @@ export class SimulatedClient implements RedisClient {
   wait(databaseIndex: number, line: string): Asked {
     const [command] = commandsOf(databaseIndex, [line]) as [DataCommand];
     const wait = commands.get(command.name)?.waits?.(command.args) as Wait;
-    return this.#ask([line], async (door) => {
+    return this.ask([line], async (door) => {
       const reply = await executeWaiting(door, command, wait);
       return [Array.isArray(reply) ? (reply[1] as Reply) : null];
     });
@@ -166,7 +167,7 @@ export class SimulatedClient implements RedisClient {
     watched: readonly WatchedKey[] = [],
   ): Asked {
     const commands = commandsOf(databaseIndex, lines);
-    return this.#ask(lines, ({ data }) => data.transact(system, commands, watched));
+    return this.ask(lines, ({ data }) => data.transact(system, commands, watched));
   }
 
   transactEach(databaseIndex: number, ...transactions: readonly (readonly string[])[]): Asked {
@@ -184,7 +185,7 @@ export class SimulatedClient implements RedisClient {
         this.#world.fail(new Error("others had their turn in the middle of a transaction"));
       }
     };
-    return this.#ask(transactions.flat(), ({ data }) =>
+    return this.ask(transactions.flat(), ({ data }) =>
       data.mixesPipelines
         ? execute(data, commands, onReplies)
         : data.transact(system, commands, []),
@@ -196,14 +197,15 @@ export class SimulatedClient implements RedisClient {
     keys: readonly string[],
   ): Promise<readonly WatchedKey[] | undefined> {
     let watched: readonly WatchedKey[] | undefined;
-    await this.#ask(["WATCH", ...keys], async ({ data }) => {
+    await this.ask(["WATCH", ...keys], async ({ data }) => {
       watched = await data.watch(system, databaseIndex, keys.map(utf8));
       return [];
     }).done;
     return watched;
   }
 
-  #ask(
+  /** Of any member, or of its own. `lines` are for the trace. */
+  ask(
     lines: readonly string[],
     ask: (door: MemberDoor) => Promise<readonly Reply[] | undefined> | readonly Reply[] | undefined,
     errors: ExpectedErrors = {},
