@@ -52,6 +52,8 @@
 //      set is filled without lookups (types/set-members.ts)
 //  24  results of any size are stored in steps (redis/large-results.ts), and LINSERT searches in
 //      steps (redis/commands/lists-search.ts)
+//  25  INCREX (redis/commands/strings-bounded.ts), the operators that BITOP has got in Redis 8.2,
+//      and AGGREGATE COUNT
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -95,5 +97,8 @@ export const earlyRefusalsLevel = 23;
 export const resumedRemovalLevel = 23;
 export const draftsLevel = 24;
 export const resumedInsertionLevel = 24;
+export const boundedCountersLevel = 25;
+export const furtherBitOperatorsLevel = 25;
+export const countingAggregateLevel = 25;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 24;
+export const newestFeatureLevel = 25;

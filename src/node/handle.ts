@@ -213,8 +213,8 @@ export interface DataHandle {
   readonly countsScriptReceivers: boolean;
   /** Whether members store scripts that only read. */
   readonly storesReadScripts: boolean;
-  /** Whether feature level 16 is in force. */
-  readonly areStreamsExtended: boolean;
+  /** The one in force. */
+  readonly featureLevel: number;
   /** Raises the feature level as far as all members know. Undefined if that is in force. */
   advanceFeatureLevel(): Promise<void> | undefined;
   /** Of the last change that listeners were told of. */

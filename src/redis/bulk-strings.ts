@@ -10,7 +10,7 @@ import {
   totalLength,
   utf8,
 } from "../base/index.ts";
-import { formatDouble, latin1 } from "./commands/arguments.ts";
+import { latin1, textOfDouble } from "./commands/arguments.ts";
 import { DoubleReply, MapReply, NullArray, type Reply } from "./reply.ts";
 
 type Item = Uint8Array | number | null | readonly Item[];
@@ -171,7 +171,7 @@ export class BulkStrings {
     } else if (typeof reply === "number" || typeof reply === "bigint") {
       this.#addLine(`:${reply}`);
     } else if (reply instanceof DoubleReply) {
-      const text = formatDouble(reply.value);
+      const text = textOfDouble(reply);
       this.#noteDifference(text.length);
       this.addText(text);
     } else if (reply === null || reply instanceof NullArray) {

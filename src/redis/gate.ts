@@ -84,7 +84,7 @@ export class Gate {
     ) {
       return noPermission;
     }
-    if (command.needsExtendedStreams === true && !data.areStreamsExtended) {
+    if (command.featureLevel !== undefined && data.featureLevel < command.featureLevel) {
       return stillUpgrading;
     }
     const { group, flags } = command;

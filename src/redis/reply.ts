@@ -72,9 +72,12 @@ export class BigNumberReply {
 export class DoubleReply {
   readonly kind = "double";
   readonly value: number;
+  /** Of a decimal, which may have more digits than `value`. */
+  readonly exactText: string | undefined;
 
-  constructor(value: number) {
+  constructor(value: number, exactText?: string) {
     this.value = value;
+    this.exactText = exactText;
   }
 }
 

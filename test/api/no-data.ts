@@ -1,6 +1,11 @@
 // The data store of a node whose protocols under test keep nothing there.
 
-import { type MemberId, QuorateError, toRevision } from "../../src/base/index.ts";
+import {
+  type MemberId,
+  newestFeatureLevel,
+  QuorateError,
+  toRevision,
+} from "../../src/base/index.ts";
 import type { DataHandle } from "../../src/node/handle.ts";
 
 export function noDataOf(memberId: MemberId): DataHandle {
@@ -22,7 +27,7 @@ export function noDataOf(memberId: MemberId): DataHandle {
     mixesPipelines: true,
     countsScriptReceivers: true,
     storesReadScripts: true,
-    areStreamsExtended: true,
+    featureLevel: newestFeatureLevel,
     advanceFeatureLevel: () => undefined,
     roomFor: () => undefined,
     sizeInUseBytes: 0,

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
-import { utf8 } from "../../src/base/index.ts";
+import { greatestOf, SeededRng, utf8 } from "../../src/base/index.ts";
+import { chosenSeed } from "../support/seed.ts";
 import { CommandWorld } from "./command-world.ts";
 
 it("reads and writes bits", () => {
@@ -41,6 +42,39 @@ it("counts in fields of any width", () => {
   expect(world.reply("BITFIELD_RO a GET i64 3")).toEqual([-(2n ** 63n)]);
   expect(world.run("BITFIELD_RO a SET u1 0 1")).toMatch(/only supports the GET subcommand$/);
   expect(world.run("BITFIELD a GET u64 0")).toMatch(/^ERR Invalid bitfield type/);
+});
+
+const bitRules: Readonly<Record<string, (first: boolean, others: number) => boolean>> = {
+  DIFF: (first, others) => first && others === 0,
+  DIFF1: (first, others) => !first && others > 0,
+  ANDOR: (first, others) => first && others > 0,
+  ONE: (first, others) => Number(first) + others === 1,
+};
+
+it.each(Object.entries(bitRules))("BITOP %s sets the bits that its rule names", (name, isSet) => {
+  const rng = new SeededRng(chosenSeed());
+  const world = new CommandWorld();
+  for (let round = 0; round < 40; round++) {
+    const sources = Array.from({ length: 2 + rng.below(3) }, () =>
+      Uint8Array.from({ length: 1 + rng.below(14) }, () => rng.below(256)),
+    );
+    sources.forEach((bytes, at) => world.run("SET", at, bytes));
+    const expected = new Uint8Array(greatestOf(sources.map(({ length }) => length)));
+    for (let bit = 0; bit < 8 * expected.length; bit++) {
+      const [at, mask] = [bit >> 3, 1 << (bit % 8)];
+      const [first, ...others] = sources.map((bytes) => ((bytes[at] ?? 0) & mask) !== 0);
+      const wanted = isSet(first === true, others.filter(Boolean).length);
+      expected[at] = (expected[at] as number) | (wanted ? mask : 0);
+    }
+    expect(world.run("BITOP", name, 0, ...sources.keys(), "none")).toBe(expected.length);
+    expect([...(world.reply("GET 0") as Uint8Array)]).toEqual([...expected]);
+  }
+});
+
+it.each(["DIFF", "DIFF1", "ANDOR"])("BITOP %s wants two sources", (name) => {
+  expect(new CommandWorld().run(`BITOP ${name.toLowerCase()} t a`)).toBe(
+    `ERR BITOP ${name} must be called with at least two source keys.`,
+  );
 });
 
 it("combines more strings than a function takes arguments", () => {

@@ -32,6 +32,7 @@ const cases: readonly (readonly [writes: string[], reads: string[]])[] = [
   [[`SET k v PXAT ${unixMs - 1}`], ofKey],
   [[`SET k v EXAT ${atSeconds}`], ofKey],
   [[`MSETEX 1 k v PXAT ${atMs}`], ofKey],
+  [[`INCREX k PXAT ${atMs}`], ofKey],
   [["SET k v", `GETEX k PXAT ${atMs}`], ofKey],
   [["SET k v EX 30", `EXPIREAT k ${atSeconds} GT`], ofKey],
   [["SET k v", "PEXPIREAT k 0"], ofKey],

@@ -93,7 +93,8 @@ it("stores what the same command stores in another key", () => {
     }
     const keys = any("own a b", "own a a", "b own a", "own a own", "own none b");
     const weights = keys.split(" ").map(() => any("1", "1", "1", score()));
-    const options = ` WEIGHTS ${weights.join(" ")} AGGREGATE ${any("SUM", "SUM", "MIN", "MAX")}`;
+    const aggregate = any("SUM", "SUM", "MIN", "MAX", "COUNT");
+    const options = ` WEIGHTS ${weights.join(" ")} AGGREGATE ${aggregate}`;
     const rest = `${isSorted ? "3 " : ""}${keys}${name === "ZUNIONSTORE" ? options : ""}`;
     const storedIn = (key: string) => [
       world.run(`${name} ${key} ${rest}`),

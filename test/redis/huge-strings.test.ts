@@ -58,6 +58,20 @@ it("does not read a dense one for a command that it would refuse", () => {
   ]);
 });
 
+it.each([
+  ["DIFF", [1, 0, 0]],
+  ["DIFF1", [0, 0, 1]],
+  ["ANDOR", [0, 1, 0]],
+  ["ONE", [1, 0, 1]],
+])("combines sparse bitmaps by %s", (operator, expected) => {
+  const world = new CommandWorld();
+  const bits = [5, 2 ** 30, lastBit];
+  bits.slice(0, 2).forEach((bit) => world.run(`SETBIT a ${bit} 1`));
+  bits.slice(1).forEach((bit) => world.run(`SETBIT b ${bit} 1`));
+  const reads = bits.map((bit) => `GETBIT a ${bit}`);
+  expect(logged(world, `BITOP ${operator} a a b`, ...reads)).toEqual([2 ** 29, ...expected]);
+});
+
 it("counts the names of the sources of BITOP for each piece", () => {
   const world = new CommandWorld();
   world.run("SETRANGE", "k", 2 ** 27, new Uint8Array(1_000_000));

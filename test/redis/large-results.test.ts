@@ -76,6 +76,7 @@ async function takeEvents(): Promise<Value[]> {
 it.each([
   "ZUNIONSTORE d 3 z odd s WEIGHTS 0.1 3 1",
   "ZINTERSTORE d 2 z s AGGREGATE MAX",
+  "ZUNIONSTORE d 2 z s AGGREGATE COUNT",
   "ZINTERSTORE d 2 z others",
   "ZDIFFSTORE d 2 z odd",
   "ZRANGESTORE d z 5 -5 REV",

@@ -132,6 +132,8 @@ const reads = [
   ]),
   "ZUNION 4 zset tiny even missing WEIGHTS 0 2 -1 1 WITHSCORES",
   "ZUNION 2 geo set AGGREGATE MAX",
+  "ZINTER 2 few zset WEIGHTS 2 3 AGGREGATE COUNT WITHSCORES",
+  "ZINTER 2 set zset AGGREGATE COUNT WITHSCORES",
   "ZINTER 3 zset set even WEIGHTS 0.5 2 3 WITHSCORES",
   "ZINTER 1 zset WEIGHTS 0 WITHSCORES",
   "ZDIFF 3 zset tiny even WITHSCORES",

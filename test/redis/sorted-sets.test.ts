@@ -97,6 +97,9 @@ it("combines sorted sets and plain sets", () => {
      ZUNION 3 a b s WITHSCORES -> ["x", 1, "y", 12, "z", 24, "w", 31]
      ZUNION 2 a b WEIGHTS 2 -1 AGGREGATE MIN WITHSCORES -> ["w", -30, "z", -20, "y", -10, "x", 2]
      ZINTER 2 a b AGGREGATE MAX WITHSCORES -> ["y", 10, "z", 20]
+     ZUNION 2 a b AGGREGATE COUNT WITHSCORES -> ["w", 1, "x", 1, "y", 2, "z", 2]
+     ZINTER 2 a b WEIGHTS 2 3 AGGREGATE COUNT WITHSCORES -> ["y", 5, "z", 5]
+     ZINTER 2 a b AGGREGATE COUNT AGGREGATE MAX WITHSCORES -> ["y", 10, "z", 20]
      ZDIFF 2 a s WITHSCORES -> ["x", 1, "y", 2]
      ZINTERCARD 2 a b -> 2
      ZINTERCARD 2 a b LIMIT 1 -> 1

@@ -16,7 +16,6 @@ import {
   type Clock,
   emptyBytes,
   exactRightsLevel,
-  extendedStreamsLevel,
   frequencyEvictionLevel,
   greatestOf,
   InternalError,
@@ -253,8 +252,8 @@ export class DataService implements DataHandle {
     return this.#core.machine.state.features.value >= storedReadScriptsLevel;
   }
 
-  get areStreamsExtended(): boolean {
-    return this.#core.machine.state.features.value >= extendedStreamsLevel;
+  get featureLevel(): number {
+    return this.#core.machine.state.features.value;
   }
 
   advanceFeatureLevel(): Promise<void> | undefined {

@@ -1,7 +1,7 @@
 // Arguments of commands: numbers and options as Redis reads them, and its errors for what is wrong.
 
 import { copyBytes, equalBytes, utf8 } from "../../base/index.ts";
-import { ErrorReply } from "../reply.ts";
+import { type DoubleReply, ErrorReply } from "../reply.ts";
 
 export const syntaxError = "ERR syntax error";
 export const notAnInteger = "ERR value is not an integer or out of range";
@@ -207,6 +207,10 @@ export function formatDouble(value: number): string {
   const decimals = text.length - text.indexOf(".") - 1;
   const isMedium = Math.abs(value) >= 0.001 && Math.abs(value) < 10_000;
   return decimals <= 6 || isMedium ? text : value.toExponential();
+}
+
+export function textOfDouble({ value, exactText }: DoubleReply): string {
+  return exactText ?? formatDouble(value);
 }
 
 function formatHuge(value: number): string {

@@ -33,7 +33,7 @@ export function endOfRun(bytes: Uint8Array, start: number, byte: number): number
   return at;
 }
 
-export type BitOperator = "AND" | "OR" | "XOR" | "NOT";
+export type BitOperator = "AND" | "OR" | "XOR" | "DIFF" | "NOT";
 
 function operate(operator: BitOperator, left: number, right: number): number {
   switch (operator) {
@@ -43,6 +43,8 @@ function operate(operator: BitOperator, left: number, right: number): number {
       return left | right;
     case "XOR":
       return left ^ right;
+    case "DIFF":
+      return left & ~right;
     default:
       return ~right;
   }
@@ -60,5 +62,21 @@ export function combine(target: Uint8Array, operator: BitOperator, source: Uint8
   }
   if (operator === "AND") {
     target.fill(0, at);
+  }
+}
+
+/** Adds the bits of `source` to `once`, and those that it had already to `twice`. */
+export function tally(once: Uint8Array, twice: Uint8Array, source: Uint8Array): void {
+  const [first, second, from] = [viewOf(once), viewOf(twice), viewOf(source)];
+  let at = 0;
+  for (const last = source.length - 4; at <= last; at += 4) {
+    const [had, word] = [first.getInt32(at, true), from.getInt32(at, true)];
+    second.setInt32(at, second.getInt32(at, true) | (had & word), true);
+    first.setInt32(at, had | word, true);
+  }
+  for (; at < source.length; at++) {
+    const [had, byte] = [once[at] as number, source[at] as number];
+    twice[at] = (twice[at] as number) | (had & byte);
+    once[at] = had | byte;
   }
 }

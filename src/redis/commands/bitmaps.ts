@@ -1,11 +1,17 @@
 // Strings as rows of bits, the highest bit of a byte first.
 
-import { emptyBytes, greatestOf, hugeStringsLevel, totalLength } from "../../base/index.ts";
+import {
+  emptyBytes,
+  furtherBitOperatorsLevel,
+  greatestOf,
+  hugeStringsLevel,
+  totalLength,
+} from "../../base/index.ts";
 import { type Database, pieceBytes, type Work } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { integerOf, optionOf, parseCount, parseInteger, syntaxError } from "./arguments.ts";
 import { type BitRange, countOnes, findBit } from "./bit-ranges.ts";
-import { type BitOperator, combine } from "./bit-runs.ts";
+import { type BitOperator, combine, tally } from "./bit-runs.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { stringBytesMaxAt } from "./limits.ts";
 
@@ -113,12 +119,16 @@ function bitpos(context: CommandContext, args: Args): Reply {
   return findBit(context, key, bit, range, bit === 0 && args.length < 4 ? end : -1);
 }
 
-const operators: readonly BitOperator[] = ["AND", "OR", "XOR", "NOT"];
+/** These combine the first source with the union of the others. */
+const asymmetricOperators = ["DIFF", "DIFF1", "ANDOR"] as const;
+const earlierOperators = ["AND", "OR", "XOR", "NOT"] as const;
+const operators = [...earlierOperators, ...asymmetricOperators, "ONE"] as const;
+type Operator = (typeof operators)[number];
 
 /** BITOP piece by piece, where any source has one. Returns the length of the result. */
 function combineHuge(
   { database, work }: CommandContext,
-  operator: Exclude<BitOperator, "NOT">,
+  operator: Exclude<Operator, "NOT">,
   target: Uint8Array,
   keys: Args,
 ): number {
@@ -126,7 +136,8 @@ function combineHuge(
   const offsets = new Set<number>();
   const sizes = keys.map((key) => database.storedStringBytes(key));
   const sparsest = keys[sizes.indexOf(sizes.reduce((a, b) => Math.min(a, b)))] as Uint8Array;
-  for (const key of operator === "AND" ? [sparsest] : keys) {
+  const isWithinFirst = operator === "DIFF" || operator === "ANDOR";
+  for (const key of operator === "AND" ? [sparsest] : isWithinFirst ? keys.slice(0, 1) : keys) {
     for (const { offset, bytes } of database.writtenParts(key, 0, length)) {
       for (let at = 0; at < bytes.length; at += pieceBytes) {
         offsets.add(offset + at);
@@ -144,7 +155,26 @@ function combineHuge(
   return length;
 }
 
-function combined(work: Work, operator: BitOperator, sources: Args, length: number): Uint8Array {
+function combined(work: Work, operator: Operator, sources: Args, length: number): Uint8Array {
+  const first = sources[0] as Uint8Array;
+  switch (operator) {
+    case "DIFF1":
+    case "ANDOR": {
+      const others = folded(work, "OR", sources.slice(1), length);
+      return folded(work, operator === "ANDOR" ? "AND" : "DIFF", [others, first], length);
+    }
+    case "ONE": {
+      const [once, twice] = [new Uint8Array(length), new Uint8Array(length)];
+      sources.forEach((source) => tally(once, twice, source));
+      combine(once, "DIFF", twice);
+      return once;
+    }
+    default:
+      return folded(work, operator, sources, length);
+  }
+}
+
+function folded(work: Work, operator: BitOperator, sources: Args, length: number): Uint8Array {
   const result = new Uint8Array(length);
   result.set(sources[0] as Uint8Array);
   for (const source of sources.slice(operator === "NOT" ? 0 : 1)) {
@@ -158,12 +188,16 @@ function bitop(context: CommandContext, args: Args): Reply {
   const { database, notify, work, featureLevel } = context;
   const [operation, target, ...keys] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
   const name = optionOf(operation);
-  const operator = operators.find((each) => each === name);
+  const known = featureLevel >= furtherBitOperatorsLevel ? operators : earlierOperators;
+  const operator = known.find((each) => each === name);
   if (operator === undefined) {
     throw new ErrorReply(syntaxError);
   }
   if (operator === "NOT" && keys.length > 1) {
     throw new ErrorReply("ERR BITOP NOT must be called with a single source key.");
+  }
+  if (keys.length === 1 && asymmetricOperators.some((each) => each === operator)) {
+    throw new ErrorReply(`ERR BITOP ${operator} must be called with at least two source keys.`);
   }
   // NOT would fill every hole.
   if (

@@ -100,8 +100,8 @@ function* filter(moment: Moment, sources: Sources, rule: Rule, take: TakeMember)
   );
 }
 
-function rescored(rule: Rule, score: number, { weight }: Source, otherScore: number): number {
-  return rule === "difference" ? score : rule(score, weight * otherScore);
+function rescored(rule: Rule, score: number, other: Source, otherScore: number): number {
+  return rule === "difference" ? score : rule(score, other.times(otherScore));
 }
 
 /** The same without reading the others whole, and only until `take` says true. */

@@ -28,6 +28,8 @@ export class Source {
    */
   size: number;
   weight = 1;
+  /** Each member counts as if its score were 1. */
+  ignoresScores = false;
 
   constructor(key: Uint8Array, collection: Collection, type: "set" | "zset") {
     this.key = key;
@@ -41,6 +43,11 @@ export class Source {
     if (this.#set instanceof ScoredMembers) {
       this.size = this.#set.size;
     }
+  }
+
+  /** May be no number. */
+  times(score: number): number {
+    return this.ignoresScores ? this.weight : this.weight * score;
   }
 
   scoreOf(member: Uint8Array): number | undefined {
@@ -118,8 +125,8 @@ export function numberOr0(value: number): number {
   return Number.isNaN(value) ? 0 : value;
 }
 
-export function weighted({ weight }: Source, score: number): number {
-  return numberOr0(weight * score);
+export function weighted(source: Source, score: number): number {
+  return numberOr0(source.times(score));
 }
 
 export function smallestFirst<Some extends readonly Source[]>(sources: Some): Some {

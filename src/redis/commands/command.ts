@@ -138,8 +138,8 @@ export interface Command {
   readonly keys: readonly [first: number, last: number, step: number];
   /** `args` as for `execute`. Must not throw for too few of them. */
   readonly keysOf?: (args: readonly Uint8Array[]) => readonly Uint8Array[];
-  /** Versions below feature level 16 do not know it, and would stop at it in the log. */
-  readonly needsExtendedStreams?: boolean;
+  /** Versions below this level do not know it, and would stop at it in the log. */
+  readonly featureLevel?: number;
   /** Their arities, by their names in upper case. */
   readonly subcommands?: Readonly<Record<string, number>>;
   /**

@@ -1,4 +1,4 @@
-// Sums of INCRBYFLOAT and HINCRBYFLOAT: exact, so that 0.1 + 0.2 is 0.3. Written without an
+// Sums of INCRBYFLOAT and its kin: exact, so that 0.1 + 0.2 is 0.3. Written without an
 // exponent, with 17 decimals at most. Their range is that of Redis' long double on x86-64, or that
 // of a double below `longDoublesLevel`.
 
@@ -58,6 +58,20 @@ export function addSummands(first: Summand, second: Summand, work: Work): Uint8A
     throw new ErrorReply("ERR increment would produce NaN or Infinity");
   }
   return utf8(format(sum));
+}
+
+/** The largest number, counted in the last decimal that is written. */
+export const unitsMax: bigint = magnitudeMax * 10n ** BigInt(decimalsMax);
+
+/** An infinity is one beyond `unitsMax`. */
+export function unitsOf({ exact, double }: Summand): bigint {
+  return exact === undefined
+    ? BigInt(Math.sign(double)) * (unitsMax + 1n)
+    : scaled(exact, decimalsMax);
+}
+
+export function formatUnits(units: bigint): string {
+  return format({ digits: units, decimals: decimalsMax });
 }
 
 function add(first: Decimal, second: Decimal): Decimal {

@@ -5,7 +5,6 @@ import {
   boundedWorkLevel,
   countedLoadsLevel,
   equalBytes,
-  extendedStreamsLevel,
   newestFeatureLevel,
 } from "../../base/index.ts";
 import {
@@ -19,7 +18,7 @@ import type { RedisMessage, RedisTransaction } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { CalledCommands } from "./called-commands.ts";
 import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
-import { commands, earlierCommands, loggedCommands } from "./index.ts";
+import { commandAt, loggedCommands } from "./index.ts";
 import { KeyUses, type UseKind, useKindOf } from "./key-uses.ts";
 import { readStepsMax, readTransactionStepsMax, stepsMax, tooLarge } from "./limits.ts";
 import type { Deferring, LongRead } from "./long-reads.ts";
@@ -89,7 +88,6 @@ export interface DeferredRead {
 export class Execution implements ScriptSurroundings, Deferring {
   readonly events: KeyEvent[] = [];
   readonly messages: PlacedMessage[] = [];
-  readonly commands: ReadonlyMap<string, Command>;
   readonly keySpace: KeySpace;
   readonly nowMs: number;
   readonly engine: ScriptEngine;
@@ -142,9 +140,12 @@ export class Execution implements ScriptSurroundings, Deferring {
     }
     this.nowMs = nowMs;
     this.engine = engine.inEdition(editionAt(featureLevel));
-    this.commands = featureLevel >= extendedStreamsLevel ? commands : earlierCommands;
     this.#sender = sender;
     this.random = seededRandom(seed);
+  }
+
+  commandOf(name: string): Command | undefined {
+    return commandAt(this.keySpace.work.featureLevel, name);
   }
 
   #noteExpired(databaseIndex: number, key: Uint8Array): void {

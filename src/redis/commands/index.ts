@@ -21,6 +21,7 @@ import { setCommands } from "./sets.ts";
 import { sortCommands } from "./sort.ts";
 import { limitedRemovalCommand } from "./sorted-sets-by-range.ts";
 import { sortedSetCommands } from "./sorted-sets.ts";
+import { boundedCounterCommand } from "./strings-bounded.ts";
 import { conditionalStringCommands } from "./strings-conditional.ts";
 import { streamCommands } from "./streams.ts";
 import { consumerRemovalCommand, pendingRemovalCommand } from "./streams-removal-steps.ts";
@@ -43,6 +44,7 @@ const families: readonly (readonly Command[])[] = [
   setCommands,
   sortCommands,
   sortedSetCommands,
+  [boundedCounterCommand],
   conditionalStringCommands,
   streamCommands,
   stringCommands,
@@ -52,10 +54,11 @@ export const commands: ReadonlyMap<string, Command> = new Map(
   families.flat().map((command) => [command.name, command]),
 );
 
-/** What scripts find below feature level 16. */
-export const earlierCommands: ReadonlyMap<string, Command> = new Map(
-  [...commands].filter(([, command]) => command.needsExtendedStreams !== true),
-);
+/** What scripts find: only what all members know. */
+export function commandAt(level: number, name: string): Command | undefined {
+  const command = commands.get(name);
+  return level >= (command?.featureLevel ?? 0) ? command : undefined;
+}
 
 /** With those that only members send, or that are not on data but stand among these in the log. */
 export const loggedCommands: ReadonlyMap<string, Command> = new Map(

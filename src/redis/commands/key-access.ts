@@ -38,7 +38,7 @@ const rows: readonly (readonly [first: string, others: string, names: string])[]
   ["RW update delete", "RW update delete", "xackdel"],
   ["RW access update", "RW access update", "bitfield decr decrby eval evalsha fcall getex getset"],
   ["RW access update", "RW access update", "hgetex hincrby hincrbyfloat incr incrby incrbyfloat"],
-  ["RW access update", "RW access update", "move setbit zincrby"],
+  ["RW access update", "RW access update", "increx move setbit zincrby"],
   ["RW access insert", readsValue, "pfmerge"],
   ["RW access delete", "RW access delete", "blmpop blpop brpop bzmpop bzpopmax bzpopmin getdel"],
   ["RW access delete", "RW access delete", "hgetdel lmpop lpop rpop spop zmpop zpopmax zpopmin"],

@@ -86,7 +86,8 @@ export interface ScriptSurroundings {
   readonly rights: KeyRights | undefined;
   /** Takes the place of `rights`. */
   readonly acl: ScriptAcl | undefined;
-  readonly commands: ReadonlyMap<string, Command>;
+  /** Of those that all members know. */
+  commandOf(name: string): Command | undefined;
   /** The quota is reached: scripts do not add to the data, unless their flags allow it. */
   readonly isFull: boolean;
   /** The cluster has fewer followers than demanded: scripts do not write. */
@@ -198,7 +199,7 @@ function calleeOf(name: string, command: Command): Callee {
     addsData: flags.includes("denyoom"),
   };
   // Whether such a one is known depends on the feature level.
-  if (command.needsExtendedStreams !== true) {
+  if (command.featureLevel === undefined) {
     callees.set(name, callee);
   }
   return callee;
@@ -237,7 +238,7 @@ class ScriptCalls implements ScriptHost {
   knows(name: Uint8Array): boolean {
     const text = name.length > commandNameBytesMax ? "" : latin1(name).toLowerCase();
     const isOwn = this.#ownEntry(text) !== undefined;
-    return this.surroundings.commands.has(text) || isOwn || others.has(text);
+    return this.surroundings.commandOf(text) !== undefined || isOwn || others.has(text);
   }
 
   #ownEntry(name: string): OwnEntry | undefined {
@@ -271,14 +272,14 @@ class ScriptCalls implements ScriptHost {
   }
 
   #lackingRight(name: string, args: readonly Uint8Array[]): ErrorReply | undefined {
-    const { acl, rights, commands, work } = this.surroundings;
+    const { acl, rights, work } = this.surroundings;
     if (acl !== undefined) {
       return this.#isInOwnCommand ? undefined : acl.denialInScript(name, args, work);
     }
     if (rights === undefined) {
       return undefined;
     }
-    const command = commands.get(name);
+    const command = this.surroundings.commandOf(name);
     if (command !== undefined) {
       return refusalOf(rights, command, this.databaseIndex, args, true) && noKeyRight;
     }
@@ -317,7 +318,7 @@ class ScriptCalls implements ScriptHost {
   }
 
   #firstCallee(name: string): Callee | undefined {
-    const command = this.surroundings.commands.get(name);
+    const command = this.surroundings.commandOf(name);
     return command && calleeOf(name, command);
   }
 

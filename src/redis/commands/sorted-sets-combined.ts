@@ -1,7 +1,7 @@
 // Sorted sets made of several others, or of plain sets, whose members all have the score 1: ZUNION,
 // ZINTER, ZDIFF, what stores their results, and ZINTERCARD.
 
-import { compareBytes, earlyRefusalsLevel } from "../../base/index.ts";
+import { compareBytes, countingAggregateLevel, earlyRefusalsLevel } from "../../base/index.ts";
 import type { Algebra, ScoredMember } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, parseDouble, syntaxError } from "./arguments.ts";
@@ -57,14 +57,18 @@ interface CombineOptions {
   readonly withScores: boolean;
 }
 
+/** Tells the sources whether their scores count. */
 function parseOptions(
   options: Args,
-  count: number,
+  sources: readonly Source[],
   isWeighted: boolean,
   isStored: boolean,
+  featureLevel: number,
 ): CombineOptions {
+  const count = sources.length;
   let weights: number[] = [];
   let aggregate = aggregates["SUM"] as Aggregate;
+  let isCount = false;
   let withScores = false;
   for (let at = 0; at < options.length; at++) {
     const option = optionOf(options[at]);
@@ -74,7 +78,9 @@ function parseOptions(
         .map((weight) => parseDouble(weight, notAWeight));
       at += count;
     } else if (isWeighted && option === "AGGREGATE") {
-      const chosen = aggregates[optionOf(options[++at])];
+      const name = optionOf(options[++at]);
+      isCount = name === "COUNT" && featureLevel >= countingAggregateLevel;
+      const chosen = aggregates[isCount ? "SUM" : name];
       if (chosen === undefined) {
         throw new ErrorReply(syntaxError);
       }
@@ -84,6 +90,9 @@ function parseOptions(
     } else {
       throw new ErrorReply(syntaxError);
     }
+  }
+  for (const source of sources) {
+    source.ignoresScores = isCount;
   }
   return { weights, aggregate, withScores };
 }
@@ -110,7 +119,7 @@ function* shared(sources: Sources, aggregate: Aggregate): Iterable<ScoredMember>
         break;
       }
       // As in Redis, 0 times an infinity makes a sum 0 here, and counts as 0 in a union.
-      value = aggregate(value, other.weight * otherScore);
+      value = aggregate(value, other.times(otherScore));
     }
     if (value !== undefined) {
       yield { member, score: value };
@@ -135,7 +144,11 @@ function combineInPlace(
 ): number | undefined {
   const keys = sources.map(({ key }) => key);
   const inPlace = inPlaceOf(context, algebra, target, keys, sources);
-  if (inPlace?.own.weight !== 1 || context.database.typeOf(target) !== "zset") {
+  if (
+    inPlace?.own.weight !== 1 ||
+    inPlace.own.ignoresScores ||
+    context.database.typeOf(target) !== "zset"
+  ) {
     return undefined;
   }
   const set = scoredMembers(context.database, target);
@@ -188,7 +201,13 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
   const parse = (context: CommandContext, args: Args, command: string) => {
     const { sources, options } = parseSources(context, args, command);
     const isStored = command !== name;
-    const parsed = parseOptions(options, sources.length, algebra !== "difference", isStored);
+    const parsed = parseOptions(
+      options,
+      sources,
+      algebra !== "difference",
+      isStored,
+      context.featureLevel,
+    );
     return { sources: withWeights(sources, parsed.weights), ...parsed };
   };
   const combine: Combine = (...parts) => combines[algebra](...parts).sort(byScore);

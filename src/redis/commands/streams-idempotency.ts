@@ -115,7 +115,7 @@ export const settingsCommand: Command = {
   group: "stream",
   flags: ["write", "fast"],
   keys: [1, 1, 1],
-  needsExtendedStreams: true,
+  featureLevel: extendedStreamsLevel,
   execute({ database, nowMs }, [key, ...options]) {
     const { collection, entries } = streamOf(database, key as Uint8Array);
     if (!entries.exists) {

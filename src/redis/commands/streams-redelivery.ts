@@ -1,7 +1,7 @@
 // Delivering pending entries again: XNACK releases them, and CLAIM of XREADGROUP takes those that
 // are released or idle.
 
-import { fromUtf8 } from "../../base/index.ts";
+import { extendedStreamsLevel, fromUtf8 } from "../../base/index.ts";
 import {
   type Consumer,
   deliveredMsOf,
@@ -150,6 +150,6 @@ export const releaseCommand: Command = {
   group: "stream",
   flags: ["write", "fast"],
   keys: [1, 1, 1],
-  needsExtendedStreams: true,
+  featureLevel: extendedStreamsLevel,
   execute: xnack,
 };

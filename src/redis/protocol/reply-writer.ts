@@ -2,7 +2,7 @@
 
 import { Output } from "../../port/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
-import { formatDouble } from "../commands/arguments.ts";
+import { textOfDouble } from "../commands/arguments.ts";
 import {
   type BigNumberReply,
   type BooleanReply,
@@ -75,7 +75,7 @@ export class ReplyWriter extends Output {
     } else if (reply instanceof NullArray) {
       this.text(isNew ? "_\r\n" : "*-1\r\n");
     } else if (reply instanceof DoubleReply) {
-      this.#double(formatDouble(reply.value), isNew);
+      this.#double(textOfDouble(reply), isNew);
     } else if (reply instanceof MapReply) {
       const { items } = reply;
       this.#items(isNew ? markers.map : markers.array, items.length / (isNew ? 2 : 1), items);

@@ -1,6 +1,7 @@
 // Replies of commands as values of Lua.
 
-import { doubleBytes } from "../commands/arguments.ts";
+import { utf8 } from "../../base/index.ts";
+import { textOfDouble } from "../commands/arguments.ts";
 import {
   DoubleReply,
   ErrorReply,
@@ -51,7 +52,7 @@ export function pushReply(lua: LuaState, reply: Reply, protocol: ScriptProtocol)
   } else if (protocol === 3) {
     pushTyped(lua, reply);
   } else if (reply instanceof DoubleReply) {
-    lua.pushBytes(doubleBytes(reply.value));
+    lua.pushBytes(utf8(textOfDouble(reply)));
   } else if (reply instanceof VerbatimReply) {
     lua.pushText(reply.text);
   } else if (reply instanceof KeyedReply) {

@@ -1,4 +1,4 @@
-// What streams have from feature level 16 on must do nothing that an earlier version would not.
+// Below their feature level, commands and options do nothing that an earlier version would not.
 
 import { expect, it } from "vitest";
 import { extendedStreamsLevel, nobody } from "../../src/base/index.ts";
@@ -22,6 +22,27 @@ it.each([
   const request = { commands: [commandOf(line)] };
   expect(String(plain(apply(world, request).replies))).not.toContain("ERR");
   expect(String(plain(apply(world, request, earlier).replies))).toContain(text);
+});
+
+it.each([
+  ["BITOP DIFF t a b", "syntax error"],
+  ["BITOP ONE t a", "syntax error"],
+  ["ZUNIONSTORE t 1 z AGGREGATE COUNT", "syntax error"],
+  ["EVAL return(redis.call('INCREX','n')) 0", "Unknown Redis command"],
+])("%s fails as before at level 24", (line, text) => {
+  const world = new CommandWorld();
+  const request = { commands: [commandOf(line)] };
+  expect(String(plain(apply(world, request).replies))).not.toContain("ERR");
+  expect(String(plain(apply(world, request, 24).replies))).toContain(text);
+});
+
+it("keeps INCREX out of the log while a member knows level 24 only", async () => {
+  const redis = await RedisCluster.start(3, { olderMembers: 1, olderLevel: 24 });
+  const newer = redis.cluster.world.members[1] as SimMember;
+  expect(await redis.run(newer, "INCR n", "INCREX n")).toEqual([
+    1,
+    expect.stringContaining("all members are upgraded"),
+  ]);
 });
 
 it("gives a client with CLAIM no place in a line, also where it is not its turn", () => {
