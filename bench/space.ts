@@ -54,6 +54,10 @@ async function write(redis: Redis, untilMs: number): Promise<void> {
 async function sample(system: System, redis: Redis, untilMs: number): Promise<void> {
   while (performance.now() + sampleMs < untilMs) {
     await sleep(sampleMs);
+    // The log alone is several times as large as the first keys.
+    if (writes < keys) {
+      continue;
+    }
     const dataBytes = Number(/used_memory:(\d+)/.exec(await redis.info("memory"))?.[1]);
     const diskBytes = await system.diskBytes();
     samples.push({ atMs: performance.now(), writes, diskBytes, dataBytes });
