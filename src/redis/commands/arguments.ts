@@ -9,8 +9,8 @@ export const notAFloat = "ERR value is not a valid float";
 export const mustBePositive = "ERR value is out of range, must be positive";
 export const noSuchKey = "ERR no such key";
 
-const integerMin = -(2n ** 63n);
-const integerMax = 2n ** 63n - 1n;
+export const integerMin: bigint = -(2n ** 63n);
+export const integerMax: bigint = 2n ** 63n - 1n;
 /** No text of a number is longer. */
 const numberBytesMax = 400;
 

@@ -2,7 +2,7 @@
 
 import { fromUnixMs } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
-import { parseInteger } from "./arguments.ts";
+import { integerMax, parseInteger } from "./arguments.ts";
 import type { CommandContext } from "./command.ts";
 
 /** What an option counts in, and from when. */
@@ -20,7 +20,6 @@ export const timeOptions: Readonly<Record<string, TimeUnit>> = {
 
 /** Beyond every clock, and still stored exactly. */
 const deadlineMsMax = BigInt(Number.MAX_SAFE_INTEGER);
-const integerMax = 2n ** 63n - 1n;
 
 export function invalidExpireTime(command: string): string {
   return `ERR invalid expire time in '${command}' command`;

@@ -4,7 +4,15 @@ import { utf8 } from "../../base/index.ts";
 import type { HashField, HashFields, PlacedField, TakePart, Visit } from "../../types/index.ts";
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, MapReply, PairsReply, type Reply } from "../reply.ts";
-import { integerOf, notAFloat, optionOf, parseInteger, syntaxError } from "./arguments.ts";
+import {
+  integerMax,
+  integerMin,
+  integerOf,
+  notAFloat,
+  optionOf,
+  parseInteger,
+  syntaxError,
+} from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { addSummands, parseSummand, zeroSummand } from "./decimal.ts";
 import { changedHash, fieldsWithValues, hashOf, notifyRemoval } from "./hash-access.ts";
@@ -14,9 +22,6 @@ import { parseRandomCount, randomRanks } from "./random-ranks.ts";
 import { filledBy, inSlices } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
-
-const integerMin = -(2n ** 63n);
-const integerMax = 2n ** 63n - 1n;
 
 function hset(name: string, reply: (added: number) => Reply) {
   return (context: CommandContext, [key, ...pairs]: Args): Reply => {

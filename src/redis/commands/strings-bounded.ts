@@ -3,7 +3,15 @@
 import { boundedCountersLevel, utf8 } from "../../base/index.ts";
 import type { Work } from "../../types/index.ts";
 import { DoubleReply, ErrorReply, type Reply } from "../reply.ts";
-import { notAFloat, notAnInteger, optionOf, parseInteger, syntaxError } from "./arguments.ts";
+import {
+  integerMax,
+  integerMin,
+  notAFloat,
+  notAnInteger,
+  optionOf,
+  parseInteger,
+  syntaxError,
+} from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { positiveDeadlineOf, timeOptions, type TimeUnit } from "./deadline.ts";
 import { formatUnits, parseSummand, unitsMax, unitsOf } from "./decimal.ts";
@@ -26,8 +34,8 @@ interface NumberKind {
 }
 
 const integers: NumberKind = {
-  min: -(2n ** 63n),
-  max: 2n ** 63n - 1n,
+  min: integerMin,
+  max: integerMax,
   event: "incrby",
   isNot: "is not an integer or out of range",
   badValue: notAnInteger,

@@ -3,6 +3,8 @@
 import { emptyBytes, utf8 } from "../../base/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import {
+  integerMax,
+  integerMin,
   integerOf,
   notAFloat,
   notAnInteger,
@@ -19,9 +21,6 @@ import { stringBytesMaxAt } from "./limits.ts";
 import { inSlices } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
-
-const integerMin = -(2n ** 63n);
-const integerMax = 2n ** 63n - 1n;
 
 const tooLong = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 
