@@ -2,13 +2,13 @@
 // be that of a store which has all in memory, never fails, and executes every command in one step.
 // After a write without an answer the client takes other keys, since it may still happen.
 
-import { utf8 } from "../../../src/base/index.ts";
+import { type SeededRng, utf8 } from "../../../src/base/index.ts";
 import { loggedCommands } from "../../../src/redis/commands/index.ts";
 import { isWrite } from "../../../src/redis/commands/rights.ts";
 import { ErrorReply, type Reply } from "../../../src/redis/reply.ts";
 import { CommandWorld } from "../../redis/command-world.ts";
-import { families, keyNames, values } from "../../redis/compare/families.ts";
-import { type Draw, type Template, templatesOf } from "../../redis/compare/templates.ts";
+import { families, keyNames, readers, values } from "../../redis/compare/families.ts";
+import { type Draw, Template, templatesOf } from "../../redis/compare/templates.ts";
 import { drawLine } from "../../redis/replicas/workload.ts";
 import { textOf } from "../../redis/reply-text.ts";
 import type { Marks } from "../marks.ts";
@@ -28,14 +28,22 @@ const unsuited = new RegExp(
 /** These deliver fewer entries, where the others go in steps. */
 const shortened = /^XREADGROUP$/;
 
-/** These are drawn more often. */
+/** Few random keys have enough elements for their steps, so these get turns of their own. */
 const stepped = /store$|^(copy|linsert|lrem|ltrim|zremrange)/;
+/** By the first letter of a key. */
+const fillers: Readonly<Record<string, Template>> = {
+  l: new Template("RPUSH KEY <many> {<member>}+"),
+  u: new Template("SADD KEY <many> {<member>}+"),
+  z: new Template("ZADD KEY <scored>"),
+};
 
 const keys = new Set([...keyNames, "same"]);
 const [general = [], ...ofTypes] = families
   .filter(({ texts }) => !texts.some((text) => text.startsWith("FUNCTION")))
-  .map(({ texts }) => texts.flatMap(templatesOf))
-  .map((all) => all.flatMap((each) => (stepped.test(each.name) ? [each, each, each] : [each])));
+  .map(({ texts }) => texts.flatMap(templatesOf));
+const steppedOfTypes = [general, ...ofTypes]
+  .map((all) => all.filter(({ name }) => stepped.test(name)))
+  .filter((some) => some.length > 0);
 
 /** A dozen of them are too many for one record. */
 const long = (number: number): string => `m${number}`.padEnd(200, ".");
@@ -61,6 +69,8 @@ export class OwnKeys {
   readonly #marks: Marks;
   #model = new CommandWorld();
   #templates: readonly Template[] = [];
+  /** The lines of the next turns. */
+  #planned: Words[][] = [];
   #turnsLeft = 0;
   #generation = 0;
 
@@ -74,7 +84,10 @@ export class OwnKeys {
       await this.#takeOtherKeys(client);
       return;
     }
-    const lines = Array.from({ length: pick(rng, [1, 1, 2, 8]) }, () => this.#draw(client));
+    if (this.#planned.length === 0) {
+      this.#planned = rng.below(6) === 0 ? this.#planSteps(rng) : [this.#drawLines(rng)];
+    }
+    const lines = (this.#planned.shift() as Words[]).map((line) => this.#withOwnKeys(line));
     const expected = lines.map((line) => this.#execute(line));
     const [first] = lines as [Words];
     // Only what is valid is ever refused as too large.
@@ -99,6 +112,7 @@ export class OwnKeys {
   async #takeOtherKeys(client: SimulatedClient): Promise<void> {
     const old = [...keys].map((key) => this.#own(key));
     this.#generation++;
+    this.#planned = [];
     this.#model = new CommandWorld();
     this.#templates = pick(client.rng, ofTypes);
     this.#turnsLeft = turnsMax;
@@ -109,18 +123,41 @@ export class OwnKeys {
     return keys.has(word) || /^[ow]_/.test(word) ? `${this.#generation}:${word}` : word;
   }
 
-  #draw({ rng }: SimulatedClient): Words {
-    for (;;) {
-      const template = pick(rng, rng.below(8) === 0 ? general : this.#templates);
-      const line = drawLine(template, rng, drawn);
-      if (!unsuited.test(`${line.join(" ")} `)) {
-        return line.map((word) => this.#own(word)) as [string, ...string[]];
-      }
-    }
+  #withOwnKeys([name, ...args]: Words): Words {
+    return [name, ...args.map((word) => this.#own(word))];
+  }
+
+  #drawLines(rng: SeededRng): Words[] {
+    return Array.from({ length: pick(rng, [1, 1, 2, 8]) }, () =>
+      drawFrom(rng, () => (rng.below(8) === 0 ? general : this.#templates)),
+    );
+  }
+
+  /** Fills the keys of a command, sends it alone, and reads them. */
+  #planSteps(rng: SeededRng): Words[][] {
+    const line = drawFrom(rng, () => pick(rng, steppedOfTypes));
+    const used = [...new Set(line)].filter((key) => keys.has(key) && key.charAt(0) in fillers);
+    const forEachKey = (wordsOf: (letter: string) => readonly string[]): Words[] =>
+      used.map((key) => {
+        const [name, , ...args] = wordsOf(key.charAt(0));
+        return [name as string, key, ...args];
+      });
+    const filling = forEachKey((letter) => drawLine(fillers[letter] as Template, rng, drawn));
+    const reading = forEachKey((letter) => (readers[letter] as string).split(" "));
+    return [filling, [line], reading].filter((lines) => lines.length > 0);
   }
 
   #execute([name, ...args]: Words): Reply {
     return this.#model.execute(databaseIndex, name.toLowerCase(), args.map(utf8));
+  }
+}
+
+function drawFrom(rng: SeededRng, templates: () => readonly Template[]): Words {
+  for (;;) {
+    const line = drawLine(pick(rng, templates()), rng, drawn);
+    if (!unsuited.test(`${line.join(" ")} `)) {
+      return line as [string, ...string[]];
+    }
   }
 }
 
