@@ -84,7 +84,7 @@ export class Gate {
     ) {
       return noPermission;
     }
-    if (command.featureLevel !== undefined && data.featureLevel < command.featureLevel) {
+    if (isBeyond(data.featureLevel, command, args)) {
       return stillUpgrading;
     }
     const { group, flags } = command;
@@ -99,6 +99,14 @@ export class Gate {
       ? outOfMemory
       : undefined;
   }
+}
+
+function isBeyond(level: number, command: Command, args: readonly Uint8Array[]): boolean {
+  const { featureLevel = 0, laterOptions } = command;
+  return (
+    level < featureLevel ||
+    (laterOptions !== undefined && level < laterOptions.featureLevel && laterOptions.areUsed(args))
+  );
 }
 
 /** If the rules of an ACL user have ceased to permit one of them. */

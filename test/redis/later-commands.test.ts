@@ -45,6 +45,33 @@ it("keeps INCREX out of the log while a member knows level 24 only", async () =>
   ]);
 });
 
+it("tells that later options need an upgrade, and calls a wrong one wrong", async () => {
+  const redis = await RedisCluster.start(3, { olderMembers: 1, olderLevel: earlier });
+  const newer = redis.cluster.world.members[1] as SimMember;
+  const later = [
+    "XADD s ACKED * a b",
+    "XADD s IDMP p 1 * a b",
+    "XTRIM s MAXLEN 0 DELREF",
+    "XREADGROUP GROUP g c CLAIM 1 STREAMS s >",
+    "BITOP DIFF t a b",
+    "BITOP one t a",
+    "ZUNIONSTORE t 1 z AGGREGATE COUNT",
+    "ZINTERSTORE t 2 y z WEIGHTS 1 2 aggregate count",
+  ];
+  expect(await redis.run(newer, ...later)).toEqual(
+    later.map(() => expect.stringContaining("all members are upgraded")),
+  );
+  const others = {
+    "XADD s 1 ACKED DELREF": "1-0",
+    "XTRIM s MAXLEN 0 WRONG": "ERR syntax error",
+    "BITOP WRONG t a": "ERR syntax error",
+    "BITOP OR DIFF ONE": 0,
+    "ZUNIONSTORE t 2 AGGREGATE COUNT": 0,
+    "ZDIFFSTORE t 1 z AGGREGATE COUNT": "ERR syntax error",
+  };
+  expect(await redis.run(newer, ...Object.keys(others))).toEqual(Object.values(others));
+});
+
 it("gives a client with CLAIM no place in a line, also where it is not its turn", () => {
   const world = new CommandWorld();
   const wait = (options: string) => {

@@ -70,7 +70,8 @@ export function tally(once: Uint8Array, twice: Uint8Array, source: Uint8Array): 
   const [first, second, from] = [viewOf(once), viewOf(twice), viewOf(source)];
   let at = 0;
   for (const last = source.length - 4; at <= last; at += 4) {
-    const [had, word] = [first.getInt32(at, true), from.getInt32(at, true)];
+    const had = first.getInt32(at, true);
+    const word = from.getInt32(at, true);
     second.setInt32(at, second.getInt32(at, true) | (had & word), true);
     first.setInt32(at, had | word, true);
   }

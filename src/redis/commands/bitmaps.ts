@@ -122,7 +122,8 @@ function bitpos(context: CommandContext, args: Args): Reply {
 /** These combine the first source with the union of the others. */
 const asymmetricOperators = ["DIFF", "DIFF1", "ANDOR"] as const;
 const earlierOperators = ["AND", "OR", "XOR", "NOT"] as const;
-const operators = [...earlierOperators, ...asymmetricOperators, "ONE"] as const;
+const laterOperators = [...asymmetricOperators, "ONE"] as const;
+const operators = [...earlierOperators, ...laterOperators] as const;
 type Operator = (typeof operators)[number];
 
 /** BITOP piece by piece, where any source has one. Returns the length of the result. */
@@ -246,6 +247,10 @@ export const bitmapCommands: readonly Command[] = [
     group,
     flags: ["write", "denyoom"],
     keys: [2, -1, 1],
+    laterOptions: {
+      featureLevel: furtherBitOperatorsLevel,
+      areUsed: ([operator]) => laterOperators.some((each) => each === optionOf(operator)),
+    },
     execute: bitop,
   },
 ];

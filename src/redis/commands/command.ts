@@ -140,6 +140,14 @@ export interface Command {
   readonly keysOf?: (args: readonly Uint8Array[]) => readonly Uint8Array[];
   /** Versions below this level do not know it, and would stop at it in the log. */
   readonly featureLevel?: number;
+  /**
+   * Options of a write that need a later level. Below it `execute` fails as earlier versions do,
+   * so the member tells the cause before. `areUsed` must not throw.
+   */
+  readonly laterOptions?: {
+    readonly featureLevel: number;
+    areUsed(args: readonly Uint8Array[]): boolean;
+  };
   /** Their arities, by their names in upper case. */
   readonly subcommands?: Readonly<Record<string, number>>;
   /**

@@ -197,6 +197,14 @@ function zintercard(context: CommandContext, args: Args): Reply {
 
 const combines: Readonly<Record<Algebra, Combine>> = { union, intersection, difference };
 
+const countOption: NonNullable<Command["laterOptions"]> = {
+  featureLevel: countingAggregateLevel,
+  areUsed(args) {
+    const options = args.slice(2 + numberedKeysAt(1)(args).length).map(optionOf);
+    return options.some((option, at) => option === "COUNT" && options[at - 1] === "AGGREGATE");
+  },
+};
+
 function commandsOf(name: string, algebra: Algebra): Command[] {
   const parse = (context: CommandContext, args: Args, command: string) => {
     const { sources, options } = parseSources(context, args, command);
@@ -246,6 +254,7 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
       flags: ["write", "denyoom", "movablekeys"],
       keys: [1, 1, 1],
       keysOf: (args) => [...args.slice(0, 1), ...numberedKeysAt(1)(args)],
+      ...(algebra !== "difference" && { laterOptions: countOption }),
       result(context, [target, ...args]) {
         const { sources, aggregate } = parse(context, args, store);
         const members = list(context, sources, aggregate, true);

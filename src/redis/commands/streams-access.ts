@@ -1,6 +1,6 @@
 // What the commands on streams share: streams by key, ids as arguments, entries as replies.
 
-import { fromUtf8, utf8 } from "../../base/index.ts";
+import { extendedStreamsLevel, fromUtf8, utf8 } from "../../base/index.ts";
 import {
   type Collection,
   type Database,
@@ -17,7 +17,7 @@ import {
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { latin1, parseCount } from "./arguments.ts";
-import type { CommandContext } from "./command.ts";
+import type { Command, CommandContext } from "./command.ts";
 
 const invalidId = "ERR Invalid stream ID specified as stream command argument";
 const idBytesMax = 127;
@@ -133,4 +133,25 @@ export function listEntries(
   }
   const found = entries.list(...part);
   return { reply: found.map(entryReply), isEmpty: found.length === 0, visits: [] };
+}
+
+/** Of Redis 8. They are used where the arguments make sense only with them. */
+export function extendedOptions(
+  parse: (args: readonly Uint8Array[], isExtended: boolean) => unknown,
+): NonNullable<Command["laterOptions"]> {
+  const parses = (args: readonly Uint8Array[], isExtended: boolean): boolean => {
+    try {
+      parse(args, isExtended);
+      return true;
+    } catch (error) {
+      if (error instanceof ErrorReply) {
+        return false;
+      }
+      throw error;
+    }
+  };
+  return {
+    featureLevel: extendedStreamsLevel,
+    areUsed: (args) => !parses(args, false) && parses(args, true),
+  };
 }

@@ -16,7 +16,14 @@ import {
 import { ErrorReply, KeyedReply, MapReply, nullArray, type Reply } from "../reply.ts";
 import { latin1, noSuchKey, optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext, Wait } from "./command.ts";
-import { entryReply, idReply, listEntries, parseStreamId, streamOf } from "./streams-access.ts";
+import {
+  entryReply,
+  extendedOptions,
+  idReply,
+  listEntries,
+  parseStreamId,
+  streamOf,
+} from "./streams-access.ts";
 import { ReadCounter } from "./streams-reads.ts";
 import { claimIdle } from "./streams-redelivery.ts";
 import { filledBy } from "./long-reads.ts";
@@ -437,6 +444,7 @@ export const readCommands: readonly Command[] = [
     keys: none,
     keysOf,
     waits: waits(true),
+    laterOptions: extendedOptions((args, knowsClaim) => parseStreamRead(args, true, knowsClaim)),
     execute: xreadgroup,
   },
 ];
