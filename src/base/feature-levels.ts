@@ -54,6 +54,8 @@
 //      steps (redis/commands/lists-search.ts)
 //  25  INCREX (redis/commands/strings-bounded.ts), the operators that BITOP has got in Redis 8.2,
 //      and AGGREGATE COUNT
+//  26  scripts may remove consumer groups and let fields expire when the quota is reached
+//      (redis/commands/script-runner.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -100,5 +102,6 @@ export const resumedInsertionLevel = 24;
 export const boundedCountersLevel = 25;
 export const furtherBitOperatorsLevel = 25;
 export const countingAggregateLevel = 25;
+export const removalsWhenFullLevel = 26;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 25;
+export const newestFeatureLevel = 26;

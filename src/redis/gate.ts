@@ -95,6 +95,7 @@ export class Gate {
     return flags.includes("denyoom") &&
       isWrite(command, args) &&
       !data.hasRoomFor(totalLength(args)) &&
+      command.isTakenWhenFull?.(args) !== true &&
       sent.isReturn !== true
       ? outOfMemory
       : undefined;

@@ -36,6 +36,17 @@ it.each([
   expect(String(plain(apply(world, request, 24).replies))).toContain(text);
 });
 
+it.each(["'xgroup','destroy','s','g'", "'hexpire','h',1,'fields',1,'a'"])(
+  "refuses a script's %s at the quota as before at level 25",
+  (words) => {
+    const world = new CommandWorld();
+    world.run("XGROUP CREATE s g 0 MKSTREAM");
+    const request = { commands: [commandOf(`EVAL return(redis.call(${words})) 0`)], isFull: true };
+    expect(String(plain(apply(world, request, 25).replies))).toContain("OOM");
+    expect(String(plain(apply(world, request).replies))).not.toContain("OOM");
+  },
+);
+
 it("keeps INCREX out of the log while a member knows level 24 only", async () => {
   const redis = await RedisCluster.start(3, { olderMembers: 1, olderLevel: 24 });
   const newer = redis.cluster.world.members[1] as SimMember;

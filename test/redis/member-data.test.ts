@@ -120,6 +120,29 @@ it("lets no script write under a limit that has room for nothing", async () => {
   }
 });
 
+it("removes groups and lets fields expire at the limit, also in scripts", async () => {
+  const redis = await RedisCluster.start(1);
+  const { leader } = redis.cluster;
+  const groups = ["g", "h"].map((group) => `XGROUP CREATE s ${group} 0 MKSTREAM`);
+  await redis.run(leader, ...groups, "XGROUP CREATECONSUMER s g c", "HSET h a 1 b 2 c 3");
+  const settings = { evictionPolicy: "noeviction", maxBytes: 1 } as const;
+  await redis.on(leader, async () => leader.node?.data.changeSettings(system, settings));
+  const refusal = expect.stringMatching(/^OOM /);
+  const replies = {
+    "XGROUP CREATE s other 0": refusal,
+    "XGROUP createconsumer s g other": refusal,
+    "EVAL return(redis.call('xgroup','create','s','other',0)) 0": refusal,
+    "XGROUP SETID s g $": "OK",
+    "XGROUP DELCONSUMER s g c": 0,
+    "XGROUP DESTROY s g": 1,
+    "EVAL return(redis.call('xgroup','destroy','s','h')) 0": 1,
+    "HEXPIRE h 100 FIELDS 1 a": [1],
+    "HPEXPIREAT h 1 FIELDS 1 b": [2],
+    "EVAL return(redis.call('hpexpire','h',0,'fields',1,'c')) 0": [2],
+  };
+  expect(await redis.run(leader, ...Object.keys(replies))).toEqual(Object.values(replies));
+});
+
 it("watches keys although no leader answers, since clients send EXEC all the same", async () => {
   const redis = await RedisCluster.start(3);
   const { cluster } = redis;

@@ -156,6 +156,11 @@ export interface Command {
    */
   readonly writes?: (args: readonly Uint8Array[]) => boolean;
   /**
+   * For a command with the flag "denyoom" that may also serve to make room: then it is executed at
+   * the quota too.
+   */
+  readonly isTakenWhenFull?: (args: readonly Uint8Array[]) => boolean;
+  /**
    * For a command that waits. `execute` never does: it answers null when it finds nothing, and the
    * client's member has it executed again when there may be something (turns.ts). Throws
    * ErrorReply.

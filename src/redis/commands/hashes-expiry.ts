@@ -109,7 +109,11 @@ function expire(name: string, unit: TimeUnit): Command {
     changes.notify("hexpire");
     return replies;
   };
-  return command(name, -6, ["write", "denyoom", "fast"], execute);
+  // As EXPIRE, and as in Redis 8.8. The flag is that of 7.4.
+  return {
+    ...command(name, -6, ["write", "denyoom", "fast"], execute),
+    isTakenWhenFull: () => true,
+  };
 }
 
 /** The time left, or the deadline itself. Parts of a second count as a whole one. */

@@ -5,6 +5,7 @@ import {
   emptyBytes,
   exactScriptsLevel,
   measuredUsageLevel,
+  removalsWhenFullLevel,
   scriptQueriesLevel,
   totalLength,
   utf8,
@@ -309,7 +310,11 @@ class ScriptCalls implements ScriptHost {
     if (callee.writes && this.surroundings.lacksFollowers) {
       return noFollowers;
     }
-    return !this.#mayAdd && callee.addsData ? outOfMemory : undefined;
+    if (this.#mayAdd || !callee.addsData) {
+      return undefined;
+    }
+    const isKnown = this.work.featureLevel >= removalsWhenFullLevel;
+    return isKnown && callee.command.isTakenWhenFull?.(args) === true ? undefined : outOfMemory;
   }
 
   #reject(name: string | undefined, refusal: ErrorReply): ErrorReply {

@@ -153,6 +153,7 @@ export const groupCommands: readonly Command[] = [
     keys: [2, 2, 1],
     subcommands: arities,
     writes: ([subcommand]) => optionOf(subcommand) !== "HELP",
+    isTakenWhenFull: ([subcommand]) => !optionOf(subcommand).startsWith("CREATE"),
     execute: xgroup,
   },
 ];
