@@ -142,9 +142,9 @@ export class KeyEntry {
       : this.#type;
   }
 
-  /** Unlike `type` it reads nothing, and so does not see a collection that was just emptied. */
+  /** Unlike `type` it reads nothing, and so does not see that a large collection was just emptied. */
   get mayExist(): boolean {
-    return this.#type !== undefined;
+    return (this.#collection?.id === 0 ? this.type : this.#type) !== undefined;
   }
 
   /** Whether it has a record. */

@@ -54,6 +54,14 @@ it("has specifications for exactly the commands with keys", () => {
   }
 });
 
+it("has an empty set for no subcommands in RESP3, as Redis does", async () => {
+  await using world = await DoorWorld.open();
+  using connection = await Connection.open(world.port);
+  const lines = ["HELLO 3", "COMMAND INFO get object|encoding"].map((line) => line.split(" "));
+  const [, rows] = (await connection.run(lines)).answers as [Answer, Row[]];
+  expect(rows.map((row) => row[9])).toEqual([["~"], ["~"]]);
+});
+
 it("has categories for every command, so that none slips through a rule such as -@admin", () => {
   // In Redis these two have no subcommands that rules could name.
   const names = [...here.keys()].map((name) => name.replace(/^(debug|sentinel)\|.*/, "$1"));

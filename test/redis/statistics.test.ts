@@ -42,6 +42,16 @@ test("INFO counts calls, failures, refusals and errors", async () => {
   expect(String(await ask("INFO"))).not.toContain("Commandstats");
 });
 
+test("INFO counts the subcommands on data apart, also in scripts", async () => {
+  const destroy = "EVAL redis.pcall('xgroup','destroy','none','g') 0";
+  await ask("CONFIG RESETSTAT", "XGROUP CREATE s g 0 MKSTREAM", "xinfo groups s", destroy);
+  const figures = String(await ask("INFO commandstats"));
+  expect(figures).toContain("cmdstat_xgroup|create:calls=1,");
+  expect(figures).toContain("cmdstat_xinfo|groups:calls=1,");
+  expect(figures).toMatch(/cmdstat_xgroup\|destroy:calls=1,.*failed_calls=1\r\n/);
+  expect(figures).not.toContain("cmdstat_xgroup:");
+});
+
 test("INFO counts what scripts call, and each error once", async () => {
   const run = (code: string, name = "EVAL"): Promise<Value> => ask(`${name} ${code} 0`);
   await ask("CONFIG RESETSTAT", "SET text a");

@@ -95,6 +95,9 @@ it("counts hits and misses of clients' reads alone, also in the log", async () =
   const reads = ["GET a", "MGET b a", "HGET h f", "HGET h g", "EXISTS c", "KEYS *"];
   expect(await lookupsOf(...reads)).toEqual({ hits: 4, misses: 2 });
   expect(await lookupsOf("SET a 2", ...reads)).toEqual({ hits: 4, misses: 2 });
+  expect(await lookupsOf("HGET none a", "HGET none b")).toEqual({ hits: 0, misses: 2 });
+  const fetches = ["GETEX a PERSIST", "GETSET b 1", "SET b 2 KEEPTTL get", "GETDEL b", "GETDEL b"];
+  expect(await lookupsOf(...fetches, "SET GET GET EX 100")).toEqual({ hits: 3, misses: 2 });
   for (const script of [getScript, getScript.replace("EVAL", "EVAL_RO")]) {
     expect(await lookupsOf(`${script} a`, `${script} b`)).toEqual({ hits: 1, misses: 1 });
   }

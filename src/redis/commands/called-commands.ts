@@ -36,9 +36,9 @@ export class CalledCommands {
   #linesBytes = 0;
   #lastError: ErrorReply | undefined;
 
-  /** A call that is executed now. */
-  add(name: string, databaseIndex: number, args: readonly Uint8Array[]): void {
-    this.#countsOf(name).calls++;
+  /** A call that is executed now. `fullName` has that of the subcommand. */
+  add(name: string, databaseIndex: number, args: readonly Uint8Array[], fullName = name): void {
+    this.#countsOf(fullName).calls++;
     if (this.lines.length < linesMax && this.#linesBytes < linesBytesMax) {
       for (const { length } of args) {
         this.#linesBytes += length;

@@ -1,11 +1,15 @@
 // Which keys commands have used. The member of their clients takes note of it: for eviction, for
 // OBJECT IDLETIME, and for the hits and misses of INFO. None of it is replicated state.
 
+import { optionOf } from "./arguments.ts";
 import type { Command } from "./command.ts";
 import { isWrite } from "./rights.ts";
 
-/** "lookup" counts as a hit or miss, and leaves the key as old as it is. */
-export type UseKind = "none" | "lookup" | "read" | "write";
+/**
+ * "lookup" counts as a hit or miss, and leaves the key as old as it is. "fetch" is a write that
+ * answers the value, and counts as one too.
+ */
+export type UseKind = "none" | "lookup" | "read" | "write" | "fetch";
 
 /** As in Redis. */
 const lookups: ReadonlySet<string> = new Set(
@@ -17,7 +21,20 @@ export function useKindOf(command: Command, args: readonly Uint8Array[]): UseKin
   if (command.group === "scripting" || (command.keys[0] === 0 && command.keysOf === undefined)) {
     return "none";
   }
-  return isWrite(command, args) ? "write" : lookups.has(command.name) ? "lookup" : "read";
+  if (isWrite(command, args)) {
+    return fetches(command.name, args) ? "fetch" : "write";
+  }
+  return lookups.has(command.name) ? "lookup" : "read";
+}
+
+function fetches(name: string, args: readonly Uint8Array[]): boolean {
+  return name === "set"
+    ? args.length > 2 && args.some(isGetOption)
+    : name === "getex" || name === "getdel" || name === "getset";
+}
+
+function isGetOption(arg: Uint8Array, at: number): boolean {
+  return at > 1 && arg.length === 3 && optionOf(arg) === "GET";
 }
 
 export class KeyUses {
@@ -35,15 +52,19 @@ export class KeyUses {
   /** For a `KeySpace`. */
   readonly add = (hash: number, exists: boolean): void => {
     const { kind } = this;
-    if (kind === "write") {
+    if (kind === "write" || kind === "fetch") {
       this.written.push(hash);
-    } else if (kind !== "none" && !exists) {
+    }
+    if (kind === "write" || kind === "none") {
+      return;
+    }
+    if (!exists) {
       this.misses++;
-    } else if (kind !== "none") {
-      this.hits++;
-      if (kind === "read" && this.touches) {
-        this.read.push(hash);
-      }
+      return;
+    }
+    this.hits++;
+    if (kind === "read" && this.touches) {
+      this.read.push(hash);
     }
   };
 }

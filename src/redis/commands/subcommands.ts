@@ -35,6 +35,15 @@ export function parseSubcommand(
   return name;
 }
 
+/** As "xgroup|create" for a subcommand that exists. */
+export function fullNameOf({ name, subcommands }: Command, args: Args): string {
+  if (subcommands === undefined) {
+    return name;
+  }
+  const subcommand = optionOf(args[0]);
+  return Object.hasOwn(subcommands, subcommand) ? `${name}|${subcommand.toLowerCase()}` : name;
+}
+
 /** For arguments that the subcommand does not have. */
 export function subcommandSyntaxError(command: string, typed: Uint8Array): ErrorReply {
   return new ErrorReply(

@@ -2,6 +2,7 @@
 
 import type { CalledCommands } from "../commands/called-commands.ts";
 import { commands } from "../commands/index.ts";
+import { fullNameOf } from "../commands/subcommands.ts";
 import type { OnExecuted } from "../data-access.ts";
 import { ErrorReply } from "../reply.ts";
 import type { Answer } from "./command.ts";
@@ -28,12 +29,10 @@ export function recordAnswered(
   count = 1,
 ): void {
   const { name } = sent;
-  const { member, lastCommand } = session;
+  const { member } = session;
   const { metrics, statistics, slowLog, latency } = member;
   metrics.ended(name, answer, elapsedMs, count);
-  const isSubcommand =
-    lastCommand !== name && lastCommand.startsWith(name) && lastCommand[name.length] === "|";
-  statistics.byCommand.ended(isSubcommand ? lastCommand : name, answer, elapsedMs, count);
+  statistics.byCommand.ended(countedNameOf(session, sent), answer, elapsedMs, count);
   if (answer instanceof ErrorReply) {
     statistics.erred(answer.code);
     member.denials.note(session, sent, answer);
@@ -42,6 +41,15 @@ export function recordAnswered(
   if (slowLog.wants(name, elapsedMs * 1_000) || latency.wants(elapsedMs)) {
     recordSlow(session, sent, elapsedMs);
   }
+}
+
+/** With that of the subcommand. */
+function countedNameOf({ lastCommand }: Session, { name, args }: SentCommand): string {
+  const onData = commands.get(name);
+  if (onData !== undefined) {
+    return fullNameOf(onData, args);
+  }
+  return lastCommand.startsWith(name) && lastCommand[name.length] === "|" ? lastCommand : name;
 }
 
 function recordSlow(

@@ -24,6 +24,9 @@ const verticalBar = 0x7c;
 /** Far more than there are. The description of one takes kilobytes. */
 const describedMax = 4_096;
 
+/** In Redis the subcommands are an array only if there are any. */
+const none = new SetReply([]);
+
 function flagsOf({ onData, onSession }: CommandEntry): readonly string[] {
   return onData?.flags ?? onSession?.flags ?? [];
 }
@@ -38,13 +41,21 @@ function describe(entry: CommandEntry, subcommand?: string): Reply {
   if (subcommand === undefined) {
     const rows = Object.keys(subcommands).map((each) => describe(entry, each));
     const tipsAndKeys = tipsAndKeysOf(name, rows.length === 0 ? keys : noKeys);
-    return [utf8(name), arity, flags, ...keys, categories, ...tipsAndKeys, rows];
+    return [
+      utf8(name),
+      arity,
+      flags,
+      ...keys,
+      categories,
+      ...tipsAndKeys,
+      rows.length === 0 ? none : rows,
+    ];
   }
   const own = subcommand.toLowerCase();
   const ownKeys = onSession?.subcommands?.find((each) => each.name === own)?.keys ?? keys;
   const positions = own === "help" ? noKeys : ownKeys;
   const head = [utf8(fullName), subcommands[subcommand] as number, flags];
-  return [...head, ...positions, categories, ...tipsAndKeysOf(fullName, positions), []];
+  return [...head, ...positions, categories, ...tipsAndKeysOf(fullName, positions), none];
 }
 
 function tipsAndKeysOf(name: string, positions: Command["keys"]): Reply[] {
