@@ -452,6 +452,8 @@ export class Connection implements Link, Holder {
       for (const message of answer.messages) {
         this.#outgoing.push(message);
       }
+      // They stand for the reply that was to be skipped.
+      this.#session.replyMode = this.#session.replyMode === "off" ? "off" : "on";
     } else if (answer !== undefined) {
       this.#reply(answer);
     }

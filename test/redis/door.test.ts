@@ -105,6 +105,7 @@ test("connections have a name, a database, a version of the protocol and a mode 
       "SELECT 16;SELECT x",
       "-ERR DB index is out of range;-ERR value is not an integer or out of range;",
     ],
+    ["CLIENT REPLY SKIP;UNSUBSCRIBE a;PING", "*3;$11;unsubscribe;$1;a;:0;+PONG;"],
     ["CLIENT REPLY SKIP;PING;ECHO a;CLIENT REPLY OFF;PING;CLIENT REPLY ON", "$1;a;+OK;"],
     [
       "AUTH default any;AUTH me any",
@@ -184,6 +185,11 @@ test("messages reach subscribers of channels, patterns and changed keys", async 
       "GET x",
       "-ERR Can't execute 'get': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are " +
         "allowed in this context;",
+    ],
+    [
+      "CLIENT ID;CLIENT x",
+      "-ERR Can't execute 'client|id': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET " +
+        "are allowed in this context;-ERR unknown subcommand 'x'. Try CLIENT HELP.;",
     ],
   ]);
   const second = await dialog([

@@ -7,6 +7,11 @@ import type { Command, CommandContext } from "./command.ts";
 
 type Args = readonly Uint8Array[];
 
+interface Named {
+  readonly name: string;
+  readonly subcommands?: Command["subcommands"];
+}
+
 /** What a client has typed, as error replies show it. */
 export function quoted(typed: Uint8Array): string {
   return `'${fromUtf8(typed.subarray(0, 128))}'`;
@@ -36,7 +41,7 @@ export function parseSubcommand(
 }
 
 /** As "xgroup|create" for a subcommand that exists. */
-export function fullNameOf({ name, subcommands }: Command, args: Args): string {
+export function fullNameOf({ name, subcommands }: Named, args: Args): string {
   if (subcommands === undefined) {
     return name;
   }

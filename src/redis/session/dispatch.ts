@@ -5,7 +5,7 @@ import { fromUtf8, totalLength } from "../../base/index.ts";
 import type { Command } from "../commands/command.ts";
 import { tooLarge } from "../commands/limits.ts";
 import { isPublishing } from "../commands/publishing.ts";
-import { parseSubcommand } from "../commands/subcommands.ts";
+import { fullNameOf, parseSubcommand } from "../commands/subcommands.ts";
 import { arePlacesTooLarge } from "../commands/waiting-lines.ts";
 import type { DataCommand } from "../data-access.ts";
 import { abortedBy, errorReplyOf, notLoggedIn } from "../errors.ts";
@@ -189,6 +189,7 @@ function refusalOf(
   // Otherwise the command itself finds it.
   const isCheckedNow =
     session.transaction !== undefined ||
+    session.isSubscriber ||
     (session.acl !== undefined && !isScriptDebug(name, request.args));
   if (isCheckedNow && subcommands !== undefined && request.args.length > 0) {
     try {
@@ -220,8 +221,8 @@ function refusalOf(
   }
   if (link.protocolVersion === 2 && session.isSubscriber && !subscriberCommands.has(name)) {
     return new ErrorReply(
-      `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET ` +
-        "are allowed in this context",
+      `ERR Can't execute '${fullNameOf(entry, request.args)}': only (P|S)SUBSCRIBE / ` +
+        "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context",
     );
   }
   const isRefused = session.isSentAway && (onSession === undefined || isPublishing(name));
