@@ -47,6 +47,22 @@ test("min-replicas-to-write: nothing is written with too few followers", async (
   expect(await ask("CONFIG SET min-replicas-to-write 0", "SET text b")).toEqual(["OK", "OK"]);
 });
 
+test("notify-keyspace-events: new keys are told if n is there, also beside A", async () => {
+  const events: Value[] = [];
+  const port = Number(new URL(server.clientUrls[0] ?? "").port);
+  const listener = await Resp3Client.connect(port, ([kind, , text = ""]) => {
+    if (kind === "message") {
+      events.push(text);
+    }
+  });
+  await Promise.race([listener.send("SUBSCRIBE __keyspace@0__:fresh"), listener.send("PING")]);
+  for (const classes of ["KAn", "KA"]) {
+    await ask(`CONFIG SET notify-keyspace-events ${classes}`, "SET fresh 1", "DEL fresh");
+  }
+  await expect.poll(() => events).toEqual(["new", "set", "del", "set", "del"]);
+  listener.close();
+});
+
 test("INFO counts a script once, also if others were executed with it", async () => {
   const { port } = new URL(server.clientUrls[0] ?? "");
   const clients = await Promise.all(

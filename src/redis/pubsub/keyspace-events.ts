@@ -20,7 +20,10 @@ export function isKeyspaceChannel(name: Uint8Array): boolean {
   return channelPrefix.every((byte, i) => name[i] === byte);
 }
 
-/** The setting as Redis shows it; undefined for letters that do not exist. */
+/**
+ * The setting as Redis shows it, but with `n` also beside `A`, where Redis only hides it. Undefined
+ * for letters that do not exist.
+ */
 export function normalClasses(given: string): string | undefined {
   if (!/^[KEAg$lshzxetdnm]*$/.test(given)) {
     return undefined;
@@ -32,7 +35,7 @@ export function normalClasses(given: string): string | undefined {
       .split("")
       .filter((letter) => all.includes(letter))
       .join("");
-  return (isAll ? "A" : chosen(`${ordinaryClasses}n`)) + chosen("KEm");
+  return (isAll ? "A" : chosen(ordinaryClasses)) + chosen("nKEm");
 }
 
 export function keyspaceMessages(event: KeyEvent, classes: string): Message[] {
