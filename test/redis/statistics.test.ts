@@ -180,6 +180,45 @@ test("LATENCY has slow commands by the second, and how long each kind takes", as
   expect([name, calls, (buckets as readonly Value[]).at(-1)]).toEqual(["get", 2, 2]);
 });
 
+/** What a monitor sees of these commands: the database and the words of each line. */
+async function monitored(...commands: readonly string[]): Promise<string[]> {
+  const monitor = await talk(world.connect(), [["MONITOR", "+OK;"]]);
+  await ask(...commands, "ECHO end");
+  const lines: string[] = [];
+  for (let line = await monitor.line(); !line.endsWith('"end"'); line = await monitor.line()) {
+    lines.push(line.replace(/^\S+ \[(\d+) \S+/, "$1").replaceAll('"', ""));
+  }
+  await talk(monitor, [["RESET", "+RESET;"]]);
+  return lines;
+}
+
+test("MONITOR shows the commands of a transaction only if it is executed", async () => {
+  const write = ["MULTI", "SET m 1"];
+  expect(await monitored(...write, "EXEC")).toEqual(["0 MULTI", "0 set m 1", "0 exec"]);
+  expect(await monitored(...write, "DISCARD")).toEqual(["0 MULTI", "0 DISCARD"]);
+  expect(await monitored(...write, "FOO", "EXEC")).toEqual(["0 MULTI", "0 exec"]);
+  await ask("WATCH m", "DEL m");
+  expect(await monitored(...write, "EXEC")).toEqual(["0 MULTI", "0 exec"]);
+  expect(await monitored("MULTI", "SELECT 1", "GET m", "SELECT 0", "AUTH a b", "EXEC")).toEqual([
+    "0 MULTI",
+    "0 select 1",
+    "1 get m",
+    "1 select 0",
+    "0 auth (redacted) (redacted)",
+    "0 exec",
+  ]);
+});
+
+test("MONITOR shows no administration, and no password of MIGRATE", async () => {
+  const migrate = "MIGRATE host 6379 k 0 1";
+  const commands = ["CLIENT LIST", "ACL USERS", "CONFIG GET hz", "CLIENT ID"];
+  expect(await monitored(...commands, `${migrate} AUTH a`, `${migrate} auth2 a b`)).toEqual([
+    "0 CLIENT ID",
+    `0 ${migrate} AUTH (redacted)`,
+    `0 ${migrate} auth2 (redacted) (redacted)`,
+  ]);
+});
+
 test("MONITOR shows logins without passwords, and what scripts call", async () => {
   const monitor = await talk(world.connect(), [["MONITOR", "+OK;"]]);
   await ask("AUTH default secret", "EVAL return(redis.call('SET','k','v')) 0");

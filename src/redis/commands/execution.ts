@@ -28,7 +28,7 @@ import type { KeyRights } from "./rights.ts";
 import { editionAt, type ScriptEngine } from "./script-engine.ts";
 import { ScriptLoads } from "./script-loads.ts";
 import type { ScriptSurroundings } from "./script-runner.ts";
-import { fullNameOf } from "./subcommands.ts";
+import { calledNameOf } from "./subcommands.ts";
 import { seededRandom } from "./seeded-random.ts";
 
 export const wrongType: ErrorReply = new ErrorReply(
@@ -329,7 +329,7 @@ export class Execution implements ScriptSurroundings, Deferring {
         throw error;
       }
       if (isInScript) {
-        this.called.fail(fullNameOf(command, args), reply);
+        this.called.fail(calledNameOf(command, args), reply);
       }
       return reply;
     } finally {

@@ -31,7 +31,7 @@ import type { ScriptEngine, ScriptHost } from "./script-engine.ts";
 import { notAllowed, unknown, wrongArity } from "./script-errors.ts";
 import type { ScriptLoads } from "./script-loads.ts";
 import { askReceivers, infoInScript, pubsubInScript } from "./script-queries.ts";
-import { fullNameOf } from "./subcommands.ts";
+import { calledNameOf } from "./subcommands.ts";
 
 const isReadOnly = new ErrorReply("ERR Write commands are not allowed from read-only scripts.");
 export const outOfMemory: ErrorReply = new ErrorReply(
@@ -257,11 +257,11 @@ class ScriptCalls implements ScriptHost {
     const { command, writes } = callee;
     const refusal = this.#refusalOf(callee, args);
     if (refusal !== undefined) {
-      return this.#reject(fullNameOf(command, args), refusal);
+      return this.#reject(calledNameOf(command, args), refusal);
     }
     this.#mayAdd ||= writes;
     const { surroundings, databaseIndex } = this;
-    surroundings.called.add(command.name, databaseIndex, args, fullNameOf(command, args));
+    surroundings.called.add(command.name, databaseIndex, args, calledNameOf(command, args));
     if (callee.onlyReads) {
       surroundings.called.reads.add(command, args);
     }

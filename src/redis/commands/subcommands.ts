@@ -41,7 +41,7 @@ export function parseSubcommand(
 }
 
 /** As "xgroup|create" for a subcommand that exists. */
-export function fullNameOf({ name, subcommands }: Named, args: Args): string {
+export function calledNameOf({ name, subcommands }: Named, args: Args): string {
   if (subcommands === undefined) {
     return name;
   }

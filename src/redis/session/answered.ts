@@ -2,7 +2,7 @@
 
 import type { CalledCommands } from "../commands/called-commands.ts";
 import { commands } from "../commands/index.ts";
-import { fullNameOf } from "../commands/subcommands.ts";
+import { calledNameOf } from "../commands/subcommands.ts";
 import type { OnExecuted } from "../data-access.ts";
 import { ErrorReply } from "../reply.ts";
 import type { Answer } from "./command.ts";
@@ -47,7 +47,7 @@ export function recordAnswered(
 function countedNameOf({ lastCommand }: Session, { name, args }: SentCommand): string {
   const onData = commands.get(name);
   if (onData !== undefined) {
-    return fullNameOf(onData, args);
+    return calledNameOf(onData, args);
   }
   return lastCommand.startsWith(name) && lastCommand[name.length] === "|" ? lastCommand : name;
 }

@@ -5,7 +5,7 @@ import { fromUtf8, totalLength } from "../../base/index.ts";
 import type { Command } from "../commands/command.ts";
 import { tooLarge } from "../commands/limits.ts";
 import { isPublishing } from "../commands/publishing.ts";
-import { fullNameOf, parseSubcommand } from "../commands/subcommands.ts";
+import { calledNameOf, parseSubcommand } from "../commands/subcommands.ts";
 import { arePlacesTooLarge } from "../commands/waiting-lines.ts";
 import type { DataCommand } from "../data-access.ts";
 import { abortedBy, errorReplyOf, notLoggedIn } from "../errors.ts";
@@ -86,13 +86,13 @@ export function dispatch(session: Session, request: Request): DataCommand | Turn
     // At once, so that the connection does not see this command.
     member.monitors.remove(session);
   }
-  // As in Redis, MONITOR does not show administration.
-  if (!member.monitors.isEmpty && onSession?.flags.includes("admin") !== true) {
-    member.monitors.tell(session, entry.name, request);
-  }
   session.runsScripts ||= onData?.group === "scripting";
   if (transaction !== undefined && !notQueued.has(entry.name)) {
     return new Queuing(entry.name, () => queue(session, entry, request));
+  }
+  if (!member.monitors.isEmpty && entry.name !== "exec") {
+    const line = { databaseIndex: session.databaseIndex, name: entry.name, args: request.args };
+    member.monitors.tell(session, line, request.name);
   }
   if (onSession === undefined || (isPublishing(entry.name) && member.data.mixesPipelines)) {
     const sent: DataCommand = {
@@ -221,7 +221,7 @@ function refusalOf(
   }
   if (link.protocolVersion === 2 && session.isSubscriber && !subscriberCommands.has(name)) {
     return new ErrorReply(
-      `ERR Can't execute '${fullNameOf(entry, request.args)}': only (P|S)SUBSCRIBE / ` +
+      `ERR Can't execute '${calledNameOf(entry, request.args)}': only (P|S)SUBSCRIBE / ` +
         "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context",
     );
   }

@@ -1,8 +1,9 @@
 // MONITOR: connections that see every command of this member's Redis clients as it comes in.
+// Those of a transaction are shown when it is executed.
 
 import { utf8 } from "../../base/index.ts";
-import type { Request } from "../protocol/request-parser.ts";
 import type { CalledLine } from "../commands/called-commands.ts";
+import { categoriesOf, fullNameOf } from "../commands/categories.ts";
 import { shownArguments } from "../statistics/shown-arguments.ts";
 import type { RedisMember } from "./member.ts";
 import type { Session } from "./session.ts";
@@ -29,9 +30,21 @@ export class Monitors {
     this.#sessions.delete(session);
   }
 
-  /** `known` is the name as it stands in the table. */
-  tell({ databaseIndex, link, member }: Session, known: string, { name, args }: Request): void {
-    this.#send(member, `${databaseIndex} ${link.address}`, [name, ...shownArguments(known, args)]);
+  /** As in Redis, administration is not shown. `typedName` is as the client wrote it. */
+  tell({ link, member }: Session, line: CalledLine, typedName: Uint8Array = utf8(line.name)): void {
+    const { databaseIndex, name, args } = line;
+    if (!categoriesOf(fullNameOf(name, args)).includes("admin")) {
+      const words = [typedName, ...shownArguments(name, args)];
+      this.#send(member, `${databaseIndex} ${link.address}`, words);
+    }
+  }
+
+  /** What EXEC executes, which is nothing if it is aborted, and then EXEC itself. */
+  tellTransaction(session: Session, executed: readonly CalledLine[]): void {
+    if (!this.isEmpty) {
+      executed.forEach((line) => this.tell(session, line));
+      this.tell(session, { databaseIndex: session.databaseIndex, name: "exec", args: [] });
+    }
   }
 
   /** What a script has called. */

@@ -1,6 +1,7 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH. Commands on data are executed in one step of the log,
 // and messages published in it; all others are executed when it is done.
 
+import type { CalledLine } from "../commands/called-commands.ts";
 import { commands } from "../commands/index.ts";
 import { exhausted } from "../commands/limits.ts";
 import { isPublishing } from "../commands/publishing.ts";
@@ -84,29 +85,41 @@ export function takeTransaction(session: Session): readonly DataCommand[] | unde
     return undefined;
   }
   session.transaction = undefined;
+  member.monitors.tellTransaction(session, taken);
   return taken;
 }
 
-async function execute(session: Session): Promise<Answer> {
-  const { transaction, watched } = session;
+/** Throws ErrorReply if there is none to execute. */
+function endTransaction(session: Session): QueuedCommands {
+  const { transaction, watched, member } = session;
+  session.transaction = undefined;
+  if (transaction?.isBroken === false) {
+    return transaction;
+  }
+  member.monitors.tellTransaction(session, []);
   if (transaction === undefined) {
     throw new ErrorReply("ERR EXEC without MULTI");
   }
-  session.transaction = undefined;
-  if (transaction.isBroken) {
-    watched.clear();
-    throw new ErrorReply(aborted);
-  }
+  watched.clear();
+  throw new ErrorReply(aborted);
+}
+
+async function execute(session: Session): Promise<Answer> {
+  const { watched } = session;
+  const transaction = endTransaction(session);
   const databaseBefore = session.databaseIndex;
   const onData: DataCommand[] = [];
+  const lines: CalledLine[] = [];
   const chosen = new Map<object, Answer>();
   for (const queued of transaction.commands) {
+    const { databaseIndex, touches, link: requester } = session;
+    const { args } = queued;
+    const name = "command" in queued ? queued.command.name : queued.name;
+    const command: DataCommand = { databaseIndex, name, args, touches, requester };
+    lines.push(command);
     if (!("command" in queued)) {
-      const { databaseIndex, touches, link: requester } = session;
-      const { name, args } = queued;
-      const command: DataCommand = { databaseIndex, name, args, touches, requester };
       onData.push(session.checked(command, name, args));
-    } else if (queued.command.name === "select") {
+    } else if (name === "select") {
       chosen.set(queued, await run(session, queued));
     }
   }
@@ -114,7 +127,7 @@ async function execute(session: Session): Promise<Answer> {
   const published = messagesOf(session, transaction);
   const messages = [...published.values()];
   const isEmpty = onData.length === 0 && keys.length === 0 && messages.length === 0;
-  const { blocked, data, subscriptions } = session.member;
+  const { blocked, data, monitors, subscriptions } = session.member;
   const calls = new ScriptCalls();
   const look = (index: number, names: readonly Uint8Array[]) =>
     data.watch(session.caller, index, names);
@@ -135,6 +148,7 @@ async function execute(session: Session): Promise<Answer> {
     watched.clear();
     // Nothing was done, so SELECT was not either.
     session.databaseIndex = replies === undefined ? databaseBefore : session.databaseIndex;
+    monitors.tellTransaction(session, replies === undefined ? [] : lines);
   }
   const elapsedMs = performance.now() - sinceMs;
   session.runsScripts = false;

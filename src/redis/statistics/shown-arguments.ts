@@ -11,12 +11,11 @@ export function shownArguments(name: string, args: readonly Uint8Array[]): reado
   switch (name) {
     case "auth":
       return args.map(() => redacted);
-    case "hello": {
-      const from = args.findIndex((arg) => optionOf(arg) === "AUTH");
-      return from < 0
-        ? args
-        : args.map((arg, at) => (at > from && at <= from + 2 ? redacted : arg));
-    }
+    case "hello":
+      return redactedBehind(args, "AUTH", 2);
+    // It is refused, but its password is that of another server.
+    case "migrate":
+      return redactedBehind(redactedBehind(args, "AUTH2", 2), "AUTH", 1);
     case "acl":
       return optionOf(args[0]) === "SETUSER"
         ? args.map((arg, at) => (at > 0 ? redacted : arg))
@@ -30,4 +29,14 @@ export function shownArguments(name: string, args: readonly Uint8Array[]): reado
     default:
       return args;
   }
+}
+
+/** Hides so many words behind each place where the option stands. */
+function redactedBehind(args: readonly Uint8Array[], option: string, count: number): Uint8Array[] {
+  let lastAt = -1;
+  return args.map((arg, at) => {
+    const isSecret = at <= lastAt;
+    lastAt = optionOf(arg) === option ? at + count : lastAt;
+    return isSecret ? redacted : arg;
+  });
 }
