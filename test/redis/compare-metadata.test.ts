@@ -1,4 +1,4 @@
-// Key specifications, categories and tips in COMMAND. Clients route and cache by them.
+// Key specifications, flags, categories and tips in COMMAND. Clients route and cache by them.
 
 import { beforeAll, expect, it } from "vitest";
 import { isCategorized } from "../../src/redis/commands/categories.ts";
@@ -9,6 +9,7 @@ import { DoorWorld } from "./door-world.ts";
 
 interface Metadata {
   readonly hasKeys: boolean;
+  readonly isRefusedWhenFull: boolean;
   readonly categories: readonly string[];
   readonly isUncacheable: boolean;
   readonly specifications: readonly Answer[];
@@ -28,6 +29,8 @@ async function metadataOf(port: number): Promise<Map<string, Metadata>> {
           String(name).slice(1),
           {
             hasKeys: String(firstKey) !== ":0" || flags.includes("+movablekeys"),
+            // FUNCTION looks at the quota by itself.
+            isRefusedWhenFull: flags.includes("+denyoom") && !String(name).startsWith("$function"),
             // WAIT is blocking and slow from Redis 7.2 on.
             categories: String(name) === "$wait" ? [] : categories.map(String).sort(),
             isUncacheable: tips.includes("$nondeterministic_output"),

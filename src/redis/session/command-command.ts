@@ -27,15 +27,18 @@ const describedMax = 4_096;
 /** In Redis the subcommands are an array only if there are any. */
 const none = new SetReply([]);
 
-function flagsOf({ onData, onSession }: CommandEntry): readonly string[] {
-  return onData?.flags ?? onSession?.flags ?? [];
+/** A subcommand has the flags of its command, but "denyoom" only if it is refused. */
+function flagsOf({ onData, onSession }: CommandEntry, subcommand?: string): readonly string[] {
+  const flags = onData?.flags ?? onSession?.flags ?? [];
+  const isTaken = subcommand !== undefined && onData?.isTakenWhenFull?.([utf8(subcommand)]);
+  return isTaken === true ? flags.filter((flag) => flag !== "denyoom") : flags;
 }
 
-/** `subcommand` is one of `entry.subcommands`; it has the flags of its command. */
+/** `subcommand` is one of `entry.subcommands`. */
 function describe(entry: CommandEntry, subcommand?: string): Reply {
   const { name, arity, onData, onSession, subcommands = {} } = entry;
   const keys = onData?.keys ?? onSession?.keys ?? shardChannelPositions.get(name) ?? noKeys;
-  const flags = new SetReply([...flagsOf(entry)]);
+  const flags = new SetReply([...flagsOf(entry, subcommand)]);
   const fullName = subcommand === undefined ? name : `${name}|${subcommand.toLowerCase()}`;
   const categories = new SetReply(categoriesOf(fullName).map((category) => `@${category}`));
   if (subcommand === undefined) {
