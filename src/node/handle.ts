@@ -215,7 +215,7 @@ export interface DataHandle {
   readonly storesReadScripts: boolean;
   /** The one in force. */
   readonly featureLevel: number;
-  /** Raises the feature level as far as all members know. Undefined if that is in force. */
+  /** Finds or raises the highest level that all members know. Undefined if that is in force. */
   advanceFeatureLevel(): Promise<void> | undefined;
   /** Of the last change that listeners were told of. */
   readonly revision: Revision;

@@ -83,6 +83,31 @@ it("tells that later options need an upgrade, and calls a wrong one wrong", asyn
   expect(await redis.run(newer, ...Object.keys(others))).toEqual(Object.values(others));
 });
 
+it.each(["INCREX n", "XADD s IDMP p 1 * a b"])(
+  "takes %s on a member that has not applied the level yet, while another one is down",
+  async (line) => {
+    const redis = await RedisCluster.start(3, { olderMembers: 1, olderLevel: earlier });
+    const { cluster } = redis;
+    const { world } = cluster;
+    const [older, other, late] = world.members as [SimMember, SimMember, SimMember];
+    await redis.run(other, "SET a 1");
+    // With its third start it is upgraded.
+    for (let start = 2; start <= 3; start++) {
+      world.kill(older, false);
+      world.start(older);
+      await cluster.run(5_000);
+    }
+    world.kill(late, false);
+    await cluster.run(5_000);
+    expect(await redis.run(other, line)).not.toEqual([expect.stringContaining("ERR")]);
+    world.kill(other, false);
+    world.start(late);
+    await cluster.run(50);
+    expect(late.featureLevel).toBeLessThanOrEqual(earlier);
+    expect(await redis.run(late, line)).not.toEqual([expect.stringContaining("ERR")]);
+  },
+);
+
 it("gives a client with CLAIM no place in a line, also where it is not its turn", () => {
   const world = new CommandWorld();
   const wait = (options: string) => {

@@ -31,6 +31,7 @@ export class FeatureAgreement {
   /** What the other members said when they were last heard. */
   readonly #known = new Map<MemberId, number>();
   #raising: Promise<void> | undefined;
+  #hasCaughtUp = false;
 
   constructor(own: number, raisesUnasked: boolean, node: FeatureAgreementNode, logger: Logger) {
     this.own = own;
@@ -71,8 +72,20 @@ export class FeatureAgreement {
     return this.inForce >= level ? work() : this.#agree(level).then(work);
   }
 
-  /** Raises the level as far as all members know. Undefined if that is in force. */
+  /**
+   * For a request that needs a higher level: raises it as far as all members know. Undefined if
+   * that is in force. A member that has just started first looks whether its log has a higher one.
+   */
   advance(): Promise<void> | undefined {
+    return this.#raiseToCommon() ?? (this.#hasCaughtUp ? undefined : this.#catchUp());
+  }
+
+  async #catchUp(): Promise<void> {
+    await this.#node.linearize();
+    this.#hasCaughtUp = true;
+  }
+
+  #raiseToCommon(): Promise<void> | undefined {
     return this.inForce < this.#common ? this.#agree(this.#common) : undefined;
   }
 
@@ -81,7 +94,7 @@ export class FeatureAgreement {
     const isDue = this.#raisesUnasked && isLeader && this.inForce < this.own;
     if (isDue && this.#raising === undefined) {
       // It is tried again.
-      this.advance()?.catch(() => undefined);
+      this.#raiseToCommon()?.catch(() => undefined);
     }
   }
 
