@@ -1,13 +1,14 @@
 // The write-ahead log on segment files (wal-contract.ts).
 //
-// An append is one write to a file opened with O_DSYNC, made by a thread of the pool, and durable
-// when it returns. The next segment is created in the background. Its header is written together
-// with the first batch in it, so changing to the next segment costs nothing.
+// An append is one write (segment-writer.ts), made by a thread of the pool, and durable when it
+// returns. The next segment is created in the background. Its header is written together with the
+// first batch in it, so changing to the next segment costs nothing.
 
 import { rename, rm } from "node:fs/promises";
 import { StorageError, assert } from "../base/index.ts";
 import type { HardState, LogIndex, SnapshotMeta } from "../base/index.ts";
-import { storageFailure, syncDirectory, writeFully } from "./durable-files.ts";
+import { storageFailure, syncDirectory } from "./durable-files.ts";
+import { SegmentWriter } from "./segment-writer.ts";
 import { WalArchive } from "./wal-archive.ts";
 import {
   BatchEncoder,
@@ -23,13 +24,10 @@ import {
   archiveFilesIn,
   asidePath,
   checkSegmentsInPlace,
-  closeSegment,
   nextSegmentSizeBytes,
-  openSegment,
   prepareSegment,
   prepareSparseSegment,
   segmentPath,
-  segmentSizeBytes,
 } from "./wal-segments.ts";
 
 /** A segment on disk and the highest entry that was ever written to it. */
@@ -46,8 +44,8 @@ export interface FileWalState {
   readonly segmentSizeBytesMax: number;
   /** Ascending and at least one; the last one is in use. */
   readonly segments: SegmentInfo[];
-  /** Descriptor of the segment in use, from `openSegment`. */
-  readonly file: number;
+  /** Of the segment in use. */
+  readonly writer: SegmentWriter;
   /** Offset 0 means that the segment in use has no header yet. */
   readonly position: WritePosition;
   readonly hardState: HardState;
@@ -72,7 +70,7 @@ export class FileWal implements Wal {
   readonly #encoder: BatchEncoder;
   readonly #salt: number;
   readonly #segments: SegmentInfo[];
-  #file: number;
+  #writer: SegmentWriter;
   #position: WritePosition;
   #hardState: HardState;
   #snapshot: SnapshotMeta | undefined;
@@ -102,7 +100,7 @@ export class FileWal implements Wal {
     this.#encoder = new BatchEncoder(state.salt);
     this.#salt = state.salt;
     this.#segments = state.segments;
-    this.#file = state.file;
+    this.#writer = state.writer;
     this.#position = state.position;
     this.#hardState = state.hardState;
     this.#snapshot = state.snapshot;
@@ -126,7 +124,7 @@ export class FileWal implements Wal {
   #checkInPlace(): Promise<void> {
     this.#checkedAtMs = performance.now();
     const paths = this.#segments.map(({ sequence }) => segmentPath(this.#directory, sequence));
-    return checkSegmentsInPlace(paths, this.#file);
+    return checkSegmentsInPlace(paths, this.#writer.file);
   }
 
   markSnapshot(meta: SnapshotMeta, keepFrom: LogIndex): Promise<void> {
@@ -175,7 +173,7 @@ export class FileWal implements Wal {
     } finally {
       await Promise.allSettled([this.#preparing, this.#removing]);
       await this.archive.close();
-      await closeSegment(this.#file);
+      await this.#writer.close();
     }
   }
 
@@ -245,7 +243,7 @@ export class FileWal implements Wal {
     const start = encoder.position;
     encode(encoder);
     const { bytes, next } = encoder.end();
-    await writeFully(this.#file, bytes, this.#position.offset);
+    await this.#writer.append(bytes, this.#position.offset);
     this.#writtenBytes += bytes.length;
     this.#recent.count++;
     this.#recent.sizeBytes += bytes.length;
@@ -286,11 +284,11 @@ export class FileWal implements Wal {
       // holds no page that a failed write has marked clean, so this is not the forbidden retry.
       await this.#makeNext();
     }
-    const file = await openSegment(segmentPath(this.#directory, sequence + 1));
-    await closeSegment(this.#file);
-    this.#file = file;
-    const sizeBytes = await segmentSizeBytes(file);
-    this.#segments.push({ sequence: sequence + 1, sizeBytes, lastIndex: 0 });
+    const path = segmentPath(this.#directory, sequence + 1);
+    const writer = await SegmentWriter.open(path, new Uint8Array(0));
+    await this.#writer.close();
+    this.#writer = writer;
+    this.#segments.push({ sequence: sequence + 1, sizeBytes: writer.sizeBytes, lastIndex: 0 });
     this.#position = { offset: 0, chain: this.#position.chain };
     this.#prepared = false;
   }

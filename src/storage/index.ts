@@ -2,8 +2,8 @@
 //
 // - The write-ahead log (wal-contract.ts) makes entries and votes durable. An entry may be
 //   acknowledged only after its `append` has resolved. Codec: wal-codec.ts; files: wal-segments.ts,
-//   file-wal.ts; recovery: wal-reader.ts, open-wal.ts, log-image.ts; reading for members that lag:
-//   wal-archive.ts.
+//   segment-writer.ts, file-wal.ts; recovery: wal-reader.ts, open-wal.ts, log-image.ts; reading for
+//   members that lag: wal-archive.ts.
 // - The engine (engine.ts) holds the state. It lags behind the log and catches up at a start. It
 //   runs on LevelDB (level-engine.ts) or in memory (memory-engine.ts), and one test suite covers
 //   both. Large values that rarely change are in files beside LevelDB (value-log.ts).

@@ -17,6 +17,7 @@ import {
   writeFully,
 } from "./durable-files.ts";
 import { FileWal } from "./file-wal.ts";
+import { SegmentWriter } from "./segment-writer.ts";
 import { BatchEncoder } from "./wal-codec.ts";
 import type { Wal, WalIdentity, WalRecovered } from "./wal-contract.ts";
 import { readLog } from "./wal-reader.ts";
@@ -98,7 +99,7 @@ async function openReadLog(
   log: ReadLog,
   options: WalOptions,
 ): Promise<{ readonly wal: Wal; readonly recovered: WalRecovered }> {
-  const { identity, hardState, snapshot, entries, tornTail, lastBatch, ...rest } = log;
+  const { identity, hardState, snapshot, entries, tornTail, lastBatch, lastBlock, ...rest } = log;
   await removeUnfinishedSegments(directory);
   if (tornTail !== undefined) {
     await cutTornTail(tornTail);
@@ -107,14 +108,14 @@ async function openReadLog(
   await syncDirectory(directory);
   await writePiece(lastBatch);
   const last = rest.segments.at(-1)?.sequence ?? 0;
-  const file = await openSegment(segmentPath(directory, last));
+  const writer = await SegmentWriter.open(segmentPath(directory, last), lastBlock);
   const wal = new FileWal({
     directory,
     identity,
     hardState,
     snapshot,
     segmentSizeBytesMax: options.segmentSizeBytesMax ?? segmentSizeBytesMaxDefault,
-    file,
+    writer,
     ...rest,
   });
   return { wal, recovered: { identity, hardState, snapshot, entries } };

@@ -8,6 +8,7 @@ import { CorruptionError, adviceToRejoin, copyBytes, idToHex } from "../base/ind
 import type { Entry, HardState, SnapshotMeta } from "../base/index.ts";
 import type { SegmentInfo } from "./file-wal.ts";
 import { LogImage } from "./log-image.ts";
+import { directBlockBytes } from "./segment-writer.ts";
 import { judgeDamagedStart, readSegmentStart, scanSegment } from "./wal-codec.ts";
 import type { SegmentEnd, SegmentHeader, WritePosition } from "./wal-codec.ts";
 import type { WalIdentity } from "./wal-contract.ts";
@@ -35,6 +36,8 @@ export interface ReadLog {
    * again before anybody relies on what was read.
    */
   readonly lastBatch: Piece;
+  /** What lies between the last boundary of a block and `position`. */
+  readonly lastBlock: Uint8Array;
   readonly hardState: HardState;
   readonly snapshot: SnapshotMeta | undefined;
   readonly entries: readonly Entry[];
@@ -56,6 +59,7 @@ class LogReader {
   #nextIsPrepared = false;
   #tornTail: Piece | undefined;
   #lastBatch: Piece | undefined;
+  #lastBlock: Uint8Array = new Uint8Array(0);
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -80,6 +84,7 @@ class LogReader {
       nextIsPrepared: this.#nextIsPrepared,
       tornTail: this.#tornTail,
       lastBatch,
+      lastBlock: this.#lastBlock,
       ...this.#finish(),
     };
   }
@@ -192,6 +197,7 @@ class LogReader {
         from: end.batchAt,
         bytes: copyBytes(bytes.subarray(end.batchAt, to)),
       };
+      this.#lastBlock = copyBytes(bytes.subarray(to - (to % directBlockBytes), to));
     }
   }
 }

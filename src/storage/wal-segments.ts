@@ -200,13 +200,12 @@ async function createSegment(path: string, fill: (file: number) => Promise<void>
 }
 
 /** Opens a segment so that each write is durable when it returns. */
-export function openSegment(path: string): Promise<number> {
-  return openFile(path, constants.O_WRONLY | constants.O_DSYNC);
+export function openSegment(path: string, moreFlags = 0): Promise<number> {
+  return openFile(path, constants.O_WRONLY | constants.O_DSYNC | moreFlags);
 }
 
-/** Of the file as it is: an older release may have made it ahead, in another size. */
-export async function segmentSizeBytes(file: number): Promise<number> {
-  return (await statFile(file)).size;
+export function statSegment(file: number): Promise<Stats> {
+  return statFile(file);
 }
 
 /** Throws unless all are there and the last is `file`: writes to a removed file still succeed. */

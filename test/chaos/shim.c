@@ -16,8 +16,8 @@
  *   CHAOS_SHIM_SYNCED   file to which each sync appends "size INODE SIZE": what a power cut leaves
  *                       of a file that only grows. Writes to O_DSYNC files count as a sync, and
  *                       append "write INODE AT LENGTH" before and "wrote INODE AT LENGTH" after it:
- *                       what began and did not end well may be in the page cache alone. A write of
- *                       what is there already changes nothing, so its beginning is not noted
+ *                       what began and did not end well may be in the page cache alone. Writing what
+ *                       is there already changes nothing, so "write" is from the first new byte on
  *   CHAOS_SHIM_CLOCK    file of two signed numbers of 8 bytes each, in this machine's byte order:
  *                       the milliseconds by which the wall clock is wrong, and the millionths by
  *                       which all clocks run too fast; waiting for events keeps to that pace
@@ -147,8 +147,8 @@ static void note(const char *what, int fd, off_t number, ssize_t length) {
 /* Only after the sync has succeeded; `size` is from before it. */
 static void note_synced(int fd, off_t size) { note("size", fd, size, -1); }
 
-/* Whether the file, which is open for writing alone, has these bytes at that place; NULL: no. */
-static int has_bytes(int fd, const char *bytes, size_t size, off_t at) {
+/* How many of the first bytes the file, which is open for writing alone, has there; NULL: none. */
+static size_t same_bytes(int fd, const char *bytes, size_t size, off_t at) {
   if (bytes == NULL) {
     return 0;
   }
@@ -161,16 +161,20 @@ static int has_bytes(int fd, const char *bytes, size_t size, off_t at) {
   while (file >= 0 && seen < size) {
     size_t wanted = size - seen < sizeof piece ? size - seen : sizeof piece;
     ssize_t got = syscall(SYS_pread64, file, piece, wanted, at + (off_t)seen);
-    if (got != (ssize_t)wanted || memcmp(piece, bytes + seen, wanted) != 0) {
+    ssize_t same = 0;
+    while (same < got && piece[same] == bytes[seen]) {
+      same++;
+      seen++;
+    }
+    if (same != (ssize_t)wanted) {
       break;
     }
-    seen += wanted;
   }
   if (file >= 0) {
     close(file);
   }
   errno = saved;
-  return seen == size;
+  return seen;
 }
 
 static size_t size_of_parts(const struct iovec *parts, int count) {
@@ -208,33 +212,34 @@ static enum what for_write(int fd, int *argument) {
   return what;
 }
 
-#define AROUND_WRITE(AT, BYTES, SIZE, RETURN_SHORT, CALL)    \
-  int argument = 0;                                          \
-  enum what what = for_write(fd, &argument);                 \
-  if (what == WRITE_FAIL) {                                  \
-    errno = argument;                                        \
-    return -1;                                               \
-  }                                                          \
-  if (what == WRITE_SHORT) {                                 \
-    RETURN_SHORT;                                            \
-  }                                                          \
-  int is_noted = synced != NULL && is_synchronous(fd);       \
-  off_t place = is_noted ? (AT) : -1;                        \
-  if (is_noted && !has_bytes(fd, BYTES, SIZE, place)) {      \
-    note("write", fd, place, (ssize_t)(SIZE));               \
-  }                                                          \
-  if (what == SYNC_SLEEP) {                                  \
-    sleep_ms(argument);                                      \
-  }                                                          \
-  ssize_t written = CALL;                                    \
-  if (what == SYNC_FAIL) {                                   \
-    errno = argument;                                        \
-    return -1;                                               \
-  }                                                          \
-  if (is_noted && written >= 0) {                            \
-    note("wrote", fd, place, written);                       \
-    note_synced(fd, size_of(fd));                            \
-  }                                                          \
+#define AROUND_WRITE(AT, BYTES, SIZE, RETURN_SHORT, CALL)             \
+  int argument = 0;                                                   \
+  enum what what = for_write(fd, &argument);                          \
+  if (what == WRITE_FAIL) {                                           \
+    errno = argument;                                                 \
+    return -1;                                                        \
+  }                                                                   \
+  if (what == WRITE_SHORT) {                                          \
+    RETURN_SHORT;                                                     \
+  }                                                                   \
+  int is_noted = synced != NULL && is_synchronous(fd);                \
+  off_t place = is_noted ? (AT) : -1;                                 \
+  size_t same = is_noted ? same_bytes(fd, BYTES, SIZE, place) : 0;    \
+  if (is_noted && same < (SIZE)) {                                    \
+    note("write", fd, place + (off_t)same, (ssize_t)((SIZE) - same)); \
+  }                                                                   \
+  if (what == SYNC_SLEEP) {                                           \
+    sleep_ms(argument);                                               \
+  }                                                                   \
+  ssize_t written = CALL;                                             \
+  if (what == SYNC_FAIL) {                                            \
+    errno = argument;                                                 \
+    return -1;                                                        \
+  }                                                                   \
+  if (is_noted && written >= 0) {                                     \
+    note("wrote", fd, place, written);                                \
+    note_synced(fd, size_of(fd));                                     \
+  }                                                                   \
   return written
 
 #define REAL(NAME) ((__typeof__(&NAME))dlsym(RTLD_NEXT, #NAME))

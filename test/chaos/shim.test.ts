@@ -69,6 +69,20 @@ test("a power cut takes what was not synced, and nothing else", async (context) 
   }
 });
 
+test("a power cut takes of a failed write only the bytes that it has changed", async (context) => {
+  context.skip(library === undefined, "no compiler");
+  const { data, shim } = await shimOf("again");
+  await inNode(shim, writes(data));
+  await shim.order({ on: "sync", does: "fail", argument: 5 });
+  const again = `
+const fs = require("node:fs");
+const file = fs.openSync("${data}/durable", fs.constants.O_DSYNC | 1);
+fs.write(file, "z".repeat(600) + "n".repeat(100), 0, (error) => console.log(error.code));`;
+  expect(await inNode(shim, again)).toBe("EIO");
+  await shim.losePower({ below: () => 0 });
+  expect(String(await readFile(join(data, "durable")))).toBe("z".repeat(600) + "\0".repeat(100));
+});
+
 test("reads fail while they shall, and only in the directory", async (context) => {
   context.skip(library === undefined, "no compiler");
   const { data, shim } = await shimOf("reads");

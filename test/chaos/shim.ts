@@ -84,7 +84,7 @@ export class Shim {
    * Takes from the files of a member that was killed what no sync had made durable, as a power cut
    * does: all of it, or a part. Returns the bytes taken.
    */
-  async losePower(rng: Rng): Promise<number> {
+  async losePower(rng: Pick<Rng, "below">): Promise<number> {
     const notes = new SyncNotes(await readFile(this.#syncedFile, "utf8"));
     let lostBytes = 0;
     for (const name of (await readdir(this.#dataDirectory, { recursive: true })).sort()) {
@@ -144,7 +144,11 @@ function without(stretches: readonly Stretch[], { from, to }: Stretch): Stretch[
 const sectorBytes = 512;
 
 /** Makes all or some sectors zero, as they were: a log is written where it is zero. */
-async function loseSectors(path: string, lost: readonly Stretch[], rng: Rng): Promise<number> {
+async function loseSectors(
+  path: string,
+  lost: readonly Stretch[],
+  rng: Pick<Rng, "below">,
+): Promise<number> {
   const { size } = await stat(path);
   const file = await open(path, "r+");
   let lostBytes = 0;

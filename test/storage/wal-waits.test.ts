@@ -171,7 +171,9 @@ test("segments get zeros only while batches are small, and the log is read from 
       const batch = [{ ...entries(index, index, 2)[0]!, data }];
       await wal.append({ hardState: undefined, entries: batch, snapshot: undefined });
     }
-    return write.mock.calls.reduce((sum, [, bytes]) => sum + bytes.length, 0) / count / batchBytes;
+    // Not the lengths of the buffers, which may have been released.
+    const lengths = write.mock.calls.map((call: readonly unknown[]) => Number(call[3]));
+    return lengths.reduce((sum, length) => sum + length) / count / batchBytes;
   };
   await amplification(8, 500_000);
   expect(await amplification(20, 500_000)).toBeLessThan(1.01);

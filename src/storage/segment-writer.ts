@@ -1,0 +1,131 @@
+// Appends to the segment in use. Each write is durable when it returns (O_DSYNC).
+//
+// Where it is known to pay, writes bypass the page cache (docs/decisions/put-rate.md). They then
+// consist of whole blocks: the last block of the log is written again with the new bytes behind its
+// own, and zeros behind these. The disk gets the same blocks as it would from the page cache, so a
+// crash leaves the same either way.
+
+import { constants } from "node:fs";
+import { statfs } from "node:fs/promises";
+import { errorCode, writeFully } from "./durable-files.ts";
+import { closeSegment, openSegment, statSegment } from "./wal-segments.ts";
+
+/** Direct writes must be aligned to the disk's sectors, which are rarely larger. */
+export const directBlockBytes = 4096;
+/** A larger batch takes several writes. Where such batches are usual, segments are sparse. */
+const stagingBytes = 2 * 1024 * 1024;
+/** ext4 and XFS (statfs(2)). Others may ignore the flag, or give it another meaning. */
+const directFileSystems: ReadonlySet<number> = new Set([0xef53, 0x5846_5342]);
+/** The unit of `Stats.blocks`. */
+const statBlockBytes = 512;
+
+export class SegmentWriter {
+  /** Writes through the page cache. */
+  readonly file: number;
+  /** Of the file as it is: an older release may have made it ahead, in another size. */
+  readonly sizeBytes: number;
+  #direct: DirectFile | undefined;
+
+  private constructor(file: number, sizeBytes: number, direct: DirectFile | undefined) {
+    this.file = file;
+    this.sizeBytes = sizeBytes;
+    this.#direct = direct;
+  }
+
+  /** `lastBlock` has the segment's bytes from the last boundary of a block up to its end so far. */
+  static async open(path: string, lastBlock: Uint8Array): Promise<SegmentWriter> {
+    const file = await openSegment(path);
+    try {
+      const [{ size, blocks }, isKnown] = await Promise.all([statSegment(file), takesDirect(path)]);
+      // A sparse segment is for large batches, which would only be copied once more.
+      const isSuited = isKnown && size % directBlockBytes === 0 && blocks * statBlockBytes >= size;
+      const direct = isSuited ? await DirectFile.open(path, lastBlock) : undefined;
+      return new SegmentWriter(file, size, direct);
+    } catch (error) {
+      await closeSegment(file);
+      throw error;
+    }
+  }
+
+  /** `offset` is where the write before it has ended. */
+  async append(bytes: Uint8Array, offset: number): Promise<void> {
+    if (this.#direct !== undefined) {
+      try {
+        await this.#direct.append(bytes, offset);
+        return;
+      } catch (error) {
+        throwUnlessRefused(error);
+        await this.#closeDirect();
+      }
+    }
+    await writeFully(this.file, bytes, offset);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#closeDirect(), closeSegment(this.file)]);
+  }
+
+  async #closeDirect(): Promise<void> {
+    const direct = this.#direct;
+    this.#direct = undefined;
+    await direct?.close();
+  }
+}
+
+async function takesDirect(path: string): Promise<boolean> {
+  const found = await statfs(path).catch(() => undefined);
+  return process.platform === "linux" && found !== undefined && directFileSystems.has(found.type);
+}
+
+/**
+ * EINVAL refuses the flag or the alignment (open(2), write(2)). It says nothing about the disk, so
+ * writing through the page cache instead is not the forbidden retry.
+ */
+function throwUnlessRefused(error: unknown): void {
+  if (errorCode(error) !== "EINVAL") {
+    throw error;
+  }
+}
+
+class DirectFile {
+  readonly #file: number;
+  /** V8 maps the pages of a resizable buffer by themselves, so it is aligned as no other is. */
+  readonly #memory = new ArrayBuffer(stagingBytes, { maxByteLength: stagingBytes });
+  /** Between writes it begins with the log's last block. */
+  readonly #staged = new Uint8Array(this.#memory, 0, stagingBytes);
+
+  private constructor(file: number, lastBlock: Uint8Array) {
+    this.#file = file;
+    this.#staged.set(lastBlock);
+  }
+
+  static async open(path: string, lastBlock: Uint8Array): Promise<DirectFile | undefined> {
+    try {
+      return new DirectFile(await openSegment(path, constants.O_DIRECT), lastBlock);
+    } catch (error) {
+      throwUnlessRefused(error);
+      return undefined;
+    }
+  }
+
+  async append(bytes: Uint8Array, offset: number): Promise<void> {
+    const staged = this.#staged;
+    for (let from = 0; from < bytes.length; ) {
+      const keptBytes = (offset + from) % directBlockBytes;
+      const piece = bytes.subarray(from, from + stagingBytes - keptBytes);
+      const end = keptBytes + piece.length;
+      const paddedEnd = Math.ceil(end / directBlockBytes) * directBlockBytes;
+      staged.set(piece, keptBytes);
+      staged.fill(0, end, paddedEnd);
+      await writeFully(this.#file, staged.subarray(0, paddedEnd), offset + from - keptBytes);
+      staged.copyWithin(0, end - (end % directBlockBytes), end);
+      from += piece.length;
+    }
+  }
+
+  async close(): Promise<void> {
+    // At once, instead of at the next full collection.
+    this.#memory.resize(0);
+    await closeSegment(this.#file);
+  }
+}
