@@ -35,6 +35,8 @@ export class BlockCache {
   /** Of blocks and parts. */
   bytes = 0;
   #partBytes = 0;
+  /** Of whole blocks. */
+  #unreadBytes = 0;
   readonly #blocks = new CachedBlocks();
   readonly #parts = new CachedBlocks();
 
@@ -73,6 +75,7 @@ export class BlockCache {
       const { block, hits } = whole;
       this.index = block.indexOf(revision, sub);
       if (hits.length <= partEventsMax && this.index >= 0 && !hits.includes(this.index)) {
+        this.#unreadBytes -= whole.isUnread ? costOf(block) : 0;
         hits.push(this.index);
       }
       return block;
@@ -93,6 +96,7 @@ export class BlockCache {
     this.drop(name);
     block.touched = true;
     this.#blocks.add(new Cached(name, block));
+    this.#unreadBytes += costOf(block);
     this.bytes += costOf(block);
   }
 
@@ -109,6 +113,13 @@ export class BlockCache {
     this.#sweep(this.#blocks, () => this.bytes > goalBytes && !this.#areTooMany(goalBytes));
     this.#sweep(this.#parts, () => this.bytes > goalBytes && this.#areTooMany(goalBytes));
     this.#sweep(this.#blocks, () => this.bytes > goalBytes);
+  }
+
+  /** Drops the oldest blocks in which nothing was found, until they take `goalBytes`. */
+  evictUnread(goalBytes: number): void {
+    for (let looks = evictionLooksMax; looks > 0 && this.#unreadBytes > goalBytes; looks--) {
+      this.#drop(this.#blocks.oldestUnread());
+    }
   }
 
   /**
@@ -174,6 +185,7 @@ export class BlockCache {
       this.#partBytes -= costBytes;
       this.#parts.remove(cached);
     } else {
+      this.#unreadBytes -= cached.isUnread ? costBytes : 0;
       this.#blocks.remove(cached);
     }
   }

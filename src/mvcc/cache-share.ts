@@ -3,6 +3,8 @@
 // Reads need a page and a block each. Writes of keys in no order need pages alone. Blocks would
 // take memory for nothing then, and pages be evicted before the commands that wait for them run.
 
+import type { StoreConfig } from "./state.ts";
+
 /** Of the budget. */
 const blockShareMax = 3 / 8;
 export const blockShareMin = 1 / 16;
@@ -10,6 +12,21 @@ export const blockShareMin = 1 / 16;
 const pagesForBlock = 4;
 /** Records that were not in memory and are looked back on, roughly. */
 const remembered = 2_000;
+
+/** Of the budget. With the default one, a million pairs of 256 bytes fit. */
+const unreadShare = 3 / 8;
+
+/**
+ * New history is kept on the chance that it will be read. A member that nobody reads from would
+ * fill its whole budget with it. What `budgetBytes` has beyond the usual is for waiting reads.
+ */
+export function unreadBytesMax(
+  { memoryBudgetBytes, unreadBytesMin }: StoreConfig,
+  budgetBytes: number,
+): number {
+  const extraBytes = Math.max(0, budgetBytes - memoryBudgetBytes);
+  return Math.max(unreadBytesMin, memoryBudgetBytes * unreadShare) + extraBytes;
+}
 
 export class CacheShare {
   #pages = 0;

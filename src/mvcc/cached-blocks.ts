@@ -22,11 +22,18 @@ export class Cached {
     this.name = name;
     this.block = block;
   }
+
+  /** Whether nothing was found in it. Scans of history, as of compaction, do not search. */
+  get isUnread(): boolean {
+    return this.hits.length === 0;
+  }
 }
 
 export class CachedBlocks {
   oldest: Cached | undefined;
   #newest: Cached | undefined;
+  /** All before it have been read. */
+  #unreadFrom: Cached | undefined;
   readonly #byName = new Map<BlockName, Cached>();
 
   get size(): number {
@@ -35,6 +42,13 @@ export class CachedBlocks {
 
   get(name: BlockName): Cached | undefined {
     return this.#byName.get(name);
+  }
+
+  oldestUnread(): Cached | undefined {
+    while (this.#unreadFrom?.isUnread === false) {
+      this.#unreadFrom = this.#unreadFrom.newer;
+    }
+    return this.#unreadFrom;
   }
 
   /** None of its name may be there. */
@@ -61,10 +75,14 @@ export class CachedBlocks {
       this.#newest.newer = cached;
     }
     this.#newest = cached;
+    this.#unreadFrom ??= cached;
   }
 
   #unlink(cached: Cached): void {
     const { older, newer } = cached;
+    if (this.#unreadFrom === cached) {
+      this.#unreadFrom = newer;
+    }
     if (older === undefined) {
       this.oldest = newer;
     } else {

@@ -44,7 +44,8 @@
 //   compaction     proportional to the compacted changes, in steps (compaction.ts)
 //   opening        the directory's records, and a bounded piece of history
 //   memory         about 65 bytes for a cached key of 20 bytes; in all up to the budget, but
-//                  not for old history in which all is replaced (outdated-blocks.ts)
+//                  not for old history in which all is replaced (outdated-blocks.ts), and only
+//                  a share of it for history that nobody reads (cache-share.ts)
 //
 // Limits:
 // - An operation needs all records that it touches in memory at once, whatever the budget. Callers

@@ -33,6 +33,8 @@ export interface StoreConfig {
    * read (cache-share.ts), clean pages the rest.
    */
   readonly memoryBudgetBytes: number;
+  /** Blocks that nobody has read may take so much of it, or a share if that is more. */
+  readonly unreadBytesMin: number;
   /** A page is split when it grows larger. */
   readonly pageSizeBytesMax: number;
   /** A history block of small events is sealed when it would grow larger (block-size.ts). */
@@ -58,6 +60,7 @@ export interface StoreConfig {
 
 export const storeConfigDefault: StoreConfig = {
   memoryBudgetBytes: 256 * 1024 * 1024,
+  unreadBytesMin: 128 * 1024 * 1024,
   pageSizeBytesMax: 8 * 1024,
   blockSizeBytesTarget: 8 * 1024,
   groupPagesMax: 128,

@@ -2,7 +2,7 @@
 
 import { assert } from "../base/index.ts";
 import type { Revision, Steps } from "../base/index.ts";
-import { CacheShare } from "./cache-share.ts";
+import { CacheShare, unreadBytesMax } from "./cache-share.ts";
 import { CheckpointBuilder } from "./checkpoint.ts";
 import { Compactor } from "./compaction.ts";
 import type {
@@ -193,6 +193,7 @@ export class MvccStore extends Reader implements ValueStore {
     this.#mustBeClosed();
     const { pager, history, outdated, compacted } = this.state;
     outdated?.drop(compacted);
+    history.cache.evictUnread(unreadBytesMax(this.state.config, budgetBytes));
     const { pairs } = history.cache;
     const tableBytes = pairs.memoryBytes + this.#compactor.memoryBytes;
     // As much as two full checkpoints have. A single huge command must not empty the caches.

@@ -70,6 +70,7 @@ export class Workload {
       redoEventsMax: seed % 5 === 0 ? 30 : Number.POSITIVE_INFINITY,
       redoKeysMany: seed % 7 === 0 ? 10 : Number.POSITIVE_INFINITY,
       compactionDebtBytesMin: 2_000,
+      unreadBytesMin: 0,
       stepKeysMax: [1, 3, 256][seed % 3] as number,
       records: seed % 2 === 0 ? mainRecords : dataRecords,
     };

@@ -26,6 +26,7 @@ const config = {
   redoEventsMax: Number.POSITIVE_INFINITY,
   redoKeysMany: Number.POSITIVE_INFINITY,
   compactionDebtBytesMin: 1024 * 1024,
+  unreadBytesMin: 0,
   stepKeysMax: 256,
   records: mainRecords,
 };

@@ -30,6 +30,8 @@ const appliedBytes = 16;
  * more pages than fit into memory (docs/decisions/restart.md).
  */
 const dataRedo = { redoEventsMax: 500_000, redoKeysMany: 3_000_000 };
+/** What clients put into a cache is there to be read, the first time as fast as later. */
+const dataCaching = { unreadBytesMin: Number.POSITIVE_INFINITY };
 
 export interface ReplicatedState extends ReplicatedParts {
   /** `store` and `data`, for what concerns both. */
@@ -92,7 +94,7 @@ export async function openState(engine: Engine, options: StateOptions): Promise<
   const store = await openStore(engine, storeOptions);
   const data = await openStore(
     engine,
-    { ...storeOptions, ...dataRedo, records: dataRecords },
+    { ...storeOptions, ...dataRedo, ...dataCaching, records: dataRecords },
     budgetBeside(store, storeOptions.memoryBudgetBytes),
   );
   const parts = { store, data, lessor, membership, alarms, auth, features };
