@@ -285,7 +285,7 @@ export class FileWal implements Wal {
       await this.#makeNext();
     }
     const path = segmentPath(this.#directory, sequence + 1);
-    const writer = await SegmentWriter.open(path, new Uint8Array(0));
+    const writer = await SegmentWriter.open(path, new Uint8Array(0), this.#recentBatchBytes);
     await this.#writer.close();
     this.#writer = writer;
     this.#segments.push({ sequence: sequence + 1, sizeBytes: writer.sizeBytes, lastIndex: 0 });
@@ -308,10 +308,14 @@ export class FileWal implements Wal {
     );
   }
 
+  get #recentBatchBytes(): number {
+    return this.#recent.sizeBytes / Math.max(1, this.#recent.count);
+  }
+
   #makeNext(): Promise<void> {
     const { sequence, sizeBytes } = this.#segmentInUse;
     const nextBytes = nextSegmentSizeBytes(this.#segmentSizeBytesMax, sizeBytes);
-    const areLarge = this.#recent.sizeBytes > this.#recent.count * sparseBatchBytesMin;
+    const areLarge = this.#recentBatchBytes > sparseBatchBytesMin;
     this.#recent = { count: 0, sizeBytes: 0 };
     return areLarge
       ? prepareSparseSegment(this.#directory, sequence + 1, nextBytes)

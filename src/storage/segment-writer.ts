@@ -12,7 +12,9 @@ import { closeSegment, openSegment, statSegment } from "./wal-segments.ts";
 
 /** Direct writes must be aligned to the disk's sectors, which are rarely larger. */
 export const directBlockBytes = 4096;
-/** A larger batch takes several writes. Where such batches are usual, segments are sparse. */
+/** Where batches are larger on average, the page cache is faster. */
+const directBatchBytesMax = 32 * 1024;
+/** A larger batch takes several writes. */
 const stagingBytes = 2 * 1024 * 1024;
 /** ext4 and XFS (statfs(2)). Others may ignore the flag, or give it another meaning. */
 const directFileSystems: ReadonlySet<number> = new Set([0xef53, 0x5846_5342]);
@@ -32,13 +34,16 @@ export class SegmentWriter {
     this.#direct = direct;
   }
 
-  /** `lastBlock` has the segment's bytes from the last boundary of a block up to its end so far. */
-  static async open(path: string, lastBlock: Uint8Array): Promise<SegmentWriter> {
+  /**
+   * `lastBlock` has the segment's bytes from the last boundary of a block up to its end so far.
+   * `batchBytes` is the size of recent batches.
+   */
+  static async open(path: string, lastBlock: Uint8Array, batchBytes = 0): Promise<SegmentWriter> {
     const file = await openSegment(path);
     try {
       const [{ size, blocks }, isKnown] = await Promise.all([statSegment(file), takesDirect(path)]);
-      // A sparse segment is for large batches, which would only be copied once more.
-      const isSuited = isKnown && size % directBlockBytes === 0 && blocks * statBlockBytes >= size;
+      const hasWholeBlocks = size % directBlockBytes === 0 && blocks * statBlockBytes >= size;
+      const isSuited = isKnown && hasWholeBlocks && batchBytes <= directBatchBytesMax;
       const direct = isSuited ? await DirectFile.open(path, lastBlock) : undefined;
       return new SegmentWriter(file, size, direct);
     } catch (error) {

@@ -3,7 +3,8 @@
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { afterEach, expect, test, vi } from "vitest";
-import { SeededRng } from "../../src/base/index.ts";
+import { type Entry, SeededRng } from "../../src/base/index.ts";
+import { openWal } from "../../src/storage/index.ts";
 import { directBlockBytes, SegmentWriter } from "../../src/storage/segment-writer.ts";
 import {
   prepareSegment,
@@ -11,7 +12,7 @@ import {
   segmentPath,
 } from "../../src/storage/wal-segments.ts";
 import { chosenSeed } from "../support/seed.ts";
-import { temporaryDirectory } from "./wal-fixtures.ts";
+import { brief, entry, newWal, recover, temporaryDirectory } from "./wal-fixtures.ts";
 
 const mebibyte = 1024 * 1024;
 const [ext4, xfs, nfs] = [0xef53, 0x5846_5342, 0x6969];
@@ -23,26 +24,28 @@ afterEach(() => {
   syncBuiltinESMExports();
 });
 
-/** On what looks like a file system of this type. */
+function pretendFileSystem(type: number): void {
+  vi.spyOn(fs.promises, "statfs").mockResolvedValue(Object.assign(fs.statfsSync("."), { type }));
+  syncBuiltinESMExports();
+}
+
 async function newSegment(sizeBytes: number, type = ext4, prepare = prepareSegment) {
   const directory = await temporaryDirectory();
   await prepare(directory, 1, sizeBytes);
-  vi.spyOn(fs.promises, "statfs").mockResolvedValue(
-    Object.assign(fs.statfsSync(directory), { type }),
-  );
-  syncBuiltinESMExports();
+  pretendFileSystem(type);
   return segmentPath(directory, 1);
 }
 
-/** Notes how each write is made. With `directError`, direct ones fail with this code. */
+/** Notes how each durable write is made. With `directError`, direct ones fail with this code. */
 function watchWrites(directError?: string): string[] {
   const ways: string[] = [];
   vi.spyOn(fs, "write").mockImplementation(((file: number, ...rest: unknown[]) => {
     const described = fs.readFileSync(`/proc/self/fdinfo/${file}`, "utf8");
     const flags = Number.parseInt(/flags:\s+(\d+)/.exec(described)?.[1] ?? "", 8);
-    expect(flags & fs.constants.O_DSYNC).not.toBe(0);
     const isDirect = (flags & fs.constants.O_DIRECT) !== 0;
-    ways.push(isDirect ? "direct" : "cached");
+    if ((flags & fs.constants.O_DSYNC) !== 0) {
+      ways.push(isDirect ? "direct" : "cached");
+    }
     if (isDirect && directError !== undefined) {
       const done = rest.at(-1) as (error: Error) => void;
       done(Object.assign(new Error(directError), { code: directError }));
@@ -120,6 +123,27 @@ test.for([
   await writer.close();
   expect(ways).toEqual(["cached"]);
   expect(fs.statSync(path).size).toBe(sizeBytes);
+});
+
+test("a log is written through the cache while its batches are large", async () => {
+  const path = await newWal(await temporaryDirectory(), mebibyte);
+  pretendFileSystem(ext4);
+  const { wal } = await openWal(path, { segmentSizeBytesMax: mebibyte });
+  const ways = watchWrites();
+  const written: Entry[] = [];
+  const wayAfter = async (count: number, sizeBytes: number): Promise<string | undefined> => {
+    for (let left = count; left > 0; left--) {
+      const entries = [entry(written.length + 1, 1, "x".repeat(sizeBytes))];
+      written.push(...entries);
+      await wal.append({ hardState: undefined, entries, snapshot: undefined });
+    }
+    return ways.at(-1);
+  };
+  expect(await wayAfter(1, 100_000)).toBe("direct");
+  expect(await wayAfter(25, 100_000)).toBe("cached");
+  expect(await wayAfter(120, 20_000)).toBe("direct");
+  await wal.close();
+  expect(brief((await recover(path, mebibyte)).entries)).toEqual(brief(written));
 });
 
 test("where the alignment is refused, this write and all later ones are cached", async () => {
