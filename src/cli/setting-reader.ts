@@ -1,10 +1,10 @@
 // Reads settings as typed values. Missing ones have the defaults of the flag table.
 
-import { parseUrls, type ServerUrl } from "../server/index.ts";
+import type { ServerUrl } from "../server/index.ts";
 import { ConfigError } from "./config-error.ts";
 import { type Flag, lookUpFlag } from "./flags/index.ts";
 import type { Settings } from "./settings.ts";
-import { parseBool, parseDurationMs, parseList, parseWhole } from "./values.ts";
+import { parseBool, parseDurationMs, parseFlagUrls, parseList, parseWhole } from "./values.ts";
 
 /** Every method takes the name of a flag; those that read numbers throw ConfigError. */
 export class SettingReader {
@@ -57,8 +57,7 @@ export class SettingReader {
   }
 
   urls(name: string): ServerUrl[] {
-    const text = this.text(name);
-    return text === "" ? [] : parseUrls(text);
+    return parseFlagUrls(name, this.text(name));
   }
 }
 

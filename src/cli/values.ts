@@ -1,7 +1,7 @@
 // Parses the text of single values by the rules of Go's flag package and of etcd. Each function
 // throws ConfigError with what was expected. The caller adds the origin of the text.
 
-import { parseUrls } from "../server/index.ts";
+import { parseUrls, type ServerUrl } from "../server/index.ts";
 import { ConfigError, quoted } from "./config-error.ts";
 import { durationMs } from "../base/index.ts";
 import type { Flag } from "./flags/index.ts";
@@ -64,6 +64,18 @@ export function parseList(text: string): string[] {
   return [...new Set(parts.filter((part) => part !== ""))];
 }
 
+/** As Redis clients write an address. */
+const redisSchemes = new Map<string, ServerUrl["scheme"]>([
+  ["redis", "http"],
+  ["rediss", "https"],
+]);
+
+/** The addresses given to the flag `name`. */
+export function parseFlagUrls(name: string, text: string): ServerUrl[] {
+  const aliases = name === "listen-redis-urls" ? redisSchemes : undefined;
+  return text === "" ? [] : parseUrls(text, aliases);
+}
+
 /** Throws ConfigError unless `text` is a value that `flag` can take. */
 export function checkValue(flag: Flag, text: string): void {
   switch (flag.kind) {
@@ -81,9 +93,7 @@ export function checkValue(flag: Flag, text: string): void {
       parseSizeBytes(text);
       return;
     case "urls":
-      if (text !== "") {
-        parseUrls(text);
-      }
+      parseFlagUrls(flag.name, text);
       return;
     case "choice":
       if (!(flag.choices ?? []).includes(text) && text !== flag.default) {

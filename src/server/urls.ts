@@ -20,25 +20,30 @@ export function isUnixSocket({ scheme }: ServerUrl): boolean {
   return scheme === "unix" || scheme === "unixs";
 }
 
+/** Further schemes that are accepted, each with the one that it stands for. */
+type SchemeAliases = ReadonlyMap<string, ServerUrl["scheme"]>;
+
 /** A comma-separated list of addresses, sorted by text as etcd sorts them. */
-export function parseUrls(text: string): ServerUrl[] {
+export function parseUrls(text: string, aliases: SchemeAliases = new Map()): ServerUrl[] {
   return text
     .split(",")
-    .map(parseUrl)
+    .map((given) => parseUrl(given, aliases))
     .sort((a, b) => (a.text < b.text ? -1 : a.text > b.text ? 1 : 0));
 }
 
-function parseUrl(given: string): ServerUrl {
+function parseUrl(given: string, aliases: SchemeAliases): ServerUrl {
   const text = given.trim();
   const match = /^(?:([a-zA-Z][a-zA-Z0-9+.-]*):)?(?:\/\/)?([^/?#]*)(.*)$/.exec(text);
-  const scheme = (match?.[1] ?? "").toLowerCase();
+  const named = (match?.[1] ?? "").toLowerCase();
+  const scheme = aliases.get(named) ?? named;
   const authority = match?.[2] ?? "";
   const rest = match?.[3] ?? "";
   if (scheme === "unix" || scheme === "unixs") {
     return { scheme, host: authority + rest, port: 0, text };
   }
   if (scheme !== "http" && scheme !== "https") {
-    throw new ConfigError(`URL scheme must be http, https, unix, or unixs: ${text}`);
+    const schemes = [...aliases.keys(), "http", "https", "unix"].join(", ");
+    throw new ConfigError(`URL scheme must be ${schemes}, or unixs: ${text}`);
   }
   if (/[\s\p{Cc}]/u.test(authority)) {
     throw new ConfigError(`invalid character in URL: ${JSON.stringify(text)}`);

@@ -336,6 +336,21 @@ describe("texts of values", () => {
     expect(messageOf(() => parseUrls("http://a:99999"))).toContain("host:port");
   });
 
+  it("takes the schemes of Redis clients for their addresses, and only there", () => {
+    const urls = "--listen-redis-urls=REDIS://localhost:6379,rediss://[::1]:6380";
+    expect(configOf(urls, "--auto-tls").listenRedisUrls).toMatchObject([
+      { scheme: "http", host: "127.0.0.1", port: 6379 },
+      { scheme: "https", host: "::1", port: 6380 },
+    ]);
+    expect(messageOf(() => configOf(urls))).toContain("rediss://[::1]:6380");
+    expect(messageOf(() => configOf("--listen-redis-urls=127.0.0.1:6379"))).toContain(
+      "URL scheme must be redis, rediss, http, https, unix, or unixs: 127.0.0.1:6379",
+    );
+    expect(messageOf(() => configOf("--listen-metrics-urls=redis://127.0.0.1:6379"))).toContain(
+      "URL scheme must be http, https, unix, or unixs: redis://127.0.0.1:6379",
+    );
+  });
+
   it("gathers several addresses of one member", () => {
     expect(parseInitialCluster("b=http://b:1,a=http://a:2,b=http://b:0")).toEqual([
       { name: "a", peerUrls: ["http://a:2"] },

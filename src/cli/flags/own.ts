@@ -99,7 +99,7 @@ export const ownFlags: readonly Flag[] = [
     "urls",
     "",
     "works",
-    "Further addresses, for Redis clients alone, such as http://127.0.0.1:6379.",
+    "Further addresses, for Redis clients alone, such as redis://127.0.0.1:6379.",
   ),
   row("memcached", "bool", "true", "works", "Serve Memcached clients on --listen-client-urls too."),
   row(
