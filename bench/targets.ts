@@ -149,7 +149,11 @@ export function verdicts(results: Results): readonly Verdict[] {
     return {
       name,
       atLeast,
-      measured,
+      // Shown with two decimals, a near miss must not be rounded up to its target.
+      measured:
+        measured !== undefined && measured < atLeast
+          ? Math.min(measured, atLeast - 0.01)
+          : measured,
       isMet: measured === undefined ? undefined : measured >= atLeast,
     };
   });
