@@ -61,6 +61,7 @@ export class Life {
   readonly #callers: Callers | undefined;
   readonly #steward: AuthSteward | undefined;
   readonly #redis: RedisLife | undefined;
+  readonly #upgrade: Upgrade;
   #healed: SimMember[] = [];
 
   constructor(options: SimOptions, trace?: (line: string) => void) {
@@ -101,6 +102,7 @@ export class Life {
       this.#steward = new AuthSteward(world, new SeededRng(seed, 10), callers, root, meddler);
     }
     this.#redis = options.redis ? new RedisLife(world) : undefined;
+    this.#upgrade = new Upgrade(world, new SeededRng(seed, 16));
     this.#nemesis.onStale = (leader) => poker.poke(leader);
     if (options.readsDuringInstall) {
       world.onReceived = (member) => poker.lookAround(member);
@@ -132,7 +134,7 @@ export class Life {
     }
     this.#steward?.begin();
     this.#redis?.begin();
-    new Upgrade(world, new SeededRng(this.#options.seed, 16)).begin();
+    this.#upgrade.begin();
     if (this.#options.auth) {
       new Intruder(world, new SeededRng(this.#options.seed, 12)).begin();
     }
@@ -257,6 +259,7 @@ export class Life {
     }
     this.#steward?.end();
     this.#redis?.end();
+    this.#upgrade.end();
     for (const watcher of this.#watchers) {
       watcher.settle();
     }

@@ -11,6 +11,7 @@ const askEveryMs = 700;
 export class Upgrade {
   readonly #world: World;
   readonly #rng: Rng;
+  #isAsking = true;
 
   constructor(world: World, rng: Rng) {
     this.#world = world;
@@ -22,11 +23,18 @@ export class Upgrade {
     const { scheduler, options } = this.#world;
     if (options.olderMembers > 0) {
       scheduler.after(askEveryMs, () => {
-        this.#ask();
+        if (this.#isAsking) {
+          this.#ask();
+        }
         this.#check();
         this.begin();
       });
     }
+  }
+
+  /** Asks no more, but goes on checking. Each request writes the time to the data store. */
+  end(): void {
+    this.#isAsking = false;
   }
 
   #ask(): void {

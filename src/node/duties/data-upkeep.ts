@@ -377,9 +377,10 @@ export class DataUpkeep {
     }
     const { data } = this.#node.state();
     const isAllCompacted = data.revision <= Math.max(1, data.compactedRevision);
-    const waitMs = isAllCompacted ? timerMsMax : compactAfterMs;
+    const compactAtMs = Math.max(this.#compactedAtMs + compactAfterMs, this.#heldUntilMs);
+    const waitMs = isAllCompacted ? timerMsMax : compactAtMs - this.#clock.monotonicMs();
     if (expiryMs < Number.POSITIVE_INFINITY || !isAllCompacted) {
-      this.#lookAfter(Math.min(waitMs, Math.max(1, Math.ceil(expiryMs - this.time.nowMs))));
+      this.#lookAfter(Math.max(1, Math.ceil(Math.min(waitMs, expiryMs - this.time.nowMs))));
     }
   }
 
