@@ -51,6 +51,8 @@ export interface NodeConfig {
   readonly memoryBudgetBytes: number;
   /** Sizes of the store's records, where they are not to be the usual ones. */
   readonly store?: Partial<StoreConfig> | undefined;
+  /** Less overwritten data of other protocols waits for its compaction; 64 MiB when not given. */
+  readonly overwrittenBytesMin?: number | undefined;
   /** Bounds the entries of one message between members; the core's default when not given. */
   readonly messageSizeBytesMax?: number | undefined;
   /** How long a simple token lives unused, milliseconds; 300,000 when not given. */

@@ -197,7 +197,7 @@ export function makeDataService(
     },
     devices.clock,
   );
-  const upkeep = new DataUpkeep(node, eviction, debt, devices.clock);
+  const upkeep = new DataUpkeep(node, eviction, debt, devices.clock, config.overwrittenBytesMin);
   const { clock, network, rng } = devices;
   const peers = new DoorExchange(
     config.memberId,

@@ -73,6 +73,11 @@ export const doNothing: Operation<undefined, undefined> = {
   execute: () => undefined,
 };
 
+/**
+ * Compaction forgives what one write adds beyond half of the debt that it allows. So that must be
+ * more than a random command writes, as it is in a real member, or writes would outrun it.
+ */
+const randomCommandsDebtBytesMin = 40_000;
 /** How often a member starts with an older version before it is upgraded. */
 const olderLives = 2;
 
@@ -315,12 +320,17 @@ export class SimMember {
       electionTickAdvance: options.electionTickAdvance,
       leaseReads: options.leaseReads && !this.isOlder,
       authTokenTtlMs: options.auth ? authTokenTtlMs : undefined,
+      // Scaled down with the store's other bounds, so that lives compact by volume too.
+      overwrittenBytesMin: 4 * options.redoSizeBytesMax,
       store: {
         pageSizeBytesMax: options.pageSizeBytesMax,
         blockSizeBytesTarget: options.blockSizeBytesTarget,
         groupPagesMax: options.groupPagesMax,
         redoSizeBytesMax: options.redoSizeBytesMax,
-        compactionDebtBytesMin: options.redoSizeBytesMax,
+        compactionDebtBytesMin: Math.max(
+          options.redoSizeBytesMax,
+          options.redis && options.allCommands ? randomCommandsDebtBytesMin : 0,
+        ),
         stepKeysMax: options.stepKeysMax,
       },
     };

@@ -60,7 +60,7 @@ const timerMsMax = 3_600_000;
  * and copies more the less is dead: with a quarter of this, a small store takes a sixth fewer
  * writes.
  */
-const overwrittenBytesMin = 64 * 1024 * 1024;
+const overwrittenBytesMinDefault = 64 * 1024 * 1024;
 /** Everything that was deleted or overwritten is compacted after this, milliseconds. */
 const compactAfterMs = 30_000;
 /**
@@ -105,6 +105,7 @@ export class DataUpkeep {
   readonly #clock: Clock;
   readonly #eviction: Eviction;
   readonly #debt: RemovalDebt;
+  readonly #overwrittenBytesMin: number;
   #steps = new RemovalSteps();
   readonly time: DataClock;
   readonly exchange: TimeExchange;
@@ -135,7 +136,14 @@ export class DataUpkeep {
   #putBytesThen = 0;
   #heldUntilMs = 0;
 
-  constructor(node: DataUpkeepNode, eviction: Eviction, debt: RemovalDebt, clock: Clock) {
+  constructor(
+    node: DataUpkeepNode,
+    eviction: Eviction,
+    debt: RemovalDebt,
+    clock: Clock,
+    overwrittenBytesMin = overwrittenBytesMinDefault,
+  ) {
+    this.#overwrittenBytesMin = overwrittenBytesMin;
     this.#debt = debt;
     this.#node = node;
     this.#eviction = eviction;
@@ -433,7 +441,7 @@ export class DataUpkeep {
     }
     const overwrittenBytes = putBytes - this.#putBytesThen;
     return (
-      overwrittenBytes > Math.max(overwrittenBytesMin, liveBytes / 3) ||
+      overwrittenBytes > Math.max(this.#overwrittenBytesMin, liveBytes / 3) ||
       (revision > Math.max(1, compactedRevision) && atMs - this.#compactedAtMs >= compactAfterMs)
     );
   }
