@@ -19,6 +19,9 @@ export interface LessorOptions {
 /** As in etcd's leaseCheckpointInterval. */
 export const lessorDefaults: LessorOptions = { checkpointIntervalSeconds: 300 };
 
+/** What the objects of a record take in memory on their way to the engine. */
+const pendingRecordBytes = 300;
+
 export type GrantOutcome =
   | { readonly kind: "granted"; readonly ttlSeconds: number }
   | { readonly kind: "refused"; readonly code: ErrorCode };
@@ -225,6 +228,11 @@ export class Lessor {
     for (const [key, value] of rows) {
       this.#leases.add(decodeLease(key, value));
     }
+  }
+
+  /** The memory that `collectDirty` would take now. */
+  get pendingBytes(): number {
+    return this.#dirty.size * pendingRecordBytes;
   }
 
   /** What changed since the last call, for the next batch to the engine. */

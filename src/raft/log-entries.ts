@@ -11,6 +11,8 @@ import { entryOverheadBytes } from "./config.ts";
 
 /** Applied entries are packed once they have so much data together; what a usual buffer takes. */
 const packBytes = 64 * 1024;
+/** Or once there are so many: small ones would wait until their objects are old garbage. */
+const packEntriesMax = 256;
 /** Of a buffer. */
 const usedShareMin = 0.75;
 /** Buffers kept for later. */
@@ -165,7 +167,7 @@ export class LogEntries {
     this.#settledBytes += bytes;
     this.#unsettledBytes -= bytes + (index - this.#settledTo) * entryOverheadBytes;
     this.#settledTo = index;
-    while (this.#settledBytes >= packBytes) {
+    while (this.#settledBytes >= packBytes || index - this.#packedTo >= packEntriesMax) {
       this.#pack();
     }
   }

@@ -6,6 +6,7 @@ import {
   CorruptionError,
   SeededRng,
   toClusterId,
+  toLeaseId,
   toLogIndex,
   toMemberId,
   toRevision,
@@ -281,6 +282,19 @@ test("background work that reads much keeps to the budget while nothing is appli
     expect(store.memoryBytes).toBeLessThan(1024 * 1024);
   }
   expect(fatal).toEqual([]);
+});
+
+test("changed leases count for the size of the next checkpoint", async () => {
+  const { machine } = await makeWorld();
+  const before = machine.pendingBytes;
+  for (let id = 1n; id <= 5_000n; id++) {
+    machine.state.lessor.grant(toLeaseId(id), 60);
+  }
+  // From this size on a checkpoint begins at once.
+  expect(machine.pendingBytes - before).toBeGreaterThan(1024 * 1024);
+  machine.takeCheckpoint();
+  machine.state.stores.checkpointDone();
+  expect(machine.pendingBytes).toBe(0);
 });
 
 test("no more is applied than fits into memory before it is written", async () => {

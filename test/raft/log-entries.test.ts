@@ -53,6 +53,7 @@ function expectSame(entries: LogEntries, twin: readonly Entry[], first: number):
 const step = fc.oneof(
   { weight: 5, arbitrary: fc.record({ add: fc.nat(12), bytes: fc.nat(20_000) }) },
   { weight: 1, arbitrary: fc.record({ add: fc.nat(2), bytes: fc.constantFrom(65_535, 90_000) }) },
+  { weight: 1, arbitrary: fc.record({ add: fc.nat(300), bytes: fc.constant(0) }) },
   { weight: 3, arbitrary: fc.record({ settle: fc.double({ min: 0, max: 1, noNaN: true }) }) },
   { weight: 1, arbitrary: fc.record({ cut: fc.double({ min: 0, max: 1, noNaN: true }) }) },
   { weight: 1, arbitrary: fc.record({ drop: fc.double({ min: 0, max: 1, noNaN: true }) }) },
@@ -123,5 +124,16 @@ describe("entries in memory", () => {
     for (const { data } of entries.slice(base + 1, base + 6)) {
       expect(data.buffer).not.toBe(frame.buffer);
     }
+  });
+
+  it("are packed soon if they are small, too", () => {
+    const entries = new LogEntries(base);
+    const twin = Array.from({ length: 1_000 }, (_, i) => entry(base + 1 + i, 1, 20));
+    for (const each of twin) {
+      entries.push(each);
+      entries.settle(each.index);
+    }
+    expectSame(entries, twin, base + 1);
+    expect(twin.filter((each) => entries.entryAt(each.index) === each).length).toBeLessThan(256);
   });
 });

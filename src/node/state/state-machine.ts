@@ -123,7 +123,8 @@ export class StateMachine {
 
   /** What the next checkpoint would write; Infinity if nothing is applied before it. */
   get pendingBytes(): number {
-    return this.#isFull ? Number.POSITIVE_INFINITY : this.#state.stores.pendingBytes;
+    const { stores, lessor } = this.#state;
+    return this.#isFull ? Number.POSITIVE_INFINITY : stores.pendingBytes + lessor.pendingBytes;
   }
 
   get #isFull(): boolean {
