@@ -131,6 +131,8 @@ test("INFO counts clients that subscribe, watch and wait", async () => {
   };
   await expect.poll(counts).toEqual([1, 1, 2, 3]);
   expect(await others[1]?.send("CLIENT INFO")).toContain(" watch=2");
+  await others[1]?.send("CLIENT NO-EVICT ON");
+  expect(await others[1]?.send("CLIENT INFO")).toContain(" flags=e ");
   others.forEach((other) => other.close());
   await expect.poll(counts).toEqual([0, 0, 0, 0]);
 });

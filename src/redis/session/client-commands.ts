@@ -154,8 +154,8 @@ const subcommands: readonly Subcommand[] = [
     arity: 3,
     usage: "(ON|OFF)",
     doc: "Accepted: connections are closed only if they do not read.",
-    execute: (_session, [choice]) => {
-      isOn(choice);
+    execute: (session, [choice]) => {
+      session.refusesEviction = isOn(choice);
       return "OK";
     },
   },

@@ -33,6 +33,7 @@ function flagsOf(session: Session): string {
     session.tracked === undefined ? "" : "t",
     session.tracked?.isRedirectBroken === true ? "R" : "",
     session.tracked?.options.isBroadcast === true ? "B" : "",
+    session.refusesEviction ? "e" : "",
     session.touches ? "" : "T",
   ].join("");
   return flags === "" ? "N" : flags;

@@ -58,6 +58,8 @@ export class Session {
   seesReplica = false;
   /** False after CLIENT NO-TOUCH. */
   touches = true;
+  /** After CLIENT NO-EVICT. Only CLIENT LIST shows it. */
+  refusesEviction = false;
   /** After SCRIPT DEBUG YES or SYNC. */
   expectsDebugger = false;
   /** It has had a timeout in an outage (outage.ts). */
@@ -219,6 +221,7 @@ export class Session {
     this.replyMode = "on";
     this.seesReplica = false;
     this.touches = true;
+    this.refusesEviction = false;
     this.expectsDebugger = false;
     this.transaction = undefined;
     this.watched.clear();
