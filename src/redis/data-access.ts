@@ -6,6 +6,7 @@ import type { ExpiringKeys } from "../types/index.ts";
 import type { RedisPlace } from "../wire/index.ts";
 import type { CalledCommands } from "./commands/called-commands.ts";
 import type { KeyEvent, PlacedMessage } from "./commands/execution.ts";
+import type { MissedKey } from "./commands/key-uses.ts";
 import type { Taken } from "./commands/turns.ts";
 import type { LineNews } from "./commands/waiting-lines.ts";
 import type { WatchedKey } from "./commands/watching.ts";
@@ -108,6 +109,9 @@ export interface Lookups {
   misses: number;
 }
 
+/** Hears of the keys that clients of this member have looked for in vain. */
+export type OnMissed = (keys: readonly MissedKey[]) => void;
+
 export interface DataAccess {
   /** Since the start, or since somebody has set them back. */
   readonly lookups: Lookups;
@@ -119,6 +123,8 @@ export interface DataAccess {
   followersMin: number;
   /** Scripts are told of these from now on. */
   useSubscribers?(subscribers: Subscribers): void;
+  /** There is one listener. */
+  followMisses?(listener: OnMissed): void;
   /** Whether `run` takes transactions and messages among its commands. */
   readonly mixesPipelines: boolean;
   /**

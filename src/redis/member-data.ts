@@ -32,6 +32,7 @@ import type {
   Lookups,
   Message,
   OnExecuted,
+  OnMissed,
   Place,
   Subscribers,
   WatchedKey,
@@ -165,6 +166,10 @@ export class MemberData implements DataAccess {
 
   useSubscribers(subscribers: Subscribers): void {
     this.#answers.subscribers = subscribers;
+  }
+
+  followMisses(listener: OnMissed): void {
+    this.#reads.onMissed = listener;
   }
 
   leave(places: readonly Place[]): void {

@@ -6,12 +6,12 @@ import { type LargeReplies, noRoomForReply } from "../port/index.ts";
 import { type DataReader, KeySpace, KnownPlaces, notPlain } from "../types/index.ts";
 import { aclOf } from "./commands/acl.ts";
 import { Execution, usualSender } from "./commands/execution.ts";
-import { KeyUses } from "./commands/key-uses.ts";
+import { KeyUses, type MissedKey } from "./commands/key-uses.ts";
 import { exhausted } from "./commands/limits.ts";
 import type { Deferring } from "./commands/long-reads.ts";
 import { everything, rangeOfKey, rightsOf } from "./commands/rights.ts";
 import type { ScriptEngine } from "./commands/script-engine.ts";
-import type { DataCommand, Lookups, OnExecuted, Requester } from "./data-access.ts";
+import type { DataCommand, Lookups, OnExecuted, OnMissed, Requester } from "./data-access.ts";
 import { completeReplies, deferredElementCount } from "./deferred-reads.ts";
 import { ErrorReply, type Reply } from "./reply.ts";
 import { sizeOfReply } from "./reply-size.ts";
@@ -34,6 +34,7 @@ class Unfinished {
 
 export class MemberReads {
   readonly lookups: Lookups = { hits: 0, misses: 0 };
+  onMissed: OnMissed | undefined;
   readonly #handle: NodeHandle;
   readonly #limits: Pick<Deferring, "elementsAtOnceMax">;
   readonly #rng: Rng;
@@ -53,10 +54,13 @@ export class MemberReads {
     this.#limits = limits;
     this.#rng = rng;
     this.#scripts = scripts;
-    this.#places = new KnownPlaces((hash, exists) => {
+    this.#places = new KnownPlaces((hash, exists, key, databaseIndex) => {
       handle.data.noteRead(hash);
-      this.lookups.hits += exists ? 1 : 0;
-      this.lookups.misses += exists ? 0 : 1;
+      if (exists) {
+        this.lookups.hits++;
+      } else {
+        this.#noteMissed([{ key, databaseIndex }]);
+      }
     });
   }
 
@@ -189,13 +193,20 @@ export class MemberReads {
     }
     const { data } = this.#handle;
     this.lookups.hits += uses.hits;
-    this.lookups.misses += uses.misses;
+    if (uses.missed !== undefined) {
+      this.#noteMissed(uses.missed);
+    }
     for (const hash of uses.read) {
       data.noteRead(hash);
     }
     for (const hash of uses.written) {
       data.noteWrite(hash);
     }
+  }
+
+  #noteMissed(keys: readonly MissedKey[]): void {
+    this.lookups.misses += keys.length;
+    this.onMissed?.(keys);
   }
 }
 

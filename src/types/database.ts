@@ -31,8 +31,8 @@ export class WrongTypeError extends Error {
   override name = "WrongTypeError";
 }
 
-/** Hears of each key that is used, by its hash, and whether it exists. */
-export type OnUse = (hash: number, exists: boolean) => void;
+/** Hears of each key that is used, and whether it exists. */
+export type OnUse = (hash: number, exists: boolean, key: Uint8Array, databaseIndex: number) => void;
 
 export interface NamePattern {
   matchesPart(bytes: Uint8Array, start: number, end: number): boolean;
@@ -61,30 +61,44 @@ export class Database {
   #entries: Map<number, KeyEntry> | undefined;
   /** Those used since keys were last counted or listed; undefined before that. */
   #usedSince: Set<KeyEntry> | undefined;
+  readonly #index: number;
   readonly #onUse: OnUse | undefined;
   /** A command asks several times for the same key. */
   #lastKey: Uint8Array | undefined;
   #last: KeyEntry | undefined;
+  #lastHash = 0;
+  #isLastTold = false;
 
   constructor(
     store: CollectionStore,
-    reader: DataReader,
+    index: number,
     space: number,
     expiredMs: number,
     onUse?: OnUse,
   ) {
+    this.#index = index;
     this.#onUse = onUse;
     this.#store = store;
-    this.#reader = reader;
+    this.#reader = store.reader;
     this.space = space;
     this.#expiredMs = expiredMs;
+  }
+
+  /** Another command begins. In a script it may name a key by the same array as the last one. */
+  beginUse(): void {
+    this.#isLastTold = false;
   }
 
   #entry(key: Uint8Array, wantsValue = this.#store.isReadOnly): KeyEntry {
     if (key !== this.#lastKey || this.#last === undefined) {
       this.#last = this.#find(key, wantsValue);
       this.#lastKey = key;
+      this.#isLastTold = false;
       this.#usedSince?.add(this.#last);
+    }
+    if (!this.#isLastTold) {
+      this.#isLastTold = true;
+      this.#onUse?.(this.#lastHash, this.#last.mayExist, key, this.#index);
     }
     if (!this.#last.isStored && !this.#store.isReadOnly) {
       // Not when it is written: that is after the command, and would fail the whole entry.
@@ -100,14 +114,14 @@ export class Database {
     const first = this.#entries.get(hash);
     for (let entry = first; entry !== undefined; entry = entry.next) {
       if (entry.isOf(key)) {
-        this.#onUse?.(hash, entry.mayExist);
+        this.#lastHash = hash;
         return entry;
       }
     }
     this.#store.work.keep(1, key.length);
     const head = headKey(this.space, hash, key);
     const made = new KeyEntry(this.#store, head, this.#expiredMs, wantsValue);
-    this.#onUse?.(hash, made.mayExist);
+    this.#lastHash = hash;
     made.next = first;
     this.#entries.set(hash, made);
     return made;
@@ -212,7 +226,7 @@ export class Database {
     const record = this.#reader.value(headKey(this.space, hash, key));
     const text = record && plainText(record, this.#expiredMs);
     if (text !== notPlain) {
-      this.#onUse?.(hash, text !== undefined);
+      this.#onUse?.(hash, text !== undefined, key, this.#index);
     }
     return text;
   }

@@ -106,7 +106,7 @@ export class KeySpace implements StateClock {
     if (database === undefined) {
       const space = this.#known?.database(index).space ?? this.#spaceOf(index);
       const expiredMs = this.clockMs - roundingMs;
-      database = new Database(this.#store, this.reader, space, expiredMs, this.#onUse);
+      database = new Database(this.#store, index, space, expiredMs, this.#onUse);
       this.#databases[index] = database;
     }
     return database;

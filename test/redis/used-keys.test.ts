@@ -9,14 +9,18 @@ import { startTestCluster } from "../../src/testing/index.ts";
 import { hashOf } from "../../src/types/index.ts";
 import { RawClient } from "./door-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
-import { Resp3Client } from "./resp3-client.ts";
+import { Resp3Client, type Value } from "./resp3-client.ts";
 
 const getScript = "EVAL return(redis.call('GET',KEYS[1])) 1";
+const askingScript = "EVAL redis.call('EXISTS',KEYS[1]);return(redis.call('GET',KEYS[1])) 1";
 const portOf = (url: string): number => Number(new URL(url).port);
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
 
-async function clientOf(url: string): Promise<Resp3Client> {
-  const client = await Resp3Client.connect(portOf(url));
+async function clientOf(
+  url: string,
+  onPush?: (message: readonly Value[]) => void,
+): Promise<Resp3Client> {
+  const client = await Resp3Client.connect(portOf(url), onPush);
   onTestFinished(() => client.close());
   return client;
 }
@@ -49,6 +53,7 @@ describe("allkeys-lru", () => {
 
   it.each([
     ["by scripts", keys.map((key) => `${getScript} ${key}`)],
+    ["by scripts that first ask for them", keys.map((key) => `${askingScript} ${key}`)],
     ["beside a write", ["MULTI", "INCR visits", `MGET ${keys.join(" ")}`, "EXEC"]],
   ])("keeps keys that are read %s", async (_, lines) => {
     expect(await survivors(lines)).toBeGreaterThan(40);
@@ -101,6 +106,58 @@ it("counts hits and misses of clients' reads alone, also in the log", async () =
   for (const script of [getScript, getScript.replace("EVAL", "EVAL_RO")]) {
     expect(await lookupsOf(`${script} a`, `${script} b`)).toEqual({ hits: 1, misses: 1 });
   }
+  expect(await lookupsOf(`${askingScript} a`, `${askingScript} b`)).toEqual({ hits: 2, misses: 2 });
+  await lookupsOf("SADD s 1", "ZADD z 1 m", "PFADD p 1");
+  const ofTwoKeys =
+    "SUNION s b,SINTER s b,SDIFF s b,SUNIONSTORE t s b,ZINTERSTORE t 2 z b,BITOP OR t a b,PFMERGE q p";
+  for (const line of ofTwoKeys.split(",")) {
+    expect(await lookupsOf(line), line).toEqual({ hits: 1, misses: 1 });
+  }
+  const ofOneKey = "COPY a t REPLACE,SORT s STORE t,ZRANGESTORE t z 0 1,BITFIELD a GET u8 0";
+  for (const line of ofOneKey.split(",")) {
+    expect(await lookupsOf(line), line).toEqual({ hits: 1, misses: 0 });
+  }
+  expect(await lookupsOf("BITFIELD a SET u8 0 1")).toEqual({ hits: 0, misses: 0 });
+});
+
+it("tells of misses on the member that was asked, once it is set to", async () => {
+  await using cluster = await startTestCluster(3);
+  const [own = "", other = ""] = cluster.members.map(({ clientUrl }) => clientUrl);
+  const client = await clientOf(own);
+  const heard: string[][] = [[], []];
+  const subscribers = await Promise.all(
+    [own, other].map((url, at) =>
+      clientOf(url, (message) => heard[at]?.push(message.slice(2).join(" "))),
+    ),
+  );
+  for (const [at, subscriber] of subscribers.entries()) {
+    // Its reply is a message.
+    subscriber.ask("PSUBSCRIBE __keyevent@*:keymiss", () => undefined);
+    await expect.poll(() => heard[at]).toEqual(["1"]);
+  }
+  await client.send("SET there 1");
+  await client.send("GET before");
+  for (const url of [own, other]) {
+    await (await clientOf(url)).send("CONFIG SET notify-keyspace-events Em");
+  }
+  const lines = ["GET a", "MGET there b", "DEL none", `${getScript} c`, "SUNIONSTORE to d"];
+  for (const line of [
+    ...lines,
+    "GET there",
+    "SELECT 3",
+    "HGET e f",
+    "PUBLISH __keyevent@9__:keymiss end",
+  ]) {
+    await client.send(line);
+  }
+  const end = "__keyevent@9__:keymiss end";
+  const missed = ["a", "b", "c", "d"].map((key) => `__keyevent@0__:keymiss ${key}`);
+  await expect
+    .poll(() => heard)
+    .toEqual([
+      ["1", ...missed, "__keyevent@3__:keymiss e", end],
+      ["1", end],
+    ]);
 });
 
 describe("OBJECT IDLETIME", () => {

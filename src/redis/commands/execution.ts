@@ -19,7 +19,7 @@ import { ErrorReply, type Reply } from "../reply.ts";
 import { CalledCommands } from "./called-commands.ts";
 import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
 import { commandAt, loggedCommands } from "./index.ts";
-import { KeyUses, type UseKind, useKindOf } from "./key-uses.ts";
+import { KeyUses, type UseKind } from "./key-uses.ts";
 import { readStepsMax, readTransactionStepsMax, stepsMax, tooLarge } from "./limits.ts";
 import type { Deferring, LongRead } from "./long-reads.ts";
 import { type Answered, MemberQueries, type Query } from "./member-queries.ts";
@@ -320,9 +320,11 @@ export class Execution implements ScriptSurroundings, Deferring {
     args: readonly Uint8Array[],
     isInScript: boolean,
   ): Reply {
-    this.uses.kind = useKindOf(command, args);
+    this.uses.begin(command, args);
     try {
-      return command.execute(this.#contextOf(databaseIndex, isInScript), args);
+      const context = this.#contextOf(databaseIndex, isInScript);
+      context.database.beginUse();
+      return command.execute(context, args);
     } catch (error) {
       const reply = error instanceof WrongTypeError ? wrongType : error;
       if (!(reply instanceof ErrorReply)) {

@@ -53,8 +53,12 @@ function difference([first, ...others]: readonly SetMembers[]): Uint8Array[] {
 }
 
 /** What only reads, for sets of which some are large. Undefined where `Combine` does as well. */
-function readLarge(context: CommandContext, keys: Args, algebra: Algebra): Reply | undefined {
-  const sets = setsOf(context, keys);
+function readLarge(
+  context: CommandContext,
+  keys: Args,
+  sets: Sets,
+  algebra: Algebra,
+): Reply | undefined {
   if (context.isInScript || !sets.some((set) => set.isVisitable)) {
     return undefined;
   }
@@ -138,10 +142,9 @@ function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[]
     flags: ["readonly"],
     keys: [1, -1, 1],
     execute(context, keys) {
-      const large = readLarge(context, keys, algebra);
-      return large === undefined
-        ? new SetReply(inListedOrder(context, combine(setsOf(context, keys))))
-        : large;
+      const sets = setsOf(context, keys);
+      const large = readLarge(context, keys, sets, algebra);
+      return large === undefined ? new SetReply(inListedOrder(context, combine(sets))) : large;
     },
   };
   const store: Command = {

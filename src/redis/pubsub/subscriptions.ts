@@ -7,6 +7,8 @@ import { NameMap } from "../name-map.ts";
 import { type Clock, utf8 } from "../../base/index.ts";
 import type { NodeHandle } from "../../node/handle.ts";
 import { latin1 } from "../commands/arguments.ts";
+import type { KeyEvent } from "../commands/execution.ts";
+import type { MissedKey } from "../commands/key-uses.ts";
 import type { DataAccess, Happened, Message } from "../data-access.ts";
 import { Glob } from "../glob.ts";
 import type { Session } from "../session/session.ts";
@@ -67,6 +69,7 @@ export class Subscriptions {
     this.remote = new RemoteSubscribers(clock);
     this.#news = new SubscriberNews(this.#audiences, handle.data.peers, clock);
     handle.data.peers.listener = (news) => this.remote.hear(news);
+    data.followMisses?.((keys) => this.#deliverMisses(keys));
   }
 
   stop(): void {
@@ -247,6 +250,15 @@ export class Subscriptions {
         }
       }
     }
+  }
+
+  /** Reads are not in the log, so only subscribers of this member hear of them. */
+  #deliverMisses(keys: readonly MissedKey[]): void {
+    if (this.#keyspaceEvents.eventClasses?.includes("m") !== true) {
+      return;
+    }
+    const events = keys.map((key): KeyEvent => ({ eventClass: "m", event: "keymiss", ...key }));
+    this.#deliver({ events, messages: [] });
   }
 
   #deliver({ events, messages, isGap }: Happened): void {
