@@ -94,7 +94,10 @@ function throwUnlessRefused(error: unknown): void {
 
 class DirectFile {
   readonly #file: number;
-  /** V8 maps the pages of a resizable buffer by themselves, so it is aligned as no other is. */
+  /**
+   * V8 maps the pages of a resizable buffer by themselves, so it is aligned as no other is. It must
+   * never shrink (docs/decisions/process-settings.md).
+   */
   readonly #memory = new ArrayBuffer(stagingBytes, { maxByteLength: stagingBytes });
   /** Between writes it begins with the log's last block. */
   readonly #staged = new Uint8Array(this.#memory, 0, stagingBytes);
@@ -128,9 +131,7 @@ class DirectFile {
     }
   }
 
-  async close(): Promise<void> {
-    // At once, instead of at the next full collection.
-    this.#memory.resize(0);
-    await closeSegment(this.#file);
+  close(): Promise<void> {
+    return closeSegment(this.#file);
   }
 }
