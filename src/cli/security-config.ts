@@ -105,13 +105,11 @@ export function securityNotices(
     .filter((flag) => read.isSet(flag.slice(2)) && read.text(flag.slice(2)) !== "false");
   const notices = urls
     .filter(({ scheme }) => scheme === "http" && given.length > 0)
-    .map(
-      ({ text }): Notice => ({
-        level: "warn",
-        fields: { url: text, flags: given },
-        message: `scheme is HTTP while TLS is configured; this ${role} address is not encrypted`,
-      }),
-    );
+    .map(({ text }): Notice => {
+      const scheme = /^redis:/i.test(text) ? "redis" : "HTTP";
+      const message = `scheme is ${scheme} while TLS is configured; this ${role} address is not encrypted`;
+      return { level: "warn", fields: { url: text, flags: given }, message };
+    });
   const [auto, cert] = [tlsFlag(role, "auto-tls"), tlsFlag(role, "cert-file")];
   if (read.bool(auto.slice(2)) && read.text(cert.slice(2)) !== "") {
     const message = `ignoring ${role} auto TLS since certs given`;

@@ -336,6 +336,14 @@ describe("texts of values", () => {
     expect(messageOf(() => parseUrls("http://a:99999"))).toContain("host:port");
   });
 
+  it("names the scheme of each address that TLS does not protect", () => {
+    const args = ["--auto-tls", "--listen-redis-urls=redis://127.0.0.1:6379"];
+    const { flags } = parseArguments(args) as { flags: Parameters<typeof collectSettings>[0] };
+    const { notices } = buildConfig(collectSettings(flags, {}), false);
+    const schemes = notices.flatMap(({ message }) => /^scheme is (\S+)/.exec(message)?.[1] ?? []);
+    expect(schemes.toSorted()).toEqual(["HTTP", "redis"]);
+  });
+
   it("takes the schemes of Redis clients for their addresses, and only there", () => {
     const urls = "--listen-redis-urls=REDIS://localhost:6379,rediss://[::1]:6380";
     expect(configOf(urls, "--auto-tls").listenRedisUrls).toMatchObject([
