@@ -3,18 +3,23 @@
 
 import { putPart } from "../base/index.ts";
 import type { TakePart } from "./data-store.ts";
+import { NumberList } from "./number-list.ts";
 
 export class ByteRun {
   bytes: Uint8Array = new Uint8Array(4096);
-  readonly ends: number[] = [];
+  readonly #ends = new NumberList();
   #end = 0;
 
   get count(): number {
-    return this.ends.length;
+    return this.#ends.length;
   }
 
   startOf(index: number): number {
-    return index === 0 ? 0 : (this.ends[index - 1] as number);
+    return index === 0 ? 0 : this.#ends.get(index - 1);
+  }
+
+  endOf(index: number): number {
+    return this.#ends.get(index);
   }
 
   readonly add: TakePart = (bytes, start, end) => {
@@ -27,18 +32,18 @@ export class ByteRun {
     }
     putPart(this.bytes, from, bytes, start, end - start);
     this.#end = to;
-    this.ends.push(to);
+    this.#ends.push(to);
   };
 
   /** A view. */
   at(index: number): Uint8Array {
-    return this.bytes.subarray(this.startOf(index), this.ends[index]);
+    return this.bytes.subarray(this.startOf(index), this.endOf(index));
   }
 
   /** Returns its length. */
   show(index: number, take: TakePart): number {
     const start = this.startOf(index);
-    const end = this.ends[index] as number;
+    const end = this.endOf(index);
     take(this.bytes, start, end);
     return end - start;
   }
@@ -46,16 +51,16 @@ export class ByteRun {
   /** Keeps the first `count`. Views of the others become void. */
   truncate(count: number): void {
     this.#end = this.startOf(count);
-    this.ends.length = count;
+    this.#ends.truncate(count);
   }
 
   /** As `compareBytes`, of two of its strings. */
   compare(first: number, second: number): number {
-    return this.compareWith(first, this.bytes, this.startOf(second), this.ends[second] as number);
+    return this.compareWith(first, this.bytes, this.startOf(second), this.endOf(second));
   }
 
   compareWith(index: number, bytes: Uint8Array, start: number, end: number): number {
-    const ownEnd = this.ends[index] as number;
+    const ownEnd = this.endOf(index);
     return compareParts(this.bytes, this.startOf(index), ownEnd, bytes, start, end);
   }
 }

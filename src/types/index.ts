@@ -20,6 +20,7 @@ export * from "./clock.ts";
 export type { Collection, ElementSearch, Matches } from "./collection.ts";
 export type { CollectionRow } from "./collection-rows.ts";
 export { Database, type OnUse, type ScannedKeys, WrongTypeError } from "./database.ts";
+export { NumberList } from "./number-list.ts";
 export { hashOf, settingsKey } from "./records.ts";
 export * from "./eviction.ts";
 export * from "./expiring-keys.ts";

@@ -92,7 +92,7 @@ function mergeSome(
 ): boolean {
   const wantsRight = algebra === "union";
   const [wantsLeft, wantsShared] = [algebra !== "intersection", algebra !== "difference"];
-  const [leftCount, rightCount] = [left.ends.length, right.ends.length];
+  const [leftCount, rightCount] = [left.count, right.count];
   let [l, r] = places;
   let [leftStart, rightStart] = [left.startOf(l), right.startOf(r)];
   for (let keys = 0; l < leftCount || (wantsRight && r < rightCount); keys++) {
@@ -100,8 +100,8 @@ function mergeSome(
       [places[0], places[1]] = [l, r];
       return true;
     }
-    const leftEnd = left.ends[l] ?? leftStart;
-    const rightEnd = right.ends[r] ?? rightStart;
+    const leftEnd = l < leftCount ? left.endOf(l) : leftStart;
+    const rightEnd = r < rightCount ? right.endOf(r) : rightStart;
     const order =
       l === leftCount
         ? 1

@@ -6,6 +6,7 @@ import {
   type Algebra,
   ByteRun,
   isWorthReadingAll,
+  NumberList,
   type ScoredMember,
   type TakeMember,
 } from "../../types/index.ts";
@@ -56,7 +57,7 @@ export function combinedInSteps(
   return {
     elementCount: ordered[0].size,
     *steps(moment) {
-      const [names, scores]: [ByteRun, number[]] = [new ByteRun(), []];
+      const [names, scores] = [new ByteRun(), new NumberList()];
       yield* filter(moment, ordered, rule, (bytes, start, end, score) => {
         names.add(bytes, start, end);
         scores.push(score);
@@ -88,14 +89,14 @@ function* filter(moment: Moment, sources: Sources, rule: Rule, take: TakeMember)
       const index = found.indexOf(bytes, start, end);
       if (index >= 0) {
         holders[index] = (holders[index] as number) + 1;
-        scores[index] = rescored(rule, scores[index] as number, other, score);
+        scores.set(index, rescored(rule, scores.get(index), other, score));
       }
     });
   }
   const wantedHolders = rule === "difference" ? 0 : others.length;
   yield* forEachInSteps(scores.length, (index) =>
     holders[index] === wantedHolders
-      ? names.show(index, (bytes, start, end) => take(bytes, start, end, scores[index] as number))
+      ? names.show(index, (bytes, start, end) => take(bytes, start, end, scores.get(index)))
       : 0,
   );
 }
@@ -166,10 +167,10 @@ function* show(
   yield* typeof last === "boolean" ? [] : last;
 }
 
-function* replyOf(names: ByteRun, scores: readonly number[], withScores: boolean): Steps<Reply> {
+function* replyOf(names: ByteRun, scores: NumberList, withScores: boolean): Steps<Reply> {
   const order = yield* orderOf(names.count, (first, second) => {
-    const a = scores[first] as number;
-    const b = scores[second] as number;
+    const a = scores.get(first);
+    const b = scores.get(second);
     return a === b ? names.compare(first, second) : a < b ? -1 : 1;
   });
   const strings = new BulkStrings(withScores ? "scores" : "array");
@@ -177,7 +178,7 @@ function* replyOf(names: ByteRun, scores: readonly number[], withScores: boolean
     const index = order[at] as number;
     const length = names.show(index, strings.add);
     if (withScores) {
-      strings.addText(formatDouble(scores[index] as number));
+      strings.addText(formatDouble(scores.get(index)));
     }
     return length;
   });

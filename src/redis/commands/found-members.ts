@@ -1,7 +1,7 @@
 // Members with scores, found by the bytes of their names. Neither a text nor an array of its own is
 // made of each: for very many that would take longer than all the rest.
 
-import { ByteRun, type ScoredMember } from "../../types/index.ts";
+import { ByteRun, NumberList, type ScoredMember } from "../../types/index.ts";
 
 const slotsMin = 64;
 const movedAtOnce = 2;
@@ -9,8 +9,8 @@ const movedAtOnce = 2;
 export class FoundMembers {
   /** In the order in which they came. */
   readonly names: ByteRun = new ByteRun();
-  readonly scores: number[] = [];
-  readonly #hashes: number[] = [];
+  readonly scores: NumberList = new NumberList();
+  readonly #hashes = new NumberList();
   /** By hash: the index of a member + 1, or 0. At most half full. */
   #slots = new Int32Array(slotsMin);
   /** The smaller table, while the first so many members are only there. */
@@ -28,12 +28,13 @@ export class FoundMembers {
     const hash = hashOf(bytes, start, end);
     const index = this.#find(hash, bytes, start, end);
     if (index >= 0) {
-      this.scores[index] = aggregate(this.scores[index] as number, score);
+      this.scores.set(index, aggregate(this.scores.get(index), score));
       return;
     }
     this.names.add(bytes, start, end);
     this.scores.push(score);
-    this.#enter(this.#hashes.push(hash) - 1);
+    this.#hashes.push(hash);
+    this.#enter(this.#hashes.length - 1);
     this.#grow();
   }
 
@@ -43,7 +44,12 @@ export class FoundMembers {
   }
 
   list(): ScoredMember[] {
-    return this.scores.map((score, index) => ({ member: this.names.at(index), score }));
+    const { names, scores } = this;
+    const members: ScoredMember[] = [];
+    for (let index = 0; index < scores.length; index++) {
+      members.push({ member: names.at(index), score: scores.get(index) });
+    }
+    return members;
   }
 
   #find(hash: number, bytes: Uint8Array, start: number, end: number): number {
@@ -57,7 +63,10 @@ export class FoundMembers {
     const mask = slots.length - 1;
     for (let slot = hash & mask; slots[slot] !== 0; slot = (slot + 1) & mask) {
       const index = (slots[slot] as number) - 1;
-      if (this.#hashes[index] === hash && this.names.compareWith(index, bytes, start, end) === 0) {
+      if (
+        this.#hashes.get(index) === hash &&
+        this.names.compareWith(index, bytes, start, end) === 0
+      ) {
         return index;
       }
     }
@@ -67,7 +76,7 @@ export class FoundMembers {
   #enter(index: number): void {
     const slots = this.#slots;
     const mask = slots.length - 1;
-    let slot = (this.#hashes[index] as number) & mask;
+    let slot = this.#hashes.get(index) & mask;
     while (slots[slot] !== 0) {
       slot = (slot + 1) & mask;
     }

@@ -3,6 +3,7 @@
 import { finish, type Steps } from "../../base/index.ts";
 import {
   ByteRun,
+  NumberList,
   type ScoredMember,
   type ScoredMembers,
   type ScoreRange,
@@ -65,8 +66,8 @@ class Search {
   readonly #options: SearchOptions;
   readonly #distanceOf: (score: number) => number | undefined;
   readonly #names = new ByteRun();
-  readonly #scores: number[] = [];
-  readonly #distances: number[] = [];
+  readonly #scores = new NumberList();
+  readonly #distances = new NumberList();
 
   constructor(options: SearchOptions, center: Position, shape: Shape) {
     this.ranges = rangesOf(center, shape);
@@ -97,13 +98,12 @@ class Search {
     const distances = this.#distances;
     // A count means the nearest ones, unless any will do.
     const sign = order === "DESC" ? -1 : order !== undefined || (count > 0 && !isAny) ? 1 : 0;
-    const compare = (a: number, b: number): number =>
-      sign * ((distances[a] as number) - (distances[b] as number));
+    const compare = (a: number, b: number): number => sign * (distances.get(a) - distances.get(b));
     const indexes = yield* orderOf(distances.length, compare, count === 0 ? undefined : count);
     const results: T[] = [];
     yield* forEachInSteps(indexes.length, (at) => {
       const index = indexes[at] as number;
-      const [score, distance] = [this.#scores[index] as number, distances[index] as number];
+      const [score, distance] = [this.#scores.get(index), distances.get(index)];
       results.push(make({ member: this.#names.at(index), score, distance }));
     });
     return results;

@@ -1,7 +1,7 @@
 // The elements of a SORT with their weights, and the order that these give them.
 
 import { compareBytes, emptyBytes, finish, type Steps } from "../../base/index.ts";
-import { ByteRun } from "../../types/index.ts";
+import { ByteRun, NumberList } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
 import { floatOf } from "./arguments.ts";
 import { orderOf } from "./ordering.ts";
@@ -19,7 +19,7 @@ export class SortRows {
   readonly #options: SortOptions;
   readonly #wantedCount: number;
   /** The weights, for numbers. */
-  #numbers: number[] = [];
+  #numbers = new NumberList();
   /** And for texts in other keys; what has none comes first. */
   #texts: (Uint8Array | undefined)[] = [];
   /** The last of the wanted rows so far, once they stand in front and in order. */
@@ -35,7 +35,8 @@ export class SortRows {
     const { isText, by } = this.#options;
     const row = this.elements.count;
     if (!isText) {
-      this.#numbers[row] = numberOf(weight);
+      this.#numbers.truncate(row);
+      this.#numbers.push(numberOf(weight));
     } else if (by !== undefined) {
       this.#texts[row] = weight;
     }
@@ -58,7 +59,10 @@ export class SortRows {
     const kept = [...finish(orderOf(elements.count, this.#compare, this.#wantedCount))];
     this.elements = new ByteRun();
     kept.forEach((row) => elements.show(row, this.elements.add));
-    this.#numbers = kept.map((row) => numbers[row] ?? 0);
+    this.#numbers = new NumberList();
+    if (!this.#options.isText) {
+      kept.forEach((row) => this.#numbers.push(numbers.get(row)));
+    }
     this.#texts = kept.map((row) => texts[row]);
     this.#bound = kept.length - 1;
   }
@@ -69,8 +73,8 @@ export class SortRows {
     if (isText && by !== undefined) {
       order = compareTexts(this.#texts[first], this.#texts[second]);
     } else {
-      const a = isText ? 0 : (this.#numbers[first] as number);
-      const b = isText ? 0 : (this.#numbers[second] as number);
+      const a = isText ? 0 : this.#numbers.get(first);
+      const b = isText ? 0 : this.#numbers.get(second);
       order = a === b ? this.elements.compare(first, second) : a < b ? -1 : 1;
     }
     return isDescending ? -order : order;
