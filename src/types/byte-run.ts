@@ -3,23 +3,24 @@
 
 import { putPart } from "../base/index.ts";
 import type { TakePart } from "./data-store.ts";
-import { NumberList } from "./number-list.ts";
 
 export class ByteRun {
   bytes: Uint8Array = new Uint8Array(4096);
-  readonly #ends = new NumberList();
+  /** No plain array: one of ten million takes some tenths of a second to grow. */
+  #ends = new Uint32Array(16);
+  #count = 0;
   #end = 0;
 
   get count(): number {
-    return this.#ends.length;
+    return this.#count;
   }
 
   startOf(index: number): number {
-    return index === 0 ? 0 : this.#ends.get(index - 1);
+    return index === 0 ? 0 : this.endOf(index - 1);
   }
 
   endOf(index: number): number {
-    return this.#ends.get(index);
+    return this.#ends[index] as number;
   }
 
   readonly add: TakePart = (bytes, start, end) => {
@@ -32,7 +33,12 @@ export class ByteRun {
     }
     putPart(this.bytes, from, bytes, start, end - start);
     this.#end = to;
-    this.#ends.push(to);
+    if (this.#count === this.#ends.length) {
+      const grown = new Uint32Array(Math.max(1_024, 2 * this.#count));
+      grown.set(this.#ends);
+      this.#ends = grown;
+    }
+    this.#ends[this.#count++] = to;
   };
 
   /** A view. */
@@ -51,7 +57,7 @@ export class ByteRun {
   /** Keeps the first `count`. Views of the others become void. */
   truncate(count: number): void {
     this.#end = this.startOf(count);
-    this.#ends.truncate(count);
+    this.#count = count;
   }
 
   /** As `compareBytes`, of two of its strings. */
