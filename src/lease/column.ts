@@ -1,8 +1,8 @@
 // A column of a table of numbers, by row. It grows and shrinks in pieces, so it is never copied as
-// a whole. A piece has one byte for each row until a number needs four or eight. Rows are dense:
-// the last one takes the place of one that is removed.
+// a whole. A piece has one byte for each row until a number needs two, four or eight. Rows are
+// dense: the last one takes the place of one that is removed.
 
-type Numbers = Float64Array | Uint32Array | Uint8Array;
+type Numbers = Float64Array | Uint32Array | Uint16Array | Uint8Array;
 
 const pieceBits = 12;
 const rowsPerPiece = 1 << pieceBits;
@@ -32,7 +32,7 @@ export class Column {
     const piece = this.#pieces[row >>> pieceBits] as Numbers;
     piece[row & rowMask] = value;
     if (piece[row & rowMask] !== value) {
-      const wider = value >>> 0 === value ? new Uint32Array(piece) : new Float64Array(piece);
+      const wider = widened(piece, value);
       wider[row & rowMask] = value;
       this.#pieces[row >>> pieceBits] = wider;
     }
@@ -55,4 +55,11 @@ export class Column {
       this.#pieces.pop();
     }
   }
+}
+
+function widened(piece: Numbers, value: number): Numbers {
+  if ((value & 0xffff) === value) {
+    return new Uint16Array(piece);
+  }
+  return value >>> 0 === value ? new Uint32Array(piece) : new Float64Array(piece);
 }

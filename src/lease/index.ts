@@ -6,7 +6,7 @@
 // them anew when it is elected. The mvcc store knows which keys belong to a lease (`leaseKeys`).
 //
 // There may be half a million leases, so they are rows of numbers in typed arrays, not objects:
-// some 65 bytes each on the leader and 25 elsewhere.
+// some 40 bytes each on the leader and 22 elsewhere.
 //
 // A lease never ends earlier than its TTL after the last acknowledged renewal was requested, also
 // when leaders change and members restart:

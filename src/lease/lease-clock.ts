@@ -8,7 +8,7 @@
 import { compareIds } from "../base/index.ts";
 import type { LeaseId } from "../base/index.ts";
 import { Column } from "./column.ts";
-import { DeadlineHeap } from "./deadline-heap.ts";
+import { DeadlineTree } from "./deadline-tree.ts";
 import type { LeaseTable } from "./lease-table.ts";
 
 export type RenewOutcome =
@@ -56,9 +56,8 @@ export class LeaseClock {
   readonly #extensionMs: number;
   /** All rows from it on run. Those below are taken up from the end, as rows move to the front. */
   #unread: number;
-  readonly #deadlines: DeadlineHeap;
-  /** In whole milliseconds, as are the times below: a fraction would double their memory. */
-  readonly #checkpoints: DeadlineHeap;
+  readonly #deadlines: DeadlineTree;
+  readonly #checkpoints: DeadlineTree;
   readonly #flags: Column;
   /**
    * Resets asked for by `renew` and not known to be applied. While there are any, no checkpoint is
@@ -66,7 +65,7 @@ export class LeaseClock {
    * was lost on its way only leaves the lease without checkpoints under this leader.
    */
   readonly #resets: Column;
-  /** When it was granted, renewed or found last; 0 until the time was told. */
+  /** When it was granted, renewed or found last, rounded up; 0 until the time was told. */
   readonly #touchedMs: Column;
   /** A quiet time that is unusual for the lease, milliseconds: then it is checkpointed. */
   readonly #quietMs: Column;
@@ -94,8 +93,8 @@ export class LeaseClock {
     this.#checkpointIntervalMs = checkpointIntervalSeconds * 1000;
     this.#promotedMs = nowMs;
     this.#extensionMs = extensionMs;
-    this.#deadlines = new DeadlineHeap(rows);
-    this.#checkpoints = new DeadlineHeap(rows);
+    this.#deadlines = new DeadlineTree(rows);
+    this.#checkpoints = new DeadlineTree(rows);
     this.#flags = new Column(rows);
     this.#resets = new Column(rows);
     this.#touchedMs = new Column(rows);
@@ -200,7 +199,7 @@ export class LeaseClock {
         this.#postpone(row, nowMs + 1);
         continue;
       }
-      this.#deadlines.leave(row);
+      this.#deadlines.clear(row);
       this.#mark(row, isExpired);
       this.#expired.add(this.#table.idAt(row));
     }
@@ -227,11 +226,11 @@ export class LeaseClock {
         break;
       }
       if (this.#is(row, isExpired) || this.#deadlines.dueMs(row) <= nowMs) {
-        this.#checkpoints.leave(row);
+        this.#checkpoints.clear(row);
         continue;
       }
       const quietMs = this.#boundedQuietMs(quietShareMin * this.#ttlMs(row));
-      this.#checkpoints.set(row, Math.ceil(nowMs) + quietMs);
+      this.#checkpoints.set(row, nowMs + quietMs);
       this.#checkpoint(row, nowMs, due);
     }
     return due.sort((a, b) => compareIds(a.id, b.id));
@@ -336,8 +335,8 @@ export class LeaseClock {
 
   /** As with deadlines, a time is never brought forward. */
   #scheduleCheckpoint(row: number, nowMs: number): void {
-    const dueMs = Math.ceil(nowMs) + this.#quietMs.get(row);
-    if (!this.#checkpoints.has(row) || dueMs > this.#checkpoints.dueMs(row)) {
+    const dueMs = nowMs + this.#quietMs.get(row);
+    if (dueMs > this.#checkpoints.dueMs(row)) {
       this.#checkpoints.set(row, dueMs);
     }
   }

@@ -3,7 +3,7 @@ import { SeededRng } from "../../src/base/index.ts";
 import { Column } from "../../src/lease/column.ts";
 import { chosenSeed } from "../support/seed.ts";
 
-const wideNumbers = [256, 2 ** 32 - 1, 2 ** 32, 9e9, 0.5, -1];
+const wideNumbers = [256, 2 ** 16 - 1, 2 ** 16, 2 ** 32 - 1, 2 ** 32, 9e9, 0.5, -1];
 
 it("holds what an array holds, whichever numbers make its pieces wider", () => {
   const rng = new SeededRng(chosenSeed());
