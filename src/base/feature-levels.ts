@@ -56,6 +56,8 @@
 //      and AGGREGATE COUNT
 //  26  scripts may remove consumer groups and let fields expire when the quota is reached
 //      (redis/commands/script-runner.ts)
+//  27  trimming a stream with "~" goes by the size of its entries too
+//      (redis/commands/streams-trimming.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -103,5 +105,6 @@ export const boundedCountersLevel = 25;
 export const furtherBitOperatorsLevel = 25;
 export const countingAggregateLevel = 25;
 export const removalsWhenFullLevel = 26;
+export const streamNodeBytesLevel = 27;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 26;
+export const newestFeatureLevel = 27;

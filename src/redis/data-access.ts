@@ -119,6 +119,8 @@ export interface DataAccess {
   readonly memberStart: string;
   /** How many entries of a stream are trimmed together where that need not be exact. */
   streamNodeEntries: number;
+  /** And how many bytes at most; 0 for any number. */
+  streamNodeBytes: number;
   /** Writes are refused unless the cluster has so many other members. */
   followersMin: number;
   /** Scripts are told of these from now on. */

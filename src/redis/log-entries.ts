@@ -29,7 +29,7 @@ interface Parts {
   readonly handle: NodeHandle;
   readonly rng: Rng;
   readonly requestBytesMax: number;
-  readonly member: Pick<DataAccess, "memberStart" | "streamNodeEntries">;
+  readonly member: Pick<DataAccess, "memberStart" | "streamNodeEntries" | "streamNodeBytes">;
   readonly gate: Gate;
   readonly reads: MemberReads;
   readonly answers: QueryAnswers;
@@ -134,8 +134,9 @@ export class LogEntries {
       throw new QuorateError("requestTooLarge");
     }
     const isFull = !handle.data.hasRoomFor(0) && !handle.data.isMakingRoom;
-    const { streamNodeEntries } = member;
-    const own = { seed, isFull, streamNodeEntries, lacksFollowers: gate.lacksFollowers };
+    const { streamNodeEntries, streamNodeBytes } = member;
+    const { lacksFollowers } = gate;
+    const own = { seed, isFull, streamNodeEntries, streamNodeBytes, lacksFollowers };
     const transaction = { ...noTransaction, ...request, ...own };
     const hasScripts = commands.some(isScript);
     if (hasScripts) {

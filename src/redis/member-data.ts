@@ -76,6 +76,7 @@ const noRanges: readonly KeyRange[] = [];
 
 export class MemberData implements DataAccess {
   streamNodeEntries = 0;
+  streamNodeBytes = 0;
   followersMin = 0;
   /** A command that reads more keys or elements does it in steps. */
   elementsAtOnceMax = 8_192;

@@ -54,6 +54,7 @@ export { SharedCount } from "./shared-count.ts";
 export { GroupCosts } from "./stream-costs.ts";
 export {
   encodeFields,
+  fieldsBytes,
   type StreamEntry,
   StreamEntries,
   type StreamState,

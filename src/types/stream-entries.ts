@@ -142,6 +142,12 @@ export class StreamEntries implements CollectionState {
     return this.idAt(0, 0n);
   }
 
+  /** As `fieldsBytes` counts; 0 without entries. */
+  firstEntryBytes(): number {
+    const [first] = this.#collection.rows(1, this.#startKey(0n), endKey(streamIdMax), false);
+    return first?.value.length ?? 0;
+  }
+
   /** Of the entry behind `rank` others from `first` on; 0 if there is none. */
   idAt(rank: number, first: StreamId): StreamId {
     const key = this.#collection.keyAt(rank, this.#startKey(first), endKey(streamIdMax));
@@ -266,9 +272,13 @@ function endKey(id: StreamId): Uint8Array {
   return id === streamIdMax ? Uint8Array.of(entryTag + 1) : entryKey(id + 1n);
 }
 
+/** Of the record of an entry. */
+export function fieldsBytes(fields: readonly Uint8Array[]): number {
+  return fields.reduce((sum, { length }) => sum + varintBytes(length) + length, 0);
+}
+
 export function encodeFields(fields: readonly Uint8Array[]): Uint8Array {
-  const sizeBytes = fields.reduce((sum, { length }) => sum + varintBytes(length) + length, 0);
-  const record = newBytes(sizeBytes);
+  const record = newBytes(fieldsBytes(fields));
   let at = 0;
   for (const field of fields) {
     at = writeVarint(record, at, field.length);

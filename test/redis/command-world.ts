@@ -66,6 +66,7 @@ export class CommandWorld {
   readonly answers = [];
   readonly mayQuery = false;
   streamNodeEntries = 0;
+  streamNodeBytes = 0;
   lacksFollowers = false;
   #seed = 1;
   /** While commands are executed together. */

@@ -23,6 +23,16 @@ async function ask(...commands: readonly string[]): Promise<Value[]> {
   return Promise.all(commands.map((command) => client.send(command)));
 }
 
+// The first one, so that it meets the defaults before any CONFIG SET.
+test("stream-node-max-bytes: no more bytes of entries stay beyond the length", async () => {
+  const add = `XADD frames MAXLEN ~ 1 * frame ${"x".repeat(5_000)}`;
+  const lengthAfter = async (...before: string[]): Promise<Value | undefined> =>
+    (await ask(...before, add, add, add, "XLEN frames")).at(-1);
+  expect(await lengthAfter()).toBe(1);
+  expect(await lengthAfter("CONFIG SET stream-node-max-bytes 4gb")).toBe(4);
+  expect(await lengthAfter("CONFIG SET stream-node-max-bytes 4096")).toBe(1);
+});
+
 test("stream-node-max-entries: so many entries are trimmed together", async () => {
   await ask(...Array.from({ length: 25 }, () => "XADD stream * a b"));
   const trim = "XTRIM stream MAXLEN ~ 0 LIMIT 15";

@@ -51,6 +51,14 @@ export class MemoryData implements DataAccess {
     this.world.streamNodeEntries = count;
   }
 
+  get streamNodeBytes(): number {
+    return this.world.streamNodeBytes;
+  }
+
+  set streamNodeBytes(sizeBytes: number) {
+    this.world.streamNodeBytes = sizeBytes;
+  }
+
   replyAtOnce({ databaseIndex, name, args: [key] }: DataCommand): Reply | undefined {
     if (!this.readsAtOnce || name !== "get") {
       return undefined;

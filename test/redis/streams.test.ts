@@ -114,6 +114,34 @@ it("trims by nodes of the size that is set", () => {
   );
 });
 
+it("trims large entries by nodes of the bytes that are set", () => {
+  const world = new CommandWorld();
+  world.streamNodeBytes = 4_096;
+  const large = "x".repeat(5_000);
+  const medium = "x".repeat(1_000);
+  const lengths = Array.from({ length: 9 }, () =>
+    [large, medium].map((value, key) => {
+      world.run(`XADD ${key} MAXLEN ~ 2 * f ${value}`);
+      return world.run(`XLEN ${key}`);
+    }),
+  );
+  expect(lengths.map(([ofLarge]) => ofLarge)).toEqual([1, 2, 2, 2, 2, 2, 2, 2, 2]);
+  expect(lengths.map(([, ofMedium]) => ofMedium)).toEqual([1, 2, 3, 4, 5, 2, 3, 4, 5]);
+  for (let at = 1; at <= 230; at++) {
+    world.run(`XADD t ${at} f ${at <= 10 ? large : at <= 20 ? medium : "x"}`);
+  }
+  checkLines(
+    world,
+    `XTRIM t MAXLEN ~ 0 LIMIT 3 -> 3
+     XTRIM t MINID ~ 11 -> 7
+     XTRIM t MAXLEN ~ 217 -> 0
+     XTRIM t MAXLEN ~ 211 -> 8
+     XTRIM t MAXLEN 210 -> 2
+     XTRIM t MAXLEN ~ 190 -> 0
+     XTRIM t MAXLEN ~ 100 -> 80`,
+  );
+});
+
 it("hands each entry of a group to one consumer, until it is acknowledged", () => {
   const world = new CommandWorld();
   checkLines(

@@ -51,8 +51,9 @@ export interface CommandContext {
   readonly nowMs: number;
   /** From 0 to below 1; the same on every member. */
   readonly random: () => number;
-  /** As streams-trimming.ts takes it. */
+  /** As streams-trimming.ts takes them. */
   readonly streamNodeEntries: number;
+  readonly streamNodeBytes: number;
   /** That of the cluster in the log, and the newest one in reads. */
   readonly featureLevel: number;
   /**

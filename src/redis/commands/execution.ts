@@ -55,11 +55,18 @@ export interface PlacedMessage extends RedisMessage {
 /** What the member says that has sent the commands. */
 export type Sender = Pick<
   RedisTransaction,
-  "isFull" | "streamNodeEntries" | "lacksFollowers" | "receivers" | "countedWords" | keyof Answered
+  | "isFull"
+  | "streamNodeEntries"
+  | "streamNodeBytes"
+  | "lacksFollowers"
+  | "receivers"
+  | "countedWords"
+  | keyof Answered
 >;
 export const usualSender: Sender = {
   isFull: false,
   streamNodeEntries: 0,
+  streamNodeBytes: 0,
   lacksFollowers: false,
   receivers: [],
   countedWords: 0,
@@ -367,6 +374,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       nowMs: this.nowMs,
       random: this.random,
       streamNodeEntries: this.#sender.streamNodeEntries,
+      streamNodeBytes: this.#sender.streamNodeBytes,
       featureLevel: this.work.featureLevel,
       notify,
       isInScript,

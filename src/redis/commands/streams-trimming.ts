@@ -1,11 +1,17 @@
 // MAXLEN and MINID of XADD and XTRIM.
 //
-// With "~" Redis deletes only whole nodes, of 100 entries unless set. Here as many are deleted at
-// once, too: then most calls have nothing to do. With DELREF or ACKED, "~" only limits the number.
+// With "~" Redis deletes only whole nodes, of 100 entries or 4 KiB unless set. Here as many are
+// deleted at once, too: then most calls have nothing to do. With DELREF or ACKED, "~" only limits
+// the number.
+//
+// There are no nodes here, and adding up the entries would read them all at each call. So one
+// stands for the others: the one that is added, or else the first.
 
-import type { StreamEntries, StreamId } from "../../types/index.ts";
+import { streamNodeBytesLevel } from "../../base/index.ts";
+import { fieldsBytes, type StreamEntries, type StreamId } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
 import { latin1, optionOf, parseCount, syntaxError } from "./arguments.ts";
+import type { CommandContext } from "./command.ts";
 import { parseStreamId, type Stream } from "./streams-access.ts";
 import {
   isReferencePolicy,
@@ -21,6 +27,10 @@ const limitAlone = "ERR syntax error, LIMIT cannot be used without specifying a 
 const limitExact = "ERR syntax error, LIMIT cannot be used without the special ~ option";
 
 const nodeEntriesDefault = 100;
+/** Redis takes no larger node either, whatever is set. */
+export const streamNodeBytesMax = 2 ** 30;
+/** About what an entry takes in a node of Redis beside its fields: flags, id and counts. */
+const entryOverheadBytes = 16;
 /** Without LIMIT so many nodes are deleted at most, and not more than so many entries. */
 const nodesMax = 100;
 const entriesMax = 1_000_000;
@@ -121,11 +131,12 @@ function notNegative(arg: Uint8Array, option: string): number {
   return value;
 }
 
-/** `nodeEntries` is 0 for the usual number. Returns how many were deleted. */
+/** `added` are the fields of an entry that was just added. Returns how many were deleted. */
 export function trimStream(
+  context: CommandContext,
   stream: Stream,
   { bound, isApproximate, limit, policy }: Trimming,
-  nodeEntries: number,
+  added?: readonly Uint8Array[],
 ): number {
   const { entries } = stream;
   const { length } = entries;
@@ -135,7 +146,7 @@ export function trimStream(
       : bound.id === 0n
         ? 0
         : entries.count(0n, bound.id - 1n);
-  const perNode = nodeEntries || nodeEntriesDefault;
+  const perNode = context.streamNodeEntries || nodeEntriesDefault;
   const most = isApproximate ? (limit ?? Math.min(nodesMax * perNode, entriesMax)) : 0;
   const allowed = most === 0 ? excess : Math.min(excess, most);
   if (allowed > 0 && policy !== "KEEPREF") {
@@ -143,17 +154,37 @@ export function trimStream(
       ? trimWithReferences(stream, allowed)
       : trimAcknowledged(stream, allowed, bound.kind === "id" ? bound.id - 1n : undefined);
   }
-  const count = isApproximate ? wholeNodes(allowed, entries, perNode) : allowed;
+  const count =
+    isApproximate && allowed > 0 && allowed < length
+      ? wholeNodes(allowed, entries, perNode, entriesThatFit(context, entries, added))
+      : allowed;
   entries.trim(count);
   return count;
 }
 
-/** A node ends behind so many entries that were added; the last one may have fewer. */
+/** Into the bytes of a node. */
+function entriesThatFit(
+  { streamNodeBytes, featureLevel }: CommandContext,
+  entries: StreamEntries,
+  added: readonly Uint8Array[] | undefined,
+): number {
+  if (streamNodeBytes === 0 || featureLevel < streamNodeBytesLevel) {
+    return Number.POSITIVE_INFINITY;
+  }
+  const sizeBytes = added === undefined ? entries.firstEntryBytes() : fieldsBytes(added);
+  return Math.max(1, Math.floor(streamNodeBytes / (sizeBytes + entryOverheadBytes)));
+}
+
+/** A node ends behind `nodeEntries` that were added, unless fewer are `fitting`. */
 function wholeNodes(
   allowed: number,
   { length, state }: StreamEntries,
   nodeEntries: number,
+  fitting: number,
 ): number {
+  if (fitting < nodeEntries) {
+    return allowed - (allowed % fitting);
+  }
   const gone = state.added - length;
-  return allowed === length ? length : Math.max(0, allowed - ((gone + allowed) % nodeEntries));
+  return Math.max(0, allowed - ((gone + allowed) % nodeEntries));
 }

@@ -144,7 +144,7 @@ function addEntry(
   stream: Stream,
   { newId, fields, trimming }: Addition,
 ): StreamId {
-  const { nowMs, streamNodeEntries, notify } = context;
+  const { nowMs, notify } = context;
   const { entries } = stream;
   const { lastId } = entries.state;
   if (lastId === streamIdMax) {
@@ -156,17 +156,17 @@ function addEntry(
   }
   entries.add({ id, fields });
   notify("t", "xadd", key);
-  if (trimming !== undefined && trimStream(stream, trimming, streamNodeEntries) > 0) {
+  if (trimming !== undefined && trimStream(context, stream, trimming, fields) > 0) {
     notify("t", "xtrim", key);
   }
   return id;
 }
 
 function xtrim(context: CommandContext, args: Args): Reply {
-  const { database, streamNodeEntries, notify } = context;
+  const { database, notify } = context;
   const key = args[0] as Uint8Array;
   const trimming = parseTrimming(args, context.featureLevel >= extendedStreamsLevel);
-  const deleted = trimStream(streamOf(database, key), trimming, streamNodeEntries);
+  const deleted = trimStream(context, streamOf(database, key), trimming);
   if (deleted > 0) {
     notify("t", "xtrim", key);
   }

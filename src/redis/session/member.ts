@@ -13,6 +13,7 @@ import { RenewedWrites, type Requests } from "../../requests/index.ts";
 import { databasesMax } from "../../types/index.ts";
 import { BlockedClients } from "../blocking/blocked-clients.ts";
 import { commands } from "../commands/index.ts";
+import { streamNodeBytesMax } from "../commands/streams-trimming.ts";
 import type { DataAccess, Happened } from "../data-access.ts";
 import { Subscriptions } from "../pubsub/subscriptions.ts";
 import type { ErrorReply } from "../reply.ts";
@@ -159,6 +160,7 @@ export class RedisMember {
     this.outage = new Outage(requests.handle, clock, (refusal) => this.#sendListenersAway(refusal));
     this.failoverNews = new FailoverNews(requests.handle, clock);
     data.follow((happened) => this.#onHappened(happened));
+    this.applySettings();
   }
 
   #onHappened({ events, eventEnds }: Happened): void {
@@ -199,6 +201,7 @@ export class RedisMember {
     this.denials.entriesMax = numberOf("acllog-max-len");
     this.tracking.limit();
     this.data.streamNodeEntries = numberOf("stream-node-max-entries");
+    this.data.streamNodeBytes = Math.min(numberOf("stream-node-max-bytes"), streamNodeBytesMax);
     this.data.followersMin = numberOf("min-replicas-to-write");
   }
 

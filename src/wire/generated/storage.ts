@@ -902,6 +902,7 @@ export interface RedisTransaction {
   readonly answers: readonly RedisAnswer[];
   readonly mayQuery: boolean;
   readonly countedWords: number;
+  readonly streamNodeBytes: number;
 }
 
 const redisTransactionFields: KnownFields = {
@@ -925,6 +926,7 @@ const redisTransactionFields: KnownFields = {
     16: "Answers",
     17: "MayQuery",
     18: "CountedWords",
+    19: "StreamNodeBytes",
   },
 };
 
@@ -949,6 +951,7 @@ export const RedisTransaction = {
       answers: partial.answers ?? [],
       mayQuery: partial.mayQuery ?? false,
       countedWords: partial.countedWords ?? 0,
+      streamNodeBytes: partial.streamNodeBytes ?? 0,
     };
   },
   encode(message: RedisTransaction): Uint8Array {
@@ -957,6 +960,10 @@ export const RedisTransaction = {
     return sharedWriter.finish();
   },
   encodeTo(message: RedisTransaction, writer: Writer): void {
+    if (message.streamNodeBytes !== 0) {
+      writer.uint64(message.streamNodeBytes);
+      writer.tag(152);
+    }
     if (message.countedWords !== 0) {
       writer.uint64(message.countedWords);
       writer.tag(144);
@@ -1073,6 +1080,7 @@ export const RedisTransaction = {
     const answers: RedisAnswer[] = [];
     let mayQuery: RedisTransaction["mayQuery"] = false;
     let countedWords: RedisTransaction["countedWords"] = 0;
+    let streamNodeBytes: RedisTransaction["streamNodeBytes"] = 0;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -1162,11 +1170,14 @@ export const RedisTransaction = {
         case 144:
           countedWords = reader.uint32();
           break;
+        case 152:
+          streamNodeBytes = reader.uint32();
+          break;
         default:
           reader.unknown(tag, redisTransactionFields);
       }
     }
-    return { commands, watched, seed, messages, isFull, waiters, left, passed, isPipeline, mayEndEarly, streamNodeEntries, lacksFollowers, joined, receivers, aclRules, answers, mayQuery, countedWords };
+    return { commands, watched, seed, messages, isFull, waiters, left, passed, isPipeline, mayEndEarly, streamNodeEntries, lacksFollowers, joined, receivers, aclRules, answers, mayQuery, countedWords, streamNodeBytes };
   },
 };
 

@@ -46,7 +46,8 @@ export async function compareOnMembers(
 ): Promise<string | undefined> {
   const rng = new SeededRng(seed);
   const version = String(2 + rng.below(2));
-  const reset = [["HELLO", version], ["FLUSHALL"], ["FUNCTION", "FLUSH"]];
+  const asOnServer = ["CONFIG", "SET", "stream-node-max-bytes", "0"];
+  const reset = [["HELLO", version], ["FLUSHALL"], ["FUNCTION", "FLUSH"], asOnServer];
   await Promise.all([server, ...members].map((each) => each.run(reset)));
   const left = comparable(drawSequence(rng));
   const told = [`protocol version ${version}`];

@@ -40,7 +40,7 @@ export class RedisServer {
   static async start(...more: readonly string[]): Promise<RedisServer> {
     const directory = await mkdtemp(join(tmpdir(), "quorate-redis-"));
     const [port] = (await freePorts(1)) as [number];
-    // Here `MAXLEN ~` goes by the number of entries alone (docs/redis.md).
+    // Where entries differ in size, `MAXLEN ~` trims other numbers of them (docs/redis.md).
     const flags =
       `--port ${port} --bind 127.0.0.1 --dir ${directory} --appendonly no ` +
       "--notify-keyspace-events EA --stream-node-max-bytes 0";

@@ -119,6 +119,7 @@ function requestOf([name = "", ...words]: CommandLine): RedisTransaction {
   const args = words.map((word) => new Uint8Array(Buffer.from(word, "latin1")));
   return RedisTransaction.create({
     commands: [{ databaseIndex: 0, name: name.toLowerCase(), args }],
+    streamNodeBytes: 1_024,
   });
 }
 
