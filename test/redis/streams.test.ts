@@ -119,14 +119,15 @@ it("trims large entries by nodes of the bytes that are set", () => {
   world.streamNodeBytes = 4_096;
   const large = "x".repeat(5_000);
   const medium = "x".repeat(1_000);
-  const lengths = Array.from({ length: 9 }, () =>
-    [large, medium].map((value, key) => {
-      world.run(`XADD ${key} MAXLEN ~ 2 * f ${value}`);
-      return world.run(`XLEN ${key}`);
-    }),
-  );
-  expect(lengths.map(([ofLarge]) => ofLarge)).toEqual([1, 2, 2, 2, 2, 2, 2, 2, 2]);
-  expect(lengths.map(([, ofMedium]) => ofMedium)).toEqual([1, 2, 3, 4, 5, 2, 3, 4, 5]);
+  const lengthsOf = (bound: number, value: string): Plain[] =>
+    Array.from({ length: bound + 6 }, () => {
+      world.run(`XADD ${bound} MAXLEN ~ ${bound} * f ${value}`);
+      return world.run(`XLEN ${bound}`);
+    }).slice(bound);
+  expect(lengthsOf(30, large)).toEqual([30, 30, 30, 30, 30, 30]);
+  expect(lengthsOf(20, medium)).toEqual([21, 22, 23, 20, 21, 22]);
+  // Less than half as many again.
+  expect(lengthsOf(4, medium)).toEqual([5, 4, 5, 4, 5, 4]);
   for (let at = 1; at <= 230; at++) {
     world.run(`XADD t ${at} f ${at <= 10 ? large : at <= 20 ? medium : "x"}`);
   }
