@@ -162,7 +162,7 @@ export function trimStream(
   return count;
 }
 
-/** Into the bytes of a node. */
+/** How many entries the bytes of a node hold. */
 function entriesThatFit(
   { streamNodeBytes, featureLevel }: CommandContext,
   entries: StreamEntries,
@@ -183,7 +183,8 @@ function wholeNodes(
   fitting: number,
 ): number {
   if (fitting < nodeEntries) {
-    // The node would not end where that of Redis does. BullMQ's tests count on short streams there.
+    // Nodes end elsewhere than in Redis, so a short stream could be several times as long as it is
+    // there, which fails BullMQ's tests. So the excess stays below half of what is kept.
     const step = Math.min(fitting, Math.ceil((length - allowed) / 2));
     return allowed - (allowed % step);
   }
