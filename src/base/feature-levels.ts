@@ -58,6 +58,7 @@
 //      (redis/commands/script-runner.ts)
 //  27  trimming a stream with "~" goes by the size of its entries too
 //      (redis/commands/streams-trimming.ts)
+//  28  members reuse the files of their logs, which is data format 3 (storage/state-pointer.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -106,5 +107,6 @@ export const furtherBitOperatorsLevel = 25;
 export const countingAggregateLevel = 25;
 export const removalsWhenFullLevel = 26;
 export const streamNodeBytesLevel = 27;
+export const reusedSegmentsLevel = 28;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 27;
+export const newestFeatureLevel = 28;

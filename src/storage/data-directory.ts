@@ -25,7 +25,7 @@ import {
   idToHex,
   utf8,
 } from "../base/index.ts";
-import type { HardState, SnapshotMeta } from "../base/index.ts";
+import type { SnapshotMeta } from "../base/index.ts";
 import { createScratchFile } from "./byte-files.ts";
 import type { ScratchFile } from "./byte-files.ts";
 import {
@@ -39,6 +39,12 @@ import {
 } from "./durable-files.ts";
 import { CrashCheck, uncheckedName } from "./crash-check.ts";
 import { holderName } from "./directory-lock.ts";
+import type {
+  DataDirectory,
+  MemberDisk,
+  NewDataDirectory,
+  ReceivedState,
+} from "./disk-contract.ts";
 import type { Engine } from "./engine.ts";
 import { finishInstall } from "./finish-install.ts";
 import { beginIncarnation, incarnationsName, logStartName } from "./incarnations.ts";
@@ -50,7 +56,15 @@ import type { WalOptions } from "./open-wal.ts";
 import { createSeparateLog, holdSeparateLog } from "./separate-log.ts";
 import type { HeldLog } from "./separate-log.ts";
 import { fillFromSnapshot } from "./snapshot-stream.ts";
-import { pointerName, readPointer, stateName, stateNumber, writePointer } from "./state-pointer.ts";
+import {
+  dataFormatAt,
+  pointerName,
+  readPointer,
+  reusedSegmentsFormat,
+  stateName,
+  stateNumber,
+  writePointer,
+} from "./state-pointer.ts";
 import type { StatePointer } from "./state-pointer.ts";
 import type { Wal, WalIdentity, WalRecovered } from "./wal-contract.ts";
 
@@ -58,69 +72,9 @@ const walName = "wal";
 const restoreName = "restore.tmp";
 const firstState = 1;
 
-export interface NewDataDirectory {
-  readonly identity: WalIdentity;
-  /** A random number; see wal-codec.ts. */
-  readonly salt: number;
-  /** For a member that begins with a state (a restored backup): writes it into the new engine. */
-  readonly fill?: ((engine: Engine) => Promise<void>) | undefined;
-  /** If this is cut short, only another restore may make the directory anew. */
-  readonly isRestore?: boolean | undefined;
-  /** Where that state stands in the log. */
-  readonly snapshot?: SnapshotMeta | undefined;
-  readonly hardState?: HardState | undefined;
-}
-
 export interface NewDirectoryOptions extends WalOptions {
   /** Where the log is to be, on a disk of its own: in a folder `wal` there. Must be empty. */
   readonly walDirectory?: string | undefined;
-}
-
-/** A state received from another member, whole, checked and durable, but not in use. */
-export interface ReceivedState {
-  readonly meta: SnapshotMeta;
-  /** Puts it in place of the state in use, which is closed and removed. */
-  install(): Promise<Engine>;
-  discard(): Promise<void>;
-}
-
-export interface DataDirectory {
-  readonly wal: Wal;
-  readonly recovered: WalRecovered;
-  readonly incarnations: Incarnations;
-  /** The engine in use; another one after a received state was installed. */
-  readonly engine: Engine;
-  /** Throws DecodeError, leaving nothing behind, when the stream is damaged or breaks off. */
-  receive(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<ReceivedState>;
-  /** An empty file to be written and read, until it is closed. Absent where there are no files. */
-  createScratchFile?(): Promise<ScratchFile>;
-  /**
-   * Resolves when versions that know no feature levels refuse the directory. Absent where there are
-   * no files.
-   */
-  raiseFormat?(): Promise<void>;
-  /**
-   * Rejects with CorruptionError when the last process died and has left a damaged table, which is
-   * looked for in the background.
-   */
-  readonly crashChecked?: Promise<void>;
-  /** Rejects with CorruptionError when a file is gone that the next start needs. */
-  checkFiles?(): Promise<void>;
-  /** On the disk of the state, or on that of the log. */
-  freeBytes?(directory: "data" | "wal"): Promise<number | undefined>;
-  close(): Promise<void>;
-}
-
-/** Where a member keeps its data: a directory, or the memory of this process. */
-export interface MemberDisk {
-  /** What to call it in a message. */
-  readonly name: string;
-  /** As hasDataDirectory. */
-  hasData(): Promise<boolean>;
-  /** As createDataDirectory. */
-  create(contents: NewDataDirectory): Promise<void>;
-  /** As openDataDirectory. */
-  open(): Promise<DataDirectory>;
 }
 
 /** The directory at `path`, which need not be there yet; its log elsewhere if so asked. */
@@ -465,9 +419,13 @@ class OpenDataDirectory implements DataDirectory {
     return freeBytesAt(directory === "wal" ? join(this.#path, walName) : this.#path);
   }
 
-  async raiseFormat(): Promise<void> {
-    if (this.#pointer.format === 1) {
-      await this.#point({ ...this.#pointer, format: 2 });
+  async raiseFormat(featureLevel: number): Promise<void> {
+    const format = dataFormatAt(featureLevel);
+    if (this.#pointer.format < format) {
+      await this.#point({ ...this.#pointer, format });
+    }
+    if (format >= reusedSegmentsFormat) {
+      this.wal.reuseSegments?.();
     }
   }
 

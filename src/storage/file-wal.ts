@@ -1,14 +1,16 @@
 // The write-ahead log on segment files (wal-contract.ts).
 //
 // An append is one write (segment-writer.ts), made by a thread of the pool, and durable when it
-// returns. The next segment is created in the background. Its header is written together with the
-// first batch in it, so changing to the next segment costs nothing.
+// returns. The next segment is made in the background, of an old one if that is allowed
+// (spare-segments.ts). Its header is written together with the first batch in it, so changing to the
+// next segment costs nothing.
 
 import { rename, rm } from "node:fs/promises";
 import { StorageError, assert } from "../base/index.ts";
 import type { HardState, LogIndex, SnapshotMeta } from "../base/index.ts";
 import { storageFailure, syncDirectory } from "./durable-files.ts";
 import { SegmentWriter } from "./segment-writer.ts";
+import { SpareSegments } from "./spare-segments.ts";
 import { WalArchive } from "./wal-archive.ts";
 import {
   BatchEncoder,
@@ -17,7 +19,7 @@ import {
   recordSizeBytes,
   segmentHeaderBytes,
 } from "./wal-codec.ts";
-import type { WritePosition } from "./wal-codec.ts";
+import type { SegmentVersion, WritePosition } from "./wal-codec.ts";
 import type { Wal, WalBatch, WalIdentity } from "./wal-contract.ts";
 import { hardStateBodyBytes } from "./wal-records.ts";
 import {
@@ -45,6 +47,8 @@ export interface FileWalState {
   /** Ascending and at least one; the last one is in use. */
   readonly segments: SegmentInfo[];
   /** Of the segment in use. */
+  readonly version: SegmentVersion;
+  /** Of the segment in use. */
   readonly writer: SegmentWriter;
   /** Offset 0 means that the segment in use has no header yet. */
   readonly position: WritePosition;
@@ -67,9 +71,14 @@ export class FileWal implements Wal {
   readonly #directory: string;
   readonly #identity: WalIdentity;
   readonly #segmentSizeBytesMax: number;
-  readonly #encoder: BatchEncoder;
+  readonly #encoder = new BatchEncoder();
   readonly #salt: number;
   readonly #segments: SegmentInfo[];
+  readonly #spares: SpareSegments;
+  /** Of the newest segment whose header is durable. */
+  #version: SegmentVersion;
+  /** Of the segments that begin from now on. */
+  #nextVersion: SegmentVersion;
   #writer: SegmentWriter;
   #position: WritePosition;
   #hardState: HardState;
@@ -93,13 +102,15 @@ export class FileWal implements Wal {
   #recent = { count: 0, sizeBytes: 0 };
 
   constructor(state: FileWalState) {
-    this.archive = new WalArchive(state.salt, archiveFilesIn(state.directory));
+    this.archive = new WalArchive(archiveFilesIn(state.directory));
     this.#directory = state.directory;
     this.#identity = state.identity;
     this.#segmentSizeBytesMax = state.segmentSizeBytesMax;
-    this.#encoder = new BatchEncoder(state.salt);
     this.#salt = state.salt;
     this.#segments = state.segments;
+    this.#spares = new SpareSegments(state.directory, state.segmentSizeBytesMax);
+    this.#version = state.version;
+    this.#nextVersion = state.version;
     this.#writer = state.writer;
     this.#position = state.position;
     this.#hardState = state.hardState;
@@ -143,6 +154,10 @@ export class FileWal implements Wal {
     return this.#removing;
   }
 
+  reuseSegments(): void {
+    this.#nextVersion = 2;
+  }
+
   writtenBytes(): number {
     return this.#writtenBytes;
   }
@@ -172,7 +187,7 @@ export class FileWal implements Wal {
       await (this.#failure === undefined ? marked : marked.catch(() => undefined));
     } finally {
       await Promise.allSettled([this.#preparing, this.#removing]);
-      await this.archive.close();
+      await Promise.all([this.archive.close(), this.#spares.close()]);
       await this.#writer.close();
     }
   }
@@ -237,13 +252,18 @@ export class FileWal implements Wal {
     this.#batchBytes = sizeBytes;
     const encoder = this.#encoder;
     encoder.begin(this.#position, this.#carriedBytes() + sizeBytes);
+    let version = this.#version;
     if (this.#position.offset === 0) {
-      this.#encodeHead(encoder);
+      version = this.#nextVersion;
+      this.#encodeHead(encoder, version);
     }
     const start = encoder.position;
     encode(encoder);
     const { bytes, next } = encoder.end();
-    await this.#writer.append(bytes, this.#position.offset);
+    // To write a part of a block, the page cache would first read the stale rest from the disk.
+    const isPadded = version === 2 && !this.#writer.isDirect;
+    await this.#writer.append(isPadded ? encoder.toEndOfBlock() : bytes, this.#position.offset);
+    this.#version = version;
     this.#writtenBytes += bytes.length;
     this.#recent.count++;
     this.#recent.sizeBytes += bytes.length;
@@ -255,9 +275,10 @@ export class FileWal implements Wal {
   }
 
   /** What opens a segment: its header, and what older segments may take with them when removed. */
-  #encodeHead(encoder: BatchEncoder): void {
+  #encodeHead(encoder: BatchEncoder, version: SegmentVersion): void {
     const { sequence, sizeBytes } = this.#segmentInUse;
     encoder.segmentHeader({
+      version,
       sequence,
       identity: this.#identity,
       salt: this.#salt,
@@ -280,7 +301,7 @@ export class FileWal implements Wal {
     await this.#preparing;
     const { sequence } = this.#segmentInUse;
     if (!this.#prepared) {
-      // The background attempt failed, perhaps for want of space that is there now. A new file
+      // The background attempt failed, perhaps for want of space that is there now. Another file
       // holds no page that a failed write has marked clean, so this is not the forbidden retry.
       await this.#makeNext();
     }
@@ -289,7 +310,7 @@ export class FileWal implements Wal {
     await this.#writer.close();
     this.#writer = writer;
     this.#segments.push({ sequence: sequence + 1, sizeBytes: writer.sizeBytes, lastIndex: 0 });
-    this.#position = { offset: 0, chain: this.#position.chain };
+    this.#position = { ...this.#position, offset: 0 };
     this.#prepared = false;
   }
 
@@ -312,14 +333,17 @@ export class FileWal implements Wal {
     return this.#recent.sizeBytes / Math.max(1, this.#recent.count);
   }
 
-  #makeNext(): Promise<void> {
+  async #makeNext(): Promise<void> {
     const { sequence, sizeBytes } = this.#segmentInUse;
     const nextBytes = nextSegmentSizeBytes(this.#segmentSizeBytesMax, sizeBytes);
     const areLarge = this.#recentBatchBytes > sparseBatchBytesMin;
     this.#recent = { count: 0, sizeBytes: 0 };
-    return areLarge
+    if (await this.#spares.reuse(sequence + 1)) {
+      return;
+    }
+    await (areLarge
       ? prepareSparseSegment(this.#directory, sequence + 1, nextBytes)
-      : prepareSegment(this.#directory, sequence + 1, nextBytes, () => this.#batchBytes);
+      : prepareSegment(this.#directory, sequence + 1, nextBytes, () => this.#batchBytes));
   }
 
   #takeBelow(keepFrom: LogIndex): readonly SegmentInfo[] {
@@ -331,11 +355,17 @@ export class FileWal implements Wal {
   /** Oldest first, so that a crash on the way leaves no hole. */
   async #remove(segments: readonly SegmentInfo[]): Promise<void> {
     for (const { sequence, sizeBytes } of segments) {
-      const path = segmentPath(this.#directory, sequence);
-      await this.archive.retire(sequence, sizeBytes, (isKept) =>
-        isKept ? rename(path, asidePath(this.#directory, sequence)) : rm(path),
-      );
-      await syncDirectory(this.#directory);
+      await this.archive.retire(sequence, sizeBytes, (isKept) => this.#retire(sequence, isKept));
     }
+  }
+
+  async #retire(sequence: number, isKept: boolean): Promise<void> {
+    // A reader expects stale bytes only after a segment of version 2 (wal-scan.ts).
+    if (!isKept && this.#version === 2) {
+      return this.#spares.retire(sequence);
+    }
+    const path = segmentPath(this.#directory, sequence);
+    await (isKept ? rename(path, asidePath(this.#directory, sequence)) : rm(path));
+    await syncDirectory(this.#directory);
   }
 }

@@ -1,15 +1,15 @@
 // storage: everything on disk. No other folder accesses it.
 //
 // - The write-ahead log (wal-contract.ts) makes entries and votes durable. An entry may be
-//   acknowledged only after its `append` has resolved. Codec: wal-codec.ts; files: wal-segments.ts,
-//   segment-writer.ts, file-wal.ts; recovery: wal-reader.ts, open-wal.ts, log-image.ts; reading for
-//   members that lag: wal-archive.ts.
+//   acknowledged only after its `append` has resolved. Codec: wal-codec.ts, wal-scan.ts; files:
+//   wal-segments.ts, spare-segments.ts, segment-writer.ts, file-wal.ts; recovery: wal-reader.ts,
+//   open-wal.ts, log-image.ts; reading for members that lag: wal-archive.ts.
 // - The engine (engine.ts) holds the state. It lags behind the log and catches up at a start. It
 //   runs on LevelDB (level-engine.ts) or in memory (memory-engine.ts), and one test suite covers
 //   both. Large values that rarely change are in files beside LevelDB (value-log.ts).
 // - data-directory.ts is a member's directory with both of them, owned by one process.
-//   memory-disk.ts is the same without files. inspect-directory.ts examines a directory without
-//   changing it.
+//   memory-disk.ts is the same without files (disk-contract.ts). inspect-directory.ts examines a
+//   directory without changing it.
 // - incarnations.ts identifies this directory and remembers those of the other members.
 // - snapshot-stream.ts sends a whole state to another member. byte-files.ts holds backups, and
 //   overlay.ts what is written to a view while one is made.
@@ -46,7 +46,7 @@ export type {
   MemberDisk,
   NewDataDirectory,
   ReceivedState,
-} from "./data-directory.ts";
+} from "./disk-contract.ts";
 export { Incarnations } from "./incarnations.ts";
 export type {
   Incarnation,
@@ -67,18 +67,19 @@ export { createWal, openWal } from "./open-wal.ts";
 export type { WalBeginning, WalOptions } from "./open-wal.ts";
 export { fillFromSnapshot, streamSnapshot } from "./snapshot-stream.ts";
 export type { SnapshotHeader } from "./snapshot-stream.ts";
+export { dataFormatAt, reusedSegmentsFormat } from "./state-pointer.ts";
 export type { Shadow } from "./shadow.ts";
 export { WalArchive } from "./wal-archive.ts";
 export {
   BatchEncoder,
   batchSizeBytes,
-  judgeDamagedStart,
+  logStart,
   markSizeBytes,
-  readSegmentStart,
-  scanSegment,
   segmentHeaderBytes,
 } from "./wal-codec.ts";
-export type { SegmentEnd, SegmentHeader, SegmentStart, WritePosition } from "./wal-codec.ts";
+export type { SegmentHeader, SegmentVersion, WritePosition } from "./wal-codec.ts";
+export { judgeDamagedStart, readSegmentStart, scanSegment } from "./wal-scan.ts";
+export type { SegmentEnd, SegmentStart } from "./wal-scan.ts";
 export type { ReadLog } from "./wal-reader.ts";
 export type { WalRecord } from "./wal-records.ts";
 export type * from "./engine.ts";

@@ -10,7 +10,7 @@ import type {
   MemberDisk,
   NewDataDirectory,
   ReceivedState,
-} from "./data-directory.ts";
+} from "./disk-contract.ts";
 import type { BatchOperation, Engine, EngineView, Row, ScanRange } from "./engine.ts";
 import { Incarnations } from "./incarnations.ts";
 import type { IncarnationRecord, IncarnationStore } from "./incarnations.ts";

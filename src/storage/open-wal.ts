@@ -18,7 +18,7 @@ import {
 } from "./durable-files.ts";
 import { FileWal } from "./file-wal.ts";
 import { SegmentWriter } from "./segment-writer.ts";
-import { BatchEncoder } from "./wal-codec.ts";
+import { BatchEncoder, logStart } from "./wal-codec.ts";
 import type { Wal, WalIdentity, WalRecovered } from "./wal-contract.ts";
 import { readLog } from "./wal-reader.ts";
 import type { Piece, ReadLog } from "./wal-reader.ts";
@@ -58,9 +58,10 @@ export async function createWal(
     await removeTree(temporary);
     await makeDirectory(temporary);
     await prepareSegment(temporary, 1, sizeBytes);
-    const encoder = new BatchEncoder(beginning.salt);
-    encoder.begin({ offset: 0, chain: 0 }, 64 * 1024);
+    const encoder = new BatchEncoder();
+    encoder.begin(logStart, 64 * 1024);
     encoder.segmentHeader({
+      version: 1,
       sequence: 1,
       identity: beginning.identity,
       salt: beginning.salt,

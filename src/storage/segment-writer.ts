@@ -8,18 +8,15 @@
 import { constants } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { errorCode, writeFully } from "./durable-files.ts";
-import { closeSegment, openSegment, statSegment } from "./wal-segments.ts";
+import { blockBytes } from "./wal-codec.ts";
+import { closeSegment, hasHoles, openSegment, statSegment } from "./wal-segments.ts";
 
-/** Direct writes must be aligned to the disk's sectors, which are rarely larger. */
-export const directBlockBytes = 4096;
 /** Where batches are larger on average, the page cache is faster. */
 const directBatchBytesMax = 32 * 1024;
 /** A larger batch takes several writes. */
 const stagingBytes = 2 * 1024 * 1024;
 /** ext4 and XFS (statfs(2)). Others may ignore the flag, or give it another meaning. */
 const directFileSystems: ReadonlySet<number> = new Set([0xef53, 0x5846_5342]);
-/** The unit of `Stats.blocks`. */
-const statBlockBytes = 512;
 
 export class SegmentWriter {
   /** Writes through the page cache. */
@@ -41,15 +38,19 @@ export class SegmentWriter {
   static async open(path: string, lastBlock: Uint8Array, batchBytes = 0): Promise<SegmentWriter> {
     const file = await openSegment(path);
     try {
-      const [{ size, blocks }, isKnown] = await Promise.all([statSegment(file), takesDirect(path)]);
-      const hasWholeBlocks = size % directBlockBytes === 0 && blocks * statBlockBytes >= size;
+      const [stats, isKnown] = await Promise.all([statSegment(file), takesDirect(path)]);
+      const hasWholeBlocks = stats.size % blockBytes === 0 && !hasHoles(stats);
       const isSuited = isKnown && hasWholeBlocks && batchBytes <= directBatchBytesMax;
       const direct = isSuited ? await DirectFile.open(path, lastBlock) : undefined;
-      return new SegmentWriter(file, size, direct);
+      return new SegmentWriter(file, stats.size, direct);
     } catch (error) {
       await closeSegment(file);
       throw error;
     }
+  }
+
+  get isDirect(): boolean {
+    return this.#direct !== undefined;
   }
 
   /** `offset` is where the write before it has ended. */
@@ -119,14 +120,14 @@ class DirectFile {
   async append(bytes: Uint8Array, offset: number): Promise<void> {
     const staged = this.#staged;
     for (let from = 0; from < bytes.length; ) {
-      const keptBytes = (offset + from) % directBlockBytes;
+      const keptBytes = (offset + from) % blockBytes;
       const piece = bytes.subarray(from, from + stagingBytes - keptBytes);
       const end = keptBytes + piece.length;
-      const paddedEnd = Math.ceil(end / directBlockBytes) * directBlockBytes;
+      const paddedEnd = Math.ceil(end / blockBytes) * blockBytes;
       staged.set(piece, keptBytes);
       staged.fill(0, end, paddedEnd);
       await writeFully(this.#file, staged.subarray(0, paddedEnd), offset + from - keptBytes);
-      staged.copyWithin(0, end - (end % directBlockBytes), end);
+      staged.copyWithin(0, end - (end % blockBytes), end);
       from += piece.length;
     }
   }

@@ -7,26 +7,37 @@
 //   1  what the first release reads
 //   2  the same with a feature level above 0 (src/base/feature-levels.ts). The first release would
 //      not notice the level; every later version checks it.
+//   3  the log may have segments of version 2, in reused files (wal-codec.ts)
 // A change of any format in the directory (log, records of the engine) that earlier versions cannot
 // read must add a format here, still read the earlier ones, and be listed in docs/upgrades.md.
 
 import { join } from "node:path";
-import { LaterVersionError } from "../base/index.ts";
+import { LaterVersionError, reusedSegmentsLevel } from "../base/index.ts";
 import type { ConfState, LogIndex, MemberId, SnapshotMeta, Term } from "../base/index.ts";
 import { readCheckedJson, writeCheckedJson } from "./checked-json.ts";
 
 export const pointerName = "CURRENT";
-const formats = [1, 2] as const;
+const formats = [1, 2, 3] as const;
+type DataFormat = (typeof formats)[number];
+export const reusedSegmentsFormat = 3;
 const stateNamePattern = /^state-([1-9][0-9]{0,14})$/;
 
 export interface StatePointer {
-  readonly format: (typeof formats)[number];
+  readonly format: DataFormat;
   /** Number of the state directory. */
   readonly state: number;
   /** Set when the state was received: the log must know of it before it is used. */
   readonly installed: SnapshotMeta | undefined;
   /** Set while the directory is being made: what is there without a log may be cleared away. */
   readonly isFounding: boolean;
+}
+
+/** The format of a directory whose state has reached a feature level. */
+export function dataFormatAt(featureLevel: number): DataFormat {
+  if (featureLevel >= reusedSegmentsLevel) {
+    return reusedSegmentsFormat;
+  }
+  return featureLevel > 0 ? 2 : 1;
 }
 
 export function stateName(state: number): string {

@@ -7,8 +7,9 @@
 
 import { CorruptionError, must } from "../base/index.ts";
 import type { Entry, LogIndex, LogSlice, Term } from "../base/index.ts";
-import { scanRecords, type WritePosition } from "./wal-codec.ts";
+import type { WritePosition } from "./wal-codec.ts";
 import type { LogArchive, WalBatch } from "./wal-contract.ts";
+import { scanRecords } from "./wal-scan.ts";
 
 /** What is read at a time, or more if a single write was larger. */
 const extentBytesTarget = 4 * 1024 * 1024;
@@ -37,7 +38,6 @@ interface Extent {
 }
 
 export class WalArchive implements LogArchive {
-  readonly #salt: number;
   readonly #files: ArchiveFiles;
   #extents: Extent[] = [];
   /** Oldest first. */
@@ -46,8 +46,7 @@ export class WalArchive implements LogArchive {
   #neededAfter: number = Number.POSITIVE_INFINITY;
   #removing: Promise<void> = Promise.resolve();
 
-  constructor(salt: number, files: ArchiveFiles) {
-    this.#salt = salt;
+  constructor(files: ArchiveFiles) {
     this.#files = files;
   }
 
@@ -137,9 +136,13 @@ export class WalArchive implements LogArchive {
       }
       return undefined;
     }
+    if (!this.#extents.includes(extent)) {
+      // Its file may be another segment by now.
+      return undefined;
+    }
     let { previousTerm } = extent;
     const entries: Entry[] = [];
-    const { offset } = scanRecords(bytes, start, this.#salt, (record) => {
+    const { offset } = scanRecords(bytes, start, (record) => {
       const entry = record.kind === "entry" ? record.entry : undefined;
       if (entry?.index === index) {
         previousTerm = entry.term;

@@ -8,10 +8,11 @@ import { CorruptionError, adviceToRejoin, copyBytes, idToHex } from "../base/ind
 import type { Entry, HardState, SnapshotMeta } from "../base/index.ts";
 import type { SegmentInfo } from "./file-wal.ts";
 import { LogImage } from "./log-image.ts";
-import { directBlockBytes } from "./segment-writer.ts";
-import { judgeDamagedStart, readSegmentStart, scanSegment } from "./wal-codec.ts";
-import type { SegmentEnd, SegmentHeader, WritePosition } from "./wal-codec.ts";
+import { blockBytes, logStart } from "./wal-codec.ts";
+import type { SegmentHeader, SegmentVersion, WritePosition } from "./wal-codec.ts";
 import type { WalIdentity } from "./wal-contract.ts";
+import { judgeDamagedStart, readSegmentStart, scanSegment } from "./wal-scan.ts";
+import type { SegmentEnd } from "./wal-scan.ts";
 import { listSegments, readSegment, segmentPath } from "./wal-segments.ts";
 
 /** Bytes of a segment, and where they begin. */
@@ -27,6 +28,8 @@ export interface ReadLog {
   readonly salt: number;
   /** Ascending; at least one. */
   readonly segments: SegmentInfo[];
+  /** Of the last of them. */
+  readonly version: SegmentVersion;
   readonly position: WritePosition;
   readonly nextIsPrepared: boolean;
   /** What the crash of the last write left; it is to be cut before anything is written. */
@@ -52,8 +55,9 @@ class LogReader {
   readonly #directory: string;
   readonly #image = new LogImage();
   readonly #segments: SegmentInfo[] = [];
-  #first: SegmentHeader | undefined;
-  #position: WritePosition = { offset: 0, chain: 0 };
+  /** Of the last segment that has one. */
+  #header: SegmentHeader | undefined;
+  #position = logStart;
   /** The first segment that nothing follows, when a torn write or an unused segment showed it. */
   #ended = false;
   #nextIsPrepared = false;
@@ -69,17 +73,18 @@ class LogReader {
     for (const sequence of await listSegments(this.#directory)) {
       await this.#read(sequence);
     }
-    const first = this.#first;
+    const header = this.#header;
     const lastBatch = this.#lastBatch;
-    if (first === undefined || lastBatch === undefined || this.#segments.length === 0) {
+    if (header === undefined || lastBatch === undefined || this.#segments.length === 0) {
       throw new CorruptionError(
         `no segment with a log is in ${this.#directory}. ${adviceToRejoin}`,
       );
     }
     return {
-      identity: first.identity,
-      salt: first.salt,
+      identity: header.identity,
+      salt: header.salt,
       segments: this.#segments,
+      version: header.version,
       position: this.#position,
       nextIsPrepared: this.#nextIsPrepared,
       tornTail: this.#tornTail,
@@ -100,7 +105,9 @@ class LogReader {
   async #read(sequence: number): Promise<void> {
     const path = segmentPath(this.#directory, sequence);
     const bytes = await readSegment(path);
-    const start = readSegmentStart(bytes);
+    const previous = this.#header;
+    const isNext = previous === undefined || sequence === previous.sequence + 1;
+    const start = readSegmentStart(bytes, isNext ? previous : undefined);
     if (start.kind === "unused") {
       this.#ended = true;
       this.#nextIsPrepared = true;
@@ -109,8 +116,7 @@ class LogReader {
     if (this.#nextIsPrepared) {
       throw refusal(path, 0, "the segment before it was never written");
     }
-    const previous = this.#segments.at(-1);
-    if (previous !== undefined && sequence !== previous.sequence + 1) {
+    if (!isNext) {
       throw refusal(path, 0, `segment ${previous.sequence + 1} is missing before it`);
     }
     if (start.kind === "damaged") {
@@ -118,7 +124,7 @@ class LogReader {
       return;
     }
     this.#checkHeader(path, sequence, bytes, start.header);
-    this.#first ??= start.header;
+    this.#header = start.header;
     const segment = { sequence, sizeBytes: bytes.length, lastIndex: 0 };
     const end = this.#replay(path, bytes, start.header, segment);
     this.#settle(path, bytes, end);
@@ -154,12 +160,12 @@ class LogReader {
         `the file has lost its end (it had ${header.sizeBytes} bytes)`,
       );
     }
-    const first = this.#first;
-    if (first === undefined) {
+    const previous = this.#header;
+    if (previous === undefined) {
       return;
     }
     const { clusterId, memberId } = header.identity;
-    if (clusterId !== first.identity.clusterId || memberId !== first.identity.memberId) {
+    if (clusterId !== previous.identity.clusterId || memberId !== previous.identity.memberId) {
       const whose = `member ${idToHex(memberId)} of cluster ${idToHex(clusterId)}`;
       throw refusal(path, 0, `it belongs to another log (${whose})`);
     }
@@ -171,11 +177,11 @@ class LogReader {
 
   /** The header goes in the first write, so it may be torn; but not if anything came after. */
   #readDamagedStart(path: string, bytes: Uint8Array): void {
-    const first = this.#first;
-    if (first === undefined || this.#ended) {
+    const previous = this.#header;
+    if (previous === undefined || this.#ended) {
       throw refusal(path, 0, "its header is damaged");
     }
-    this.#settle(path, bytes, judgeDamagedStart(bytes, first.salt));
+    this.#settle(path, bytes, judgeDamagedStart(bytes, previous));
     this.#nextIsPrepared = true;
   }
 
@@ -197,7 +203,7 @@ class LogReader {
         from: end.batchAt,
         bytes: copyBytes(bytes.subarray(end.batchAt, to)),
       };
-      this.#lastBlock = copyBytes(bytes.subarray(to - (to % directBlockBytes), to));
+      this.#lastBlock = copyBytes(bytes.subarray(to - (to % blockBytes), to));
     }
   }
 }

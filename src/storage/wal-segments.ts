@@ -47,6 +47,8 @@ const pieceBytesMin = 32 * 1024;
 const batchesPerPiece = 8;
 const readPieceBytes = 256 * 1024;
 const zeroPiece: Buffer = Buffer.alloc(readPieceBytes);
+/** The unit of `Stats.blocks`. */
+const statBlockBytes = 512;
 const namePattern = /^([0-9a-f]{16})\.wal$/;
 const temporarySuffix = ".tmp";
 
@@ -57,6 +59,11 @@ export function segmentPath(directory: string, sequence: number): string {
 /** Of a segment that has left the log. Every release removes a temporary file when it starts. */
 export function asidePath(directory: string, sequence: number): string {
   return `${segmentPath(directory, sequence)}.kept${temporarySuffix}`;
+}
+
+/** Of one that waits to be reused (spare-segments.ts). */
+export function sparePath(directory: string, sequence: number): string {
+  return `${segmentPath(directory, sequence)}.spare${temporarySuffix}`;
 }
 
 export function archiveFilesIn(directory: string): ArchiveFiles {
@@ -112,7 +119,7 @@ export async function listSegments(directory: string): Promise<number[]> {
   return sequences.sort((a, b) => a - b);
 }
 
-/** Removes what a crash left of segments that were being made, or were set aside. */
+/** Removes what a crash left of segments that were being made, set aside or kept as spares. */
 export async function removeUnfinishedSegments(directory: string): Promise<void> {
   for (const entry of (await listDirectory(directory)) ?? []) {
     if (entry.name.endsWith(temporarySuffix)) {
@@ -206,6 +213,10 @@ export function openSegment(path: string, moreFlags = 0): Promise<number> {
 
 export function statSegment(file: number): Promise<Stats> {
   return statFile(file);
+}
+
+export function hasHoles({ size, blocks }: Stats): boolean {
+  return blocks * statBlockBytes < size;
 }
 
 /** Throws unless all are there and the last is `file`: writes to a removed file still succeed. */

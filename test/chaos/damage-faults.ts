@@ -4,6 +4,7 @@
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Rng } from "../../src/base/index.ts";
+import { readSegmentStart, scanSegment } from "../../src/storage/index.ts";
 import { Violation, demand } from "../sim/violation.ts";
 import type { ChaosMember } from "./cluster.ts";
 import { MemberEnded, pick, shuffled } from "./faults.ts";
@@ -38,6 +39,20 @@ async function filesIn(directory: string, pattern: RegExp): Promise<string[]> {
   return entries.filter((name) => pattern.test(name)).sort();
 }
 
+function endOfData(bytes: Uint8Array): number {
+  return bytes.findLastIndex((byte) => byte !== 0) + 1;
+}
+
+/** In a reused segment of the log, stale bytes follow them. */
+function endOfRecords(bytes: Uint8Array): number {
+  const start = readSegmentStart(bytes, undefined);
+  if (start.kind !== "used") {
+    return 0;
+  }
+  const end = scanSegment(bytes, start.header, () => {});
+  return end.kind === "damaged" ? end.at : end.position.offset;
+}
+
 /**
  * Flips a bit where something is stored, but for the last `spareBytes`; undefined when the file
  * holds nothing.
@@ -46,11 +61,7 @@ async function flipBit(rng: Rng, path: string, spareBytes: number): Promise<stri
   const file = await open(path, "r+");
   try {
     const bytes = await file.readFile();
-    let end = bytes.length;
-    while (end > 0 && bytes[end - 1] === 0) {
-      end--;
-    }
-    end -= spareBytes;
+    const end = (path.endsWith(".wal") ? endOfRecords(bytes) : endOfData(bytes)) - spareBytes;
     if (end <= 0) {
       return undefined;
     }

@@ -4,7 +4,12 @@
 import { CorruptionError, assert } from "../../src/base/index.ts";
 import type { Entry, HardState, MemberId, Rng, SnapshotMeta } from "../../src/base/index.ts";
 import type { NodeDisk } from "../../src/node/index.ts";
-import { Incarnations, fillFromSnapshot } from "../../src/storage/index.ts";
+import {
+  Incarnations,
+  dataFormatAt,
+  fillFromSnapshot,
+  reusedSegmentsFormat,
+} from "../../src/storage/index.ts";
 import type {
   BatchOperation,
   Engine,
@@ -21,13 +26,8 @@ import type { Device } from "./device.ts";
 import { DurableLog } from "./durable-log.ts";
 import { Names } from "./names.ts";
 import { EngineFiles, VirtualEngine } from "./virtual-engine.ts";
-import {
-  copyWalFiles,
-  createWalFiles,
-  dropCache,
-  openVirtualWal,
-  replayFiles,
-} from "./virtual-wal.ts";
+import { dropCache } from "./virtual-segment.ts";
+import { copyWalFiles, createWalFiles, openVirtualWal, replayFiles } from "./virtual-wal.ts";
 import type { VirtualWal, WalFiles } from "./virtual-wal.ts";
 
 export interface DiskBeginning {
@@ -53,6 +53,7 @@ export class VirtualDisk {
   /** What was seen of damage and repair, for the coverage marks. */
   tornTailsCut = 0;
   logReads = 0;
+  segmentsReused = 0;
   batchesLost = 0;
   batchesHidden = 0;
   /** Power cuts that took what a dead process or a failed write had left in the page cache. */
@@ -138,6 +139,7 @@ export class VirtualDisk {
     const { wal, recovered, tornBytes } = await openVirtualWal(this.#wal, device);
     this.tornTailsCut += tornBytes > 0 ? 1 : 0;
     wal.onRead = () => this.logReads++;
+    wal.onReuse = () => this.segmentsReused++;
     const finished = await finishInstall(wal, recovered, this.#installed);
     this.installsFinished += finished === recovered ? 0 : 1;
     const store: IncarnationStore = {
@@ -181,7 +183,7 @@ export class VirtualDisk {
     if (power) {
       this.#names.powerCut(rng);
       this.batchesLost += this.#state.powerCut(rng);
-      this.cachedWritesLost += dropCache(this.#wal, rng) ? 1 : 0;
+      this.cachedWritesLost += dropCache(this.#wal.segments, rng) ? 1 : 0;
     }
     if (this.logIsReadable()) {
       this.#wal.durable = DurableLog.of(replayFiles(this.#wal).recovered);
@@ -311,8 +313,12 @@ class OpenVirtualDisk implements NodeDisk {
     };
   }
 
-  raiseFormat(): Promise<void> {
-    this.#disk.format = 2;
+  raiseFormat(featureLevel: number): Promise<void> {
+    const format = dataFormatAt(featureLevel);
+    this.#disk.format = Math.max(this.#disk.format, format);
+    if (format >= reusedSegmentsFormat) {
+      this.wal.reuseSegments();
+    }
     return Promise.resolve();
   }
 

@@ -31,6 +31,7 @@ const requiredMarks: Readonly<Record<string, number>> = {
   "election during a member change": 40,
   "leases taken over": 1500,
   "torn tail cut": 20,
+  "log segment reused": 20,
   "dead write lost with the power": 50,
   "engine batches lost": 1000,
   "engine batch hidden": 10,

@@ -1,15 +1,14 @@
-// The write-ahead log on bytes in memory, by the real codec. Segments outlive processes; a power
-// cut may leave any subset of the 512-byte sectors of the write under way. What a killed process or
-// a failed write leaves of it is read like the rest, and is gone with the power unless it was
-// written again.
+// The write-ahead log on bytes in memory (virtual-segment.ts), by the real codec. Segments outlive
+// processes.
 
 import { CorruptionError, assert, compareBytes, must } from "../../src/base/index.ts";
-import type { Entry, HardState, LogIndex, Rng, SnapshotMeta } from "../../src/base/index.ts";
+import type { Entry, HardState, LogIndex, SnapshotMeta } from "../../src/base/index.ts";
 import {
   BatchEncoder,
   LogImage,
   batchSizeBytes,
   judgeDamagedStart,
+  logStart,
   markSizeBytes,
   readSegmentStart,
   scanSegment,
@@ -18,6 +17,8 @@ import {
 } from "../../src/storage/index.ts";
 import type {
   SegmentEnd,
+  SegmentHeader,
+  SegmentVersion,
   Wal,
   WalBatch,
   WalIdentity,
@@ -29,18 +30,11 @@ import { nameDurably } from "../../src/storage/durable-files.ts";
 import type { Device, EffectKind } from "./device.ts";
 import { DurableLog } from "./durable-log.ts";
 import type { Names } from "./names.ts";
+import { sectorBytes, writeBytes } from "./virtual-segment.ts";
+import type { Segment, Write } from "./virtual-segment.ts";
 
-const sectorBytes = 512;
 /** More than the records that open a segment take. */
 const headRoomBytes = 2048;
-
-export interface Segment {
-  readonly sequence: number;
-  /** What a reader sees. */
-  bytes: Uint8Array;
-  /** What is on the disk, from when that may be less until it is the same again. */
-  durable?: Uint8Array | undefined;
-}
 
 /** The files of a log. */
 export interface WalFiles {
@@ -64,6 +58,7 @@ interface OpenSegment {
 interface WalState {
   readonly identity: WalIdentity;
   readonly segments: OpenSegment[];
+  readonly version: SegmentVersion;
   readonly position: WritePosition;
   readonly hardState: HardState;
   readonly snapshot: SnapshotMeta | undefined;
@@ -78,9 +73,16 @@ export function createWalFiles(
   salt: number,
   names: Names,
 ): WalFiles {
-  const encoder = new BatchEncoder(salt);
-  encoder.begin({ offset: 0, chain: 0 }, 64 * 1024);
-  encoder.segmentHeader({ sequence: 1, identity, salt, previousChain: 0, sizeBytes: segmentBytes });
+  const encoder = new BatchEncoder();
+  encoder.begin(logStart, 64 * 1024);
+  encoder.segmentHeader({
+    version: 1,
+    sequence: 1,
+    identity,
+    salt,
+    previousChain: 0,
+    sizeBytes: segmentBytes,
+  });
   encoder.batch({ hardState, entries: [], snapshot });
   const segment = { sequence: 1, bytes: new Uint8Array(segmentBytes) };
   segment.bytes.set(encoder.end().bytes);
@@ -121,8 +123,8 @@ interface Replayed {
 export function replayFiles(files: WalFiles): Replayed {
   const image = new LogImage();
   const segments: OpenSegment[] = [];
-  let identity: WalIdentity | undefined;
-  let position: WritePosition = { offset: 0, chain: 0 };
+  let header: SegmentHeader | undefined;
+  let position = logStart;
   let torn: Replayed["torn"];
   let lastBatch: Write | undefined;
   let ended = false;
@@ -142,22 +144,22 @@ export function replayFiles(files: WalFiles): Replayed {
     }
   };
   for (const segment of files.segments) {
-    const start = readSegmentStart(segment.bytes);
+    const start = readSegmentStart(segment.bytes, header);
     if (start.kind === "unused") {
       ended = true;
       continue;
     }
     if (start.kind === "damaged") {
-      if (identity === undefined || ended) {
+      if (header === undefined || ended) {
         throw new CorruptionError(`segment ${segment.sequence}: its header is damaged`);
       }
-      settle(segment, judgeDamagedStart(segment.bytes, files.salt));
+      settle(segment, judgeDamagedStart(segment.bytes, header));
       continue;
     }
-    if (ended || (identity !== undefined && start.header.previousChain !== position.chain)) {
+    if (ended || (header !== undefined && start.header.previousChain !== position.chain)) {
       throw new CorruptionError(`segment ${segment.sequence} does not follow the one before`);
     }
-    identity ??= start.header.identity;
+    header = start.header;
     const open = { file: segment, lastIndex: 0 };
     const visit = (record: WalRecord): void => {
       image.apply(record);
@@ -168,12 +170,13 @@ export function replayFiles(files: WalFiles): Replayed {
     settle(segment, scanSegment(segment.bytes, start.header, visit));
     segments.push(open);
   }
-  if (identity === undefined || lastBatch === undefined) {
+  if (header === undefined || lastBatch === undefined) {
     throw new CorruptionError("no segment with a log is there");
   }
   const { hardState, snapshot, entries } = image.finish();
+  const { identity, version } = header;
   return {
-    state: { identity, segments, position, hardState, snapshot },
+    state: { identity, segments, version, position, hardState, snapshot },
     recovered: { identity, hardState, snapshot, entries },
     lastBatch,
     torn,
@@ -208,105 +211,22 @@ export async function openVirtualWal(
   return { wal: new VirtualWal(files, device, state), recovered, tornBytes };
 }
 
-interface Write {
-  readonly segment: Segment;
-  readonly bytes: Uint8Array;
-  readonly offset: number;
-}
-
-function writeBytes(
-  device: Device,
-  kind: EffectKind,
-  write: Write,
-  whenWhole: () => void,
-): Promise<void> {
-  const { segment, bytes, offset } = write;
-  return device.write(kind, {
-    whole: () => {
-      const end = offset + bytes.length;
-      segment.bytes = overlay(segment.bytes, write, offset, end);
-      segment.durable &&= overlay(segment.durable, write, offset, end);
-      whenWhole();
-    },
-    torn: (rng, power) => {
-      if (!power) {
-        segment.durable ??= segment.bytes.slice();
-      }
-      tear(write, rng);
-    },
-  });
-}
-
-/** `target` with bytes from..to of `write` in it; a longer one where they go beyond its end. */
-function overlay(
-  target: Uint8Array,
-  { bytes, offset }: Write,
-  from: number,
-  to: number,
-): Uint8Array {
-  let taken = target;
-  if (to > target.length) {
-    taken = new Uint8Array(Math.ceil(to / sectorBytes) * sectorBytes);
-    taken.set(target);
-  }
-  taken.set(bytes.subarray(from - offset, to - offset), from);
-  return taken;
-}
-
-/** Nothing, everything, a prefix to any byte, or any sectors of it. */
-function tear(write: Write, rng: Rng): void {
-  const { segment, bytes, offset } = write;
-  const mode = rng.below(4);
-  const end = offset + bytes.length;
-  const cut = offset + rng.below(bytes.length + 1);
-  if (mode < 3) {
-    const to = mode === 0 ? offset : mode === 1 ? end : cut;
-    segment.bytes = overlay(segment.bytes, write, offset, to);
-    return;
-  }
-  for (let from = offset; from < end; ) {
-    const to = Math.min(end, (Math.floor(from / sectorBytes) + 1) * sectorBytes);
-    if (rng.below(2) === 1) {
-      segment.bytes = overlay(segment.bytes, write, from, to);
-    }
-    from = to;
-  }
-}
-
-/**
- * The power goes: sectors that were in the page cache alone may have got to the disk or not. True
- * when any are lost.
- */
-export function dropCache({ segments }: WalFiles, rng: Rng): boolean {
-  let isLess = false;
-  for (const segment of segments) {
-    const { bytes, durable } = segment;
-    segment.durable = undefined;
-    const losesAll = rng.below(2) === 0;
-    for (let from = 0; durable !== undefined && from < bytes.length; from += sectorBytes) {
-      const sector = bytes.subarray(from, from + sectorBytes);
-      const below = new Uint8Array(sector.length);
-      below.set(durable.subarray(from, from + sectorBytes));
-      if (compareBytes(sector, below) !== 0 && (losesAll || rng.below(2) === 0)) {
-        sector.set(below);
-        isLess = true;
-      }
-    }
-  }
-  return isLess;
-}
-
 export class VirtualWal implements Wal {
   readonly archive: WalArchive;
   /** For the coverage marks. */
   onRead: () => void = () => {};
+  onReuse: () => void = () => {};
   /** By their numbers. No later process looks at them. */
   readonly #aside = new Map<number, Segment>();
   readonly #files: WalFiles;
   readonly #device: Device;
-  readonly #encoder: BatchEncoder;
+  readonly #encoder = new BatchEncoder();
   readonly #identity: WalIdentity;
   readonly #segments: OpenSegment[];
+  /** The contents of files that have left the log. No later process looks at them either. */
+  readonly #spares: Uint8Array[] = [];
+  #version: SegmentVersion;
+  #nextVersion: SegmentVersion;
   #position: WritePosition;
   #hardState: HardState;
   #snapshot: SnapshotMeta | undefined;
@@ -314,7 +234,7 @@ export class VirtualWal implements Wal {
   #writing = 0;
 
   constructor(files: WalFiles, device: Device, state: WalState) {
-    this.archive = new WalArchive(files.salt, {
+    this.archive = new WalArchive({
       read: async (sequence, from, to) => {
         await device.read();
         this.onRead();
@@ -326,9 +246,10 @@ export class VirtualWal implements Wal {
     });
     this.#files = files;
     this.#device = device;
-    this.#encoder = new BatchEncoder(files.salt);
     this.#identity = state.identity;
     this.#segments = state.segments;
+    this.#version = state.version;
+    this.#nextVersion = state.version;
     this.#position = state.position;
     this.#hardState = state.hardState;
     this.#snapshot = state.snapshot;
@@ -377,6 +298,10 @@ export class VirtualWal implements Wal {
       this.#snapshot = meta;
       await this.#removeBelow(keepFrom);
     });
+  }
+
+  reuseSegments(): void {
+    this.#nextVersion = 2;
   }
 
   writtenBytes(): number {
@@ -429,8 +354,10 @@ export class VirtualWal implements Wal {
     const segment = (this.#segments.at(-1) as OpenSegment).file;
     const encoder = this.#encoder;
     encoder.begin(this.#position, sizeBytes + headRoomBytes);
+    const version = this.#position.offset === 0 ? this.#nextVersion : this.#version;
     if (this.#position.offset === 0) {
       encoder.segmentHeader({
+        version,
         sequence: segment.sequence,
         identity: this.#identity,
         salt: this.#files.salt,
@@ -451,13 +378,18 @@ export class VirtualWal implements Wal {
       this.#files.lastWrite = { sequence: segment.sequence, offset: at };
       whenDurable();
     });
+    this.#version = version;
     this.#position = next;
     return start;
   }
 
   async #rollOver(): Promise<void> {
     const sequence = (this.#segments.at(-1)?.file.sequence ?? 0) + 1;
-    const file: Segment = { sequence, bytes: new Uint8Array(this.#files.segmentBytes) };
+    const spare = this.#spares.pop()?.fill(0, 0, sectorBytes);
+    if (spare !== undefined) {
+      this.onReuse();
+    }
+    const file: Segment = { sequence, bytes: spare ?? new Uint8Array(this.#files.segmentBytes) };
     const { names, segments } = this.#files;
     const make = (): (() => void) => {
       segments.push(file);
@@ -465,7 +397,7 @@ export class VirtualWal implements Wal {
     };
     await nameDurably("made", "wal/segment", names.calls(this.#device, "segment", make));
     this.#segments.push({ file, lastIndex: 0 });
-    this.#position = { offset: 0, chain: this.#position.chain };
+    this.#position = { ...this.#position, offset: 0 };
   }
 
   async #removeBelow(keepFrom: LogIndex): Promise<void> {
@@ -481,6 +413,8 @@ export class VirtualWal implements Wal {
       await this.archive.retire(sequence, bytes.length, (isKept) => {
         if (isKept) {
           this.#aside.set(sequence, oldest.file);
+        } else if (this.#version === 2 && bytes.length === this.#files.segmentBytes) {
+          this.#spares.push(bytes.slice());
         }
         return this.#device.write("segment", {
           whole: remove,

@@ -232,7 +232,9 @@ export class World {
     this.marks.count("install finished at start", disk.installsFinished);
     this.marks.count("snapshot installed", disk.statesInstalled);
     this.marks.count("log read for a member", disk.logReads);
+    this.marks.count("log segment reused", disk.segmentsReused);
     disk.logReads = 0;
+    disk.segmentsReused = 0;
     disk.tornTailsCut = 0;
     disk.batchesLost = 0;
     disk.batchesHidden = 0;

@@ -15,6 +15,7 @@ import {
   openDataDirectory,
   streamSnapshot,
 } from "../../src/storage/index.ts";
+import { readLog } from "../../src/storage/wal-reader.ts";
 import {
   brief,
   entries,
@@ -203,16 +204,31 @@ describe("a data directory", () => {
     const current = join(path, "CURRENT");
     const directory = await openDataDirectory(path, identity, options);
     expect(fromUtf8(await readFile(current))).toContain('"format":1,');
-    await directory.raiseFormat?.();
+    await directory.raiseFormat?.(1);
     const { chunks } = await sentState(50, 10);
     await (await directory.receive(meta(50, 4), asStream(chunks))).install();
     await directory.close();
     await (await openDataDirectory(path, identity, options)).close();
     const [line = ""] = fromUtf8(await readFile(current)).split("\n");
     expect(line).toContain('"format":2,"state":2,');
-    const later = line.replace('"format":2', '"format":3');
+    const later = line.replace('"format":2', '"format":4');
     await writeFile(current, `${later}\n${crc32(later).toString(16).padStart(8, "0")}\n`);
-    await expect(openDataDirectory(path, identity, options)).rejects.toThrow("data format 3");
+    await expect(openDataDirectory(path, identity, options)).rejects.toThrow("data format 4");
+  });
+
+  test.for([
+    [27, 2, 1],
+    [28, 3, 2],
+  ] as const)("at level %i has format %i, and log segments of version %i", async (row) => {
+    const [level, format, version] = row;
+    const path = await newDirectory();
+    const directory = await openDataDirectory(path, identity, options);
+    await directory.raiseFormat?.(level);
+    expect(fromUtf8(await readFile(join(path, "CURRENT")))).toContain(`"format":${format},`);
+    const large = entry(1, 1, "x".repeat(options.segmentSizeBytesMax));
+    await directory.wal.append({ hardState: undefined, entries: [large], snapshot: undefined });
+    await directory.close();
+    expect((await readLog(join(path, "wal"))).version).toBe(version);
   });
 
   test("a damaged pointer is refused", async () => {

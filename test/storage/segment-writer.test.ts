@@ -5,7 +5,8 @@ import { syncBuiltinESMExports } from "node:module";
 import { afterEach, expect, test, vi } from "vitest";
 import { type Entry, SeededRng } from "../../src/base/index.ts";
 import { openWal } from "../../src/storage/index.ts";
-import { directBlockBytes, SegmentWriter } from "../../src/storage/segment-writer.ts";
+import { SegmentWriter } from "../../src/storage/segment-writer.ts";
+import { blockBytes } from "../../src/storage/wal-codec.ts";
 import {
   prepareSegment,
   prepareSparseSegment,
@@ -78,7 +79,7 @@ test.for([
     let writer = await SegmentWriter.open(path, nothing);
     let end = 0;
     for (let count = 1; count <= 60; count++) {
-      const toBoundary = directBlockBytes - (end % directBlockBytes);
+      const toBoundary = blockBytes - (end % blockBytes);
       const lengths = [1 + rng.below(300), toBoundary, toBoundary + 1, 1 + rng.below(15_000)];
       const bytes = new Uint8Array(lengths[rng.below(4)] ?? 0).map(() => 1 + rng.below(255));
       await writer.append(bytes, end);
@@ -88,7 +89,7 @@ test.for([
       expect(fs.readFileSync(path).equals(expected)).toBe(true);
       if (count % 7 === 0) {
         await writer.close();
-        const lastBlock = expected.subarray(end - (end % directBlockBytes), end);
+        const lastBlock = expected.subarray(end - (end % blockBytes), end);
         writer = await SegmentWriter.open(path, lastBlock);
       }
     }
@@ -108,7 +109,7 @@ test("a batch of several mebibytes is written whole, also beyond the file's end"
   await writer.append(bytes.subarray(-10), bytes.length - 10);
   await writer.close();
   expect(new Set(ways)).toEqual(new Set(["direct"]));
-  const padded = Buffer.concat([bytes], 5 * mebibyte + directBlockBytes);
+  const padded = Buffer.concat([bytes], 5 * mebibyte + blockBytes);
   expect(fs.readFileSync(path).equals(padded)).toBe(true);
 });
 

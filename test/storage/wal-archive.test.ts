@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { CorruptionError, must, SeededRng } from "../../src/base/index.ts";
 import type { Entry, LogIndex } from "../../src/base/index.ts";
-import { openWal, WalArchive } from "../../src/storage/index.ts";
+import { logStart, openWal, WalArchive } from "../../src/storage/index.ts";
 import type { LogArchive } from "../../src/storage/index.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { brief, entries, entry, hardState, meta, newWal } from "./wal-fixtures.ts";
@@ -96,7 +96,7 @@ test("a damaged record is an error, not a gap", async () => {
 test("nothing is kept on a disk that has less room than what is kept takes", async () => {
   const gibibyte = 1024 ** 3;
   const removed: number[] = [];
-  const archive = new WalArchive(0, {
+  const archive = new WalArchive({
     read: () => Promise.reject(new Error("is not read here")),
     remove: (sequence) => Promise.resolve(void removed.push(sequence)),
     freeBytes: () => Promise.resolve(2.5 * gibibyte),
@@ -104,7 +104,7 @@ test("nothing is kept on a disk that has less room than what is kept takes", asy
   const decisions: boolean[] = [];
   for (let sequence = 1; sequence <= 5; sequence++) {
     const batch = { hardState: undefined, entries: [entry(sequence, 1)], snapshot: undefined };
-    archive.wrote(batch, sequence, { offset: 64, chain: 0 }, gibibyte);
+    archive.wrote(batch, sequence, { ...logStart, offset: 64 }, gibibyte);
   }
   archive.keepAfter(at(1));
   for (let sequence = 2; sequence <= 5; sequence++) {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { SeededRng, bytesToHex } from "../../src/base/index.ts";
 import type { Entry, HardState, LogIndex, SnapshotMeta } from "../../src/base/index.ts";
-import type { WalBatch, WalRecovered } from "../../src/storage/index.ts";
+import type { Wal, WalBatch, WalRecovered } from "../../src/storage/index.ts";
 import { openWal } from "../../src/storage/index.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { entry, hardState, meta, newWal, temporaryDirectory } from "./wal-fixtures.ts";
@@ -111,12 +111,24 @@ async function loseSectors(before: string, after: string, rng: SeededRng): Promi
   }
 }
 
-async function runRound(seed: number, round: number): Promise<number> {
+/** Leaves files to be reused that are full of records. The model is of a log without entries. */
+async function fillSpares(wal: Wal): Promise<Model> {
+  wal.reuseSegments?.();
+  const count = 60;
+  for (let index = 1; index <= count; index++) {
+    const entries = [entry(index, 1, "s".repeat(300))];
+    await wal.append({ hardState: hardState(1, 7n, index), entries, snapshot: undefined });
+  }
+  await wal.markSnapshot(meta(count, 1), count as LogIndex);
+  return { hardState: hardState(1, 7n, count), snapshot: meta(count, 1), entries: [] };
+}
+
+async function runRound(seed: number, round: number, isReusing: boolean): Promise<number> {
   const rng = new SeededRng(seed, round);
   const directory = await temporaryDirectory();
   const path = await newWal(directory, segmentSizeBytesMax);
-  let model = empty;
   let { wal } = await openWal(path, { segmentSizeBytesMax });
+  let model = isReusing ? await fillSpares(wal) : empty;
   for (let step = rng.below(25); step > 0; step--) {
     const action = rng.below(12);
     if (action === 0) {
@@ -159,14 +171,17 @@ async function runRound(seed: number, round: number): Promise<number> {
   return kept === allowed.length - 1 ? 0 : 1;
 }
 
-test("a power cut in the last write loses nothing else", async () => {
-  const seed = chosenSeed();
-  let torn = 0;
-  for (let round = 0; round < rounds; round++) {
-    torn += await runRound(seed, round);
-  }
-  expect(torn, `seed ${seed}`).toBeGreaterThan(rounds / 8);
-});
+test.for(["new", "reused"])(
+  "a power cut in the last write to a %s file loses nothing else",
+  async (kind) => {
+    const seed = chosenSeed();
+    let torn = 0;
+    for (let round = 0; round < rounds; round++) {
+      torn += await runRound(seed, round, kind === "reused");
+    }
+    expect(torn, `seed ${seed}`).toBeGreaterThan(rounds / 8);
+  },
+);
 
 test("a commit index is not kept without the entries it speaks of", async () => {
   const directory = await temporaryDirectory();

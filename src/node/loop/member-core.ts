@@ -378,9 +378,9 @@ export class MemberCore {
     });
   }
 
-  /** Resolves when the first release refuses the data, if they need more than it knows. */
+  /** Resolves when versions that would misread the data of this level refuse them. */
   #guardData(level: number): Promise<void> | undefined {
-    return level > 0 ? this.#devices.disk.raiseFormat?.() : undefined;
+    return level > 0 ? this.#devices.disk.raiseFormat?.(level) : undefined;
   }
 
   #beforePump(): void {
