@@ -60,7 +60,11 @@ export class FrameSocket {
     while (socket.readableLength > 0) {
       received.push(socket.read() as Uint8Array);
     }
-    onChunk(socket, (chunk) => this.#onData(chunk), readBuffer, this.#fillFrame);
+    onChunk(socket, (chunk) => this.#onData(chunk), {
+      shared: readBuffer,
+      isBusy: true,
+      takeFirst: this.#fillFrame,
+    });
     socket.on("drain", () => this.flush());
     socket.on("error", (error) => {
       this.#error ??= error;

@@ -7,14 +7,26 @@
 
 import type { Socket } from "node:net";
 
-/** For all connections: each read is copied before the next one begins. */
-const sharedByDefault = Buffer.allocUnsafeSlow(64 * 1024);
+interface ChunkOptions {
+  /** For all connections: each read is copied before the next one begins. It bounds a chunk. */
+  readonly shared: Buffer;
+  /** For the few connections that are busy all the time: larger chunks share allocations too. */
+  readonly isBusy: boolean;
+  /**
+   * May copy the first bytes of each read from `shared`, and returns how many. The chunk is the
+   * rest, perhaps empty.
+   */
+  readonly takeFirst?: (length: number) => number;
+}
+
+const defaultOptions: ChunkOptions = { shared: Buffer.allocUnsafeSlow(64 * 1024), isBusy: false };
 
 /**
  * Small chunks share an allocation. Only those of one connection do, since whoever keeps a piece of
  * one keeps them all.
  */
-const slabBytesMax = 4 * 1024;
+const smallSlabBytes = 4 * 1024;
+const largeSlabBytes = 128 * 1024;
 
 /** As net.Socket keeps what `onread` says. */
 const fieldNames = ["kBuffer", "kBufferCb", "kBufferGen"] as const;
@@ -24,18 +36,26 @@ interface Handle {
 }
 
 class Slab {
-  #memory = new ArrayBuffer(0);
+  readonly #sizeBytesMax: number;
+  /** For chunks that are too large for this one. */
+  readonly #larger: Slab | undefined;
+  #memory: ArrayBufferLike = new ArrayBuffer(0);
   #sizeBytes = 0;
   #usedBytes = 0;
 
+  constructor(sizeBytesMax: number, larger?: Slab) {
+    this.#sizeBytesMax = sizeBytesMax;
+    this.#larger = larger;
+  }
+
   take(length: number): Buffer {
-    if (length > slabBytesMax / 4) {
-      return Buffer.allocUnsafeSlow(length);
+    if (length > this.#sizeBytesMax / 4) {
+      return this.#larger?.take(length) ?? Buffer.allocUnsafeSlow(length);
     }
     if (this.#usedBytes + length > this.#sizeBytes) {
       // It grows slowly, since most connections are quiet.
-      this.#sizeBytes = Math.min(slabBytesMax, this.#sizeBytes + length);
-      this.#memory = new ArrayBuffer(this.#sizeBytes);
+      this.#sizeBytes = Math.min(this.#sizeBytesMax, this.#sizeBytes + length);
+      this.#memory = Buffer.allocUnsafeSlow(this.#sizeBytes).buffer;
       this.#usedBytes = 0;
     }
     this.#usedBytes += length;
@@ -46,14 +66,12 @@ class Slab {
 /**
  * Calls back with each chunk, which belongs to the listener. The socket is paused, and chunks come
  * once it is resumed. What was decrypted before a pause still comes during it. Returns whether the
- * socket reads into `shared`, whose length bounds that of a chunk. `takeFirst` may copy the first
- * bytes of each such read from there, and returns how many. The chunk is the rest, perhaps empty.
+ * socket reads into `shared`.
  */
 export function onChunk(
   socket: Socket,
   listener: (chunk: Buffer) => void,
-  shared = sharedByDefault,
-  takeFirst?: (length: number) => number,
+  { shared, isBusy, takeFirst }: ChunkOptions = defaultOptions,
 ): boolean {
   // What has been read before comes as usual.
   socket.on("data", listener);
@@ -72,7 +90,7 @@ export function onChunk(
     return false;
   }
   fields[buffer] = shared;
-  const slab = new Slab();
+  const slab = new Slab(smallSlabBytes, isBusy ? new Slab(largeSlabBytes) : undefined);
   fields[callback] = (length: number): true => {
     const taken = takeFirst?.(length) ?? 0;
     const chunk = slab.take(length - taken);

@@ -149,6 +149,17 @@ describe("raft messages between members", () => {
     }
   });
 
+  test("frames that wait to be sent share allocations, and stay as they are", () => {
+    const head = { from: 1n as MemberId, to: 2n as MemberId, term: 1 as Term };
+    const messages = Array.from({ length: 100 }, (_, i): Message => {
+      const proposals = [new Uint8Array(1_000 + 150 * i).fill(i)];
+      return { kind: "proposeForward", ...head, proposals };
+    });
+    const frames = messages.map((sent) => encodeFrame(sent).parts);
+    expect(frames.map((parts) => decodeMessage(concatBytes(parts)))).toEqual(messages);
+    expect(new Set(frames.flat().map(({ buffer }) => buffer)).size).toBeLessThan(10);
+  });
+
   test("followers share the encoding of the same entries", () => {
     const entries: Entry[] = [1, 2, 3].map((i) => ({
       index: i as LogIndex,

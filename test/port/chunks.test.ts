@@ -65,18 +65,29 @@ describe.each(kinds)("$kind", ({ event, makeServer, open }) => {
     expect(Buffer.concat(chunks).equals(Buffer.concat([Buffer.from("first "), sent]))).toBe(true);
   });
 
-  it("leaves small chunks as they are when later ones come", async () => {
+  it.for([
+    { sizes: "small", isBusy: false, stepBytes: 37, sizeBytesMax: 1_100 },
+    { sizes: "larger", isBusy: true, stepBytes: 373, sizeBytesMax: 15_000 },
+  ])("leaves $sizes chunks as they are when later ones come", async (row) => {
+    const { isBusy, stepBytes, sizeBytesMax } = row;
     const chunks: Buffer[] = [];
-    onChunk(accepted, (chunk) => {
+    const take = (chunk: Buffer): void => {
       chunks.push(chunk);
       accepted.write("+");
-    });
-    const sent = Array.from({ length: 300 }, (_, at) => Buffer.alloc(1 + ((at * 37) % 1_100), at));
+    };
+    onChunk(accepted, take, { shared: Buffer.alloc(64 * 1024), isBusy });
+    const sent = Array.from({ length: 300 }, (_, at) =>
+      Buffer.alloc(1 + ((at * stepBytes) % sizeBytesMax), at),
+    );
     for (const piece of sent) {
       client.write(piece);
       await once(client, "data");
     }
     expect(Buffer.concat(chunks).equals(Buffer.concat(sent))).toBe(true);
+    expect(new Set(chunks.map(({ buffer }) => buffer)).size).toBeLessThan(chunks.length / 3);
+    // Whoever keeps a small one keeps little else.
+    const small = chunks.filter(({ length }) => length <= 1024);
+    expect(Math.max(...small.map(({ buffer }) => buffer.byteLength))).toBeLessThanOrEqual(4096);
   });
 
   it("keeps answers in order when the system takes only some of them", async () => {

@@ -3,6 +3,7 @@
 import {
   DecodeError,
   assert,
+  emptyBytes,
   joinHalves,
   newBytes,
   readU32,
@@ -22,6 +23,22 @@ export function attachedSizeBytes({ length }: Uint8Array): number {
   return length > copiedBytesMax ? 0 : length;
 }
 
+/** Messages of these sizes share an allocation. Smaller ones would keep too much with them. */
+const slicedBytesMin = 1024;
+const slicedBytesMax = 32 * 1024;
+const slabBytes = 4 * slicedBytesMax;
+/** What is left of it. */
+let slab = emptyBytes;
+
+function newMessageBytes(length: number): Uint8Array {
+  if (length <= slicedBytesMin || length > slicedBytesMax) {
+    return newBytes(length);
+  }
+  const free = length <= slab.length ? slab : new Uint8Array(slabBytes);
+  slab = free.subarray(length);
+  return free.subarray(0, length);
+}
+
 /** Fills a buffer whose size is known beforehand. */
 export class ByteSink {
   readonly #bytes: Uint8Array;
@@ -31,7 +48,7 @@ export class ByteSink {
   #partOffset = 0;
 
   constructor(sizeBytes: number) {
-    this.#bytes = newBytes(sizeBytes);
+    this.#bytes = newMessageBytes(sizeBytes);
   }
 
   u8(value: number): void {
