@@ -38,7 +38,8 @@ export class SpareSegments {
 
   /** Makes a spare the unused segment `sequence`, durably. False if there is none. */
   async reuse(sequence: number): Promise<boolean> {
-    const spare = this.#paths.pop();
+    // The oldest, so that what was deleted long ago does not stay in it for good.
+    const spare = this.#paths.shift();
     if (spare === undefined) {
       return false;
     }

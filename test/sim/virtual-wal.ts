@@ -385,7 +385,7 @@ export class VirtualWal implements Wal {
 
   async #rollOver(): Promise<void> {
     const sequence = (this.#segments.at(-1)?.file.sequence ?? 0) + 1;
-    const spare = this.#spares.pop()?.fill(0, 0, sectorBytes);
+    const spare = this.#spares.shift()?.fill(0, 0, sectorBytes);
     if (spare !== undefined) {
       this.onReuse();
     }
