@@ -243,6 +243,13 @@ export const raftMutants: readonly Mutant[] = [
     },
   },
   {
+    name: "stale-records-valid",
+    bug: "what a reused file of the log still holds counts as written later",
+    file: "src/storage/wal-codec.ts",
+    find: "Math.imul(segment.sequence, 0x9e37_79b1)",
+    replace: "1",
+  },
+  {
     name: "snapshot-overtakes-apply",
     bug: "a snapshot goes in while entries are applied, or another is put in place",
     file: "src/raft/follower.ts",
