@@ -2,8 +2,8 @@
 //
 // An append is one write (segment-writer.ts), made by a thread of the pool, and durable when it
 // returns. The next segment is made in the background, of an old one if that is allowed
-// (spare-segments.ts). Its header is written together with the first batch in it, so changing to the
-// next segment costs nothing.
+// (spare-segments.ts). Its header is written together with the first batch in it, so changing to
+// the next segment costs nothing.
 
 import { rename, rm } from "node:fs/promises";
 import { StorageError, assert } from "../base/index.ts";

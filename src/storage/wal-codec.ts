@@ -77,7 +77,7 @@ export function sealOf(segment: Pick<SegmentHeader, "version" | "sequence" | "sa
   return { salt, mask: salt | 0 };
 }
 
-/** Where an encoder stands in a segment. At offset 0 the header that comes next decides the seal. */
+/** Where an encoder stands in a segment. At offset 0 the coming header decides the seal. */
 export interface WritePosition {
   readonly offset: number;
   readonly chain: number;

@@ -43,8 +43,8 @@ export function readSegmentStart(
 
 /**
  * How the records of a segment end. The last batch that left whole records begins at `batchAt`: no
- * later record proves it durable. `torn`: bytes from `position` to `to` are the rest of a write that
- * was cut short. `damaged`: the record at `at` was whole once, as the later record at `provenBy`
+ * later record proves it durable. `torn`: bytes from `position` to `to` are the rest of a write
+ * that was cut short. `damaged`: the record at `at` was whole once, as the later record at `provenBy`
  * shows.
  */
 export type SegmentEnd =

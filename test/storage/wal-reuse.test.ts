@@ -261,7 +261,7 @@ describe("stale records", () => {
 });
 
 describe("a last write that is cut short", () => {
-  /** The segment in use with the sectors of the last batch for which `isLost` holds as they were. */
+  /** A copy in which those sectors of one more batch are unchanged for which `isLost` holds. */
   async function tear(log: TestLog, count: number, isLost: (sector: number) => boolean) {
     const [before, from] = [await log.copy(), log.offset];
     await log.append(count);
