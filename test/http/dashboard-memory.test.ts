@@ -1,7 +1,7 @@
 // What a member remembers for the dashboard: its figures, and what happened.
 
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { defaultBuckets, MetricsRegistry, noMember } from "../../src/base/index.ts";
+import { defaultBuckets, MetricsRegistry, noMember, QuorateError } from "../../src/base/index.ts";
 import { Recorder } from "../../src/http/dashboard/data/recorder.ts";
 import { Timeline } from "../../src/http/dashboard/data/timeline.ts";
 import { FakeNode } from "../api/fake-node.ts";
@@ -65,4 +65,17 @@ it("elections, alarms, and a disk that is slow", async () => {
     expect.stringMatching(/raised the alarm NOSPACE/),
     expect.stringMatching(/leads, in term/),
   ]);
+});
+
+it("nothing more, and no unhandled error, once the member has stopped by itself", async () => {
+  const node = new FakeNode();
+  const timeline = new Timeline(node, new MetricsRegistry());
+  const read = vi.spyOn(node, "read").mockImplementation(() => {
+    throw new QuorateError("stopped");
+  });
+  // The test runner fails for an unhandled rejection, as it would end a program.
+  await vi.advanceTimersByTimeAsync(2_000);
+  timeline.close();
+  expect(read).toHaveBeenCalled();
+  expect(timeline.happenings.map(({ text }) => text)).toEqual(["This member started"]);
 });

@@ -48,13 +48,13 @@ export class Timeline {
   }
 
   async #look(): Promise<void> {
-    // A member that is about to stop refuses; its timeline ends with it.
-    const state = await Promise.resolve(
+    const read = async () =>
       this.#handle.read(system, false, (reader) => ({
         members: reader.members(),
         alarms: reader.alarms(),
-      })),
-    ).catch(() => undefined);
+      }));
+    // A member that has stopped refuses, also by throwing at once; its timeline ends with it.
+    const state = await read().catch(() => undefined);
     if (state === undefined) {
       return;
     }
