@@ -1,6 +1,6 @@
 // Segment files: naming, creating and reading them.
 //
-// A segment is created under a temporary name, filled with zeros, synced and then renamed. All its
+// A new file is created under a temporary name, filled with zeros, synced and then renamed. All its
 // blocks are then allocated, so a later write changes only data and needs no file-system journal.
 // It is synced after each mebibyte. That keeps the log's own writes at 0.7 ms (99th percentile);
 // one large fsync would delay them by 16 ms. Beside large batches, which a slow disk brings about,
