@@ -5,72 +5,19 @@
 // because the garbage collector traces and copies every object. The buffers are reused, because
 // allocating new ones triggers collections.
 
-import { copyBytes, must } from "../base/index.ts";
-import type { Entry, EntryKind, LogIndex, Term } from "../base/index.ts";
+import { must } from "../base/index.ts";
+import type { Entry, LogIndex, Term } from "../base/index.ts";
 import { entryOverheadBytes } from "./config.ts";
+import { fitsSharedPack, LonePack, packBytes, SharedPack } from "./entry-packs.ts";
+import type { EntryPack } from "./entry-packs.ts";
 
-/** Applied entries are packed once they have so much data together; what a usual buffer takes. */
-const packBytes = 64 * 1024;
-/** Or once there are so many: small ones would wait until their objects are old garbage. */
+/**
+ * Applied entries are packed once they would fill a buffer, or once there are so many: small ones
+ * would wait until their objects are old garbage.
+ */
 const packEntriesMax = 256;
-/** Of a buffer. */
-const usedShareMin = 0.75;
 /** Buffers kept for later. */
 const sparesMax = 256;
-
-class EntryPack {
-  readonly firstIndex: number;
-  readonly buffer: Uint8Array;
-  /** Where in `buffer` each entry begins, and where the last one ends. */
-  readonly #starts: Uint32Array;
-  readonly #terms: Float64Array;
-  readonly #kinds: readonly EntryKind[];
-
-  /** `buffer` is large enough for the data of `entries`. */
-  constructor(entries: readonly Entry[], buffer: Uint8Array) {
-    this.firstIndex = (entries[0] as Entry).index;
-    this.buffer = buffer;
-    this.#starts = new Uint32Array(entries.length + 1);
-    this.#terms = new Float64Array(entries.length);
-    this.#kinds = entries.map((entry) => entry.kind);
-    let at = 0;
-    for (let i = 0; i < entries.length; i++) {
-      const { term, data } = entries[i] as Entry;
-      if (data !== buffer) {
-        buffer.set(data, at);
-      }
-      at += data.length;
-      this.#starts[i + 1] = at;
-      this.#terms[i] = term;
-    }
-  }
-
-  get lastIndex(): number {
-    return this.firstIndex + this.#terms.length - 1;
-  }
-
-  termAt(index: number): Term {
-    return this.#terms[index - this.firstIndex] as Term;
-  }
-
-  /** Data bytes of the entries from `from` to `through`. */
-  dataBytes(from: number, through: number): number {
-    const starts = this.#starts;
-    const first = this.firstIndex;
-    return (starts[through + 1 - first] as number) - (starts[from - first] as number);
-  }
-
-  /** A copy: the buffer will be used again. */
-  entryAt(index: number): Entry {
-    const i = index - this.firstIndex;
-    return {
-      index: index as LogIndex,
-      term: this.#terms[i] as Term,
-      kind: this.#kinds[i] as EntryKind,
-      data: copyBytes(this.buffer.subarray(this.#starts[i], this.#starts[i + 1])),
-    };
-  }
-}
 
 export class LogEntries {
   /** The index before the first entry. */
@@ -167,38 +114,36 @@ export class LogEntries {
     this.#settledBytes += bytes;
     this.#unsettledBytes -= bytes + (index - this.#settledTo) * entryOverheadBytes;
     this.#settledTo = index;
-    while (this.#settledBytes >= packBytes || index - this.#packedTo >= packEntriesMax) {
-      this.#pack();
-    }
-  }
-
-  /** Packs as many settled entries as a buffer takes, but one at least. */
-  #pack(): void {
-    let through = this.#packedTo + 1;
-    let bytes = this.dataBytes(through, through);
-    while (through < this.#settledTo) {
-      const next = this.dataBytes(through + 1, through + 1);
-      if (bytes + next > packBytes) {
-        break;
+    if (this.#settledBytes >= packBytes || index - this.#packedTo >= packEntriesMax) {
+      for (const entry of this.#recent.splice(0, index - this.#packedTo)) {
+        this.#pack(entry);
       }
-      bytes += next;
-      through++;
+      this.#packedTo = index;
+      this.#settledBytes = 0;
     }
-    const packed = this.#recent.splice(0, through - this.#packedTo);
-    this.#packs.push(new EntryPack(packed, this.#bufferFor(packed, bytes)));
-    this.#packedTo = through;
-    this.#settledBytes -= bytes;
   }
 
-  #bufferFor(entries: readonly Entry[], bytes: number): Uint8Array {
-    if (bytes > packBytes) {
-      // It is alone. A copy pays only if it is a view that keeps much else in memory.
-      const { data } = entries[0] as Entry;
-      return bytes > data.buffer.byteLength * usedShareMin ? data : new Uint8Array(bytes);
+  #pack(entry: Entry): void {
+    const last = this.#packs.at(-1);
+    if (last instanceof SharedPack) {
+      if (last.add(entry)) {
+        return;
+      }
+      this.#keepSpare(last.shrink());
     }
-    return bytes > packBytes * usedShareMin
-      ? (this.#spares.pop() ?? new Uint8Array(packBytes))
-      : new Uint8Array(bytes);
+    if (fitsSharedPack(entry)) {
+      const pack = new SharedPack(entry.index, this.#spares.pop() ?? new Uint8Array(packBytes));
+      pack.add(entry);
+      this.#packs.push(pack);
+    } else {
+      this.#packs.push(new LonePack(entry));
+    }
+  }
+
+  #keepSpare(buffer: Uint8Array | undefined): void {
+    if (buffer !== undefined && this.#spares.length < sparesMax) {
+      this.#spares.push(buffer);
+    }
   }
 
   /** Forgets the entries from `index` on; none of them is settled. */
@@ -214,9 +159,9 @@ export class LogEntries {
     this.#sizeBytes -= this.#weight(this.#base + 1, index);
     this.#base = index;
     const stale = this.#packs.findIndex((pack) => pack.lastIndex > index);
-    for (const { buffer } of this.#packs.splice(0, stale === -1 ? this.#packs.length : stale)) {
-      if (buffer.length === packBytes && this.#spares.length < sparesMax) {
-        this.#spares.push(buffer);
+    for (const pack of this.#packs.splice(0, stale === -1 ? this.#packs.length : stale)) {
+      if (pack instanceof SharedPack) {
+        this.#keepSpare(pack.reusable);
       }
     }
     if (index > this.#packedTo) {

@@ -7,14 +7,16 @@ import { equalBytes } from "../../src/base/index.ts";
 import type { Entry, LogIndex, Term } from "../../src/base/index.ts";
 import { entryOverheadBytes } from "../../src/raft/config.ts";
 import { LogEntries } from "../../src/raft/log-entries.ts";
+import { newBufferBytes } from "../support/new-buffers.ts";
 
 const base = 7;
+const kinds = ["confChange", "noop"] as const;
 
 function entry(index: number, term: number, bytes: number): Entry {
   return {
     index: index as LogIndex,
     term: term as Term,
-    kind: index % 5 === 0 ? "confChange" : "command",
+    kind: kinds[index % 5] ?? "command",
     data: new Uint8Array(bytes).fill(index),
   };
 }
@@ -50,9 +52,12 @@ function expectSame(entries: LogEntries, twin: readonly Entry[], first: number):
   expect(entries.firstWithin(weightOf(upper) - 1)).toBe(middle + 1);
 }
 
+/** The first ones are just below what a shared buffer takes, and just above it. */
+const large = [65_522, 65_535, 90_000];
+
 const step = fc.oneof(
   { weight: 5, arbitrary: fc.record({ add: fc.nat(12), bytes: fc.nat(20_000) }) },
-  { weight: 1, arbitrary: fc.record({ add: fc.nat(2), bytes: fc.constantFrom(65_535, 90_000) }) },
+  { weight: 1, arbitrary: fc.record({ add: fc.nat(2), bytes: fc.constantFrom(...large) }) },
   { weight: 1, arbitrary: fc.record({ add: fc.nat(300), bytes: fc.constant(0) }) },
   { weight: 3, arbitrary: fc.record({ settle: fc.double({ min: 0, max: 1, noNaN: true }) }) },
   { weight: 1, arbitrary: fc.record({ cut: fc.double({ min: 0, max: 1, noNaN: true }) }) },
@@ -124,6 +129,40 @@ describe("entries in memory", () => {
     for (const { data } of entries.slice(base + 1, base + 6)) {
       expect(data.buffer).not.toBe(frame.buffer);
     }
+  });
+
+  it("are not copied if they are large, unless they are a small part of what they came in", () => {
+    const entries = new LogEntries(base);
+    const whole = entry(base + 1, 1, 100_000);
+    const part = { ...entry(base + 2, 1, 0), data: new Uint8Array(1e6).subarray(0, 100_000) };
+    entries.push(whole);
+    entries.push(part);
+    entries.settle(base + 2);
+    expect(entries.entryAt(base + 1)?.data).toBe(whole.data);
+    expect(entries.entryAt(base + 2)?.data.buffer.byteLength).toBe(100_000);
+  });
+
+  it("need no new buffers for small entries once older ones are dropped", () => {
+    const entries = new LogEntries(base);
+    const small = entry(0, 1, 30);
+    const addAndDrop = (): void => {
+      for (let i = 0; i < 20_000; i++) {
+        entries.push({ ...small, index: (entries.last + 1) as LogIndex });
+        entries.settle(entries.last);
+      }
+      entries.dropTo(entries.last);
+    };
+    addAndDrop();
+    addAndDrop();
+    expect(newBufferBytes(addAndDrop)).toBe(0);
+  });
+
+  it("take little more than their data where small and large ones alternate", () => {
+    const entries = new LogEntries(base);
+    for (let i = 1; i <= 200; i++) {
+      entries.push(entry(base + i, 1, i % 2 === 0 ? 70_000 : 10));
+    }
+    expect(newBufferBytes(() => entries.settle(base + 200))).toBeLessThan(100_000);
   });
 
   it("are packed soon if they are small, too", () => {
