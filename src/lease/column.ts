@@ -55,6 +55,12 @@ export class Column {
       this.#pieces.pop();
     }
   }
+
+  /** Removes all rows. As in `remove`, two pieces stay. */
+  clear(): void {
+    this.#length = 0;
+    this.#pieces.length = Math.min(this.#pieces.length, 2);
+  }
 }
 
 function widened(piece: Numbers, value: number): Numbers {

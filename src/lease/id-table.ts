@@ -5,6 +5,8 @@ import type { LeaseId } from "../base/index.ts";
 import { Column } from "./column.ts";
 
 const slotsMin = 16;
+/** So many stay when all rows are removed. */
+const keptSlotsMax = 16_384;
 
 /** To take ids apart: both halves of the number in `whole`. */
 const whole = new BigUint64Array(1);
@@ -57,6 +59,17 @@ export class IdTable {
     if (this.#slots.length > slotsMin && this.size * 8 < this.#slots.length) {
       this.#resize(this.#slots.length / 2);
     }
+  }
+
+  /** Removes all rows. A table that is filled and cleared again and again allocates nothing. */
+  clear(): void {
+    if (this.size === 0) {
+      return;
+    }
+    this.#first.clear();
+    this.#second.clear();
+    this.#slots =
+      this.#slots.length > keptSlotsMax ? new Uint32Array(keptSlotsMax) : this.#slots.fill(0);
   }
 
   idAt(row: number): LeaseId {

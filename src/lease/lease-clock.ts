@@ -69,7 +69,9 @@ export class LeaseClock {
   readonly #touchedMs: Column;
   /** A quiet time that is unusual for the lease, milliseconds: then it is checkpointed. */
   readonly #quietMs: Column;
-  /** Waiting for the time to be told: just granted, or renewed through the log. */
+  /** The rows from it on were just granted, and wait for the time to be told. */
+  #firstUndated: number;
+  /** Others that wait for it: renewed through the log, or moved to a row below. */
   #undated: LeaseId[] = [];
   /** Ran out and not revoked yet, in the order they ran out. */
   readonly #expired = new Set<LeaseId>();
@@ -90,6 +92,7 @@ export class LeaseClock {
     const rows = table.size;
     this.#table = table;
     this.#unread = rows;
+    this.#firstUndated = rows;
     this.#checkpointIntervalMs = checkpointIntervalSeconds * 1000;
     this.#promotedMs = nowMs;
     this.#extensionMs = extensionMs;
@@ -110,7 +113,6 @@ export class LeaseClock {
     this.#resets.push(0);
     this.#touchedMs.push(0);
     this.#quietMs.push(this.#boundedQuietMs(quietShareMin * this.#ttlMs(row)));
-    this.#undated.push(this.#table.idAt(row));
   }
 
   /** The lease `id` was removed from the row; the last one took its place. */
@@ -123,6 +125,12 @@ export class LeaseClock {
     this.#resets.remove(row);
     this.#touchedMs.remove(row);
     this.#quietMs.remove(row);
+    const last = this.#flags.length;
+    if (last < this.#firstUndated) {
+      this.#firstUndated = last;
+    } else if (row < this.#firstUndated) {
+      this.#undated.push(this.#table.idAt(row));
+    }
   }
 
   /**
@@ -291,6 +299,9 @@ export class LeaseClock {
   }
 
   #date(nowMs: number): void {
+    while (this.#firstUndated < this.#flags.length) {
+      this.#countFrom(this.#firstUndated++, nowMs);
+    }
     if (this.#undated.length === 0) {
       return;
     }
@@ -299,10 +310,14 @@ export class LeaseClock {
     for (const id of undated) {
       const row = this.#table.find(id);
       if (row !== -1) {
-        this.#touch(row, nowMs);
-        this.#postpone(row, nowMs + this.#ttlMs(row));
+        this.#countFrom(row, nowMs);
       }
     }
+  }
+
+  #countFrom(row: number, nowMs: number): void {
+    this.#touch(row, nowMs);
+    this.#postpone(row, nowMs + this.#ttlMs(row));
   }
 
   /** Never brings a deadline forward: every promise made relies on it. */

@@ -14,16 +14,52 @@ export const leaseRange = {
   to: Uint8Array.of(prefix + 1),
 } as const;
 
-export function leaseKey(id: LeaseId): Uint8Array {
+/**
+ * Writes a lease's record. It is encoded only when the engine asks, so the bytes of thousands of
+ * leases are never alive together. And it is a class: V8 would learn to allocate a literal in the
+ * old generation, where it stays until the next full collection.
+ */
+export class LeasePut implements Lease {
+  readonly kind = "put";
+  readonly id: LeaseId;
+  readonly grantedTtlSeconds: number;
+  readonly remainingTtlSeconds: number;
+
+  constructor({ id, grantedTtlSeconds, remainingTtlSeconds }: Lease) {
+    this.id = id;
+    this.grantedTtlSeconds = grantedTtlSeconds;
+    this.remainingTtlSeconds = remainingTtlSeconds;
+  }
+
+  get key(): Uint8Array {
+    return leaseKey(this.id);
+  }
+
+  get value(): Uint8Array {
+    return LeaseRecord.encode(this);
+  }
+}
+
+/** Deletes a lease's record, in the same manner. */
+export class LeaseDeletion {
+  readonly kind = "delete";
+  readonly id: LeaseId;
+
+  constructor(id: LeaseId) {
+    this.id = id;
+  }
+
+  get key(): Uint8Array {
+    return leaseKey(this.id);
+  }
+}
+
+function leaseKey(id: LeaseId): Uint8Array {
   const key = new Uint8Array(9);
   key[0] = prefix;
   writeU32(key, 1, Number(id >> 32n));
   writeU32(key, 5, Number(id & 0xffff_ffffn));
   return key;
-}
-
-export function encodeLease(lease: Lease): Uint8Array {
-  return LeaseRecord.encode(lease);
 }
 
 /** Throws CorruptionError when the value does not belong to the key. */

@@ -7,7 +7,7 @@ import { IdTable } from "./id-table.ts";
 import { LeaseClock } from "./lease-clock.ts";
 import type { Checkpoint, RenewOutcome } from "./lease-clock.ts";
 import { sortByTime } from "./lease-order.ts";
-import { decodeLease, encodeLease, leaseKey } from "./lease-records.ts";
+import { decodeLease, LeaseDeletion, LeasePut } from "./lease-records.ts";
 import { LeaseTable } from "./lease-table.ts";
 import type { Lease } from "./lease-table.ts";
 
@@ -30,7 +30,7 @@ export class Lessor {
   readonly #options: LessorOptions;
   readonly #leases = new LeaseTable();
   /** Leases that changed since they were last written. */
-  #dirty = new IdTable();
+  readonly #dirty = new IdTable();
   #clock: LeaseClock | undefined;
 
   constructor(options: LessorOptions = lessorDefaults) {
@@ -240,14 +240,9 @@ export class Lessor {
     const operations: BatchOperation[] = [];
     for (const id of this.#dirty.sorted() as Iterable<LeaseId>) {
       const lease = this.get(id);
-      const key = leaseKey(id);
-      operations.push(
-        lease === undefined
-          ? { kind: "delete", key }
-          : { kind: "put", key, value: encodeLease(lease) },
-      );
+      operations.push(lease === undefined ? new LeaseDeletion(id) : new LeasePut(lease));
     }
-    this.#dirty = new IdTable();
+    this.#dirty.clear();
     return operations;
   }
 }
