@@ -1,9 +1,9 @@
 // The engine on LevelDB (engine.ts).
 //
-// Write buffer: measured with 300 MB of 8 KiB blocks and 4 KiB pages, half of them rewritten. A
-// buffer of 32 MiB writes 2.8 times as fast as the default of 4 MiB, with half the CPU time. One of
-// 16 MiB is nearly as fast and takes half the memory. Snappy costs nothing for incompressible data,
-// and saves CPU time and two thirds of the size for JSON.
+// Write buffer: most rows are small, but the pages of a store that fits into memory are among them.
+// With random puts to a million keys, a put takes 7% more CPU time with LevelDB's default of 4 MiB
+// than with 16 MiB, and 3% more with 8 (means of eight rounds in turns). Snappy costs nothing for
+// incompressible data, and saves CPU time and two thirds of the size for JSON.
 //
 // Batches use LevelDB's chained form, which takes 0.5 us of the main thread for a small operation;
 // the array form takes 2.5 us.
