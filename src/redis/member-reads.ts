@@ -193,6 +193,7 @@ export class MemberReads {
     }
     const { data } = this.#handle;
     this.lookups.hits += uses.hits;
+    this.lookups.misses += uses.silentMisses;
     if (uses.missed !== undefined) {
       this.#noteMissed(uses.missed);
     }

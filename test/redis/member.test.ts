@@ -73,6 +73,22 @@ test("notify-keyspace-events: new keys are told if n is there, also beside A", a
   listener.close();
 });
 
+test("a key that is renamed or moved is new before it has left its old place", async () => {
+  const events: Value[] = [];
+  const port = Number(new URL(server.clientUrls[0] ?? "").port);
+  const listener = await Resp3Client.connect(port, ([kind, , , text = ""]) => {
+    if (kind === "pmessage") {
+      events.push(text);
+    }
+  });
+  await ask("CONFIG SET notify-keyspace-events KAn", "SET moving:a 1");
+  await Promise.race([listener.send("PSUBSCRIBE __keyspace@*__:moving:*"), listener.send("PING")]);
+  await ask("RENAME moving:a moving:b", "MOVE moving:b 5");
+  const expected = ["new", "rename_from", "rename_to", "new", "move_from", "move_to"];
+  await expect.poll(() => events).toEqual(expected);
+  listener.close();
+});
+
 test("INFO counts a script once, also if others were executed with it", async () => {
   const { port } = new URL(server.clientUrls[0] ?? "");
   const clients = await Promise.all(

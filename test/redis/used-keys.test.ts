@@ -101,6 +101,7 @@ it("counts hits and misses of clients' reads alone, also in the log", async () =
   expect(await lookupsOf(...reads)).toEqual({ hits: 4, misses: 2 });
   expect(await lookupsOf("SET a 2", ...reads)).toEqual({ hits: 4, misses: 2 });
   expect(await lookupsOf("HGET none a", "HGET none b")).toEqual({ hits: 0, misses: 2 });
+  expect(await lookupsOf("OBJECT ENCODING a", "OBJECT ENCODING b")).toEqual({ hits: 1, misses: 1 });
   const fetches = ["GETEX a PERSIST", "GETSET b 1", "SET b 2 KEEPTTL get", "GETDEL b", "GETDEL b"];
   expect(await lookupsOf(...fetches, "SET GET GET EX 100")).toEqual({ hits: 3, misses: 2 });
   for (const script of [getScript, getScript.replace("EVAL", "EVAL_RO")]) {
@@ -144,6 +145,7 @@ it("tells of misses on the member that was asked, once it is set to", async () =
   for (const line of [
     ...lines,
     "GET there",
+    "OBJECT ENCODING none",
     "SELECT 3",
     "HGET e f",
     "PUBLISH __keyevent@9__:keymiss end",

@@ -362,7 +362,9 @@ export class Execution implements ScriptSurroundings, Deferring {
   #makeContext(databaseIndex: number, isInScript: boolean): CommandContext {
     const notify: Notify = (eventClass, event, key, index = databaseIndex) => {
       if (eventClass !== "-" && this.keySpace.database(index).hasAppeared(key)) {
-        this.events.push({ eventClass: "n", event: "new", key, databaseIndex: index });
+        // As in Redis, it is there before it has left its old place, which was told just now.
+        const at = this.events.length - (event === "rename_to" || event === "move_to" ? 1 : 0);
+        this.events.splice(at, 0, { eventClass: "n", event: "new", key, databaseIndex: index });
       }
       this.events.push({ eventClass, event, key, databaseIndex: index });
     };

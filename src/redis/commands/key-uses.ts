@@ -8,14 +8,14 @@ import { withFlags } from "./key-access.ts";
 import { isWrite, keysOf } from "./rights.ts";
 
 /**
- * "lookup" counts as a hit or miss, and leaves the key as old as it is. "fetch" is a write that
- * answers the value, and counts as one too.
+ * "lookup" counts as a hit or miss, and leaves the key as old as it is. Of the miss of a
+ * "silentLookup" no subscriber hears. "fetch" is a write that answers the value, and counts too.
  */
-export type UseKind = "none" | "lookup" | "read" | "write" | "fetch";
+export type UseKind = "none" | "lookup" | "silentLookup" | "read" | "write" | "fetch";
 
 /** As in Redis. */
 const lookups: ReadonlySet<string> = new Set(
-  "exists type ttl pttl expiretime pexpiretime object".split(" "),
+  "exists type ttl pttl expiretime pexpiretime".split(" "),
 );
 
 /** Writes that may only read some of their keys. These count as hits or misses. */
@@ -38,6 +38,9 @@ function useKindOf(command: Command, args: readonly Uint8Array[]): UseKind {
   }
   if (isWrite(command, args)) {
     return fetches(command.name, args) ? "fetch" : "write";
+  }
+  if (command.name === "object") {
+    return "silentLookup";
   }
   return lookups.has(command.name) ? "lookup" : "read";
 }
@@ -67,6 +70,7 @@ export class KeyUses {
   /** Keys that were looked up or read: how many exist, and those that do not. */
   hits = 0;
   missed: MissedKey[] | undefined;
+  silentMisses = 0;
   /** By their hashes. */
   readonly read: number[] = [];
   readonly written: number[] = [];
@@ -85,6 +89,10 @@ export class KeyUses {
       this.written.push(hash);
     }
     if (kind === "none" || (kind === "write" && this.#sources?.delete(key) !== true)) {
+      return;
+    }
+    if (!exists && kind === "silentLookup") {
+      this.silentMisses++;
       return;
     }
     if (!exists) {
