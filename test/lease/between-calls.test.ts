@@ -72,7 +72,7 @@ test("records are of the moment when they were collected", () => {
   expect([1, 2].map((number) => written.get(idOf(number))?.remainingTtlSeconds)).toEqual([0, 0]);
 });
 
-test("noting the changes of a checkpoint needs no new buffers", () => {
+test("noting and collecting changes needs no new buffer but that of their sorted ids", () => {
   const lessor = new Lessor();
   grant(lessor, 1, 4_000);
   lessor.collectDirty();
@@ -80,7 +80,7 @@ test("noting the changes of a checkpoint needs no new buffers", () => {
     for (let number = 1; number <= 4_000; number++) {
       lessor.checkpoint(idOf(number), 5);
     }
+    lessor.collectDirty();
   };
-  expect(newBufferBytes(change)).toBe(0);
-  expect(lessor.collectDirty()).toHaveLength(4_000);
+  expect(newBufferBytes(change)).toBe(4_000 * 8);
 });

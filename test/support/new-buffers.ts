@@ -2,7 +2,14 @@
 
 import { vi } from "vitest";
 
-const makers = [ArrayBuffer, Uint8Array, Uint16Array, Uint32Array, Float64Array] as const;
+const makers = [
+  ArrayBuffer,
+  Uint8Array,
+  Uint16Array,
+  Uint32Array,
+  Float64Array,
+  BigUint64Array,
+] as const;
 
 /** Of the buffers and typed arrays that `work` makes from a length. */
 export function newBufferBytes(work: () => void): number {
