@@ -31,7 +31,7 @@ if (process.execArgv.includes("--min-semi-space-size=4")) {
 setFlagsFromString("--no-parallel-scavenge");
 // Otherwise V8 forgets the shapes of short-lived objects, and the code optimised for them.
 setFlagsFromString("--retain-maps-for-n-gc=1000000");
-// Or it may take a burst of requests for data that stays, and make all later ones old garbage.
+// After a burst, V8 might allocate all later requests in the old generation, where garbage stays.
 setFlagsFromString("--no-allocation-site-pretenuring");
 const run = script.runInThisContext() as (...scope: unknown[]) => void;
 run(exports, require, module, main);

@@ -362,7 +362,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   #makeContext(databaseIndex: number, isInScript: boolean): CommandContext {
     const notify: Notify = (eventClass, event, key, index = databaseIndex) => {
       if (eventClass !== "-" && this.keySpace.database(index).hasAppeared(key)) {
-        // As in Redis, it is there before it has left its old place, which was told just now.
+        // As in Redis, "new" comes before "rename_from" or "move_from", which is the last event.
         const at = this.events.length - (event === "rename_to" || event === "move_to" ? 1 : 0);
         this.events.splice(at, 0, { eventClass: "n", event: "new", key, databaseIndex: index });
       }

@@ -8,8 +8,8 @@ import { withFlags } from "./key-access.ts";
 import { isWrite, keysOf } from "./rights.ts";
 
 /**
- * "lookup" counts as a hit or miss, and leaves the key as old as it is. Of the miss of a
- * "silentLookup" no subscriber hears. "fetch" is a write that answers the value, and counts too.
+ * "lookup" counts as a hit or miss, and leaves the key as old as it is. "silentLookup" is the same
+ * without the event `keymiss`. "fetch" is a write that answers the value, and counts too.
  */
 export type UseKind = "none" | "lookup" | "silentLookup" | "read" | "write" | "fetch";
 
