@@ -59,6 +59,7 @@
 //  27  trimming a stream with "~" goes by the size of its entries too
 //      (redis/commands/streams-trimming.ts)
 //  28  members reuse the files of their logs, which is data format 3 (storage/state-pointer.ts)
+//  29  entries share records in the logs of members, which is data format 4
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -108,5 +109,6 @@ export const countingAggregateLevel = 25;
 export const removalsWhenFullLevel = 26;
 export const streamNodeBytesLevel = 27;
 export const reusedSegmentsLevel = 28;
+export const joinedEntriesLevel = 29;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 28;
+export const newestFeatureLevel = 29;

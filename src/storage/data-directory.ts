@@ -58,6 +58,7 @@ import type { HeldLog } from "./separate-log.ts";
 import { fillFromSnapshot } from "./snapshot-stream.ts";
 import {
   dataFormatAt,
+  joinedEntriesFormat,
   pointerName,
   readPointer,
   reusedSegmentsFormat,
@@ -426,6 +427,9 @@ class OpenDataDirectory implements DataDirectory {
     }
     if (format >= reusedSegmentsFormat) {
       this.wal.reuseSegments?.();
+    }
+    if (format >= joinedEntriesFormat) {
+      this.wal.joinEntries?.();
     }
   }
 

@@ -158,6 +158,10 @@ export class FileWal implements Wal {
     this.#nextVersion = 2;
   }
 
+  joinEntries(): void {
+    this.#encoder.joinEntries();
+  }
+
   writtenBytes(): number {
     return this.#writtenBytes;
   }

@@ -67,7 +67,7 @@ export { createWal, openWal } from "./open-wal.ts";
 export type { WalBeginning, WalOptions } from "./open-wal.ts";
 export { fillFromSnapshot, streamSnapshot } from "./snapshot-stream.ts";
 export type { SnapshotHeader } from "./snapshot-stream.ts";
-export { dataFormatAt, reusedSegmentsFormat } from "./state-pointer.ts";
+export { dataFormatAt, joinedEntriesFormat, reusedSegmentsFormat } from "./state-pointer.ts";
 export type { Shadow } from "./shadow.ts";
 export { WalArchive } from "./wal-archive.ts";
 export {

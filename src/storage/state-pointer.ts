@@ -8,18 +8,20 @@
 //   2  the same with a feature level above 0 (src/base/feature-levels.ts). The first release would
 //      not notice the level; every later version checks it.
 //   3  the log may have segments of version 2, in reused files (wal-codec.ts)
+//   4  a record of the log may hold several entries (wal-records.ts)
 // A change of any format in the directory (log, records of the engine) that earlier versions cannot
 // read must add a format here, still read the earlier ones, and be listed in docs/upgrades.md.
 
 import { join } from "node:path";
-import { LaterVersionError, reusedSegmentsLevel } from "../base/index.ts";
+import { joinedEntriesLevel, LaterVersionError, reusedSegmentsLevel } from "../base/index.ts";
 import type { ConfState, LogIndex, MemberId, SnapshotMeta, Term } from "../base/index.ts";
 import { readCheckedJson, writeCheckedJson } from "./checked-json.ts";
 
 export const pointerName = "CURRENT";
-const formats = [1, 2, 3] as const;
+const formats = [1, 2, 3, 4] as const;
 type DataFormat = (typeof formats)[number];
 export const reusedSegmentsFormat = 3;
+export const joinedEntriesFormat = 4;
 const stateNamePattern = /^state-([1-9][0-9]{0,14})$/;
 
 export interface StatePointer {
@@ -34,6 +36,9 @@ export interface StatePointer {
 
 /** The format of a directory whose state has reached a feature level. */
 export function dataFormatAt(featureLevel: number): DataFormat {
+  if (featureLevel >= joinedEntriesLevel) {
+    return joinedEntriesFormat;
+  }
   if (featureLevel >= reusedSegmentsLevel) {
     return reusedSegmentsFormat;
   }

@@ -20,14 +20,18 @@
 //   four bytes of a record are XORed with it too, so that nearly all stale bytes can be passed over
 //   without computing a CRC, whatever clients have stored in them.
 // - Versions never fall within a log.
+// - From data format 4 on, small entries of a batch share records (wal-records.ts). The CRC of a
+//   short body costs three times as much for each byte as that of a long one.
 
 import type { Entry, HardState, SnapshotMeta } from "../base/index.ts";
 import { checksum } from "./checksum.ts";
 import type { WalBatch, WalIdentity } from "./wal-contract.ts";
 import {
+  encodeEntriesBody,
   encodeEntryBody,
   encodeHardStateBody,
   encodeMetaBody,
+  endOfJoined,
   entryBodyBytes,
   entryKindCodes,
   hardStateBodyBytes,
@@ -91,7 +95,7 @@ export function recordSizeBytes(bodyBytes: number): number {
   return Math.ceil((recordHeaderBytes + bodyBytes) / recordAlignment) * recordAlignment;
 }
 
-/** Bytes that `batch` takes in a segment. */
+/** Bytes that `batch` takes in a segment; fewer if its entries share records. */
 export function batchSizeBytes(batch: WalBatch): number {
   let size = batch.hardState === undefined ? 0 : recordSizeBytes(hardStateBodyBytes);
   if (batch.snapshot !== undefined) {
@@ -120,6 +124,12 @@ export class BatchEncoder {
   #start = 0;
   #chain = 0;
   #seal = logStart.seal;
+  #joinsEntries = false;
+
+  /** From now on entries share records, which versions before data format 4 cannot read. */
+  joinEntries(): void {
+    this.#joinsEntries = true;
+  }
 
   /** Starts a batch of at most `batchBytes` bytes that will be written at `position`. */
   begin(position: WritePosition, batchBytes: number): void {
@@ -176,8 +186,15 @@ export class BatchEncoder {
     if (batch.snapshot !== undefined) {
       this.snapshot(batch.snapshot);
     }
-    for (const entry of batch.entries) {
-      this.entry(entry);
+    const { entries } = batch;
+    for (let from = 0; from < entries.length; ) {
+      const end = this.#joinsEntries ? endOfJoined(entries, from) : from + 1;
+      if (end === from + 1) {
+        this.entry(entries[from] as Entry);
+      } else {
+        this.#entries(entries.slice(from, end));
+      }
+      from = end;
     }
     if (batch.hardState !== undefined) {
       this.hardState(batch.hardState);
@@ -198,6 +215,12 @@ export class BatchEncoder {
   toEndOfBlock(): Uint8Array {
     const size = Math.ceil((this.#start + this.#size) / blockBytes) * blockBytes - this.#start;
     return this.#buffer.fill(0, this.#size, size).subarray(0, size);
+  }
+
+  #entries(entries: readonly Entry[]): void {
+    const bodyAt = this.#size + recordHeaderBytes;
+    const bodyBytes = encodeEntriesBody(entries, this.#buffer, this.#view, bodyAt);
+    this.#finish(recordTypes.entries, entryKindCodes[(entries[0] as Entry).kind], bodyBytes);
   }
 
   #meta(type: RecordType, meta: SnapshotMeta): void {

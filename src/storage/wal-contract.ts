@@ -66,6 +66,8 @@ export interface Wal {
    * log in memory has none.
    */
   reuseSegments?(): void;
+  /** From now on entries may share records, which versions before data format 4 cannot read. */
+  joinEntries?(): void;
   sizeBytes(): number;
   /** Bytes written since it was opened. */
   writtenBytes(): number;

@@ -12,7 +12,15 @@ import type {
   Term,
 } from "../base/index.ts";
 
-export const recordTypes = { hardState: 1, entry: 2, mark: 3, snapshot: 4, closed: 5 } as const;
+export const recordTypes = {
+  hardState: 1,
+  entry: 2,
+  mark: 3,
+  snapshot: 4,
+  closed: 5,
+  /** Entries of one term and kind: first index u64 | term u64 | (length u32 | data)+ */
+  entries: 6,
+} as const;
 export type RecordType = (typeof recordTypes)[keyof typeof recordTypes];
 
 export const entryKindCodes = { noop: 0, command: 1, confChange: 2 } as const satisfies Record<
@@ -30,6 +38,9 @@ export type WalRecord =
 
 export const hardStateBodyBytes = 24;
 const entryHeadBytes = 16;
+const lengthBytes = 4;
+/** So much is still in the processor's cache when its checksum is computed. */
+const joinedBytesMax = 32 * 1024;
 const metaHeadBytes = 33;
 
 export function entryBodyBytes(entry: Entry): number {
@@ -54,6 +65,41 @@ export function encodeEntryBody(entry: Entry, into: Uint8Array, view: DataView, 
   into.set(entry.data, at + entryHeadBytes);
 }
 
+/** Where the entries end that may share a record with the one at `from`. */
+export function endOfJoined(entries: readonly Entry[], from: number): number {
+  const { index, term, kind, data } = entries[from] as Entry;
+  let bytes = data.length;
+  let end = from + 1;
+  for (; end < entries.length; end++) {
+    const next = entries[end] as Entry;
+    bytes += lengthBytes + next.data.length;
+    const follows = next.index === index + end - from && next.term === term && next.kind === kind;
+    if (!follows || bytes > joinedBytesMax) {
+      break;
+    }
+  }
+  return end;
+}
+
+/** Returns the length of the body. */
+export function encodeEntriesBody(
+  entries: readonly Entry[],
+  into: Uint8Array,
+  view: DataView,
+  at: number,
+): number {
+  const { index, term } = entries[0] as Entry;
+  setCounter(view, at, index);
+  setCounter(view, at + 8, term);
+  let end = at + entryHeadBytes;
+  for (const { data } of entries) {
+    view.setUint32(end, data.length);
+    into.set(data, end + lengthBytes);
+    end += lengthBytes + data.length;
+  }
+  return end - at;
+}
+
 export function encodeMetaBody(meta: SnapshotMeta, view: DataView, at: number): void {
   setCounter(view, at, meta.index);
   setCounter(view, at + 8, meta.term);
@@ -69,12 +115,38 @@ export function encodeMetaBody(meta: SnapshotMeta, view: DataView, at: number): 
   }
 }
 
-/** Throws DecodeError for a body that this release cannot read. */
-export function decodeBody(
-  head: { readonly type: number; readonly entryKind: number },
-  body: Uint8Array,
-): WalRecord {
+interface RecordHead {
+  readonly type: number;
+  readonly entryKind: number;
+}
+
+/**
+ * Entries that share a record come out as if each had its own. Throws DecodeError for a body that
+ * this release cannot read.
+ */
+export function decodeBody(head: RecordHead, body: Uint8Array): readonly WalRecord[] {
   const view = new DataView(body.buffer, body.byteOffset, body.byteLength);
+  return head.type === recordTypes.entries
+    ? decodeEntries(head.entryKind, body, view)
+    : [decodeSingle(head, body, view)];
+}
+
+function decodeEntries(kindCode: number, body: Uint8Array, view: DataView): WalRecord[] {
+  const { index, term, kind } = decodeEntry(kindCode, body, view);
+  const records: WalRecord[] = [];
+  let at = entryHeadBytes;
+  do {
+    const dataAt = at + lengthBytes;
+    requireLength(dataAt <= body.length && view.getUint32(at) <= body.length - dataAt);
+    at = dataAt + view.getUint32(at);
+    const data = body.subarray(dataAt, at);
+    const entry = { index: checkCounter(index + records.length) as LogIndex, term, kind, data };
+    records.push({ kind: "entry", entry });
+  } while (at < body.length);
+  return records;
+}
+
+function decodeSingle(head: RecordHead, body: Uint8Array, view: DataView): WalRecord {
   switch (head.type) {
     case recordTypes.hardState:
       requireLength(body.length === hardStateBodyBytes);
@@ -157,7 +229,10 @@ function setCounter(view: DataView, at: number, value: number): void {
 }
 
 function getCounter(view: DataView, at: number): number {
-  const value = joinHalves(view.getUint32(at), view.getUint32(at + 4));
+  return checkCounter(joinHalves(view.getUint32(at), view.getUint32(at + 4)));
+}
+
+function checkCounter(value: number): number {
   if (!Number.isSafeInteger(value)) {
     throw new DecodeError("counter beyond 2^53 - 1");
   }

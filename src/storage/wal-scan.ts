@@ -92,7 +92,9 @@ export function scanRecords(
     if (!isWholeRecord(bytes, view, at, offset, seal) || !continuesChain(view, at, chain, seal)) {
       return { offset, chain, seal, batchAt };
     }
-    visit(decodeRecord(bytes, view, at, offset, view.getInt32(at) ^ seal.mask));
+    for (const record of decodeRecord(bytes, view, at, offset, view.getInt32(at) ^ seal.mask)) {
+      visit(record);
+    }
     chain = view.getUint32(at + 16);
     batchAt = view.getUint32(at + 8);
     at += recordSizeBytes(view.getUint32(at + 4));
@@ -231,7 +233,7 @@ function decodeRecord(
   at: number,
   offset: number,
   word: number,
-): WalRecord {
+): readonly WalRecord[] {
   const bodyBytes = view.getUint32(at + 4);
   const bodyAt = at + recordHeaderBytes;
   try {

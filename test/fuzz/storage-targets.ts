@@ -18,6 +18,7 @@ import {
 import type { Row } from "../../src/storage/engine.ts";
 import { checksumBytes, openValue, sealValue } from "../../src/storage/engine-records.ts";
 import { pointerName, readPointer, writePointer } from "../../src/storage/state-pointer.ts";
+import { decodeBody, encodeEntriesBody, recordTypes } from "../../src/storage/wal-records.ts";
 import { entries, hardState, meta } from "../storage/values.ts";
 import { expect } from "./expect.ts";
 import { clusterId, engineOf, loading, makeStates, open, rowsOf } from "./member-state.ts";
@@ -167,6 +168,9 @@ const logs: Target = {
       await createWal(path, { identity, salt: 77 }, { segmentSizeBytesMax });
       const { wal } = await openWal(path, { segmentSizeBytesMax });
       for (let from = 1; from <= 200; from += 20) {
+        if (from > 100) {
+          wal.joinEntries?.();
+        }
         await wal.append({
           hardState: hardState(2, 7n, from - 1),
           entries: entries(from, from + 19, 2),
@@ -191,6 +195,23 @@ const logs: Target = {
   }),
 };
 
+const joinedEntries: Target = {
+  name: "entries that share a record",
+  runs: 1_000,
+  property: fc.property(edits, (list) => {
+    const whole = new Uint8Array(200);
+    const bodyBytes = encodeEntriesBody(entries(1, 9, 2), whole, new DataView(whole.buffer), 0);
+    const body = mutate(whole.subarray(0, bodyBytes), list);
+    const head = { type: recordTypes.entries, entryKind: 1 };
+    const found = bounded([DecodeError], () => decodeBody(head, body));
+    const foundBytes = found?.reduce(
+      (sum, record) => sum + (record.kind === "entry" ? 4 + record.entry.data.length : 0),
+      16,
+    );
+    expect(found === undefined || foundBytes === body.length, "the entries do not fill the body");
+  }),
+};
+
 const pointers: Target = {
   name: "pointers to the state in use",
   runs: 200,
@@ -212,4 +233,11 @@ const pointers: Target = {
   }),
 };
 
-export const storageTargets: readonly Target[] = [records, storedValues, snapshots, logs, pointers];
+export const storageTargets: readonly Target[] = [
+  records,
+  storedValues,
+  snapshots,
+  logs,
+  joinedEntries,
+  pointers,
+];

@@ -44,9 +44,9 @@ it("keeps the level down while a member runs an older version", async () => {
   expect(cluster.world.members.map(({ disk }) => disk.format)).toEqual([1, 1, 1]);
   // The virtual network introduces members with their first message: the leader has met them all.
   expect(await useOperation(cluster, cluster.leader)).toBe("operation");
-  expect(levelsOf(cluster)).toEqual([28, 28, 28]);
+  expect(levelsOf(cluster)).toEqual([29, 29, 29]);
   // Not even alone can the first release go on with this data.
-  expect(cluster.world.members.map(({ disk }) => disk.format)).toEqual([3, 3, 3]);
+  expect(cluster.world.members.map(({ disk }) => disk.format)).toEqual([4, 4, 4]);
 });
 
 it("refuses a policy of eviction that a member does not know", async () => {
@@ -91,5 +91,5 @@ it("tells the first release from a state that was received, too", async () => {
   world.start(follower);
   await cluster.run(5_000);
   expect(follower.disk.statesInstalled).toBe(1);
-  expect(follower.disk.format).toBe(3);
+  expect(follower.disk.format).toBe(4);
 });

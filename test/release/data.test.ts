@@ -186,7 +186,7 @@ describe("a data directory of a later version", () => {
     onTestFinished(() => rm(directory, { recursive: true }));
     const pointer = join(directory, "CURRENT");
     const [line = ""] = (await readFile(pointer, "utf8")).split("\n");
-    const later = line.replace('"format":1', '"format":4,"new":[]');
+    const later = line.replace('"format":1', '"format":5,"new":[]');
     const sum = checksum(Buffer.from(later)).toString(16).padStart(8, "0");
     await writeFile(pointer, `${later}\n${sum}\n`);
     const refusal = "came with a later version of Quorate";

@@ -8,6 +8,7 @@ import {
   Incarnations,
   dataFormatAt,
   fillFromSnapshot,
+  joinedEntriesFormat,
   reusedSegmentsFormat,
 } from "../../src/storage/index.ts";
 import type {
@@ -318,6 +319,9 @@ class OpenVirtualDisk implements NodeDisk {
     this.#disk.format = Math.max(this.#disk.format, format);
     if (format >= reusedSegmentsFormat) {
       this.wal.reuseSegments();
+    }
+    if (format >= joinedEntriesFormat) {
+      this.wal.joinEntries();
     }
     return Promise.resolve();
   }

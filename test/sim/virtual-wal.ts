@@ -304,6 +304,10 @@ export class VirtualWal implements Wal {
     this.#nextVersion = 2;
   }
 
+  joinEntries(): void {
+    this.#encoder.joinEntries();
+  }
+
   writtenBytes(): number {
     return this.sizeBytes();
   }

@@ -211,14 +211,15 @@ describe("a data directory", () => {
     await (await openDataDirectory(path, identity, options)).close();
     const [line = ""] = fromUtf8(await readFile(current)).split("\n");
     expect(line).toContain('"format":2,"state":2,');
-    const later = line.replace('"format":2', '"format":4');
+    const later = line.replace('"format":2', '"format":5');
     await writeFile(current, `${later}\n${crc32(later).toString(16).padStart(8, "0")}\n`);
-    await expect(openDataDirectory(path, identity, options)).rejects.toThrow("data format 4");
+    await expect(openDataDirectory(path, identity, options)).rejects.toThrow("data format 5");
   });
 
   test.for([
     [27, 2, 1],
     [28, 3, 2],
+    [29, 4, 2],
   ] as const)("at level %i has format %i, and log segments of version %i", async (row) => {
     const [level, format, version] = row;
     const path = await newDirectory();
@@ -229,6 +230,19 @@ describe("a data directory", () => {
     await directory.wal.append({ hardState: undefined, entries: [large], snapshot: undefined });
     await directory.close();
     expect((await readLog(join(path, "wal"))).version).toBe(version);
+  });
+
+  test.for([
+    [28, 480],
+    [29, 152],
+  ] as const)("at level %i ten small entries take %i bytes of the log", async (row) => {
+    const [level, sizeBytes] = row;
+    const directory = await openDataDirectory(await newDirectory(), identity, options);
+    await directory.raiseFormat?.(level);
+    const { wal } = directory;
+    await wal.append({ hardState: undefined, entries: entries(1, 10, 1), snapshot: undefined });
+    expect(wal.writtenBytes()).toBe(sizeBytes);
+    await directory.close();
   });
 
   test("a damaged pointer is refused", async () => {

@@ -141,6 +141,8 @@ async function runRound(seed: number, round: number, isReusing: boolean): Promis
       const keep = Math.max(0, marked.index - rng.below(10)) as LogIndex;
       await wal.markSnapshot(meta(marked.index, marked.term), keep);
       model = withSnapshot(model, meta(marked.index, marked.term));
+    } else if (action === 2) {
+      wal.joinEntries?.();
     } else {
       const batch = randomBatch(model, rng);
       await wal.append(batch);
