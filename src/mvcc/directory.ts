@@ -5,7 +5,7 @@
 // valid up to one revision. Group headers stay in memory; references and pages are loaded on
 // demand and can be evicted.
 
-import { compareBytes, CorruptionError, emptyBytes } from "../base/index.ts";
+import { compareBytes, copyBytes, CorruptionError, emptyBytes } from "../base/index.ts";
 import { FirstKeys } from "./first-keys.ts";
 import { putVarint, VarintReader, varintLength } from "./numbers.ts";
 import type { Page } from "./page.ts";
@@ -79,7 +79,8 @@ export class Group {
   constructor(tree: number, id: number, firstKey: Uint8Array) {
     this.tree = tree;
     this.id = id;
-    this.firstKey = firstKey;
+    // It stays in memory, and must not keep a record there.
+    this.firstKey = copyBytes(firstKey);
   }
 
   get dirty(): boolean {
@@ -218,10 +219,11 @@ export function encodeGroup(group: Group, goodRevision: number): Uint8Array {
   return record;
 }
 
+/** A view of the record: a buffer for each key would make a reference half as large again. */
 function readKey(reader: VarintReader): Uint8Array {
   const length = reader.next();
   const start = reader.at;
-  return reader.bytes.slice(start, reader.skip(length));
+  return reader.bytes.subarray(start, reader.skip(length));
 }
 
 function readCounters(reader: VarintReader, item: Group | PageRef): void {

@@ -85,6 +85,8 @@ export class Pager {
   #ring: PageRef[] = [];
   #loadedGroups = new Set<Group>();
   #hand = 0;
+  /** Looks at groups that are owed, so that their round takes as long as that of the pages. */
+  #groupLooks = 0;
   #groups = new Map<number, Group>();
   #wanted = new Map<number | string, Uint8Array>();
   /** Of the blocks among them. */
@@ -349,7 +351,8 @@ export class Pager {
    * Evicts pages that were not touched lately until `goalBytes` are in memory (second chance: a
    * touched page is passed over once). Of a dirty one its patch stays, if it has one. Looks at a
    * bounded number of pages, since it is called after every batch, but at more than a batch has
-   * brought; the next call goes on.
+   * brought; the next call goes on. Groups age at the same pace: otherwise the references to all
+   * pages that were ever written would stay, until they have left no room for pages.
    */
   evict(goalBytes: number): void {
     const excessPages = (this.memoryBytes - goalBytes) / this.limits.pageSizeBytesMax;
@@ -358,6 +361,7 @@ export class Pager {
       if (this.#hand >= this.#ring.length) {
         this.#hand = 0;
       }
+      this.#groupLooks += this.#loadedGroups.size / this.#ring.length;
       const ref = this.#ring[this.#hand] as PageRef;
       const page = ref.page as Page;
       if (page.isHeld || ref.group.writing || page.pinned) {
@@ -375,9 +379,15 @@ export class Pager {
         this.#hand++;
       }
     }
-    let groups = Math.min(this.#loadedGroups.size, evictionLooksMax);
+    this.#evictGroups(goalBytes);
+  }
+
+  #evictGroups(goalBytes: number): void {
+    let owed = Math.floor(this.#groupLooks);
+    this.#groupLooks -= owed;
+    let looks = Math.min(this.#loadedGroups.size, evictionLooksMax);
     for (const group of this.#loadedGroups) {
-      if (this.memoryBytes <= goalBytes || groups-- <= 0) {
+      if ((this.memoryBytes <= goalBytes && owed-- <= 0) || looks-- <= 0) {
         return;
       }
       this.#evictGroup(group);
@@ -436,11 +446,11 @@ export class Pager {
   #evictGroup(group: Group): void {
     this.#loadedGroups.delete(group);
     this.#loadedGroups.add(group);
-    if (group.loadedPages > 0 || group.dirty || group.writing || group.stamp === 0) {
-      return;
-    }
     if (group.touched) {
       group.touched = false;
+      return;
+    }
+    if (group.loadedPages > 0 || group.dirty || group.writing || group.stamp === 0) {
       return;
     }
     this.refsChanged(-(group.refs?.length ?? 0));
