@@ -11,6 +11,20 @@ export const entryHeadBytes = 4;
 /** One extra: a position in history, revision(6) and sub(4). */
 export const extraBytes = 10;
 export const hiddenFlag = 1;
+const sizeClassBytes = 1024;
+
+/**
+ * The size of a buffer with about `slackBytes` to spare. There are few sizes: otherwise the gap
+ * that a buffer leaves in the C library's heap is often a little too small for the next.
+ */
+export function capacityFor(needBytes: number, slackBytes: number): number {
+  const wantedBytes = needBytes + slackBytes;
+  if (wantedBytes < 2 * sizeClassBytes) {
+    return wantedBytes;
+  }
+  const least = Math.ceil(needBytes / sizeClassBytes);
+  return Math.max(least, Math.floor(wantedBytes / sizeClassBytes)) * sizeClassBytes;
+}
 
 /** Without the stamp and the revision, which are 0 before the page is written. */
 export function putHead(

@@ -14,10 +14,12 @@
 // Flag bit 0 hides an entry from the `visible` count (a tombstone), 4 to 6 count extras, 1 and 2 are
 // free for the tree.
 
-import { commonLength, CorruptionError, newBytes, putPart, skipEqual } from "../base/index.ts";
+import { commonLength, CorruptionError, emptyBytes, newBytes } from "../base/index.ts";
+import { putPart, skipEqual } from "../base/index.ts";
 import type { JoinedPairs } from "./joined-pairs.ts";
 import { getU24, getU32, getU48, headOf, setU24, setU32, setU48 } from "./numbers.ts";
 import {
+  capacityFor,
   entriesAddUp,
   entryHeadBytes,
   extraBytes,
@@ -296,8 +298,8 @@ export class Page {
   /** Moves the entries from `slot` on to a new page. Both parts keep at least one entry. */
   split(slot: number): Page {
     const slack = this.usedBytes >> 3;
-    const upper = this.#copy(slot, this.count, undefined, slack);
-    this.#adopt(this.#copy(0, slot, undefined, slack));
+    const upper = this.#copy(slot, this.count, undefined, 0, slack);
+    this.#adopt(this.#copy(0, slot, undefined, 0, slack));
     this.isRebuilt = true;
     this.visibleSlots = undefined;
     return upper;
@@ -421,7 +423,7 @@ export class Page {
     }
     const old = this.bytes;
     const slots = this.count * slotBytes;
-    const larger = new Uint8Array(this.#heapEnd + slots + this.#slack(needBytes));
+    const larger = new Uint8Array(capacityFor(this.usedBytes + needBytes, this.#slackBytes));
     larger.set(old.subarray(0, this.#heapEnd));
     larger.set(old.subarray(old.length - slots), larger.length - slots);
     this.bytes = larger;
@@ -429,11 +431,11 @@ export class Page {
 
   /** Lays the page out anew, without garbage, with at least `needBytes` free for `key`. */
   #rebuild(key: Uint8Array | undefined, needBytes: number): void {
-    this.#adopt(this.#copy(0, this.count, key, needBytes === 0 ? 0 : this.#slack(needBytes)));
+    this.#adopt(this.#copy(0, this.count, key, needBytes, needBytes === 0 ? 0 : this.#slackBytes));
   }
 
-  #slack(needBytes: number): number {
-    return needBytes + Math.max(256, this.usedBytes >> 3);
+  get #slackBytes(): number {
+    return Math.max(256, this.usedBytes >> 3);
   }
 
   #adopt(other: Page): void {
@@ -446,28 +448,26 @@ export class Page {
   }
 
   /** Entries from..to in a page of their own, whose prefix suits `key` too. */
-  #copy(from: number, to: number, key: Uint8Array | undefined, slack: number): Page {
+  #copy(from: number, to: number, key: Uint8Array | undefined, need: number, slack: number): Page {
     const old = this.bytes;
     const oldPrefix = this.#prefixBytes;
-    const prefix = from === to ? undefined : this.#commonPrefix(from, to, key);
-    const prefixBytes = prefix === undefined ? 0 : prefix.length;
+    const prefix = from === to ? emptyBytes : this.#commonPrefix(from, to, key);
+    const prefixBytes = prefix.length;
     const shift = oldPrefix - prefixBytes;
     // Bytes of each key that leave the prefix, or enter it.
     const gained = Math.max(0, shift);
     const lost = Math.max(0, -shift);
-    let size = headerBytes + prefixBytes + slack;
+    let size = headerBytes + prefixBytes + need;
     for (let slot = from; slot < to; slot++) {
       size += this.weightAt(slot) - prefixBytes;
     }
-    const page = new Page(this.payloadBytes, size);
+    const page = new Page(this.payloadBytes, capacityFor(size, slack));
     page.#prefixBytes = prefixBytes;
     page.count = to - from;
     const b = page.bytes;
-    if (prefix !== undefined) {
-      b.set(prefix, headerBytes);
-    }
+    b.set(prefix, headerBytes);
     let at = headerBytes + prefixBytes;
-    let slotAt = size - page.count * slotBytes;
+    let slotAt = b.length - page.count * slotBytes;
     for (let slot = from; slot < to; slot++) {
       const entry = this.#entryAt(slot);
       const suffix = this.#suffixAt(entry);

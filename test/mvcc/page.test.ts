@@ -164,3 +164,18 @@ describe("page", () => {
     expect(() => Page.parse(record, payloadBytes + 1, "page 9")).toThrow(CorruptionError);
   });
 });
+
+it("takes buffers of a few sizes while it grows and is split", () => {
+  const page = new Page(payloadBytes, 64);
+  const image = new Uint8Array(1 + payloadBytes);
+  const keyOf = (n: number) => new Uint8Array(Buffer.from(String(n).padStart(6, "0")));
+  const sizes = new Set<number>();
+  for (let n = 0; n < 400; n++) {
+    page.insert(n, keyOf(n), image);
+    sizes.add(page.bytes.length);
+  }
+  const upper = page.split(170);
+  sizes.add(page.bytes.length).add(upper.bytes.length);
+  expect([...sizes].filter((size) => size >= 2048 && size % 1024 !== 0)).toEqual([]);
+  expect([page.find(keyOf(169)), upper.find(keyOf(399))]).toEqual([169, 229]);
+});
