@@ -13,7 +13,7 @@ const pagesForBlock = 4;
 /** Records that were not in memory and are looked back on, roughly. */
 const remembered = 2_000;
 
-/** Of the budget. With the default one, a million pairs of 256 bytes fit. */
+/** Of the budget. With the default one, some 800,000 pairs of 256 bytes fit. */
 const unreadShare = 3 / 8;
 
 /**

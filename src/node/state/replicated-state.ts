@@ -116,15 +116,12 @@ export async function openState(engine: Engine, options: StateOptions): Promise<
 }
 
 /** From here on, V8's garbage and the allocator's gaps outgrow what a process is allowed on top. */
-const largeBudgetBytesMin = 2 ** 30;
-/** For a larger young generation (cli/heap-growth.ts). */
-const garbageBytesMin = 40 * 2 ** 20;
+const largeBudgetBytesMin = 256 * 2 ** 20;
 const garbageShare = 1 / 5;
 
 /** What engine and log take is part of the budget; the store has the rest, half of it at least. */
 function storeShare(memoryBudgetBytes: number): number {
-  const beyondBytes = memoryBudgetBytes - largeBudgetBytesMin;
-  const garbageBytes = beyondBytes < 0 ? 0 : garbageBytesMin + beyondBytes * garbageShare;
+  const garbageBytes = Math.max(0, memoryBudgetBytes - largeBudgetBytesMin) * garbageShare;
   const restBytes = memoryBudgetBytes - engineMemoryBytes - logMemoryBytes - garbageBytes;
   return Math.floor(Math.max(memoryBudgetBytes / 2, restBytes));
 }
