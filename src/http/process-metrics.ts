@@ -5,6 +5,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { type IntervalHistogram, monitorEventLoopDelay, performance } from "node:perf_hooks";
 import type { MetricsRegistry } from "../base/index.ts";
+import { busyPoll } from "../port/index.ts";
 
 const loopSampleMs = 20;
 const nanosecondsPerSecond = 1e9;
@@ -102,6 +103,7 @@ function registerEventLoop(registry: MetricsRegistry): () => void {
     "Part of the time since the last look that the event loop was busy, 0 to 1.",
   );
   let before = performance.eventLoopUtilization();
+  let polledMsBefore = busyPoll.polledMs;
   registry.onCollect(() => {
     for (const { read, gauge } of gauges) {
       const beyondMs = delay.count === 0 ? 0 : read(delay) - loopSampleMs * 1e6;
@@ -109,8 +111,11 @@ function registerEventLoop(registry: MetricsRegistry): () => void {
     }
     delay.reset();
     const now = performance.eventLoopUtilization();
-    utilization.set(performance.eventLoopUtilization(now, before).utilization);
+    const { active, idle } = performance.eventLoopUtilization(now, before);
+    const workedMs = active - (busyPoll.polledMs - polledMsBefore);
+    utilization.set(workedMs > 0 ? workedMs / (active + idle) : 0);
     before = now;
+    polledMsBefore = busyPoll.polledMs;
   });
   return () => delay.disable();
 }

@@ -17,6 +17,7 @@
 //   peer.ts             the client's address and certificate
 //   chunks.ts           hands on what a connection sends
 //   input-queue.ts      gives the clients of one protocol a time slice in each turn
+//   busy-poll.ts        stays awake for the next request of a client that sends one after another
 //   write-at-once.ts    writes what the system takes at once, without the socket's stream
 //   unread-watch.ts     closes clients that do not read their answers
 //   pipelined-socket.ts reads ahead of clients that write a whole pipeline before they read
@@ -38,6 +39,7 @@
 
 export { loopClock } from "./accept-queue.ts";
 export { BufferedShare, BufferedTotal, countedBytesMin, type Holder } from "./buffered-total.ts";
+export { busyPoll } from "./busy-poll.ts";
 export { onChunk } from "./chunks.ts";
 export * from "./client-port.ts";
 export { ClientWarnings, closedMessage } from "./client-warnings.ts";

@@ -8,6 +8,7 @@
 import type { Socket } from "node:net";
 import { TimeSlices } from "../base/index.ts";
 import { type AcceptQueue, acceptQueue, loopClock } from "./accept-queue.ts";
+import { busyPoll } from "./busy-poll.ts";
 import { onChunk } from "./chunks.ts";
 
 /** Beyond these a door gets the bytes at once. Only it can tell whether to read more. */
@@ -44,12 +45,14 @@ export class InputQueue {
     const deliver = (): void => this.#deliver(input);
     // The door hears of the end after all that came before it.
     socket.prependListener("end", deliver).prependListener("error", deliver);
+    const client = busyPoll.addClient();
     onChunk(socket, (chunk) => {
       if (this.#slices.admits()) {
         listener(chunk);
       } else {
         this.#add(input, chunk);
       }
+      busyPoll.heard(client);
     });
   }
 
