@@ -55,12 +55,14 @@ function writeImage(image: Uint8Array, sizeBytes: number, deadBytes: number): vo
   setU32(image, deadAt, deadBytes);
 }
 
-/** Counts more of a block's bytes as dead, but no more than it has. */
-export function writeMoreDead(image: Uint8Array, page: Page, slot: number, bytes: number): void {
+/** Counts more of a block's bytes as dead, but no more than it has. Returns how many more. */
+export function writeMoreDead(image: Uint8Array, page: Page, slot: number, bytes: number): number {
   const at = page.imageAt(slot);
   const sizeBytes = getU32(page.bytes, at + sizeAt);
-  const deadBytes = Math.min(getU32(page.bytes, at + deadAt) + bytes, sizeBytes);
+  const beforeBytes = getU32(page.bytes, at + deadAt);
+  const deadBytes = Math.min(beforeBytes + bytes, sizeBytes);
   writeImage(image, sizeBytes, deadBytes);
+  return deadBytes - beforeBytes;
 }
 
 export function blockSizeAt(page: Page, slot: number): number {

@@ -290,7 +290,7 @@ export class Compactor {
   }
 
   #addDead({ ref, slot }: EntryPlace, bytes: number): void {
-    writeMoreDead(this.#image, ref.page as Page, slot, bytes);
+    this.#state.unsweptBytes += writeMoreDead(this.#image, ref.page as Page, slot, bytes);
     this.#state.history.tree.overwrite(ref, slot, this.#image);
   }
 

@@ -437,6 +437,8 @@ export interface Store extends StoreReader {
   readonly compactedVersions: number;
   /** Bytes that history not compacted and index take, roughly (Status.dbSizeInUse). */
   readonly sizeInUseBytes: number;
+  /** What compaction has marked as dead since the store was opened, and blocks still hold. */
+  readonly unsweptBytes: number;
   /** Bytes of memory held now for pages, directory and blocks, roughly. */
   readonly memoryBytes: number;
 }

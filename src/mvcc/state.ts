@@ -125,6 +125,8 @@ export class StoreState {
   /** Totals since the store was opened. */
   putBytes = 0;
   compactedVersions = 0;
+  /** Dead bytes in blocks, as far as they were marked since then. */
+  unsweptBytes = 0;
   /** Compaction waits for a checkpoint, and for the tail to be sealed in it. */
   checkpointWanted = false;
   walkNeedsTail = false;

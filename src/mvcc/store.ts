@@ -253,6 +253,10 @@ export class MvccStore extends Reader implements ValueStore {
     return this.state.sizeInUseBytes;
   }
 
+  get unsweptBytes(): number {
+    return this.state.unsweptBytes;
+  }
+
   get liveBytes(): number {
     return this.state.keys.weight;
   }

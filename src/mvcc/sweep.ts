@@ -171,6 +171,8 @@ export class Sweep {
     const joined = size === 0 ? undefined : HistoryBlock.make(size + 64, 0);
     for (const part of parts) {
       this.#state.compactedVersions += part.block.count - part.alive.length;
+      // It may have been marked before the store was opened.
+      this.#state.unsweptBytes = Math.max(0, this.#state.unsweptBytes - part.entry.deadBytes);
       if (joined !== undefined) {
         appendAll(joined, part.block, part.alive);
       }

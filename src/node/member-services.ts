@@ -256,6 +256,7 @@ export function makeSpaceWatch(parts: ServiceParts): SpaceWatch {
       alarms: () => core.machine.state.alarms.list(),
       sizeInUseBytes: () => core.machine.state.store.sizeInUseBytes,
       storedBytes: () => core.machine.state.stores.sizeInUseBytes,
+      unsweptBytes: () => core.machine.state.stores.unsweptBytes,
       sizeBytes: () => core.engine.sizeBytes(),
       engine: () => (core.checkpointer.suspended ? undefined : core.engine),
       compactedRevision: () =>

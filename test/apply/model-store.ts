@@ -247,6 +247,7 @@ export class ModelStore implements Store {
   readonly sizeInUseBytes = 0;
   readonly putBytes = 0;
   readonly compactedVersions = 0;
+  readonly unsweptBytes = 0;
   readonly memoryBytes = 0;
 
   get keyCount(): number {

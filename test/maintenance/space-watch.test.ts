@@ -12,6 +12,7 @@ class World {
   nowMs = 0;
   inUse = 100 * mebibyte;
   size = 100 * mebibyte;
+  unswept = 0;
   compacted = 1;
   isCompacting = false;
   /** What a pass leaves. */
@@ -36,6 +37,7 @@ class World {
       alarms: () => [],
       sizeInUseBytes: () => this.inUse,
       storedBytes: () => this.inUse,
+      unsweptBytes: () => this.unswept,
       sizeBytes: () => this.size,
       engine: () => engine,
       compactedRevision: () => this.compacted,
@@ -131,6 +133,25 @@ test("a compaction that never ends does not keep much garbage on the disk", asyn
     expect(world.size).toBeLessThan(2.2 * world.inUse);
   }
   expect(world.passesAtMs.length).toBeGreaterThan(3);
+});
+
+test("what compaction has only marked begins no pass, and its sweep a few", async () => {
+  const world = new World();
+  const stepBytes = 30 * mebibyte;
+  world.inUse = world.size = world.afterPass = 51 * stepBytes;
+  world.isCompacting = true;
+  for (let second = 0; second < 50; second++) {
+    world.inUse -= stepBytes;
+    world.unswept += stepBytes;
+    await world.run(1_000);
+  }
+  expect(world.passesAtMs).toEqual([]);
+  for (let second = 0; second < 50; second++) {
+    world.unswept -= stepBytes / 10;
+    world.afterPass -= stepBytes / 10;
+    await world.run(1_000);
+  }
+  expect(world.passesAtMs).toHaveLength(3);
 });
 
 test("under steady overwriting passes follow each other before the files have grown much", async () => {

@@ -48,6 +48,24 @@ it("writes the pages that it waits for in step with the writes, and at once when
   expect(checkpointBytes(0)).toBeGreaterThan(8 * mebibyte);
 });
 
+it("tells what it has marked and not swept yet", () => {
+  const cold = new ColdStore();
+  for (let round = 0; round < 3_000; round++) {
+    cold.put("overwritten", new Uint8Array(1_000));
+  }
+  cold.store.compact(cold.store.revision);
+  const unswept: number[] = [];
+  while (cold.store.compactionPending) {
+    cold.checkpoint();
+    stepUntilItWaits(cold);
+    unswept.push(cold.store.unsweptBytes);
+  }
+  expect(Math.max(...unswept)).toBeGreaterThan(3_000_000);
+  expect(Math.max(...unswept)).toBeLessThan(3_200_000);
+  // The last block stays.
+  expect(unswept.at(-1)).toBeLessThan(10_000);
+});
+
 it("counts what it has swept towards the next checkpoint, so that none grows large", () => {
   const cold = new ColdStore();
   for (let key = 0; key < 9_000; key++) {

@@ -10,6 +10,8 @@
 //   hold: compaction leaves blocks alone that are less than half dead, and a pass leaves files that
 //   are mostly alive. So a pass begins when the files are a third larger than their data and have
 //   grown since the last one.
+// - A pass reads all rows, which slows down writes. What compaction has marked and not swept yet is
+//   no growth, since no pass can free it.
 // - If a pass frees little, the rest may be in use, for example by a backup. Then the next one
 //   waits until there is more to free, or for a pause that doubles each time.
 // - A pass waits for the end of a compaction, which frees more. While data is overwritten all the
@@ -31,7 +33,7 @@ const disarmAfterMs = 3_000;
 /** Files are worth a pass when they exceed what they hold by this share of it and this, bytes. */
 const excessShareMin = 1 / 3;
 const excessBytesMin = 16 * 1024 * 1024;
-/** And when that excess has grown since the last pass: by this share, and by so many bytes. */
+/** And when the freeable part has grown since the last pass: by this share, and by this, bytes. */
 const growthShareMin = 1 / 16;
 const growthBytesMin = 8 * 1024 * 1024;
 /** So many times that growth ends the rest after a pass that won little. */
@@ -54,6 +56,8 @@ export interface SpaceWatchNode {
   sizeInUseBytes(): number;
   /** The same with the data of other protocols: all that the files are for. */
   storedBytes(): number;
+  /** What is no longer in use, but still in blocks of history. */
+  unsweptBytes(): number;
   sizeBytes(): number;
   /** The engine in use; undefined while another is put in its place. */
   engine(): Engine | undefined;
@@ -65,6 +69,16 @@ export interface SpaceWatchNode {
   /** A pass begins (undefined), or has ended. */
   onReclaim(elapsedMs: number | undefined): void;
   onFatal(error: unknown): void;
+}
+
+/** All in bytes. */
+interface Garbage {
+  /** What files have beyond what they are for, and how much of that is worth a pass. */
+  readonly excess: number;
+  readonly worthBytes: number;
+  /** The part of it that a pass may free, and by how much that must have grown. */
+  readonly freeable: number;
+  readonly growthBytes: number;
 }
 
 export class SpaceWatch {
@@ -81,7 +95,7 @@ export class SpaceWatch {
   #reclaimNotBeforeMs = 0;
   /** A pass that won little leaves the disk to others for three times as long. */
   #urgentNotBeforeMs = 0;
-  /** What the last pass left of the excess, bytes. */
+  /** What the last pass left of the freeable bytes. */
   #leftBytes = 0;
   #vainPauseMs = vainPauseMs;
   /** The compacted revision when the last pass began; undefined if compaction was under way. */
@@ -108,9 +122,9 @@ export class SpaceWatch {
     const inUse = this.#node.sizeInUseBytes();
     this.#warn(inUse);
     this.#disarmWhenRoom(inUse, nowMs);
-    const { excess, worthBytes, stored } = this.#garbage();
-    this.#leftBytes = Math.min(this.#leftBytes, excess);
-    const growth = (excess - this.#leftBytes) / Math.max(growthBytesMin, stored * growthShareMin);
+    const { excess, worthBytes, freeable, growthBytes } = this.#garbage();
+    this.#leftBytes = Math.min(this.#leftBytes, freeable);
+    const growth = (freeable - this.#leftBytes) / growthBytes;
     const hasGrown = growth > 1;
     const isDue = this.#isReclaimDue(hasGrown, nowMs);
     const hasRested = nowMs >= this.#urgentNotBeforeMs || growth > restingGrowthMax;
@@ -138,11 +152,17 @@ export class SpaceWatch {
     return nowMs >= this.#reclaimNotBeforeMs;
   }
 
-  /** What files have beyond what they are for, and what of that is worth a pass. */
-  #garbage(): { readonly stored: number; readonly excess: number; readonly worthBytes: number } {
+  #garbage(): Garbage {
     const stored = this.#node.storedBytes();
+    const unswept = this.#node.unsweptBytes();
     const excess = this.#node.sizeBytes() - stored;
-    return { stored, excess, worthBytes: stored * excessShareMin + excessBytesMin };
+    return {
+      excess,
+      worthBytes: stored * excessShareMin + excessBytesMin,
+      freeable: excess - unswept,
+      // A pass reads the rows of unswept blocks too.
+      growthBytes: Math.max(growthBytesMin, Math.max(stored, unswept / 2) * growthShareMin),
+    };
   }
 
   /** Whether garbage comes faster than passes with rests give space back. */
@@ -191,7 +211,7 @@ export class SpaceWatch {
     const isLittle = wonBytes < before * littleWon;
     // What compaction frees after the beginning is for the next pass.
     const isVain = isLittle && !isEarly;
-    this.#leftBytes = this.#garbage().excess;
+    this.#leftBytes = this.#garbage().freeable;
     const restMs = isLittle ? Math.min(3 * (nowMs - startedMs), vainPauseMs) : 0;
     this.#urgentNotBeforeMs = nowMs + Math.max(settleMs, restMs);
     this.#reclaimNotBeforeMs = nowMs + (isVain ? this.#vainPauseMs : reclaimPauseMs);

@@ -102,6 +102,10 @@ export class Stores {
   get sizeInUseBytes(): number {
     return this.#main.sizeInUseBytes + this.#data.sizeInUseBytes;
   }
+
+  get unsweptBytes(): number {
+    return this.#main.unsweptBytes + this.#data.unsweptBytes;
+  }
 }
 
 /** Each store may use what the other one leaves, and has half of the budget for itself. */
