@@ -190,6 +190,11 @@ describe("text", () => {
     expect(named.length).toBeGreaterThan(100);
   });
 
+  it("keeps scripts out of the root, where no check reads them", () => {
+    const scripts = readdirSync(root).filter((name) => /\.(?:[cm]?[jt]s|py|sh)$/.test(name));
+    expect(scripts).toEqual(["vitest.config.ts"]);
+  });
+
   it("holds no leftovers", () => {
     const rules: readonly (readonly [RegExp, string])[] = [
       [/\b(?:TODO|FIXME|XXX|HACK)\b/, "unfinished work"],
