@@ -114,7 +114,7 @@ async function countFiles(
   }
   let rowBytes = 0;
   let keptKeys = 0;
-  for await (const rows of store.rows()) {
+  for await (const rows of pacedRows(store)) {
     for (const [key, stored] of rows) {
       rowBytes += key.length + stored.length;
       const found = openStored(key, stored);
@@ -125,11 +125,23 @@ async function countFiles(
         keptKeys += keepKey(file, key, keptKeys < keysMax);
       }
     }
-    if (store.isStopped()) {
-      break;
-    }
   }
   return { files: [...files.values()], rowBytes };
+}
+
+/** Each portion takes the main thread for milliseconds. Ends early if the store is stopped. */
+async function* pacedRows(store: ReclaimedStore): AsyncGenerator<readonly StoredRow[]> {
+  let startedMs = performance.now();
+  for await (const rows of store.rows()) {
+    yield rows;
+    if (!store.isPressing()) {
+      await restSince(startedMs);
+    }
+    if (store.isStopped()) {
+      return;
+    }
+    startedMs = performance.now();
+  }
 }
 
 /** Adds to the list of a file, or gives the list up. Returns how many more keys are kept now. */
@@ -237,15 +249,12 @@ async function listMissingKeys(
   if (lists.size === 0) {
     return;
   }
-  for await (const rows of store.rows()) {
+  for await (const rows of pacedRows(store)) {
     for (const [key, stored] of rows) {
       const found = openStored(key, stored);
       if (isPlaced(found)) {
         lists.get(found.file)?.push(nameOf(key));
       }
-    }
-    if (store.isStopped()) {
-      break;
     }
   }
 }

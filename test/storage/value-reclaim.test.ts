@@ -221,7 +221,7 @@ test.each(["before", "during"])(
   },
 );
 
-test("a pass rests between its steps, unless garbage comes too fast for that", async () => {
+test("a pass does not rest while garbage comes too fast for that", async () => {
   const seed = chosenSeed();
   vi.useFakeTimers({ toFake: ["setTimeout"] });
   onTestFinished(() => void vi.useRealTimers());
@@ -233,11 +233,34 @@ test("a pass rests between its steps, unless garbage comes too fast for that", a
   const freed = before + store.writes * valueBytes - store.sizeBytes;
   expect(wonBytes, `seed ${seed}`).toBeGreaterThan(0.5 * freed);
   expect(wonBytes, `seed ${seed}`).toBeLessThanOrEqual(freed);
-  const rested = makeStore(seed);
-  const pass = reclaimValues(rested);
-  while (vi.getTimerCount() === 0) {
+});
+
+test("a pass that is not pressed rests after each portion that it reads or copies", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const store = storeWithDeadEnd();
+  const [rows, rewrite] = [store.rows.bind(store), store.rewrite.bind(store)];
+  const timesMs: number[] = [];
+  store.rows = async function* () {
+    for await (const portion of rows()) {
+      timesMs.push(performance.now());
+      yield portion;
+    }
+  };
+  store.rewrite = (keys, file) => {
+    timesMs.push(performance.now());
+    return rewrite(keys, file);
+  };
+  let isDone = false;
+  const pass = reclaimValues(store).finally(() => {
+    isDone = true;
+  });
+  while (!isDone) {
     await setImmediate();
+    await vi.runOnlyPendingTimersAsync();
   }
-  await vi.runAllTimersAsync();
   await pass;
+  // Two scans of five portions, and some copies. Only rests move this clock.
+  expect(timesMs.length).toBeGreaterThan(10);
+  expect(new Set(timesMs).size).toBe(timesMs.length);
 });
