@@ -13,6 +13,8 @@ import { closeSegment, hasHoles, openSegment, statSegment } from "./wal-segments
 
 /** Where batches are larger on average, the page cache is faster. */
 const directBatchBytesMax = 32 * 1024;
+/** So many smaller batches in a row show that the load has changed. */
+export const smallBatchesMin = 64;
 /** A larger batch takes several writes. */
 const stagingBytes = 2 * 1024 * 1024;
 /** ext4 and XFS (statfs(2)). Others may ignore the flag, or give it another meaning. */
@@ -24,6 +26,11 @@ export class SegmentWriter {
   /** Of the file as it is: an older release may have made it ahead, in another size. */
   readonly sizeBytes: number;
   #direct: DirectFile | undefined;
+  /**
+   * How many more small batches turn this segment to direct writes. Large ones do not turn it back:
+   * a cached write would then depend on the page cache having dropped its old copy of the block.
+   */
+  #smallBatchesLeft = 0;
 
   private constructor(file: number, sizeBytes: number, direct: DirectFile | undefined) {
     this.file = file;
@@ -40,9 +47,10 @@ export class SegmentWriter {
     try {
       const [stats, isKnown] = await Promise.all([statSegment(file), takesDirect(path)]);
       const hasWholeBlocks = stats.size % blockBytes === 0 && !hasHoles(stats);
-      const isSuited = isKnown && hasWholeBlocks && batchBytes <= directBatchBytesMax;
-      const direct = isSuited ? await DirectFile.open(path, lastBlock) : undefined;
-      return new SegmentWriter(file, stats.size, direct);
+      const direct = isKnown && hasWholeBlocks ? await DirectFile.open(path, lastBlock) : undefined;
+      const writer = new SegmentWriter(file, stats.size, direct);
+      writer.#smallBatchesLeft = batchBytes > directBatchBytesMax ? smallBatchesMin : 0;
+      return writer;
     } catch (error) {
       await closeSegment(file);
       throw error;
@@ -50,12 +58,19 @@ export class SegmentWriter {
   }
 
   get isDirect(): boolean {
-    return this.#direct !== undefined;
+    return this.#direct !== undefined && this.#smallBatchesLeft === 0;
   }
 
-  /** `offset` is where the write before it has ended. */
+  /**
+   * `offset` is where the write before it has ended. Unless `isDirect`, `bytes` may have padding up
+   * to the end of their last block, which the next write covers.
+   */
   async append(bytes: Uint8Array, offset: number): Promise<void> {
-    if (this.#direct !== undefined) {
+    if (this.#smallBatchesLeft > 0) {
+      this.#direct?.keepLastBlock(bytes, offset);
+      const isSmall = bytes.length <= directBatchBytesMax;
+      this.#smallBatchesLeft = isSmall ? this.#smallBatchesLeft - 1 : smallBatchesMin;
+    } else if (this.#direct !== undefined) {
       try {
         await this.#direct.append(bytes, offset);
         return;
@@ -130,6 +145,13 @@ class DirectFile {
       staged.copyWithin(0, end - (end % blockBytes), end);
       from += piece.length;
     }
+  }
+
+  /** Follows a write that was made through the page cache. */
+  keepLastBlock(bytes: Uint8Array, offset: number): void {
+    const lastBlockStart = Math.floor((offset + bytes.length - 1) / blockBytes) * blockBytes;
+    const from = Math.max(offset, lastBlockStart);
+    this.#staged.set(bytes.subarray(from - offset), from - lastBlockStart);
   }
 
   close(): Promise<void> {

@@ -2,10 +2,10 @@
 
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, assert, expect, test, vi } from "vitest";
 import { type Entry, SeededRng } from "../../src/base/index.ts";
 import { openWal } from "../../src/storage/index.ts";
-import { SegmentWriter } from "../../src/storage/segment-writer.ts";
+import { SegmentWriter, smallBatchesMin } from "../../src/storage/segment-writer.ts";
 import { blockBytes } from "../../src/storage/wal-codec.ts";
 import {
   prepareSegment,
@@ -126,10 +126,14 @@ test.for([
   expect(fs.statSync(path).size).toBe(sizeBytes);
 });
 
-test("a log is written through the cache while its batches are large", async () => {
+test.for([false, true])("a log is cached while batches are large (reuse: %s)", async (isReused) => {
   const path = await newWal(await temporaryDirectory(), mebibyte);
   pretendFileSystem(ext4);
   const { wal } = await openWal(path, { segmentSizeBytesMax: mebibyte });
+  if (isReused) {
+    assert(wal.reuseSegments !== undefined);
+    wal.reuseSegments();
+  }
   const ways = watchWrites();
   const written: Entry[] = [];
   const wayAfter = async (count: number, sizeBytes: number): Promise<string | undefined> => {
@@ -143,9 +147,47 @@ test("a log is written through the cache while its batches are large", async () 
   expect(await wayAfter(1, 100_000)).toBe("direct");
   expect(await wayAfter(25, 100_000)).toBe("cached");
   expect(await wayAfter(120, 20_000)).toBe("direct");
+  expect(await wayAfter(25, 100_000)).toBe("cached");
+  expect(await wayAfter(smallBatchesMin + 1, 100)).toBe("direct");
   await wal.close();
   expect(brief((await recover(path, mebibyte)).entries)).toEqual(brief(written));
 });
+
+test.for([false, true])(
+  "small batches turn a segment to direct writes, and no byte is lost (padded: %s)",
+  async (isPadded) => {
+    const rng = new SeededRng(chosenSeed());
+    const ways = watchWrites();
+    for (const lastKind of [0, 1, 2, 3]) {
+      const path = await newSegment(mebibyte);
+      const writer = await SegmentWriter.open(path, nothing, 100_000);
+      const expected = Buffer.alloc(mebibyte);
+      let end = 0;
+      const append = async (length: number): Promise<void> => {
+        expected.fill(1 + rng.below(255), end, end + length);
+        const blockEnd = Math.ceil((end + length) / blockBytes) * blockBytes;
+        const until = isPadded && !writer.isDirect ? blockEnd : end + length;
+        await writer.append(expected.subarray(end, until), end);
+        end += length;
+      };
+      await append(10);
+      await append(40_000);
+      for (let count = 1; count < smallBatchesMin; count++) {
+        await append(1 + rng.below(1_500));
+      }
+      const toBoundary = blockBytes - (end % blockBytes);
+      await append([1, toBoundary, toBoundary + 1, toBoundary + 9_000][lastKind] ?? 0);
+      expect(new Set(ways.splice(0))).toEqual(new Set(["cached"]));
+      for (const length of [10, 40_000, 10]) {
+        await append(length);
+      }
+      await writer.close();
+      expect(ways.splice(0)).toEqual(["direct", "direct", "direct"]);
+      expect(fs.readFileSync(path).equals(expected)).toBe(true);
+      expect(descriptorsOf(path)).toBe(0);
+    }
+  },
+);
 
 test("where the alignment is refused, this write and all later ones are cached", async () => {
   const path = await newSegment(mebibyte);
