@@ -450,6 +450,8 @@ export interface ValueTransaction extends WriteTransaction, ValueReader {
    * ValueReader find them.
    */
   expectNewKeys(prefix: Uint8Array): void;
+  /** These keys are about to be used. Searching for them together is faster. Loads nothing. */
+  prefetch(keys: readonly Uint8Array[]): void;
 }
 
 /** A store whose latest values can also be read by rank and backwards. */

@@ -29,6 +29,15 @@ export class UpcomingKeys {
 
   /** Replaces the keys that were expected. Loads nothing. */
   expect(keys: readonly Uint8Array[]): void {
+    const { refs, slots } = this.prefetch(keys);
+    this.#keys = keys;
+    this.#refs = refs;
+    this.#slots = slots;
+    this.#next = 0;
+  }
+
+  /** Brings what searches for these keys will read into the processor's cache. Loads nothing. */
+  prefetch(keys: readonly Uint8Array[]): { refs: PageRef[]; slots: number[] } {
     // `map` would look into each object at once, to see whether it is a number.
     const refs: PageRef[] = [];
     for (const key of keys) {
@@ -41,10 +50,7 @@ export class UpcomingKeys {
     prefetchSlots(pages);
     const slots = pages.map((page, i) => likelySlot(page, keys[i] as Uint8Array));
     prefetchEntries(pages, slots);
-    this.#keys = keys;
-    this.#refs = refs;
-    this.#slots = slots;
-    this.#next = 0;
+    return { refs, slots };
   }
 
   /** Any other one will do if that of the key is not in memory. */

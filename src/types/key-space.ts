@@ -11,6 +11,7 @@ import { Database, type OnUse } from "./database.ts";
 import {
   deadlineKey,
   emptiedKey,
+  hashOf,
   headKey,
   nameOfHead,
   nextIdKey,
@@ -189,6 +190,14 @@ export class KeySpace implements StateClock {
   /** As that of `DataWriter`. */
   expect(reads: number, writes: number): void {
     this.#writer.expect?.(reads, writes);
+  }
+
+  /** These keys are about to be used. Reads no record, so it needs a database that is in use. */
+  prefetch(databaseIndex: number, keys: readonly Uint8Array[]): void {
+    const space = this.#databases[databaseIndex]?.space;
+    if (space !== undefined) {
+      this.#writer.prefetch?.(keys.map((key) => headKey(space, hashOf(key), key)));
+    }
   }
 
   /** Writes all changes; to be called once, in the end. */

@@ -17,6 +17,7 @@ import { exhausted, tooLarge } from "./limits.ts";
 import { loggedCommands } from "./index.ts";
 import { KeyUses } from "./key-uses.ts";
 import type { Query } from "./member-queries.ts";
+import { prefetchedCommands, prefetchKeys } from "./prefetch.ts";
 import { refusalOf, refusalOfMessages } from "./rights.ts";
 import type { ScriptEngine } from "./script-engine.ts";
 import { type Taken, Turns } from "./turns.ts";
@@ -174,6 +175,10 @@ function runCommands(
           parts.leave(at);
           break;
         }
+      }
+      // Not before the first command, which opens the database.
+      if ((at - first) % prefetchedCommands === 1) {
+        prefetchKeys(execution.keySpace, sent, at);
       }
       const { databaseIndex, name, args } = sent[at] as RedisCommand;
       const hasTime = !isPostponed && execution.hasTime;
