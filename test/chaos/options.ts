@@ -42,7 +42,7 @@ const shortNames: ReadonlyMap<number, readonly string[]> = new Map([
 ]);
 
 /** What the load of a short run does at least, in each cluster. */
-export const shortMinima = { writes: 200, reads: 100 } as const;
+export const shortMinima = { writes: 200, reads: 100, redisCalls: 200 } as const;
 
 export interface ChaosOptions {
   readonly seed: number;

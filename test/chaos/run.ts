@@ -28,7 +28,7 @@ function shortfalls(verdict: Verdict, options: ChaosOptions): string[] {
     ["checked writes", counts.writes, isShort ? shortMinima.writes : secs * 10],
     ["checked reads", counts.reads, isShort ? shortMinima.reads : secs * 5],
     ["watched revisions", watched, isShort ? shortMinima.writes : secs * 20],
-    ["Redis calls", verdict.redisCalls, isShort ? shortMinima.writes : secs * 10],
+    ["Redis calls", verdict.redisCalls, isShort ? shortMinima.redisCalls : secs * 10],
     ["leases", verdict.leases, 1],
   ];
   const missing = planned.filter((each) => !injected.some(({ fault }) => fault === each));

@@ -158,7 +158,8 @@ export class Trial {
     const untilMs = performance.now() + this.#recoveryMsMax;
     while (
       this.#history.acknowledgedMs.length < shortMinima.writes ||
-      this.#history.answeredReads < shortMinima.reads
+      this.#history.answeredReads < shortMinima.reads ||
+      this.#redis.answered < shortMinima.redisCalls
     ) {
       demand(performance.now() < untilMs, "the load does not get on");
       await sleep(50);
