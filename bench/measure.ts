@@ -1,6 +1,7 @@
 // Rows measured on systems that run side by side and take turns, so that a noisy machine is noisy
 // for all; the figures are medians of the rounds.
 
+import { setTimeout } from "node:timers/promises";
 import type { LoadResult } from "./load/closed-loop.ts";
 import type { Row } from "./rows.ts";
 import { hasEtcd, System, type SystemName, type SystemOptions } from "./systems.ts";
@@ -20,11 +21,16 @@ export interface RowFigures {
 }
 
 /**
- * After so many requests the code that serves them is compiled, but for a few functions. Who gets
- * them one by one needs some seconds for that.
+ * After so many requests the code that serves them is compiled, but for a few functions: V8's
+ * compiler threads are busy for the first 25,000 puts that come one by one.
  */
-const warmUpRequests = 10_000;
-const warmUpSecondsMax = 10;
+const warmUpRequests = 30_000;
+const warmUpSecondsMax = 25;
+
+/** A system is at rest when it takes less than this share of a core for a while. */
+const restingCoreShare = 0.1;
+const restingMs = 500;
+const restingWaitMsMax = 30_000;
 
 export interface Effort {
   readonly keys: number;
@@ -68,6 +74,16 @@ async function warmUp(run: () => Promise<number>): Promise<void> {
   }
 }
 
+/** What goes on in the background would slow down the next round, which is the other system's. */
+async function untilAtRest(system: System): Promise<void> {
+  const endMs = performance.now() + restingWaitMsMax;
+  for (let share = 1; share >= restingCoreShare && performance.now() < endMs; ) {
+    const before = system.usage().cpuSeconds;
+    await setTimeout(restingMs);
+    share = ((system.usage().cpuSeconds - before) * 1_000) / restingMs;
+  }
+}
+
 export async function measure(
   row: Row,
   systems: readonly System[],
@@ -78,8 +94,10 @@ export async function measure(
   const { keys, rounds } = effort;
   process.stderr.write(`${systems[0]?.size ?? 0} nodes, ${keys} keys: ${row.name}\n`);
   const results = new Map<System, { result: LoadResult; cpuSecondsPerMillion: number }[]>();
+  const settle = (system: System) => (row.leavesWork === true ? untilAtRest(system) : undefined);
   for (const system of systems) {
     await warmUp(async () => (await run(system)).requests);
+    await settle(system);
   }
   for (let round = 0; round < rounds; round++) {
     // The order turns round by round, so that neither always runs on the other's heels.
@@ -89,6 +107,7 @@ export async function measure(
       const spent = system.usage().cpuSeconds - before;
       const cpuSecondsPerMillion = (spent / Math.max(1, result.requests)) * 1e6;
       results.set(system, [...(results.get(system) ?? []), { result, cpuSecondsPerMillion }]);
+      await settle(system);
     }
   }
   return systems.map((system) => {

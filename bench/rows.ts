@@ -18,6 +18,8 @@ import {
 
 export interface Row {
   readonly name: string;
+  /** Whether a system goes on working after a round. */
+  readonly leavesWork?: true;
   run(
     endpoints: readonly string[],
     keys: number,
@@ -83,6 +85,7 @@ export const rows: readonly Row[] = [
   })),
   {
     name: "put, 100 while compacting",
+    leavesWork: true,
     run: async (endpoints, keys, seconds) => {
       await compact(endpoints);
       return putLoop(endpoints, keys, seconds);
