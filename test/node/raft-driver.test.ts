@@ -3,7 +3,7 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { type LogIndex, type MemberId, SeededRng, utf8 } from "../../src/base/index.ts";
-import { RaftDriver } from "../../src/node/loop/raft-driver.ts";
+import { gatherMsMax, gatherTurnsMax, RaftDriver } from "../../src/node/loop/raft-driver.ts";
 import { realClock } from "../../src/node/real-clock.ts";
 import { bootstrapState, type Message, RaftNode } from "../../src/raft/index.ts";
 
@@ -17,6 +17,7 @@ class DrivenMember {
   readonly outbox: Message[] = [];
   readonly work: string[] = [];
   endWrite = ignore;
+  nowMs = 0;
 
   constructor(self: MemberId) {
     this.raft = new RaftNode({ self, rng: new SeededRng(1), initial: bootstrapState(ids) });
@@ -31,7 +32,8 @@ class DrivenMember {
       sizeBytes: () => 0,
       writtenBytes: () => 0,
     };
-    this.driver = new RaftDriver(this.raft, wal, realClock, 100, {
+    const clock = { ...realClock, monotonicMs: () => this.nowMs };
+    this.driver = new RaftDriver(this.raft, wal, clock, 100, {
       send: (message) => this.outbox.push(message),
       flush: () => this.work.push(...this.outbox.map(({ kind }) => kind)),
       onCommitted: (entries) => {
@@ -99,4 +101,78 @@ test("a heartbeat waits for the end of the turn", async () => {
   leader.driver.tick();
   expect(await leader.turn()).toEqual([]);
   expect(leader.outbox).toMatchObject([{ kind: "heartbeatRequest" }]);
+});
+
+/** Its last write had two entries, and has ended. */
+async function busyLeader(): Promise<DrivenMember> {
+  const [leader] = await elect();
+  leader.driver.propose(utf8("first"));
+  leader.driver.propose(utf8("second"));
+  expect(await leader.turn()).toEqual(["appendRequest", "write"]);
+  leader.endWrite();
+  for (let turns = 0; turns <= gatherTurnsMax; turns++) {
+    await leader.turn();
+  }
+  leader.outbox.length = 0;
+  return leader;
+}
+
+const twoEntries = [{ entries: { length: 2 } }];
+
+test("a busy member gathers until a turn brings nothing new", async () => {
+  const leader = await busyLeader();
+  for (const text of ["third", "fourth"]) {
+    leader.driver.propose(utf8(text));
+    expect(await leader.turn()).toEqual([]);
+  }
+  expect(await leader.turn()).toEqual(["appendRequest", "write"]);
+  expect(leader.outbox).toMatchObject(twoEntries);
+});
+
+test("input without an end delays each write by a few turns only", async () => {
+  const leader = await busyLeader();
+  for (let writes = 0; writes < 3; writes++) {
+    for (let turns = 0; turns <= gatherTurnsMax; turns++) {
+      leader.driver.propose(utf8("more"));
+      expect((await leader.turn()).includes("write")).toBe(turns === gatherTurnsMax);
+    }
+    leader.endWrite();
+  }
+});
+
+test("a long turn ends the gathering", async () => {
+  const leader = await busyLeader();
+  leader.driver.propose(utf8("third"));
+  expect(await leader.turn()).toEqual([]);
+  leader.nowMs += gatherMsMax;
+  leader.driver.propose(utf8("fourth"));
+  expect(await leader.turn()).toEqual(["appendRequest", "write"]);
+  expect(leader.outbox).toMatchObject(twoEntries);
+});
+
+test("after a write of one entry, a member gathers no more", async () => {
+  const leader = await busyLeader();
+  leader.driver.propose(utf8("third"));
+  await leader.turn();
+  expect(await leader.turn()).toEqual(["appendRequest", "write"]);
+  leader.endWrite();
+  leader.outbox.length = 0;
+  leader.driver.propose(utf8("fourth"));
+  expect(await leader.turn()).toEqual(["appendRequest", "write"]);
+});
+
+test("a busy follower acknowledges at once, and gathers for its next write", async () => {
+  const [leader, follower] = await elect();
+  leader.driver.propose(utf8("first"));
+  leader.driver.propose(utf8("second"));
+  await leader.turn();
+  follower.hear(leader);
+  expect(await follower.turn()).toEqual(["write"]);
+  leader.driver.propose(utf8("third"));
+  await leader.turn();
+  await leader.turn();
+  follower.hear(leader);
+  follower.endWrite();
+  expect(await follower.turn()).toEqual(["appendResponse"]);
+  expect(await follower.turn()).toEqual(["write"]);
 });

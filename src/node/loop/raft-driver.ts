@@ -3,7 +3,8 @@
 // `tick`, `step`, `propose` and `readIndex` only feed the core and schedule one run per turn of
 // the event loop. Each run sends messages, starts the log write in parallel, and passes committed
 // entries to the state machine. Whatever arrives during a write becomes the next batch; there is
-// no delay timer.
+// no delay timer. A busy member puts a run off for a few turns while input keeps coming
+// (docs/decisions/put-rate.md#gathering).
 //
 // Messages in `Ready.persist.thenSend` are sent only when the write is durable. A failed write is
 // final: `onFatal` stops the node.
@@ -28,6 +29,11 @@ import type {
 import type { Wal } from "../../storage/wal-contract.ts";
 import { AppendPacer } from "./append-pacer.ts";
 import { KeepAlive } from "./keep-alive.ts";
+
+/** More turns gain nothing. */
+export const gatherTurnsMax = 3;
+/** Long turns bring enough by themselves, and must not hold up heartbeats several times. */
+export const gatherMsMax = 2;
 
 export interface RaftDriverHooks {
   send(message: Message): void;
@@ -57,6 +63,11 @@ export class RaftDriver {
   readonly #hooks: RaftDriverHooks;
   readonly #pacer: AppendPacer;
   #pumpScheduled = false;
+  /** Whether the last write had several entries. A single client waits for no others. */
+  #isBusy = false;
+  #hasNewInput = false;
+  #gatherTurnsLeft = 0;
+  #gatherUntilMs = 0;
   #isHandingOut = false;
   #commitHeld = false;
   #isWriting = false;
@@ -174,14 +185,27 @@ export class RaftDriver {
   }
 
   schedule(): void {
+    this.#hasNewInput = true;
     if (!this.#pumpScheduled && !this.#stopped) {
       this.#pumpScheduled = true;
+      if (this.#isBusy) {
+        this.#gatherTurnsLeft = gatherTurnsMax;
+        this.#gatherUntilMs = this.#clock.monotonicMs() + gatherMsMax;
+      }
       this.#clock.soon(this.#pumpSoon);
     }
   }
 
   /** Made once: `schedule` is called several times for each command. */
   readonly #pumpSoon = (): void => {
+    const mayGetMore = this.#hasNewInput && this.#gatherTurnsLeft > 0;
+    if (mayGetMore && this.#clock.monotonicMs() < this.#gatherUntilMs) {
+      this.#hasNewInput = false;
+      this.#gatherTurnsLeft--;
+      this.#clock.soon(this.#pumpSoon);
+      return;
+    }
+    this.#gatherTurnsLeft = 0;
     this.#pumpScheduled = false;
     if (!this.#stopped) {
       const tellCommit = this.#commitHeld;
@@ -198,8 +222,8 @@ export class RaftDriver {
   }
 
   /**
-   * A commit index that rose waits one turn: replies to clients leave first, and under load the
-   * next entries carry it along, which saves a message and its answer.
+   * A commit index that rose waits for the next run: replies to clients leave first, and under load
+   * the next entries carry it along, which saves a message and its answer.
    */
   #pump(tellCommit: boolean): void {
     try {
@@ -252,6 +276,7 @@ export class RaftDriver {
   #startWrite(persist: Persist): void {
     const startedMs = this.#clock.monotonicMs();
     this.#isWriting = true;
+    this.#isBusy = persist.entries.length > 1;
     this.#writing = this.#write(persist).then(
       () => {
         this.#isWriting = false;
@@ -261,8 +286,12 @@ export class RaftDriver {
         this.#hooks.onWalWrite(this.#clock.monotonicMs() - startedMs);
         this.#raft.persisted();
         this.#send(persist.thenSend);
-        // The write's end is an event of its own: what it unblocks need not wait a turn.
-        this.#pump(false);
+        if (this.#isBusy) {
+          this.schedule();
+        } else {
+          // The write's end is an event of its own: what it unblocks need not wait a turn.
+          this.#pump(false);
+        }
       },
       (error: unknown) => this.#fatal(error),
     );
