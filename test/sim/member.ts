@@ -228,6 +228,16 @@ export class SimMember {
     return this.#node?.data.read(system, [], false, isPending, true) !== false;
   }
 
+  /** The versions of etcd's keys that compaction has freed in this life. It must be up. */
+  get freedVersions(): number {
+    const freed = this.#node?.read(
+      system,
+      false,
+      ({ store }) => (store as Store).compactedVersions,
+    );
+    return typeof freed === "number" ? freed : 0;
+  }
+
   /** Whether it would answer a linearizable read now without asking others. */
   get hasReadLease(): boolean {
     return this.#metrics.readAlone("quorate_read_lease") === 1;

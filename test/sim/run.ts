@@ -334,12 +334,19 @@ export class Life {
       });
       this.#readOld(member);
     }
-    const untilMs = world.scheduler.nowMs + answerWithinMs;
+    let untilMs = world.scheduler.nowMs + answerWithinMs;
     let compacting = asked;
+    let freed = 0;
     const isAwaited = (): boolean => hashes.size < asked.length || compacting.length > 0;
     while (isAwaited() && world.scheduler.nowMs < untilMs && !world.failure) {
       await world.run(world.scheduler.nowMs + 500);
       compacting = compacting.filter((member) => member.isCompactingData);
+      // A hash waits for compaction, which takes long with a tiny cache and slow reads.
+      const freedNow = asked.reduce((sum, member) => sum + member.freedVersions, 0);
+      if (freedNow > freed) {
+        freed = freedNow;
+        untilMs = world.scheduler.nowMs + answerWithinMs;
+      }
     }
     this.#guard(() => {
       const told = [...hashes.values()];
