@@ -19,8 +19,8 @@ class DrivenMember {
   endWrite = ignore;
   nowMs = 0;
 
-  constructor(self: MemberId) {
-    this.raft = new RaftNode({ self, rng: new SeededRng(1), initial: bootstrapState(ids) });
+  constructor(self: MemberId, voters = ids) {
+    this.raft = new RaftNode({ self, rng: new SeededRng(1), initial: bootstrapState(voters) });
     const wal = {
       append: () =>
         new Promise<void>((resolve) => {
@@ -175,4 +175,22 @@ test("a busy follower acknowledges at once, and gathers for its next write", asy
   follower.endWrite();
   expect(await follower.turn()).toEqual(["appendResponse"]);
   expect(await follower.turn()).toEqual(["write"]);
+});
+
+test("the only voter does not gather", async () => {
+  const [self] = ids as [MemberId];
+  const member = new DrivenMember(self, [self]);
+  member.raft.campaign();
+  member.driver.schedule();
+  for (let turns = 0; turns < 10; turns++) {
+    await member.turn();
+    member.endWrite();
+  }
+  await member.turn();
+  member.driver.propose(utf8("first"));
+  member.driver.propose(utf8("second"));
+  expect(await member.turn()).toEqual(["write"]);
+  member.endWrite();
+  member.driver.propose(utf8("third"));
+  expect(await member.turn()).toEqual(["write", "apply"]);
 });

@@ -63,7 +63,7 @@ export class RaftDriver {
   readonly #hooks: RaftDriverHooks;
   readonly #pacer: AppendPacer;
   #pumpScheduled = false;
-  /** Whether the last write had several entries. A single client waits for no others. */
+  /** Whether the last write had several entries, and there are other voters to send them to. */
   #isBusy = false;
   #hasNewInput = false;
   #gatherTurnsLeft = 0;
@@ -276,7 +276,7 @@ export class RaftDriver {
   #startWrite(persist: Persist): void {
     const startedMs = this.#clock.monotonicMs();
     this.#isWriting = true;
-    this.#isBusy = persist.entries.length > 1;
+    this.#isBusy = persist.entries.length > 1 && this.#raft.status().conf.voters.length > 1;
     this.#writing = this.#write(persist).then(
       () => {
         this.#isWriting = false;
