@@ -13,6 +13,7 @@ import {
   bulkBytesMin,
   BulkWriter,
   countedBytesMin,
+  type Fill,
   type Holder,
   mediumRequestBytesMin,
   Output,
@@ -83,7 +84,7 @@ export class Connection implements Holder, Sender {
     member.sessions.add(this.#session);
     member.statistics.counts.total_connections++;
     this.share.total.join(this);
-    member.input.onChunk(socket, (chunk) => this.#read(chunk));
+    member.input.onChunk(socket, (chunk) => this.#read(chunk), this.#fill);
     // What came before the end is still executed and answered.
     socket.allowHalfOpen = true;
     socket.once("end", () => {
@@ -109,6 +110,12 @@ export class Connection implements Holder, Sender {
     this.#nowMs = performance.now();
     this.paceMs = this.#nowMs;
     this.#work();
+  };
+
+  readonly #fill: Fill = (source, length) => {
+    const count = this.#input.fill(source, length);
+    this.#member.statistics.counts.bytes_read += count;
+    return count;
   };
 
   #read(chunk: Buffer): void {

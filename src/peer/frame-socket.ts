@@ -63,7 +63,7 @@ export class FrameSocket {
     onChunk(socket, (chunk) => this.#onData(chunk), {
       shared: readBuffer,
       isBusy: true,
-      takeFirst: this.#fillFrame,
+      fill: this.#fillFrame,
     });
     socket.on("drain", () => this.flush());
     socket.on("error", (error) => {
@@ -202,8 +202,8 @@ export class FrameSocket {
   }
 
   /** The rest of a frame goes straight to its buffer: chunks for it would be as much garbage. */
-  readonly #fillFrame = (length: number): number => {
-    const filled = this.#received.fill(readBuffer, length);
+  readonly #fillFrame = (source: Buffer, length: number): number => {
+    const filled = this.#received.fill(source, length);
     if (filled > 0) {
       this.#events.onReceived(filled);
     }

@@ -7,19 +7,21 @@
 
 import type { Socket } from "node:net";
 
+/**
+ * May copy the first bytes of a read, which is the first `length` bytes of `source`, and returns
+ * how many. The chunk is the rest, perhaps empty.
+ */
+export type Fill = (source: Buffer, length: number) => number;
+
 interface ChunkOptions {
   /** For all connections: each read is copied before the next one begins. It bounds a chunk. */
-  readonly shared: Buffer;
+  readonly shared?: Buffer;
   /** For the few connections that are busy all the time: larger chunks share allocations too. */
-  readonly isBusy: boolean;
-  /**
-   * May copy the first bytes of each read from `shared`, and returns how many. The chunk is the
-   * rest, perhaps empty.
-   */
-  readonly takeFirst?: (length: number) => number;
+  readonly isBusy?: boolean;
+  readonly fill?: Fill | undefined;
 }
 
-const defaultOptions: ChunkOptions = { shared: Buffer.allocUnsafeSlow(64 * 1024), isBusy: false };
+const defaultBuffer = Buffer.allocUnsafeSlow(64 * 1024);
 
 /**
  * Small chunks share an allocation. Only those of one connection do, since whoever keeps a piece of
@@ -71,7 +73,7 @@ class Slab {
 export function onChunk(
   socket: Socket,
   listener: (chunk: Buffer) => void,
-  { shared, isBusy, takeFirst }: ChunkOptions = defaultOptions,
+  { shared = defaultBuffer, isBusy = false, fill }: ChunkOptions = {},
 ): boolean {
   // What has been read before comes as usual.
   socket.on("data", listener);
@@ -92,7 +94,7 @@ export function onChunk(
   fields[buffer] = shared;
   const slab = new Slab(smallSlabBytes, isBusy ? new Slab(largeSlabBytes) : undefined);
   fields[callback] = (length: number): true => {
-    const taken = takeFirst?.(length) ?? 0;
+    const taken = fill?.(shared, length) ?? 0;
     const chunk = slab.take(length - taken);
     shared.copy(chunk, 0, taken, length);
     listener(chunk);

@@ -40,7 +40,7 @@
 export { loopClock } from "./accept-queue.ts";
 export { BufferedShare, BufferedTotal, countedBytesMin, type Holder } from "./buffered-total.ts";
 export { busyPoll } from "./busy-poll.ts";
-export { onChunk } from "./chunks.ts";
+export { type Fill, onChunk } from "./chunks.ts";
 export * from "./client-port.ts";
 export { ClientWarnings, closedMessage } from "./client-warnings.ts";
 export { closeSocket } from "./close-socket.ts";

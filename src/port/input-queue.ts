@@ -9,7 +9,7 @@ import type { Socket } from "node:net";
 import { TimeSlices } from "../base/index.ts";
 import { type AcceptQueue, acceptQueue, loopClock } from "./accept-queue.ts";
 import { busyPoll } from "./busy-poll.ts";
-import { onChunk } from "./chunks.ts";
+import { type Fill, onChunk } from "./chunks.ts";
 
 /** Beyond these a door gets the bytes at once. Only it can tell whether to read more. */
 const connectionBytesMax = 256 * 1024;
@@ -39,20 +39,26 @@ export class InputQueue {
     this.#slices = new TimeSlices(clock, () => accepts.holdsRequests);
   }
 
-  /** As `onChunk`. Chunks that have waited come during a pause, too. */
-  onChunk(socket: Socket, listener: (chunk: Buffer) => void): void {
+  /**
+   * As `onChunk`. Chunks that have waited come during a pause, too. `fill` must leave the last byte
+   * of a request to a chunk, since an empty one does not wait for its turn.
+   */
+  onChunk(socket: Socket, listener: (chunk: Buffer) => void, fill?: Fill): void {
     const input: Input = { socket, listener, chunks: [], sizeBytes: 0, isQueued: false };
     const deliver = (): void => this.#deliver(input);
     // The door hears of the end after all that came before it.
     socket.prependListener("end", deliver).prependListener("error", deliver);
     const client = busyPoll.addClient();
-    onChunk(socket, (chunk) => {
-      if (this.#slices.admits()) {
+    const take = (chunk: Buffer): void => {
+      if (chunk.length === 0 || this.#slices.admits()) {
         listener(chunk);
       } else {
         this.#add(input, chunk);
       }
       busyPoll.heard(client);
+    };
+    onChunk(socket, take, {
+      fill: fill && ((source, length) => (input.chunks.length === 0 ? fill(source, length) : 0)),
     });
   }
 

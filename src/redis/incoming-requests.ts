@@ -5,6 +5,7 @@ import {
   type Admission,
   bulkBytesMin,
   BulkWriter,
+  type Fill,
   largeRequestBytesMin,
   type LargeRequests,
   mediumRequestBytesMin,
@@ -54,6 +55,12 @@ export class IncomingRequests {
   feed(chunk: Buffer): void {
     this.#parser.feed(chunk);
   }
+
+  readonly fill: Fill = (source, length) => {
+    const count = this.#parser.fill(source, length);
+    this.#session.member.statistics.inputBytes += count;
+    return count;
+  };
 
   /** Bytes that have not been looked at. */
   get waitingBytes(): number {

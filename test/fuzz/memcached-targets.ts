@@ -13,6 +13,7 @@ import { Output } from "../../src/port/index.ts";
 import { BufferedTotal } from "../../src/port/index.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";
+import { receive } from "./receive.ts";
 import { bounded, type Target } from "./target.ts";
 
 const line = fc
@@ -78,8 +79,7 @@ function parse(
   let from = 0;
   bounded([], () => {
     for (const end of [...ends, bytes.length]) {
-      // The parser keeps what it gets.
-      input.feed(Buffer.from(bytes.slice(from, end)));
+      receive(input, bytes.subarray(from, end));
       from = end;
       for (let next = parser.next(session); next !== undefined; next = parser.next(session)) {
         if (next instanceof Turn) {

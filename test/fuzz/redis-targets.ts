@@ -9,6 +9,7 @@ import {
 } from "../../src/redis/protocol/request-parser.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";
+import { receive } from "./receive.ts";
 import { bounded, type Target } from "./target.ts";
 
 const words = fc.array(
@@ -49,8 +50,7 @@ function parse(bytes: Uint8Array, cuts: readonly number[], isTrusted: boolean): 
   bounded([], () => {
     try {
       for (const end of [...ends, bytes.length]) {
-        // The parser keeps what it gets.
-        parser.feed(Buffer.from(bytes.slice(from, end)));
+        receive(parser, bytes.subarray(from, end));
         from = end;
         for (let next = parser.next(); next ?? parser.awaitedLength !== undefined; ) {
           found.push(...(next === undefined ? [] : [next]));

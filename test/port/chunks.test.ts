@@ -5,8 +5,9 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls, createServer as createTlsServer } from "node:tls";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
-import { onChunk, Output, writeAtOnce } from "../../src/port/index.ts";
+import { InputQueue, onChunk, Output, writeAtOnce } from "../../src/port/index.ts";
 import { CertificateFolder } from "../support/certificates.ts";
+import { ManualLoop } from "../support/manual-loop.ts";
 
 const host = "127.0.0.1";
 const folder = new CertificateFolder();
@@ -88,6 +89,28 @@ describe.each(kinds)("$kind", ({ event, makeServer, open }) => {
     // Whoever keeps a small one keeps little else.
     const small = chunks.filter(({ length }) => length <= 1024);
     expect(Math.max(...small.map(({ buffer }) => buffer.byteLength))).toBeLessThanOrEqual(4096);
+  });
+
+  it("fills a value without a turn, but never before a chunk that waits for one", async () => {
+    const loop = new ManualLoop();
+    const heard: string[] = [];
+    const accepts = { holdsRequests: true };
+    const fill = (source: Buffer, length: number): number => {
+      const [letters = ""] = /^[a-z]*/.exec(source.toString("latin1", 0, length)) ?? [];
+      heard.push(`filled ${letters}`);
+      return letters.length;
+    };
+    const take = (chunk: Buffer): number => heard.push(`chunk ${String(chunk)}`);
+    new InputQueue(loop, accepts).onChunk(accepted, take, fill);
+    for (const text of ["ab", "cd1", "ef"]) {
+      const readBytes = accepted.bytesRead + text.length;
+      client.write(text);
+      await expect.poll(() => accepted.bytesRead, { interval: 1 }).toBe(readBytes);
+    }
+    expect(heard.splice(0)).toEqual(["filled ab", "chunk ", "filled cd"]);
+    accepts.holdsRequests = false;
+    loop.endTurn();
+    expect(heard).toEqual(["chunk 1", "chunk ef"]);
   });
 
   it("keeps answers in order when the system takes only some of them", async () => {

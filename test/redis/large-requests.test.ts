@@ -1,5 +1,6 @@
 // Large values and long transactions: what a member takes, and what they may cost it.
 
+import { randomBytes } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { silentLogger, utf8 } from "../../src/base/index.ts";
 import { connect } from "../../src/client/index.ts";
@@ -116,6 +117,34 @@ test("a client that has not logged in gets no turn to hold", () => {
     return parser.awaitedLength;
   };
   expect([awaitedLength(true), awaitedLength(false)]).toEqual([16_000, undefined]);
+});
+
+test("reads fill a long argument directly, but for the last byte, and only in their order", () => {
+  const value = randomBytes(200_000);
+  const rest = Buffer.concat([value.subarray(2_000), Buffer.from("\r\n")]);
+  const parser = new RequestParser();
+  parser.feed(Buffer.from(`*2\r\n$4\r\nECHO\r\n$${value.length}\r\n`));
+  expect(parser.next()).toBeUndefined();
+  parser.feed(value.subarray(0, 2_000));
+  expect(parser.fill(rest, 60_000)).toBe(0);
+  expect(parser.next()).toBeUndefined();
+  expect(parser.fill(rest, 60_000)).toBe(60_000);
+  expect(parser.fill(rest.subarray(60_000), 138_002)).toBe(138_001);
+  expect(parser.next()).toBeUndefined();
+  parser.feed(rest.subarray(-1));
+  expect(value.equals(parser.next()?.args[0] as Uint8Array)).toBe(true);
+});
+
+test("INFO counts all bytes of a long value", async () => {
+  const { client } = await startMember();
+  const sent = request("SET", "k", "v".repeat(1_000_000));
+  expect(await client.send(sent).line()).toBe("+OK");
+  const info = request("INFO", "stats");
+  let line = await client.send(info).line();
+  while (!line.startsWith("total_net_input_bytes:")) {
+    line = await client.line();
+  }
+  expect(line).toBe(`total_net_input_bytes:${sent.length + info.length}`);
 });
 
 test("a request of many such values takes its turn among the large ones", async () => {

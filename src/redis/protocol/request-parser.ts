@@ -1,8 +1,8 @@
 // Reads requests from the bytes of a connection: arrays of bulk strings, and inline lines as people
 // type them.
 //
-// Arguments are views of the chunks that the socket gave. Only one that came in several chunks is
-// copied, once.
+// Arguments are views of the chunks that the socket gave. One that comes in several reads gets a
+// buffer of its own, which the later reads fill directly.
 
 import { commandNameBytesMax } from "../commands/limits.ts";
 import { emptyBytes, Fifo } from "../../base/index.ts";
@@ -113,6 +113,21 @@ export class RequestParser {
       this.#chunks.push(chunk);
       this.#chunksBytes += chunk.length;
     }
+  }
+
+  /** Before `feed`: takes the first bytes of a read if an argument lacks them. Returns how many. */
+  fill(source: Buffer, length: number): number {
+    const bulk = this.#bulk;
+    if (bulk === undefined || this.waitingBytes > 0) {
+      return 0;
+    }
+    const count = Math.min(length, this.#bulkBytesMissing - 1);
+    if (this.#bulkAt < bulk.length) {
+      source.copy(bulk, this.#bulkAt, 0, count);
+    }
+    this.#bulkAt += count;
+    this.#bulkBytesMissing -= count;
+    return count;
   }
 
   /** Forgets the arguments of the unfinished request; it will be given as too large. */
