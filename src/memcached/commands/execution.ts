@@ -140,15 +140,15 @@ class Change {
   readonly #database: Database;
   readonly #nowMs: number;
   readonly #command: MemcachedCommand;
-  /** Undefined when there is no such key. */
-  readonly #value: Uint8Array | undefined;
+  /** Its value is read only where it is used: it may be on the disk. */
+  readonly #exists: boolean;
 
   constructor(keySpace: KeySpace, command: MemcachedCommand, nowMs: number) {
     this.#database = keySpace.database(commonDatabase);
     this.#keySpace = keySpace;
     this.#nowMs = nowMs;
     this.#command = command;
-    this.#value = this.#database.string(command.key);
+    this.#exists = this.#database.has(command.key);
   }
 
   #deadlineOf(expirySeconds: number): number {
@@ -157,14 +157,13 @@ class Change {
 
   run(): Result {
     const { action, comparesCas } = this.#command;
-    const exists = this.#value !== undefined;
     switch (action) {
       case SET:
         return comparesCas ? this.#compareAndSet() : this.#store();
       case ADD:
-        return exists ? "notStored" : this.#store();
+        return this.#exists ? "notStored" : this.#store();
       case REPLACE:
-        return exists ? this.#store() : "notStored";
+        return this.#exists ? this.#store() : "notStored";
       case APPEND:
       case PREPEND:
         return this.#extend();
@@ -196,7 +195,7 @@ class Change {
 
   #compareAndSet(): Result {
     const { key, value, flags, cas, takesStale } = this.#command;
-    if (this.#value === undefined) {
+    if (!this.#exists) {
       return "notFound";
     }
     if (!this.#hasOtherCas) {
@@ -214,7 +213,7 @@ class Change {
 
   #extend(): Result {
     const { key, value: added, action } = this.#command;
-    const value = this.#value;
+    const value = this.#database.string(key);
     if (value === undefined) {
       return "notStored";
     }
@@ -245,16 +244,17 @@ class Change {
   #count(): Result {
     const { key, action, delta, value: initial, changesExpiry, expirySeconds } = this.#command;
     const database = this.#database;
-    if (this.#value === undefined) {
+    const value = database.string(key);
+    if (value === undefined) {
       return this.#createCounter(initial);
     }
-    if (this.#value.length === 0) {
+    if (value.length === 0) {
       return "notNumeric";
     }
     if (this.#hasOtherCas) {
       return "exists";
     }
-    const match = counter.exec(fromUtf8(this.#value.subarray(0, counterBytesMax)));
+    const match = counter.exec(fromUtf8(value.subarray(0, counterBytesMax)));
     const current = match === null ? undefined : BigInt(match[1] ?? "0");
     if (current === undefined || current >= 1n << 64n) {
       return "notNumeric";
@@ -289,7 +289,7 @@ class Change {
   #remove(): Result {
     const { key, action, changesExpiry, expirySeconds } = this.#command;
     const database = this.#database;
-    if (this.#value === undefined) {
+    if (!this.#exists) {
       return "notFound";
     }
     if (this.#hasOtherCas) {
