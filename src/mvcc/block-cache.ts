@@ -131,7 +131,7 @@ export class BlockCache {
       const cached = this.#blocks.oldest as Cached;
       const { name, block } = cached;
       const found = foundIndexesOf(block);
-      const foundBytes = found.reduce((sum, index) => sum + block.sizeAt(index), 0);
+      const foundBytes = sizeOfEvents(block, found);
       if (found.length > 0 && foundBytes <= block.bytes.length * condensedShareMax) {
         this.#drop(cached);
         this.#addPart(name, block.extract(found)).wholeFoundBits = block.foundBits;
@@ -194,9 +194,8 @@ export class BlockCache {
     if (block.partOfBytes > 0 || hits.length === 0 || hits.length > partEventsMax) {
       return;
     }
-    const part = block.extract(hits.sort((a, b) => a - b));
-    if (part.bytes.length * 2 < block.bytes.length) {
-      this.#addPart(name, part);
+    if (sizeOfEvents(block, hits) * 2 < block.bytes.length) {
+      this.#addPart(name, block.extract(hits.sort((a, b) => a - b)));
     }
   }
 
@@ -217,6 +216,10 @@ function foundIndexesOf({ count, foundBits }: HistoryBlock): number[] {
     }
   }
   return indexes;
+}
+
+function sizeOfEvents(block: HistoryBlock, indexes: readonly number[]): number {
+  return indexes.reduce((sum, index) => sum + block.sizeAt(index), 0);
 }
 
 function costOf(block: HistoryBlock): number {

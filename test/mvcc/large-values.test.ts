@@ -1,7 +1,8 @@
 // Values that are larger than a block of history.
 
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { equalBytes, utf8 } from "../../src/base/index.ts";
+import { HistoryBlock } from "../../src/mvcc/history-block.ts";
 import { ColdStore } from "./cold-store.ts";
 
 const large = new Uint8Array(100_000).fill(7);
@@ -23,6 +24,19 @@ describe("a large value", () => {
     expect(placesOfLarge(cold)).toEqual([true]);
     cold.put("small", "value");
     expect(placesOfLarge(cold)).toEqual([]);
+  });
+
+  it("is not copied when it leaves the cache after a read", () => {
+    const cold = new ColdStore();
+    cold.put("large", large);
+    cold.checkpoint();
+    cold.reopen();
+    const loads = (): number => cold.loadsOf(() => cold.store.value(utf8("large"))).block;
+    expect(loads()).toBe(1);
+    using extract = vi.spyOn(HistoryBlock.prototype, "extract");
+    cold.store.trim(0);
+    expect(extract).not.toHaveBeenCalled();
+    expect(loads()).toBe(1);
   });
 
   it("is not written again after a restart", () => {
