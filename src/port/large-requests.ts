@@ -36,10 +36,14 @@ export class LargeRequests {
     this.#clock = clock;
   }
 
+  get hasWaiting(): boolean {
+    return this.#waiting.size > 0;
+  }
+
   /** `onGranted` is called unless it is granted at once. `release` must follow in any case. */
   ask(sizeBytes: number, onGranted: () => void): Admission {
     const admission = new Admission(sizeBytes, onGranted);
-    if (this.#waiting.size === 0 && this.#hasRoomFor(admission)) {
+    if (!this.hasWaiting && this.#hasRoomFor(admission)) {
       this.#grant(admission);
     } else {
       this.#waiting.add(admission);

@@ -55,7 +55,7 @@ export class MemcachedMember {
     );
     this.mediumRequests = new LargeRequests(clock, waits);
     this.writeBacklog = new WriteBacklog(clock, waits);
-    this.input.isBehind = () => this.writeBacklog.isFull;
+    this.input.isBehind = () => this.writeBacklog.isFull || this.mediumRequests.hasWaiting;
     this.buffered = buffered;
     this.connections = parts.connections;
     this.metrics = new CommandMetrics(registry, requests.slow);

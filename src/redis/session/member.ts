@@ -151,7 +151,8 @@ export class RedisMember {
     this.largeRequests = new LargeRequests(clock, waits);
     this.mediumRequests = new LargeRequests(clock, waits);
     this.writeBacklog = new WriteBacklog(clock, waits);
-    this.input.isBehind = () => this.writeBacklog.isFull;
+    this.input.isBehind = () =>
+      this.writeBacklog.isFull || this.mediumRequests.hasWaiting || this.largeRequests.hasWaiting;
     this.blocked = new BlockedClients(data, clock, () => this.pause.forWrites());
     this.tracking = new Tracking(data, requests.handle, this.settings, clock);
     this.missingKeys = new MissingKeys(data);
