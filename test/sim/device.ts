@@ -56,6 +56,8 @@ export class Device {
   readonly #onPoint: (point: EffectPoint) => void;
   readonly #pending = new Set<Pending>();
   #failure: StorageError | undefined;
+  /** While reads hang: what goes on with each. */
+  #stalled: (() => void)[] | undefined;
   /** Added to every operation, milliseconds. */
   slowMs = 0;
   /** The next write fails, and after it every other. */
@@ -124,15 +126,29 @@ export class Device {
       const isLate = this.#tailMs > 0 && this.#rng.below(readsPerTail) === 0;
       const tailMs = isLate ? this.#rng.below(this.#tailMs) : 0;
       const delayMs = this.slowMs / 4 + 0.05 + this.#rng.below(100) / 200 + tailMs;
-      this.#process.after(delayMs, () => {
-        if (this.failsReads) {
+      const end = (): void => {
+        if (this.#stalled !== undefined) {
+          this.#stalled.push(end);
+        } else if (this.failsReads) {
           this.readFailedMs ??= this.#scheduler.nowMs;
           reject(new StorageError("simulated read: input/output error"));
         } else {
           resolve();
         }
-      });
+      };
+      this.#process.after(delayMs, end);
     });
+  }
+
+  /** No read ends until `resumeReads`. */
+  stallReads(): void {
+    this.#stalled ??= [];
+  }
+
+  resumeReads(): void {
+    const stalled = this.#stalled ?? [];
+    this.#stalled = undefined;
+    stalled.forEach((end) => this.#process.after(0, end));
   }
 
   /** The process or the machine stops: what was under way is lost, torn or whole. */

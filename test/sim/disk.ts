@@ -65,8 +65,8 @@ export class VirtualDisk {
   format = 1;
   /** Received states that are whole, and neither installed nor let go. */
   statesWaiting = 0;
-  /** Hears of each received state that is whole. */
-  onReceived: () => void = () => {};
+  /** Hears of each received state that is whole. What it returns is called if that is installed. */
+  onReceived: () => () => void = () => () => {};
   /** Resolves when a state has arrived; undefined if that takes no time. */
   arrival: (() => Promise<void>) | undefined;
 
@@ -296,14 +296,16 @@ class OpenVirtualDisk implements NodeDisk {
       used = true;
       disk.statesWaiting -= disk.device === this.#device ? 1 : 0;
     };
+    let onInstall: (() => void) | undefined;
     if (disk.device === this.#device) {
       disk.statesWaiting++;
-      disk.onReceived();
+      onInstall = disk.onReceived();
     }
     return {
       meta,
       install: async () => {
         use();
+        onInstall?.();
         await disk.install(this.#device, files, meta);
         const old = this.#engine;
         this.#engine = new VirtualEngine(files, this.#device);

@@ -77,11 +77,15 @@ export class Intruder {
         }
       });
     } else if (node.auth.enabled) {
+      // That is looked at before the caller is.
+      const { isStalled } = node;
       void door.refusalOfNobody(path).then((refusal) => {
         try {
           const code = refusal instanceof QuorateError ? refusal.code : undefined;
           demand(
-            code === "userEmpty" || code === "learnerRpcNotSupported",
+            code === "userEmpty" ||
+              code === "learnerRpcNotSupported" ||
+              (code === "diskStalled" && isStalled),
             () => `${name} answers ${path} to nobody: ${briefly(refusal ?? "served")}`,
           );
           world.marks.hit("nobody turned away");

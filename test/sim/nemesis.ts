@@ -13,6 +13,7 @@ import { Operator } from "./operator.ts";
 import type { FaultKind } from "./options.ts";
 import { loseSupporter } from "./lost-supporter.ts";
 import type { SimProcess } from "./process.ts";
+import { stallReads } from "./stalled-reads.ts";
 import type { World } from "./world.ts";
 
 const effectPoints: readonly EffectPoint[] = [
@@ -37,8 +38,8 @@ const needsOperator: readonly FaultKind[] = [
   "diskSetBack",
 ];
 
-/** The others must know the member's disk, and enough others must be sound. */
-const seldomPossible: readonly FaultKind[] = ["diskLost", "diskSetBack"];
+/** To lose a disk, the others must know it and be sound. Stalled reads seldom meet a snapshot. */
+const insisted: readonly FaultKind[] = ["diskLost", "diskSetBack", "stalledReads"];
 const insistEveryMs = 500;
 
 export class Nemesis {
@@ -81,7 +82,7 @@ export class Nemesis {
     if (options.faults.includes("diskSetBack")) {
       this.#diskFaults.begin();
     }
-    for (const kind of options.faults.filter((each) => seldomPossible.includes(each))) {
+    for (const kind of options.faults.filter((each) => insisted.includes(each))) {
       this.#insist(kind, this.#rng.below(options.faultSecs * 1000));
     }
     if (options.faults.length > 0) {
@@ -180,6 +181,8 @@ export class Nemesis {
         return this.#stepDown();
       case "leaveBehind":
         return this.#leaveBehind();
+      case "stalledReads":
+        return stallReads(world, this.#rng, this.#pair()?.other, this.#cutOff.bind(this));
       case "tornOverwrite":
         return this.#tearOverwrite();
       case "drift":
@@ -457,7 +460,9 @@ export class Nemesis {
         network.setFault(other.id, member.id, fault);
       }
     };
-    setAll({ ...healthyLink, cut: true });
+    if (!this.#isOver) {
+      setAll({ ...healthyLink, cut: true });
+    }
     scheduler.after(forMs, () => {
       if (!this.#isOver) {
         setAll(healthyLink);

@@ -37,6 +37,7 @@ export const faultKinds = [
   "diskLost",
   "diskSetBack",
   "lostSupporter",
+  "stalledReads",
 ] as const;
 
 export type FaultKind = (typeof faultKinds)[number];
@@ -118,6 +119,7 @@ const laterKinds: ReadonlyMap<FaultKind, { readonly stream: number; readonly one
     ["diskSetBack", { stream: 16, oneIn: 2 }],
     // Only where leaders read by a lease, which it attacks.
     ["lostSupporter", { stream: 22, oneIn: 2 }],
+    ["stalledReads", { stream: 41, oneIn: 3 }],
   ]);
 
 function chooseFaults(seed: number, rng: SeededRng, leaseReads: boolean): FaultKind[] {

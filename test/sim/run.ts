@@ -210,6 +210,7 @@ export class Life {
         world.kill(member, false);
       } else if (device !== undefined) {
         device.slowMs = 0;
+        device.resumeReads();
       }
       world.disarm(member);
       member.failsNextStart = false;

@@ -102,9 +102,10 @@ export class World {
 
   #followDisk(member: SimMember): void {
     member.disk.onReceived = () => {
-      const { applied, commit } = member.status() ?? { applied: 0, commit: 0 };
-      this.marks.count("snapshot received while applying", applied < commit ? 1 : 0);
+      const applied = (): number => member.status()?.applied ?? 0;
+      const before = applied();
       this.onReceived(member);
+      return () => this.marks.count("snapshot received while applying", Number(applied() > before));
     };
     member.disk.onWrote((entries, before) =>
       this.#guard(() => this.ledger.wrote(member, entries, before)),

@@ -255,5 +255,6 @@ export const raftMutants: readonly Mutant[] = [
     file: "src/raft/follower.ts",
     find: "if (core.log.applied === core.log.handedOut) {\n      this.#install(message);",
     replace: "if (core.log.applied >= 0) {\n      this.#install(message);",
+    flags: ["--faults", "stalledReads"],
   },
 ];
