@@ -9,7 +9,7 @@ import { KeySpace } from "../../src/types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../../src/wire/index.ts";
 import { CommandWorld } from "../redis/command-world.ts";
 
-const { SET, ADD, REPLACE, APPEND, INCREMENT, DELETE } = MemcachedCommandAction;
+const { SET, ADD, REPLACE, APPEND, INCREMENT, DELETE, INVALIDATE } = MemcachedCommandAction;
 const key = utf8("key");
 
 /** Its result, and how many values of keys it has read. */
@@ -32,6 +32,7 @@ const rows: readonly [string, Partial<MemcachedCommand>, string, number, string]
   ["replace", { action: REPLACE }, "done", 0, "2"],
   ["a cas that fails", { action: SET, comparesCas: true, cas: 99 }, "exists", 0, "1"],
   ["delete", { action: DELETE }, "done", 0, "notFound"],
+  ["md with I", { action: INVALIDATE }, "done", 1, "1"],
   ["append", { action: APPEND }, "done", 1, "12"],
   ["incr", { action: INCREMENT, delta: 5n }, "item", 1, "6"],
 ];
