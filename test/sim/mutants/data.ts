@@ -104,7 +104,7 @@ export const dataMutants: readonly Mutant[] = [
     file: "src/node/state/data-service.ts",
     find: "      this.#readSettings();\n      this.#parts.debt.clear();",
     replace: "      this.#parts.debt.clear();",
-    flags: ["--cache"],
+    flags: ["--cache", "--faults", "leaveBehind"],
   },
   {
     name: "lasting-key-evicted",

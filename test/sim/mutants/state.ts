@@ -90,6 +90,7 @@ export const stateMutants: readonly Mutant[] = [
     file: "src/watch/registry.ts",
     find: 'watcher.state === "synced" ? ((seen + 1) as Revision) : watcher.next;',
     replace: "seen as Revision;",
+    flags: ["--faults", "leaveBehind"],
   },
   {
     name: "txn-sees-own-writes",
