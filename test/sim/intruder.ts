@@ -77,7 +77,7 @@ export class Intruder {
         }
       });
     } else if (node.auth.enabled) {
-      // That is looked at before the caller is.
+      // A member whose disk hangs refuses some calls before it checks the caller.
       const { isStalled } = node;
       void door.refusalOfNobody(path).then((refusal) => {
         try {

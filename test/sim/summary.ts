@@ -37,7 +37,7 @@ const requiredMarks: Readonly<Record<string, number>> = {
   "engine batch hidden": 10,
   "snapshot installed": 400,
   "log read for a member": 40,
-  "snapshot received while applying": 1,
+  "snapshot received while applying": 5,
   "install finished at start": 60,
   "member added": 200,
   "member joined": 200,
