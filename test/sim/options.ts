@@ -137,6 +137,9 @@ function chooseFaults(seed: number, rng: SeededRng, leaseReads: boolean): FaultK
   return none ? [] : chosen;
 }
 
+/** A follower whose reads hang needs a snapshot only if the leader soon drops its log. */
+const shortLog: Partial<SimOptions> = { snapshotCount: 10, catchUpEntries: 0, segmentBytes: 4096 };
+
 export function chooseOptions(seed: number, overrides: Partial<SimOptions> = {}): SimOptions {
   const rng = new SeededRng(seed, 1);
   const heartbeatIntervalMs = pick(rng, [50, 100, 100, 200]);
@@ -188,7 +191,10 @@ export function chooseOptions(seed: number, overrides: Partial<SimOptions> = {})
     cache,
     leaseReads,
   };
-  return { ...chosen, ...overrides };
+  const hasShortLog =
+    (overrides.faults ?? chosen.faults).includes("stalledReads") &&
+    new SeededRng(seed, 42).below(2) === 0;
+  return { ...chosen, ...(hasShortLog && shortLog), ...overrides };
 }
 
 /** What shrinking may lower, and to what. */
