@@ -3,7 +3,8 @@
 // The connection's window is returned as data arrives, so no stream can block another. A stream's
 // window is returned as its messages reach their handler. A message larger than the window gets
 // the missing window at once if its connection and the server have room for it (ReceiveBudget);
-// otherwise it waits in a queue.
+// otherwise it waits in a queue. If the queue stands because clients do not send, those in it get
+// a little more window as a probe. A message gets back into the queue when that has been used.
 
 import { must } from "../base/index.ts";
 import { ConnectionError, errorCode, initialWindowBytes } from "./frame.ts";
@@ -16,6 +17,7 @@ export const connectionWindowBytes = 8 * 1024 * 1024;
 export const streamWindowBytes = 64 * 1024;
 const connectionCreditStep = 1024 * 1024;
 const streamCreditStep = streamWindowBytes / 2;
+const probeBytes = 16 * 1024;
 
 /** The receiving half of a stream's window. */
 export interface ReceiveWindow {
@@ -41,6 +43,8 @@ export class ReceiveCredit {
   #creditDue = 0;
   #grantedBytes = 0;
   readonly #waiting = new Set<ReceiveWindow>();
+  /** A message is probed once. Its client may be slow, and then it needs its whole window. */
+  readonly #probed = new Set<ReceiveWindow>();
 
   /** `onGranted` is told when a frame was written for a large message. */
   constructor(
@@ -83,6 +87,10 @@ export class ReceiveCredit {
   /** The same for its stream; false when the stream's window is exceeded, a stream error. */
   receivedOnStream(stream: ReceiveWindow, length: number): boolean {
     stream.receiveWindow -= length;
+    if (stream.wanted > 0 && stream.receiveWindow <= probeBytes / 2 && !this.#waiting.has(stream)) {
+      this.#waiting.add(stream);
+      this.#ask();
+    }
     return stream.receiveWindow >= 0;
   }
 
@@ -118,6 +126,7 @@ export class ReceiveCredit {
     const { granted, wanted } = stream;
     if (granted > 0 || wanted > 0) {
       this.#waiting.delete(stream);
+      this.#probed.delete(stream);
       this.#grantedBytes -= granted;
       stream.granted = 0;
       stream.wanted = 0;
@@ -147,18 +156,39 @@ export class ReceiveCredit {
     }
   }
 
-  readonly #grantNext = (): void => {
-    const stream = must(this.#waiting.values().next().value, "it has asked");
-    const bytes = stream.wanted;
-    this.#waiting.delete(stream);
-    stream.granted = streamWindowBytes + bytes;
-    this.#grantedBytes += stream.granted;
-    stream.wanted = 0;
-    stream.receiveWindow += bytes;
-    stream.creditDue -= bytes;
-    this.#budget.countArriving(stream, stream.granted);
-    this.#writer.windowUpdate(stream.id, bytes);
+  readonly #grantNext = (areClientsLate: boolean): void => {
+    const next = must(this.#waiting.values().next().value, "it has asked");
+    if (areClientsLate && this.#needsProbe(next)) {
+      this.#probeWaiting();
+    } else {
+      this.#waiting.delete(next);
+      next.granted = streamWindowBytes + (this.#probed.has(next) ? probeBytes : 0) + next.wanted;
+      this.#grantedBytes += next.granted;
+      this.#budget.countArriving(next, next.granted);
+      this.#widen(next, next.wanted);
+    }
     this.#onGranted();
     this.#ask();
   };
+
+  #needsProbe(stream: ReceiveWindow): boolean {
+    return stream.wanted > probeBytes && !this.#probed.has(stream);
+  }
+
+  #probeWaiting(): void {
+    for (const stream of this.#waiting) {
+      if (this.#needsProbe(stream)) {
+        this.#waiting.delete(stream);
+        this.#probed.add(stream);
+        this.#widen(stream, probeBytes);
+      }
+    }
+  }
+
+  #widen(stream: ReceiveWindow, bytes: number): void {
+    stream.wanted -= bytes;
+    stream.receiveWindow += bytes;
+    stream.creditDue -= bytes;
+    this.#writer.windowUpdate(stream.id, bytes);
+  }
 }

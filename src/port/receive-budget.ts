@@ -20,10 +20,16 @@ interface Counted {
   sinceMs: number | undefined;
 }
 
+/**
+ * Lets a request be sent. `areClientsLate` says that every waiting connection is called now,
+ * whether there is room or not, because those before it have not sent theirs.
+ */
+type Grant = (areClientsLate: boolean) => void;
+
 export class ReceiveBudget {
   readonly #counted = new Map<object, Counted>();
   /** One for each connection, so that they take turns. */
-  readonly #waiting: WaitingSet<() => void>;
+  readonly #waiting: WaitingSet<Grant>;
   #countedBytes = 0;
   #isGranting = false;
 
@@ -32,12 +38,12 @@ export class ReceiveBudget {
   }
 
   /** Calls `grant` once there is room for one more request, perhaps at once. */
-  ask(grant: () => void): void {
+  ask(grant: Grant): void {
     this.#waiting.add(grant);
     this.#grant(0);
   }
 
-  withdraw(grant: () => void): void {
+  withdraw(grant: Grant): void {
     this.#waiting.delete(grant);
   }
 
@@ -91,11 +97,12 @@ export class ReceiveBudget {
     this.#isGranting = true;
     let count = 0;
     for (const grant of this.#waiting) {
-      if (count++ >= countMin && this.#countedBytes >= budgetBytes) {
+      const areClientsLate = count++ < countMin;
+      if (!areClientsLate && this.#countedBytes >= budgetBytes) {
         break;
       }
       this.#waiting.delete(grant);
-      grant();
+      grant(areClientsLate);
     }
     this.#isGranting = false;
   }

@@ -4,6 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
 import { frameType } from "../../src/grpc/frame.ts";
+import { streamWindowBytes } from "../../src/grpc/receive-credit.ts";
 import { ReceiveBudget } from "../../src/port/index.ts";
 import { data, dataOf, grpcMessage, headers, reset, unaryRequest } from "./raw-h2.ts";
 import { VirtualServer } from "./virtual-server.ts";
@@ -34,11 +35,23 @@ function finish(server: VirtualServer): void {
   server.send(data(1, message.subarray(5)));
 }
 
+/** By how much the windows of streams were widened, each time. */
+function increments(server: VirtualServer, id?: number): number[] {
+  server.flush();
+  return server.parser.frames
+    .filter(({ type, streamId }) => type === frameType.windowUpdate && streamId !== 0)
+    .filter(({ streamId }) => id === undefined || streamId === id)
+    .map(({ payload }) => Buffer.from(payload).readUInt32BE(0));
+}
+
 function grantedCount(...servers: readonly VirtualServer[]): number {
-  servers.forEach((server) => server.flush());
-  return servers
-    .flatMap(({ parser }) => parser.frames)
-    .filter(({ type, streamId }) => type === frameType.windowUpdate && streamId !== 0).length;
+  return servers.flatMap((server) => increments(server)).filter((bytes) => bytes > 1e6).length;
+}
+
+/** A client that has only begun sends all that its window allows. */
+function fillWindow(server: VirtualServer, id = 1): void {
+  const allowedBytes = increments(server, id).reduce((a, b) => a + b, streamWindowBytes);
+  server.send(data(id, message.subarray(5, allowedBytes), false));
 }
 
 test("one connection gets a quarter, and its small calls pass", () => {
@@ -82,7 +95,54 @@ test("hundreds of clients that stop half-way hold up another for two ticks", () 
   budget.tick(60_000);
   expect(grantedCount(last)).toBe(0);
   budget.tick(61_000);
+  fillWindow(last);
   expect(grantedCount(last)).toBe(1);
+});
+
+test("clients that have all stood still take turns when they go on", () => {
+  const holders = beginEach(16);
+  const waiting = beginEach(300);
+  budget.tick(0);
+  budget.tick(1_000);
+  budget.tick(60_000);
+  waiting.forEach((server) => fillWindow(server));
+  expect(grantedCount(...waiting)).toBe(16);
+  // Each may send its request and no more.
+  const allowedBytes = (server: VirtualServer): number =>
+    increments(server).reduce((a, b) => a + b, streamWindowBytes);
+  expect([holders[0]!, waiting[0]!].map(allowedBytes)).toEqual([message.length, message.length]);
+});
+
+test("hundreds that send a little and stop again hold up another for two more ticks", () => {
+  beginEach(16);
+  const waiting = beginEach(300);
+  budget.tick(0);
+  budget.tick(1_000);
+  waiting.forEach((server) => fillWindow(server));
+  budget.tick(2_000);
+  expect(grantedCount(waiting.at(-1)!)).toBe(0);
+  budget.tick(3_000);
+  expect(grantedCount(waiting.at(-1)!)).toBe(1);
+});
+
+test("requests that stand still do not hold up the others of their connection", () => {
+  beginEach(16);
+  const server = begin(50);
+  budget.tick(0);
+  budget.tick(1_000);
+  server.send(reset(1));
+  fillWindow(server, 99);
+  expect(increments(server, 99)).toHaveLength(2);
+  expect(grantedCount(server)).toBe(1);
+});
+
+test("a request that lacks little gets it at once when others stand still", () => {
+  beginEach(300);
+  const short = grpcMessage(new Uint8Array(streamWindowBytes + 100));
+  const server = begin(0).send(headers(1, "/test.Echo/Hang"), data(1, short.subarray(0, 5), false));
+  budget.tick(0);
+  budget.tick(1_000);
+  expect(increments(server)).toEqual([short.length - streamWindowBytes]);
 });
 
 test("one that stops among busy ones frees only its own room", () => {
@@ -99,6 +159,7 @@ test("it is enough that half of the budget is late, since the halves may alterna
   beginEach(300);
   const last = begin(1);
   budget.tick(1_000);
+  fillWindow(last);
   expect(grantedCount(last)).toBe(1);
 });
 
