@@ -211,6 +211,19 @@ test("MONITOR shows the commands of a transaction only if it is executed", async
   ]);
 });
 
+test.each([
+  ["MONITOR", "MONITOR isn't allowed for DENY BLOCKING client"],
+  ["SSUBSCRIBE c", "SSUBSCRIBE isn't allowed for a DENY BLOCKING client"],
+])("%s in a transaction fails, and leaves the connection as it was", async (command, text) => {
+  await talk(world.connect(), [
+    ["MULTI", "+OK;"],
+    [command, "+QUEUED;"],
+    ["EXEC", `*1;-ERR ${text};`],
+    ["GET none", "$-1;"],
+    ["PING", "+PONG;"],
+  ]);
+});
+
 test("MONITOR shows no administration, and no password of MIGRATE", async () => {
   const migrate = "MIGRATE host 6379 k 0 1";
   const commands = ["CLIENT LIST", "ACL USERS", "CONFIG GET hz", "CLIENT ID"];

@@ -37,6 +37,12 @@ const sessionCommandsMsMax = 2_000;
 
 const aborted = "EXECABORT Transaction discarded because of previous errors.";
 
+/** Redis queues these, and refuses them when their turn comes. */
+const refusals: ReadonlyMap<string, string> = new Map([
+  ["monitor", "ERR MONITOR isn't allowed for DENY BLOCKING client"],
+  ["ssubscribe", "ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client"],
+]);
+
 /** Messages behind a script or a change of subscriptions would overtake it: they follow alone. */
 function messagesOf(
   session: Session,
@@ -204,11 +210,15 @@ async function repliesOf(
 
 async function run(session: Session, { command, args }: SessionCall): Promise<Answer> {
   const sinceMs = performance.now();
+  const refusal = refusals.get(command.name);
   let answer: Answer;
   try {
     // AUTH or ACL SETUSER may stand before it.
     answer =
-      session.acl?.denialOf(command.name, args) ?? (await executeOnSession(session, command, args));
+      session.acl?.denialOf(command.name, args) ??
+      (refusal === undefined
+        ? await executeOnSession(session, command, args)
+        : new ErrorReply(refusal));
   } catch (error) {
     answer = errorReplyOf(error);
   }
