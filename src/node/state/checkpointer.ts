@@ -47,6 +47,14 @@ export interface CheckpointerHooks {
   onFatal(error: unknown): void;
 }
 
+/** Somebody waits for the next checkpoint. */
+interface PointRequest {
+  readonly sync: boolean;
+  readonly use: (meta: SnapshotMeta) => void;
+  /** Of the checkpoint that serves it, once that has begun. */
+  write: Promise<void> | undefined;
+}
+
 export class Checkpointer {
   readonly #clock: Clock;
   readonly #wal: Wal;
@@ -55,6 +63,8 @@ export class Checkpointer {
   readonly #hooks: CheckpointerHooks;
   #engine: Engine;
   #running: Promise<void> | undefined;
+  /** Under load one checkpoint begins as the last one ends, so there is no gap to wait for. */
+  readonly #requests = new Set<PointRequest>();
   #pendingWrite: SnapshotMeta | undefined;
   #timer: Timer | undefined;
   #written: LogIndex;
@@ -100,7 +110,9 @@ export class Checkpointer {
     if (!this.#mayStart) {
       return;
     }
-    if (this.#source.pendingBytes() >= pendingBytesLimit || this.#cutDue()) {
+    if (this.#requests.size > 0) {
+      void this.#begin(this.#cutDue());
+    } else if (this.#source.pendingBytes() >= pendingBytesLimit || this.#cutDue()) {
       this.#start();
     } else {
       this.#timer ??= this.#clock.after(idleDelayMs, () => {
@@ -135,22 +147,23 @@ export class Checkpointer {
     options: { readonly sync: boolean },
     use: (meta: SnapshotMeta, engine: Engine) => T,
   ): Promise<T> {
-    while (this.#busy !== undefined) {
+    let used: { readonly value: T } | undefined;
+    const request: PointRequest = {
+      sync: options.sync,
+      use: (meta) => {
+        used = { value: use(meta, this.#engine) };
+      },
+      write: undefined,
+    };
+    this.#requests.add(request);
+    while (request.write === undefined && this.#busy !== undefined) {
       const { suspended } = this;
       await this.#busy;
-      if (suspended && this.#stopped) {
+      if (suspended && this.#stopped && this.#requests.delete(request)) {
         throw new QuorateError("stopped");
       }
     }
-    let used: { readonly value: T } | undefined;
-    const write = this.#write(options.sync, (meta) => {
-      used = { value: use(meta, this.#engine) };
-    });
-    this.#running = write.then(
-      () => this.#ended(),
-      () => this.#ended(),
-    );
-    await write;
+    await (request.write ?? this.#begin(false));
     return must(used).value;
   }
 
@@ -197,15 +210,28 @@ export class Checkpointer {
   }
 
   #start(): void {
-    if (!this.#isBehind) {
-      return;
+    if (this.#isBehind) {
+      void this.#begin(this.#cutDue());
     }
+  }
+
+  /** A checkpoint, which serves all requests. Its failure is fatal, and need not be handled. */
+  #begin(isCutDue: boolean): Promise<void> {
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#running = this.#write(this.#cutDue()).then(
+    const requests = [...this.#requests];
+    this.#requests.clear();
+    const write = this.#write(isCutDue || requests.some(({ sync }) => sync), (meta) =>
+      requests.forEach(({ use }) => use(meta)),
+    );
+    for (const request of requests) {
+      request.write = write;
+    }
+    this.#running = write.then(
       () => this.#ended(),
       () => this.#ended(),
     );
+    return write;
   }
 
   #ended(): void {
@@ -220,7 +246,7 @@ export class Checkpointer {
     return this.#source.applied() !== this.#written || this.#source.pendingBytes() > 0;
   }
 
-  async #write(sync: boolean, use: (meta: SnapshotMeta) => void = () => {}): Promise<void> {
+  async #write(sync: boolean, use: (meta: SnapshotMeta) => void): Promise<void> {
     try {
       await this.#writePoint(sync, use);
     } catch (error) {
