@@ -110,11 +110,26 @@ test("the point is taken between two commands that are applied in parts", async 
   expect(onPoint).toHaveBeenCalledExactlyOnceWith(0);
 });
 
-test("who waits while another state is put in place is refused when the member stops", async () => {
-  const { checkpointer, batches } = new Member();
-  await checkpointer.suspend();
-  const flushed = checkpointer.flush({ sync: false });
-  await checkpointer.stop();
-  await expect(flushed).rejects.toMatchObject({ code: "stopped" });
-  expect(batches).toEqual([]);
-});
+test.each(["another state", "a command"])(
+  "a member that stops writes nothing for those who wait for %s, or come later",
+  async (obstacle) => {
+    const member = new Member();
+    const { checkpointer, batches } = member;
+    const pause = makeLatch();
+    if (obstacle === "a command") {
+      member.pause = pause;
+    } else {
+      await checkpointer.suspend();
+    }
+    const flushed = checkpointer.flush({ sync: false });
+    member.pause = undefined;
+    pause.open();
+    await checkpointer.stop();
+    const late = checkpointer.flush({ sync: false });
+    const outcomes = Promise.allSettled([flushed, late]);
+    await setImmediate();
+    expect(batches).toEqual([]);
+    const refusal = { reason: { code: "stopped" } };
+    expect(await outcomes).toMatchObject([refusal, refusal]);
+  },
+);

@@ -156,15 +156,23 @@ export class Checkpointer {
       write: undefined,
     };
     this.#requests.add(request);
-    while (request.write === undefined && this.#busy !== undefined) {
-      const { suspended } = this;
+    while (request.write === undefined && this.#busy !== undefined && !this.#stopped) {
       await this.#busy;
-      if (suspended && this.#stopped && this.#requests.delete(request)) {
-        throw new QuorateError("stopped");
-      }
+    }
+    // The member may have stopped for a doubt about its state.
+    if (this.#stopped && this.#requests.delete(request)) {
+      throw new QuorateError("stopped");
     }
     await (request.write ?? this.#begin(false));
     return must(used).value;
+  }
+
+  /** The same as `flush`, for a member that has stopped in good order. */
+  async flushStopped(options: { readonly sync: boolean }): Promise<void> {
+    if (this.suspended) {
+      throw new QuorateError("stopped");
+    }
+    await this.#begin(options.sync);
   }
 
   /** No checkpoints until `resume`, while another state is put in place. */

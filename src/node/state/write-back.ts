@@ -16,7 +16,7 @@ export async function writeBack(
   const endMs = clock.monotonicMs() + writeBackMsMax;
   stores.writeBack();
   while (!stores.isWrittenBack && clock.monotonicMs() < endMs) {
-    await checkpointer.flush({ sync: false });
+    await checkpointer.flushStopped({ sync: false });
   }
-  await checkpointer.flush({ sync: true });
+  await checkpointer.flushStopped({ sync: true });
 }
