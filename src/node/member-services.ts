@@ -262,6 +262,7 @@ export function makeSpaceWatch(parts: ServiceParts): SpaceWatch {
       compactedRevision: () =>
         core.machine.state.store.compactedRevision + core.machine.state.data.compactedRevision,
       isCompacting: () => core.machine.state.stores.compactionPending,
+      flush: () => core.checkpointer.flush({ sync: false }),
       propose: (kind, encoded) => parts.propose(kind, encoded),
       onReclaim: (elapsedMs) => metrics.work.reclaim(elapsedMs),
       onFatal: (error) => parts.onFatal(error),

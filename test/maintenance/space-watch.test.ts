@@ -18,8 +18,11 @@ class World {
   /** What a pass leaves. */
   afterPass = 100 * mebibyte;
   passMs = 0;
+  /** Until then the engine lacks what compaction has deleted, and a pass wins nothing. */
+  writtenAtMs = 0;
   readonly passesAtMs: number[] = [];
   #pass: { readonly endMs: number; readonly end: (wonBytes: number) => void } | undefined;
+  #onWritten: (() => void) | undefined;
   readonly #watch: SpaceWatch;
 
   constructor() {
@@ -27,6 +30,9 @@ class World {
       sizeBytes: () => this.size,
       reclaim: () => {
         this.passesAtMs.push(this.nowMs);
+        if (this.nowMs < this.writtenAtMs) {
+          return Promise.resolve(0);
+        }
         return new Promise<number>((end) => {
           this.#pass = { endMs: this.nowMs + this.passMs, end };
         });
@@ -42,6 +48,10 @@ class World {
       engine: () => engine,
       compactedRevision: () => this.compacted,
       isCompacting: () => this.isCompacting,
+      flush: () =>
+        new Promise<void>((resolve) => {
+          this.#onWritten = resolve;
+        }),
       propose: () => Promise.reject(new Error("nothing is proposed")),
       onReclaim: () => {},
       onFatal: (error: unknown) => {
@@ -60,6 +70,10 @@ class World {
   async run(forMs: number, everyMs = 1_000): Promise<void> {
     for (const endMs = this.nowMs + forMs; this.nowMs < endMs; this.nowMs += everyMs) {
       this.#watch.tick(this.nowMs);
+      if (this.nowMs >= this.writtenAtMs) {
+        this.#onWritten?.();
+        await Promise.resolve();
+      }
       if (this.#pass !== undefined && this.nowMs >= this.#pass.endMs) {
         const before = this.size;
         this.size = Math.min(this.size, this.afterPass);
@@ -80,6 +94,28 @@ test("a compaction that leaves the files half as large again as the data begins 
   await world.run(minuteMs);
   expect(world.passesAtMs).toHaveLength(1);
   expect(world.size).toBe(100 * mebibyte);
+});
+
+test("a pass waits until a slow disk has what compaction deleted", async () => {
+  const world = new World();
+  world.size = 200 * mebibyte;
+  world.compacted = 2;
+  world.writtenAtMs = 10_000;
+  await world.run(minuteMs);
+  expect(world.passesAtMs).toEqual([10_000]);
+  expect(world.size).toBe(100 * mebibyte);
+});
+
+test("files that catch up with the data in memory are no garbage", async () => {
+  const world = new World();
+  world.size = 0;
+  await world.run(minuteMs);
+  world.size = 100 * mebibyte;
+  world.inUse = 0;
+  world.unswept = world.size;
+  world.isCompacting = true;
+  await world.run(minuteMs);
+  expect(world.passesAtMs).toEqual([]);
 });
 
 test("space that a pass cannot win is tried again, less and less often", async () => {
@@ -188,7 +224,7 @@ test("the rest after a long pass that won little ends when much garbage has come
   expect(world.passesAtMs).toEqual([0, 21_000]);
 });
 
-test("after a long pass, what compaction did last has time to get to the files", async () => {
+test("the next pass after a long one waits a little for further compactions", async () => {
   const world = new World();
   world.isCompacting = true;
   world.size = 300 * mebibyte;

@@ -45,7 +45,7 @@ const vainPauseMsMax = 12 * 3_600_000;
 const littleWon = 1 / 32;
 /** So many times what is worth a pass does not wait for the end of a compaction. */
 const urgentShare = 2;
-/** What compaction did last is on its way to the engine for so long, milliseconds. */
+/** Compactions that follow each other within this time share a pass, milliseconds. */
 const settleMs = 2_000;
 
 export interface SpaceWatchNode {
@@ -65,6 +65,8 @@ export interface SpaceWatchNode {
   compactedRevision(): number;
   /** Whether compaction still has something to free. */
   isCompacting(): boolean;
+  /** Resolves when the engine has all that was applied and compacted so far. */
+  flush(): Promise<void>;
   propose(kind: CommandKind, encoded: Uint8Array): Promise<CommandResult>;
   /** A pass begins (undefined), or has ended. */
   onReclaim(elapsedMs: number | undefined): void;
@@ -135,7 +137,7 @@ export class SpaceWatch {
   }
 
   /**
-   * After a compaction has ended and been written out, and now and then besides. `hasGrown`: there
+   * After a compaction has ended, and now and then besides. `hasGrown`: there
    * is more to win than the last pass left.
    */
   #isReclaimDue(hasGrown: boolean, nowMs: number): boolean {
@@ -159,7 +161,8 @@ export class SpaceWatch {
     return {
       excess,
       worthBytes: stored * excessShareMin + excessBytesMin,
-      freeable: excess - unswept,
+      // The files lack the latest writes.
+      freeable: Math.max(0, excess - unswept),
       // A pass reads the rows of unswept blocks too.
       growthBytes: Math.max(growthBytesMin, Math.max(stored, unswept / 2) * growthShareMin),
     };
@@ -196,10 +199,11 @@ export class SpaceWatch {
     const isEarly = this.#node.isCompacting();
     let wonBytes = 0;
     try {
+      await this.#node.flush();
       wonBytes = (await engine.reclaim?.(() => this.#isPressing())) ?? 0;
     } catch (error) {
       // A store that was closed or replaced meanwhile has nothing to give back.
-      if (engine === this.#node.engine()) {
+      if (engine === this.#node.engine() && !isUnavailable(error)) {
         throw error;
       }
     }
