@@ -64,6 +64,21 @@ it.each([
   expect(hashOf(cold, "beginCopyHash", 200 as Revision).events).toBe(cold.store.keyCount);
 });
 
+it("begins anew when the store is compacted meanwhile, unless that passes its revision", () => {
+  const cold = filled(100_000);
+  const [walk, passed] = [190, 120].map((revision) => cold.store.beginHash(revision as Revision));
+  for (let step = 0; step < 50; step++) {
+    expect(cold.attempt(() => walk!.step() && passed!.step())).toBe(true);
+  }
+  cold.store.compact(150 as Revision);
+  const fresh = cold.store.beginHash(190 as Revision);
+  while (cold.attempt(() => walk!.step()) || cold.attempt(() => fresh.step())) {
+    cold.attempt(() => cold.store.compactStep());
+  }
+  expect([walk!.hash, walk!.compactedRevision]).toEqual([fresh.hash, 150]);
+  expect(() => passed!.step()).toThrow("compacted");
+});
+
 it("exports the pairs that were current at the compacted revision", () => {
   const cold = filled(100_000);
   const revision = 190 as Revision;

@@ -64,6 +64,7 @@ export async function startMember(
     port?: number;
     scheme?: "http" | "https";
     transport?: PeerTransport;
+    clock?: Clock;
   } = {},
 ): Promise<TestMember> {
   const counts = {} as TestMember["counts"];
@@ -74,7 +75,7 @@ export async function startMember(
     memberId,
     listenUrls: [`${scheme}://127.0.0.1:${options.port ?? 0}`],
     transport: options.transport,
-    clock: testClock,
+    clock: options.clock ?? testClock,
     rng: new SeededRng(id),
     logger: silentLogger,
     metrics: countingMetrics(counts),

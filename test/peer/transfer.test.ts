@@ -1,8 +1,12 @@
+import type { Socket } from "node:net";
 import { describe, expect, test } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/index.ts";
 import type { MemberId } from "../../src/base/index.ts";
-import type { PeerHandlers } from "../../src/peer/index.ts";
+import { makeLatch } from "../../src/node/loop/latch.ts";
+import type { PeerHandlers, PeerTransport } from "../../src/peer/index.ts";
 import { PeerError } from "../../src/peer/index.ts";
+import { tcpTransport } from "../../src/peer/transport.ts";
+import { ManualClock } from "../api/harness.ts";
 import { countReachable } from "../support/reachable.ts";
 import { connected, frame, introduce, startMember, until } from "./peer-fixtures.ts";
 import type { TestMember } from "./peer-fixtures.ts";
@@ -227,5 +231,76 @@ describe("a state transfer", () => {
     await a.network.close();
     expect(await sending).toMatch(/^aborted/);
     expect(from.ended).toBe(true);
+  });
+});
+
+describe("a state transfer that stands still", () => {
+  /** Each member has a clock of its own, which moves when the test says so. */
+  async function begin(onSnapshot: PeerHandlers["onSnapshot"], chunks: Source["chunks"]) {
+    const [senderClock, receiverClock] = [new ManualClock(), new ManualClock()];
+    let hasBegun = false;
+    const overrides: Partial<PeerHandlers> = {
+      onSnapshot: (...received) => {
+        hasBegun = true;
+        return onSnapshot(...received);
+      },
+    };
+    const sockets: Socket[] = [];
+    const transport: PeerTransport = {
+      connect: (...target) => sockets[sockets.push(tcpTransport.connect(...target)) - 1]!,
+      listen: (url, onSocket) =>
+        tcpTransport.listen(url, (socket) => onSocket(sockets[sockets.push(socket) - 1]!)),
+    };
+    const sender = await startMember(1, { clock: senderClock, transport });
+    const receiver = await startMember(2, { clock: receiverClock, transport, overrides });
+    introduce(sender, receiver);
+    const outcome = reasonOf(sender.network.sendSnapshot(receiver.id, header, chunks));
+    await until(() => hasBegun);
+    return { senderClock, receiverClock, sockets, outcome };
+  }
+
+  const never = (): Promise<never> => new Promise(() => undefined);
+  const hanging: Source["chunks"] = { [Symbol.asyncIterator]: () => ({ next: never }) };
+
+  test("is given up by the sender after 30 seconds", async () => {
+    const { senderClock, outcome } = await begin(never, hanging);
+    senderClock.advance(30_000);
+    expect(await outcome).toBe("timeout: state transfer stood still for 30000 ms");
+  });
+
+  test("is given up by the receiver after 30 seconds", async () => {
+    let reading = Promise.resolve();
+    const { receiverClock, outcome } = await begin((_from, _head, chunks) => {
+      reading = chunks[Symbol.asyncIterator]().next().then(never);
+      return reading;
+    }, hanging);
+    receiverClock.advance(30_000);
+    expect(await reasonOf(reading)).toBe("timeout: state transfer stood still for 30000 ms");
+    expect(await outcome).toMatch(/^unreachable: state transfer broke off/);
+  });
+
+  test("goes on if only the receiver's disk is slow, which sends signs of life", async () => {
+    const disk = makeLatch();
+    let count = 0;
+    const mebibyte = 1024 * 1024;
+    const { senderClock, receiverClock, sockets, outcome } = await begin(
+      async (_from, _head, chunks) => {
+        await disk.opened;
+        for await (const _ of chunks) {
+          count++;
+        }
+      },
+      source(100, mebibyte).chunks,
+    );
+    await until(() => sockets.some((socket) => socket.bytesRead > mebibyte && socket.isPaused()));
+    const sending = sockets.find(({ bytesWritten }) => bytesWritten > mebibyte)!;
+    for (let seconds = 0; seconds < 100; seconds += 5) {
+      const { bytesRead } = sending;
+      senderClock.advance(5_000);
+      receiverClock.advance(5_000);
+      await until(() => sending.bytesRead > bytesRead);
+    }
+    disk.open();
+    expect([await outcome, count]).toEqual(["delivered", 100]);
   });
 });
