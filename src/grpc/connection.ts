@@ -133,10 +133,6 @@ export class Connection implements CallOwner {
     return this.#closing;
   }
 
-  get draining(): boolean {
-    return this.#draining;
-  }
-
   get streamCount(): number {
     return this.#streams.size;
   }

@@ -168,10 +168,6 @@ export class DynamicTable {
     this.#mask = capacity - 1;
   }
 
-  get count(): number {
-    return this.#count;
-  }
-
   get sizeBytes(): number {
     return this.#sizeBytes;
   }

@@ -293,13 +293,6 @@ export class HistoryBlock {
     return this.#isAt(index, revision, sub) ? index : -1;
   }
 
-  /** The same for any position; one that is outside costs little. */
-  indexWithin(revision: number, sub: number): number {
-    return revision < this.firstRevision || revision > this.lastRevision
-      ? -1
-      : this.indexOf(revision, sub);
-  }
-
   /** Index of the first event at or after a position. */
   lowerBound(revision: number, sub: number): number {
     const guess = this.#guess(revision, sub);

@@ -42,10 +42,6 @@ export class LogImage {
     }
   }
 
-  get snapshot(): SnapshotMeta | undefined {
-    return this.#snapshot;
-  }
-
   get lastIndex(): LogIndex {
     return ((this.#base ?? this.#snapshot?.index ?? 0) + this.#entries.length) as LogIndex;
   }

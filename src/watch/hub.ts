@@ -80,11 +80,6 @@ export class WatchHub {
     this.#registry = new WatchRegistry(store, options.rng);
   }
 
-  /** The last revision published. */
-  get revision(): Revision {
-    return this.#registry.revision;
-  }
-
   /** Watchers wait for `catchUp`. */
   get hasCatchUp(): boolean {
     return this.#registry.behind.size > 0;

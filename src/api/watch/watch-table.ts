@@ -86,10 +86,6 @@ export class WatchTable {
       this.delete(watchId);
     }
   }
-
-  entries(): IterableIterator<[bigint, Watch]> {
-    return this.#watches.entries();
-  }
 }
 
 function keyBytesOf({ key, rangeEnd }: WatchOptions): number {
