@@ -1,14 +1,14 @@
 // How much memory a reply takes while it waits for its client.
 
 import { BulkStrings } from "./bulk-strings.ts";
-import { isList, type Reply } from "./reply.ts";
+import { ErrorReply, isList, type Reply } from "./reply.ts";
 
 /** Of a number, or of the length and the line ends around a string. */
 const itemBytes = 12;
 
 /** About as many bytes as are sent. */
 export function sizeOfReply(reply: Reply | undefined): number {
-  if (reply instanceof Uint8Array) {
+  if (reply instanceof Uint8Array || typeof reply === "string") {
     return itemBytes + reply.length;
   }
   if (typeof reply !== "object" || reply === null) {
@@ -19,6 +19,12 @@ export function sizeOfReply(reply: Reply | undefined): number {
   }
   if (reply instanceof BulkStrings) {
     return reply.sizeBytes;
+  }
+  if (reply instanceof ErrorReply) {
+    return itemBytes + reply.message.length;
+  }
+  if ("text" in reply) {
+    return itemBytes + reply.text.length;
   }
   return "items" in reply ? sizeOfItems(reply.items) : itemBytes;
 }
