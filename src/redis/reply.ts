@@ -138,6 +138,15 @@ export function isList(reply: Reply): reply is readonly Reply[] {
   return Array.isArray(reply);
 }
 
+/** Cut to an integer of 64 bits. What does not fit becomes the least one, as in Redis. */
+export function integerReplyOf(value: number): number | bigint {
+  const whole = Math.trunc(value);
+  if (Number.isSafeInteger(whole)) {
+    return whole === 0 ? 0 : whole;
+  }
+  return Number.isFinite(whole) && Math.abs(whole) < 2 ** 63 ? BigInt(whole) : -(2n ** 63n);
+}
+
 export function mapReplyOf(fields: Readonly<Record<string, Reply>>): MapReply {
   return new MapReply(inTurns(Object.keys(fields), utf8, (name) => fields[name] as Reply));
 }

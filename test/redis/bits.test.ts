@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { greatestOf, SeededRng, utf8 } from "../../src/base/index.ts";
 import { chosenSeed } from "../support/seed.ts";
 import { CommandWorld } from "./command-world.ts";
+import { answerHere } from "./compare/compare.ts";
 
 it("reads and writes bits", () => {
   const world = new CommandWorld();
@@ -99,4 +100,31 @@ it("estimates how many different elements there were", () => {
   expect(world.run("PFCOUNT c")).toBe(world.run("PFCOUNT a b"));
   world.run("SET s text");
   expect(world.run("PFADD s x")).toBe("WRONGTYPE Key is not a valid HyperLogLog string value.");
+});
+
+/** A dense HyperLogLog whose first registers have one value, and all others another. */
+function denseOf(firstCount: number, first: number, other: number): Uint8Array {
+  const bytes = Buffer.alloc(12_304);
+  bytes.write("HYLL");
+  for (let group = 0; group < 4_096; group++) {
+    // Four registers of six bits each.
+    bytes.writeUIntLE((4 * group < firstCount ? first : other) * 0x41041, 16 + 3 * group, 3);
+  }
+  return bytes;
+}
+
+// The answers are those of Redis 7.0.
+it.each([
+  [100, 51, 20, ":12468759305"],
+  [8_000, 51, 0, ":12712"],
+  [16_000, 51, 40, ":550579434398095936"],
+  [0, 0, 50, ":-9223372036854775808"],
+  [0, 0, 51, ":-9223372036854775808"],
+])("counts %i registers of %i among those of %i as an integer", (count, first, other, answer) => {
+  const world = new CommandWorld();
+  world.run("SET", "full", denseOf(count, first, other));
+  world.run("PFMERGE merged full");
+  for (const keys of [["full"], ["merged"], ["full", "none"]]) {
+    expect(answerHere(world, ["PFCOUNT", ...keys], 2)).toBe(answer);
+  }
 });

@@ -8,6 +8,7 @@ import {
   type BooleanReply,
   DoubleReply,
   ErrorReply,
+  integerReplyOf,
   isList,
   KeyedReply,
   MapReply,
@@ -49,7 +50,7 @@ export class ReplyWriter extends Output {
     if (reply instanceof Uint8Array) {
       this.#bulk(reply);
     } else if (typeof reply === "number") {
-      this.decimalLine(markers.integer, reply);
+      this.#integer(reply);
     } else if (typeof reply === "string") {
       this.#line(markers.simple, reply);
     } else if (reply === null) {
@@ -93,6 +94,15 @@ export class ReplyWriter extends Output {
       this.#strings(reply, isNew);
     } else {
       this.#writeScalar(reply, isNew);
+    }
+  }
+
+  #integer(value: number): void {
+    if (Number.isSafeInteger(value)) {
+      this.decimalLine(markers.integer, value);
+    } else {
+      // An estimate may be infinite, or beyond what clients can read.
+      this.write(integerReplyOf(value));
     }
   }
 

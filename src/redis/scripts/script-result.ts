@@ -6,6 +6,7 @@ import {
   BooleanReply,
   DoubleReply,
   ErrorReply,
+  integerReplyOf,
   MapReply,
   type Reply,
   SetReply,
@@ -51,7 +52,7 @@ export class ScriptResult {
       case luaTypes.string:
         return lua.bytesAt(-1);
       case luaTypes.number:
-        return integerOf(lua.numberAt(-1));
+        return integerReplyOf(lua.numberAt(-1));
       case luaTypes.boolean:
         if (this.#hasBooleans) {
           return new BooleanReply(lua.booleanAt(-1));
@@ -157,13 +158,4 @@ export class ScriptResult {
     }
     return items;
   }
-}
-
-/** Cut to an integer of 64 bits. */
-function integerOf(value: number): number | bigint {
-  const whole = Math.trunc(value);
-  if (Number.isSafeInteger(whole)) {
-    return whole === 0 ? 0 : whole;
-  }
-  return Number.isFinite(whole) && Math.abs(whole) < 2 ** 63 ? BigInt(whole) : -(2n ** 63n);
 }
