@@ -31,6 +31,9 @@ it.each([
   ["GETKEYS EVAL text 0", ""],
   ["GETKEYS PING", "-ERR The command has no key arguments"],
   ["GETKEYS GET", "-ERR Invalid number of arguments specified for command"],
+  ["GETKEYS OBJECT ENCODING", "-ERR Invalid number of arguments specified for command"],
+  ["GETKEYS OBJECT ENCODING a b", "-ERR Invalid number of arguments specified for command"],
+  ["GETKEYSANDFLAGS MEMORY USAGE", "-ERR Invalid number of arguments specified for command"],
   ["GETKEYSANDFLAGS NEVER a", "-ERR Invalid command specified"],
 ])("%s: %s", async (line, answer) => {
   expect(await ask(line)).toBe(answer);

@@ -1,6 +1,6 @@
 // COMMAND: what commands there are. Clients ask which arguments are keys.
 
-import { utf8 } from "../../base/index.ts";
+import { ownValue, utf8 } from "../../base/index.ts";
 import { latin1, lowerCase, optionOf, syntaxError } from "../commands/arguments.ts";
 import { categoriesOf, namesOf } from "../commands/categories.ts";
 import type { Command } from "../commands/command.ts";
@@ -80,7 +80,8 @@ function findKeys({ member }: Session, [name, ...args]: readonly Uint8Array[]) {
   if (entry === undefined) {
     throw new ErrorReply(unknownCommand);
   }
-  if (!fitsArity(entry.arity, args.length + 1)) {
+  const arity = ownValue(entry.subcommands ?? {}, optionOf(args[0])) ?? entry.arity;
+  if (!fitsArity(arity, args.length + 1)) {
     throw new ErrorReply("ERR Invalid number of arguments specified for command");
   }
   const keys = keysAmong(entry, args);
