@@ -50,8 +50,8 @@ const rows: readonly (readonly [names: string, defaultText: string, kind: Settin
   ["dbfilename", "dump.rdb", text],
   ["dir", "", fixed],
   ["hash-max-listpack-entries hash-max-ziplist-entries", "512", size],
-  ["hash-max-listpack-value hash-max-ziplist-value", "64", size],
-  ["hll-sparse-max-bytes", "3000", size],
+  ["hash-max-listpack-value hash-max-ziplist-value", "64", memory],
+  ["hll-sparse-max-bytes", "3000", memory],
   ["hz", "10", count],
   ["io-threads", "1", fixed],
   ["latency-monitor-threshold", "0", size],
@@ -99,7 +99,7 @@ const rows: readonly (readonly [names: string, defaultText: string, kind: Settin
   ["timeout", "0", count],
   ["tracking-table-max-keys", "1000000", size],
   ["zset-max-listpack-entries zset-max-ziplist-entries", "128", size],
-  ["zset-max-listpack-value zset-max-ziplist-value", "64", size],
+  ["zset-max-listpack-value zset-max-ziplist-value", "64", memory],
 ];
 
 /** The first of several names is the one that counts; the others are older. */
