@@ -27,7 +27,7 @@ type LuaFunction =
   | `lua_${"insert" | "isnumber" | "newstate"}`
   | `lua_${"next" | "pcall" | "pushcclosure"}`
   | `lua_${"pushlstring" | "pushvalue" | "rawget" | "rawgeti"}`
-  | `lua_${"objlen" | "rawset" | "rawseti" | "remove" | "replace" | "sethook" | "settop"}`
+  | `lua_${"objlen" | "rawset" | "rawseti" | "replace" | "sethook" | "settop"}`
   | `lua_${"tocfunction" | "tolstring" | "tonumber" | "topointer" | "type"}`
   | `luaL_${"loadbuffer" | "where"}`
   | `emscripten_stack_${"get_base" | "get_end" | "init"}`

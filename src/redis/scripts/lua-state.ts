@@ -369,10 +369,6 @@ export class LuaState {
     this.#moveTop(1);
   }
 
-  remove(index: number): void {
-    this.#code.lua_remove(this.#thread, index);
-  }
-
   insert(index: number): void {
     this.#code.lua_insert(this.#thread, index);
   }
