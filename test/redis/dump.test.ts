@@ -63,6 +63,25 @@ it("writes what Redis reads, and reads what older ones wrote", () => {
   expect(world.run("ZRANGE zset 0 -1 WITHSCORES")).toEqual(["a", 1.5, "b", Infinity]);
 });
 
+it("reads small numbers and long texts in a ziplist", () => {
+  const world = new CommandWorld();
+  const long = "x".repeat(16_384);
+  // The long one has its length in four bytes, and so has the element behind it.
+  const elements = `00f1 02fd 028000004000${"78".repeat(long.length)} fe06400000f2`;
+  const ziplist = `1b400000 14400000 0400 ${elements} ff`;
+  const dumped = dumpOf(fromHex(`0a 800000401b ${ziplist}`.replaceAll(" ", "")));
+  expect(world.run("RESTORE", "list", 0, dumped)).toBe(ok);
+  expect(world.run("LRANGE list 0 -1")).toEqual(["0", "12", long, "1"]);
+});
+
+it.each(["IDLETIME", "FREQ"])("restores with %s", (option) => {
+  const world = new CommandWorld();
+  world.run("SET k text");
+  const dumped = world.reply("DUMP k") as Uint8Array;
+  expect(world.run("RESTORE", "k", 5000, dumped, option, 255, "REPLACE")).toBe(ok);
+  expect([world.run("GET k"), world.run("PTTL k")]).toEqual(["text", 5000]);
+});
+
 it("refuses what is damaged, and survives any bytes", () => {
   const world = new CommandWorld();
   const restore = (bytes: Uint8Array) => world.run("RESTORE", "k", 0, bytes, "REPLACE");

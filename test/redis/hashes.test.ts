@@ -122,6 +122,9 @@ it("sets, reads and deletes fields together with their deadlines", () => {
     ["HEXPIRE a 1 FIELDS 2 one", "wrong number of arguments"],
     ["HTTL a one 1 one", "Mandatory argument FIELDS is missing or not at the right position"],
     ["HTTL a FIELDS 2 one", "The `numfields` parameter must match the number of arguments"],
+    ["HGETDEL a FIELDS 0 one", "Number of fields must be a positive integer"],
+    ["HGETEX a FIELDS 1 one FIELDS 1 one", "FIELDS keyword specified multiple times"],
+    ["HGETEX a FIELDS 1 one EX", "missing expire time"],
     ["HSETEX a FNX FXX FIELDS 1 a b", "Only one of FXX or FNX arguments can be specified"],
     ["HGETEX a FIELDS 0 one", "invalid number of fields"],
   ] as const) {
@@ -159,4 +162,14 @@ it.each([
   for (const line of ["HGETALL h", "HKEYS h", "HVALS h", "HGETALL none"]) {
     expect(textOf(world.reply(line))).toBe(textOf(world.together(() => world.reply(line))));
   }
+});
+
+it("changes only the deadlines that fields have already, with XX", () => {
+  const world = new CommandWorld();
+  world.run("HSET a one 1 two 2");
+  world.run("HEXPIRE a 100 FIELDS 1 one");
+  expect(world.run("HEXPIRE a 200 XX FIELDS 3 one two none")).toEqual([1, 0, -2]);
+  expect(world.run("HTTL a FIELDS 2 one two")).toEqual([200, -1]);
+  expect(world.run("HEXPIRE a 0 XX FIELDS 2 one two")).toEqual([2, 0]);
+  expect(world.run("HKEYS a")).toEqual(["two"]);
 });

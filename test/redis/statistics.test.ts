@@ -1,6 +1,7 @@
 // SLOWLOG, LATENCY, MONITOR, and what INFO tells of commands and errors.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { LatencyEvent } from "../../src/redis/statistics/latency-monitor.ts";
 import { DoorWorld, talk } from "./door-world.ts";
 import { Resp3Client, type Value } from "./resp3-client.ts";
 
@@ -168,9 +169,30 @@ test("SLOWLOG keeps one of each kind among many commands that were answered toge
   await ask("CONFIG SET slowlog-log-slower-than -1");
 });
 
+test("SLOWLOG counts the arguments that it leaves out", async () => {
+  await ask("CONFIG SET slowlog-log-slower-than 0", `DEL${" k".repeat(40)}`);
+  const [entry] = (await ask("SLOWLOG GET 1")) as readonly (readonly Value[])[];
+  expect(entry?.[3]).toEqual(["DEL", ...new Array(30).fill("k"), "... (10 more arguments)"]);
+  await ask("CONFIG SET slowlog-log-slower-than -1");
+});
+
+test("LATENCY keeps the slowest of each second, for the last 160 of them", () => {
+  const event = new LatencyEvent();
+  event.add({ seconds: 0, elapsedMs: 99 });
+  for (let seconds = 1; seconds <= 160; seconds++) {
+    [20, 30, 10].forEach((elapsedMs) => event.add({ seconds, elapsedMs }));
+  }
+  const kept = Array.from({ length: 160 }, (_, at) => ({ seconds: at + 1, elapsedMs: 30 }));
+  expect([event.samples, event.maxMs]).toEqual([kept, 99]);
+});
+
 test("LATENCY has slow commands by the second, and how long each kind takes", async () => {
   expect(await ask("LATENCY DOCTOR")).toContain("latency-monitor-threshold is 0");
+  expect(await ask("CONFIG SET latency-monitor-threshold 900000", "LATENCY DOCTOR")).toContain(
+    "No command took 900000 milliseconds",
+  );
   await ask("CONFIG SET latency-monitor-threshold 20", "DEBUG SLEEP 0.03");
+  expect(await ask("LATENCY DOCTOR")).toMatch(/command: \d+ seconds with slow ones, \d+ ms on av/);
   const [latest] = (await ask("LATENCY LATEST")) as readonly (readonly Value[])[];
   expect(latest?.[0]).toBe("command");
   expect(latest?.[3]).toBeGreaterThanOrEqual(30);
