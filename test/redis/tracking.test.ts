@@ -141,3 +141,27 @@ test("what is remembered is bounded, and what is dropped is told", async () => {
   await send("CONFIG SET tracking-table-max-keys 1000000");
   client.close();
 });
+
+const manyKeys = Array.from({ length: 12_000 }, (_, at) => `k${at}`);
+
+test("a client hears that all has changed when too much does during its command", async () => {
+  const { client, send } = await listener();
+  await send(`MGET ${manyKeys.join(" ")}`);
+  const told = await send(`MSET ${manyKeys.join(" 1 ")} 1`);
+  expect(told.slice(told.indexOf("OK"))).toContain("<[invalidate,null]>");
+  expect(await send("GET k11999", "SET k11999 2")).toBe("1 OK <[invalidate,[k11999]]>");
+  client.close();
+});
+
+test("all keys of a client that leaves are forgotten, and those of others stay", async () => {
+  await using own = await DoorWorld.open();
+  const staying = await Resp3Client.connect(own.port);
+  const leaving = await Resp3Client.connect(own.port);
+  await Promise.all([staying, leaving].map((client) => client.send("CLIENT TRACKING ON")));
+  await staying.send("GET k1");
+  await leaving.send(["MGET", ...manyKeys]);
+  const counts = async () => String(await staying.send("INFO stats")).match(/(?<=_total_\w+:)\d+/g);
+  expect(await counts()).toEqual(["12000", "12001", "0"]);
+  leaving.close();
+  await expect.poll(counts).toEqual(["1", "1", "0"]);
+});

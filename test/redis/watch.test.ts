@@ -8,6 +8,7 @@ import { unknownChanges } from "../../src/redis/happened.ts";
 import { MemberData } from "../../src/redis/index.ts";
 import { LogEntries } from "../../src/redis/log-entries.ts";
 import { DatabaseSwaps } from "../../src/redis/session/database-swaps.ts";
+import { MissingKeys, WatchedKeys } from "../../src/redis/session/watched-keys.ts";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
 import { KeySpace } from "../../src/types/index.ts";
 import { apply } from "./apply-entry.ts";
@@ -141,6 +142,26 @@ test("a swap may undo one that a member has missed by installing a snapshot", ()
   unknownChanges().events.forEach((event) => swaps.hear(event));
   swaps.hear({ eventClass: "-", event: "swapdb", key: Uint8Array.of(0, 1), databaseIndex: 0 });
   expect([0, 1, 2].map((index) => swaps.isSwapUndoneSince(index, 0))).toEqual([true, true, false]);
+});
+
+test("a missing key may have been there while a member was behind a snapshot", async () => {
+  let tell: Parameters<MemberData["follow"]>[0] | undefined;
+  const missing = new MissingKeys({
+    follow: (listener) => {
+      tell = listener;
+      return () => undefined;
+    },
+  });
+  const watching = async (revision: number): Promise<WatchedKeys> => {
+    const watched = new WatchedKeys(missing, new DatabaseSwaps());
+    const key = utf8(`k${revision}`);
+    await watched.add(0, [key], async () => [{ databaseIndex: 0, key, revision, spaceMark: 0 }]);
+    return watched;
+  };
+  const [ofMissing, ofPresent] = [await watching(0), await watching(7)];
+  expect(ofMissing.isBroken).toBe(false);
+  tell?.(unknownChanges());
+  expect([ofMissing.isBroken, ofPresent.isBroken]).toEqual([true, false]);
 });
 
 test("the database of a key counts only once all members compare it", () => {
