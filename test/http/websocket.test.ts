@@ -2,7 +2,7 @@
 // the protocol.
 
 import { type AddressInfo, createServer, type Server } from "node:net";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   type GrpcStatus,
   QuorateError,
@@ -114,6 +114,22 @@ describe("a watch", () => {
     const end = ["/etcdserverpb.Watch/Watch", 1];
     await until(() => ended.length === 2);
     expect(ended).toEqual([end, end]);
+  });
+
+  it("is pinged twice a minute, and ends when its client does not answer", async () => {
+    vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const client = await open("/v3/watch");
+    const pings = (): number => client.frames.filter(({ code }) => code === opcode.ping).length;
+    for (const round of [1, 2]) {
+      vi.advanceTimersByTime(30_000);
+      await until(() => pings() === round);
+      client.write(clientFrame(opcode.pong, Buffer.alloc(0)));
+      client.send({ create_request: { key: "YQ==" } });
+      await until(() => client.messages.length === round);
+    }
+    vi.advanceTimersByTime(60_000);
+    await until(() => client.closed);
   });
 
   it("fails with an error in its place when a request is none", async () => {
