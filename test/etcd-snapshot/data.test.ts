@@ -29,8 +29,10 @@ test("a restored member has all of it", async () => {
     const keys = Array.from({ length: 1_500 }, (_, i) =>
       utf8(`${i}`.padStart(i === 7 ? 90_000 : 4)),
     );
+    // Together more than a restore writes at a time.
+    const valueOf = (i: number): Uint8Array => utf8(`value ${i}`.padEnd(8_000));
     store.transact((transaction) => {
-      keys.forEach((key, i) => transaction.put(key, utf8(`value ${i}`), noLease));
+      keys.forEach((key, i) => transaction.put(key, valueOf(i), noLease));
     });
     store.transact((transaction) => transaction.delete(keys[3] as Uint8Array, false));
     store.transact((transaction) => {
@@ -79,7 +81,9 @@ test("a restored member has all of it", async () => {
     const read = <T>(work: () => T): Promise<T> => loading(second.disk.engine, data, work);
     const range = [utf8(" "), Uint8Array.of(0xff)] as const;
     expect(await read(() => data.count(...range))).toBe(keys.length - 1);
-    expect(await read(() => data.value(keys[7] as Uint8Array))).toEqual(utf8("value 7"));
+    for (const i of [0, 7, 700, 1_499]) {
+      expect(await read(() => data.value(keys[i] as Uint8Array))).toEqual(valueOf(i));
+    }
     expect(await read(() => data.value(keys[3] as Uint8Array))).toBe(undefined);
     // But nobody waits any more.
     const sizes = await read(() => {

@@ -32,6 +32,15 @@ describe.each(kinds)("compression on %s", (kind) => {
     expect(messages.map(String)).toEqual(sent.map((message) => String(Buffer.from(message))));
   });
 
+  test("many calls at once are all answered, though some among them fail", async () => {
+    const client = server.client(gzip);
+    const bodies = Array.from({ length: 30 }, (_, i) => Buffer.alloc(i % 3 ? 50_000 : 3e6, i));
+    const calls = await Promise.allSettled(bodies.map((body) => client.unary("Unary", body)));
+    const isEchoed = (call: (typeof calls)[number], i: number): boolean =>
+      call.status === "fulfilled" && bodies[i]!.equals(call.value);
+    expect(calls.map(isEchoed)).toEqual(bodies.map((_, i) => i % 3 > 0));
+  });
+
   test("what unpacks to more than a message may have is refused", async () => {
     const client = server.client(gzip);
     const bomb = new Uint8Array(50_000_000);

@@ -57,9 +57,12 @@ describe("RangeIndex", () => {
 describe("KeyTable", () => {
   it("keeps keys apart whose hashes are equal", () => {
     const table = new KeyTable<number>(new SeededRng(1));
-    const key = (i: number): Uint8Array => utf8(`key-${i}`);
-    // Among so many keys about twenty pairs share one of the 2^30 hashes.
+    // Among so many random keys about twenty pairs share one of the 2^30 hashes. Keys that only
+    // count upwards would have none.
     const count = 200_000;
+    const rng = new SeededRng(2);
+    const keys = Array.from({ length: count }, (_, i) => utf8(`${rng.next()}-${i}`));
+    const key = (i: number): Uint8Array => keys[i] as Uint8Array;
     for (let i = 0; i < count; i++) {
       table.add(key(i), i);
     }
