@@ -197,9 +197,8 @@ export class TcpGateway {
         upstream.destroy();
       } else if (connected) {
         this.#activate(remote);
-        client.pipe(upstream).pipe(client);
-        client.once("close", () => upstream.destroy());
-        upstream.once("close", () => client.destroy());
+        pass(client, upstream);
+        pass(upstream, client);
       } else {
         this.#fail(remote);
         this.#forward(client, failed.add(remote));
@@ -271,6 +270,12 @@ export class TcpGateway {
       });
     }
   }
+}
+
+/** When `from` closes after its end, the last that it sent may still wait for a slow reader. */
+function pass(from: Socket, to: Socket): void {
+  from.pipe(to);
+  from.once("close", () => (from.readableEnded ? to.destroySoon() : to.destroy()));
 }
 
 function addressOf({ host, port }: Place): string {

@@ -1,8 +1,10 @@
 // The TCP gateway: connections go to members in turn, past those that are away, and whole.
 
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { setImmediate } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import { silentLogger } from "../../src/base/index.ts";
 import { readGateway, TcpGateway } from "../../src/cli/tcp-gateway.ts";
@@ -68,6 +70,38 @@ test("members take turns, and a half-closed connection is answered to its end", 
   expect([await ask(port), await ask(port), await ask(port)]).toEqual(["aend", "bend", "aend"]);
 });
 
+/** The sockets that this process gets from now on, as a channel of Node.js tells them. */
+function socketsOf(channel: string): Socket[] {
+  const sockets: Socket[] = [];
+  const add = (message: unknown): unknown => sockets.push((message as { socket: Socket }).socket);
+  subscribe(channel, add);
+  open.push(() => unsubscribe(channel, add));
+  return sockets;
+}
+
+test("a slow client gets the end of its answer, although the member has closed", async () => {
+  const [place = 0] = await freePorts(1);
+  const server = createServer({ allowHalfOpen: true });
+  await once(server.listen(place, host), "listening");
+  open.push(() => server.close());
+  const port = await gatewayTo([place]);
+  const [accepted, dialed] = [socketsOf("net.server.socket"), socketsOf("net.client.socket")];
+  const client = connect({ host, port, allowHalfOpen: true }).end();
+  const [member] = (await once(server, "connection")) as [Socket];
+  const [toClient, toMember] = [accepted[0], dialed[1]] as [Socket, Socket];
+  await once(member.resume(), "end");
+  // Until the system takes no more, and a rest waits in the gateway.
+  while (toClient.writableLength === 0) {
+    member.write(Buffer.alloc(8_000));
+    await once(toMember, "data");
+    await setImmediate();
+  }
+  member.end();
+  await once(toMember, "close");
+  await once(client.resume(), "close");
+  expect(client.bytesRead).toBe(member.bytesWritten);
+});
+
 test("a member that is away is passed over, and used again when it is back", async () => {
   const [a = 0, b = 0] = await freePorts(2);
   await echo("b", b);
@@ -105,6 +139,11 @@ test("the command serves a client through it, and ends on a signal", async () =>
   await client.put("through", "it", 10_000);
   expect((await client.range({ key: Buffer.from("through") })).count).toBe(1);
   client.close();
+  const second = spawnSync(serverCommand, [...args, `--listen-addr=${host}:${port}`]);
+  expect([second.status, String(second.stderr)]).toEqual([
+    1,
+    expect.stringMatching(/^quorate: .*address already in use.*\n$/),
+  ]);
   const ended = once(child, "exit");
   child.kill("SIGTERM");
   expect(await ended).toEqual([0, null]);
@@ -139,6 +178,12 @@ test("arguments", async () => {
     { host: "a.example", port: 1 },
     { host: "b.example", port: 2 },
   ]);
+  await expect(readGateway(["start", "--endpoints="])).rejects.toThrow("must name a member");
+  await expect(readGateway(["start", "--retry-delay=0s"])).rejects.toThrow("must be >0");
+  const without = { ...resolver, recordsOf: () => Promise.reject(new Error("ENOTFOUND")) };
+  await expect(readGateway(["start", "--discovery-srv=example"], without)).rejects.toThrow(
+    "found no members (_etcd-client-ssl._tcp.example: ENOTFOUND)",
+  );
   await expect(readGateway(["stop"])).rejects.toThrow('unknown command "gateway stop"');
   await expect(readGateway(["start", "--endpoint=a:1"])).rejects.toThrow("Unknown option");
   await expect(readGateway(["start", "--endpoints=a"])).rejects.toThrow("form host:port");
