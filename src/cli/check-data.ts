@@ -42,7 +42,12 @@ export async function runCheckData(
   const findings: Finding[] = [];
   let checked: CheckedData;
   try {
-    const onFinding = (finding: Finding): unknown => findings.push(finding);
+    const onFinding = (finding: Finding): void => {
+      // Several checks may read the same damaged row.
+      if (!findings.some(({ what }) => what === finding.what)) {
+        findings.push(finding);
+      }
+    };
     checked = await checkData(path, { onFinding, onProgress: progress });
   } catch (error) {
     if (!(error instanceof StorageError) && !(error instanceof Error && "syscall" in error)) {
@@ -65,7 +70,7 @@ function textOf(path: string, checked: CheckedData, findings: readonly Finding[]
     const some = findings.filter((finding) => finding.kind === kind);
     if (some.length > 0) {
       const title = kind === "note" ? "To know" : "Wrong";
-      lines.push(`${title}:`, "", ...some.flatMap((finding) => findingLines(finding, some)));
+      lines.push(`${title}:`, "", ...some.flatMap(findingLines));
     }
   }
   const count = findings.filter(({ kind }) => kind === "problem").length;
@@ -78,8 +83,7 @@ function textOf(path: string, checked: CheckedData, findings: readonly Finding[]
 }
 
 /** Findings in a row that ask for the same are told what to do once. */
-function findingLines({ what, advice }: Finding, all: readonly Finding[]): string[] {
-  const at = all.findIndex((finding) => finding.what === what);
+function findingLines({ what, advice }: Finding, at: number, all: readonly Finding[]): string[] {
   const isLast = all[at + 1]?.advice !== advice;
   return isLast ? [`  ${what}`, `    -> ${advice}`, ""] : [`  ${what}`];
 }

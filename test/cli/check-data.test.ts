@@ -231,6 +231,31 @@ describe("what cannot be checked", () => {
   }, 60_000);
 });
 
+test("findings are printed with their advice, once for those that share it", () => {
+  const path = copyWhole();
+  flip(segment(path), 20);
+  rmSync(stateFiles(path, /^MANIFEST/)[0] ?? "");
+  const { status, stdout } = spawnSync(serverCommand, ["check-data", path], { encoding: "utf8" });
+  expect(stdout).toContain("\nlog      cannot be read\nstate    cannot be read\n");
+  expect(stdout).toMatch(
+    /\nWrong:\n\n {2}\S.*\n {2}\S.*\n {4}-> .*\n\n2 things are wrong\. Nothing was changed\.\n$/,
+  );
+  expect(status).toBe(1);
+});
+
+test("a fault that several checks meet is told once, with its advice", () => {
+  const path = copyWhole();
+  const values = stateFiles(path, /\.values$/)[0] ?? "";
+  // Few enough for each damaged row to be named.
+  for (let tenth = 1; tenth < 10; tenth++) {
+    flip(values, Math.floor((statSync(values).size * tenth) / 10));
+  }
+  const { stdout } = spawnSync(serverCommand, ["check-data", path], { encoding: "utf8" });
+  const told = stdout.split("\n").filter((line) => line.includes("does not match its checksum"));
+  expect(told).toEqual([...new Set(told)]);
+  expect(stdout).toMatch(/its checksum\n {4}-> .*member remove.*\n\n\d+ things? (?:is|are) wrong/);
+});
+
 describe("damage to the log", () => {
   test("a flipped bit in a record", async () => {
     const { problems } = await damaged((path) => flip(segment(path), 4_096));
