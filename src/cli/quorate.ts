@@ -41,8 +41,19 @@ const creationMask = 0o077;
 
 const progressIntervalMs = 500;
 
+/** A reader that has seen enough, such as `head`, closes the pipe: that is no failure. */
+function guardOutput(failureCode: number): void {
+  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+    if (error.code !== "EPIPE") {
+      process.stderr.write(`quorate: standard output: ${error.message}\n`);
+      process.exit(failureCode);
+    }
+  });
+}
+
 /** Reads a data directory and ends. */
 async function check(args: readonly string[]): Promise<void> {
+  guardOutput(2);
   let drawnMs = performance.now();
   const isDue = (): boolean => performance.now() - drawnMs > progressIntervalMs;
   process.exitCode = await runCheckData(args, {
@@ -58,6 +69,7 @@ async function check(args: readonly string[]): Promise<void> {
 
 /** Runs a gateway until it is told to stop. */
 async function pass(args: readonly string[]): Promise<void> {
+  guardOutput(1);
   try {
     process.exitCode = await runGateway(args);
   } catch (error) {
@@ -66,6 +78,8 @@ async function pass(args: readonly string[]): Promise<void> {
 }
 
 function main(): void {
+  // There is nowhere to tell of it, and the exit code must stay what it is.
+  process.stderr.on("error", () => undefined);
   const [first, ...rest] = process.argv.slice(2);
   if (first === "check-data") {
     void check(rest);
@@ -77,10 +91,7 @@ function main(): void {
   }
   const request = readRequest(process.argv.slice(2));
   if (request.kind === "print") {
-    // A reader that has seen enough, such as `head`, closes the pipe: that is no failure.
-    process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-      process.exitCode = error.code === "EPIPE" ? 0 : 1;
-    });
+    guardOutput(1);
     process.stdout.write(request.text);
     return;
   }

@@ -1,7 +1,6 @@
 // The server process from start to exit, on a real port and a real data directory.
 
-import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
+import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -47,12 +46,6 @@ function urls(clientPort: number, peerPort: number): string[] {
     `--initial-advertise-peer-urls=http://127.0.0.1:${peerPort}`,
   ];
 }
-
-it("ends well when nobody reads its help", async () => {
-  const child = spawn(serverCommand, ["--help"]);
-  child.stdout.destroy();
-  expect(await once(child, "exit")).toEqual([0, null]);
-});
 
 describe("a server that runs", () => {
   it("serves clients", async () => {

@@ -49,8 +49,10 @@ export class ProcessIo implements Io {
     };
     // A reader that has seen enough, such as `head`, closes the pipe: that is no failure.
     process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-      process.exit(error.code === "EPIPE" ? 0 : 6);
+      return error.code === "EPIPE" ? process.exit(0) : this.#failToWrite(error);
     });
+    // There is nowhere to tell of it, and the exit code must stay what it is.
+    process.stderr.on("error", () => undefined);
   }
 
   line(...parts: readonly (string | Uint8Array)[]): void {
@@ -71,9 +73,13 @@ export class ProcessIo implements Io {
     try {
       writeFileSync(process.stdout.fd, Buffer.concat(bytes));
     } catch (error) {
-      this.errorLine(`Error: standard output: ${systemText(error)}`);
-      process.exit(exitCodes.io);
+      this.#failToWrite(error);
     }
+  }
+
+  #failToWrite(error: unknown): never {
+    this.errorLine(`Error: standard output: ${systemText(error)}`);
+    process.exit(exitCodes.io);
   }
 
   errorWrite(text: string): void {
