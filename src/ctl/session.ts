@@ -13,7 +13,7 @@ import {
   RangeRequestSortTarget,
   RequestOp,
 } from "../wire/index.ts";
-import { CommandError, exitCodes } from "./command-line/failure.ts";
+import { CommandError, exitCodes, orFail } from "./command-line/failure.ts";
 import { bytesOf } from "./terminal/raw-text.ts";
 
 /** Is over when its lease is gone; `close` gives the lease back. */
@@ -92,9 +92,30 @@ export async function enter(
 
 /**
  * Waits until every key under `name` that is older than `place` is gone; resolves with the revision
- * at which that was so. Rejects when `stop` aborts, or when the place itself is gone.
+ * at which that was so. Fails with CommandError when it is interrupted, or the place itself is gone.
  */
 export async function awaitTurn(
+  client: Client,
+  name: string,
+  place: Place,
+  session: Session,
+  interruption: AbortSignal,
+): Promise<number> {
+  try {
+    const stop = AbortSignal.any([interruption, session.over]);
+    return await orFail(awaitOlder(client, name, place, stop));
+  } catch (error) {
+    // These two win over whatever they make of a call.
+    checkStop(interruption);
+    throw session.over.aborted ? expired() : error;
+  }
+}
+
+function expired(): CommandError {
+  return new CommandError(exitCodes.error, "session expired");
+}
+
+async function awaitOlder(
   client: Client,
   name: string,
   place: Place,
@@ -117,7 +138,7 @@ export async function awaitTurn(
     if (last === undefined) {
       const own = await client.range({ key: place.key }, { signal: stop });
       if (own.kvs[0]?.createRevision !== place.createRevision) {
-        throw new CommandError(exitCodes.error, "session expired");
+        throw expired();
       }
       return own.header?.revision ?? revision;
     }

@@ -256,6 +256,44 @@ describe.skipIf(!hasEtcdctl)("lock", () => {
   }, 60_000);
 });
 
+it.each([
+  ["lock", "--ttl=2"],
+  ["lock", "--ttl=600"],
+  ["elect", "proposal"],
+])("%s %s says that its lease ended while it waited", async (verb, word) => {
+  const name = `waited${word}`;
+  await client.put({ key: keyBytes(`${name}/`), value: keyBytes("first") });
+  using waiter = start("quoratectl", verb, name, word);
+  await queued(`${name}/`, 2);
+  const { kvs } = await client.range(prefixRange(`${name}/`));
+  await client.leaseRevoke(kvs[1]?.lease ?? 0n);
+  // With a short lease the next renewal tells; with a long one the turn that comes.
+  if (word !== "--ttl=2") {
+    await client.deleteRange(oneKey(`${name}/`));
+  }
+  expect(await waiter.end()).toEqual({ exit: 1, out: "", err: "Error: session expired\n" });
+});
+
+it("elect --listen prints each leader and what it proclaims, also after a vacancy", async () => {
+  const put = (key: string, value: string): Promise<unknown> =>
+    client.put({ key: keyBytes(`seat/${key}`), value: keyBytes(value) });
+  await put("z", "first");
+  await put("a", "second");
+  using listener = start("quoratectl", "elect", "--listen", "seat");
+  await listener.until("first\n");
+  await put("z", "proclaimed");
+  await client.deleteRange(oneKey("seat/z"));
+  await listener.until("second\n");
+  await client.deleteRange(oneKey("seat/a"));
+  await put("m", "third");
+  await listener.until("third\n");
+  expect(await listener.signal("SIGINT")).toEqual({
+    exit: 0,
+    out: "seat/z\nfirst\nseat/z\nproclaimed\nseat/a\nsecond\nseat/m\nthird\n",
+    err: "",
+  });
+});
+
 describe.skipIf(!hasEtcdctl)("elect", () => {
   it.each(["simple", "json", "fields"])(
     "leads until interrupted, and is watched: %s",

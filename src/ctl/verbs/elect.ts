@@ -11,7 +11,7 @@ import {
 import { type Arguments, type Context, isSet, positionals } from "../command-line/context.ts";
 import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
 import { bytesOf } from "../terminal/raw-text.ts";
-import { awaitTurn, checkStop, enter, firstOf, Session } from "../session.ts";
+import { awaitTurn, enter, firstOf, Session } from "../session.ts";
 import { boolFlag, type Verb } from "../command-line/verb.ts";
 
 const ttlSeconds = 60;
@@ -42,13 +42,9 @@ async function campaign(context: Context, name: string, proposal: string): Promi
   const interruption = context.io.interruption();
   const place = await orFail(enter(client, session, name, bytesOf(proposal)));
   try {
-    const stop = AbortSignal.any([interruption, session.over]);
-    await orFail(awaitTurn(client, name, place, stop)).catch((error: unknown) => {
-      checkStop(interruption);
-      throw error;
-    });
+    await awaitTurn(client, name, place, session, interruption);
     printer.get(await orFail(client.range({ key: place.key })));
-    await firstOf(stop);
+    await firstOf(interruption, session.over);
     if (!interruption.aborted) {
       throw new CommandError(exitCodes.error, "elect: session expired");
     }

@@ -5,7 +5,7 @@ import { type Arguments, type Context, positionals, wholeFlag } from "../command
 import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
 import { emptyBytes } from "../../base/index.ts";
 import { onAbort } from "../../client/index.ts";
-import { awaitTurn, checkStop, enter, firstOf, type Place, Session } from "../session.ts";
+import { awaitTurn, enter, firstOf, type Place, Session } from "../session.ts";
 import { textOfBytes } from "../terminal/raw-text.ts";
 import { numberFlag, type Verb } from "../command-line/verb.ts";
 
@@ -26,8 +26,7 @@ async function lock(context: Context, argv: Arguments): Promise<void> {
   const interruption = io.interruption();
   const place = await orFail(enter(client, session, name, emptyBytes));
   try {
-    const stop = AbortSignal.any([interruption, session.over]);
-    const revision = await waitFor(awaitTurn(client, name, place, stop), interruption);
+    const revision = await awaitTurn(client, name, place, session, interruption);
     if (command.length > 0) {
       return await runLocked(context, command, place, revision, session);
     }
@@ -36,22 +35,12 @@ async function lock(context: Context, argv: Arguments): Promise<void> {
       throw new CommandError(exitCodes.error, "lock lost on init");
     }
     printer.get(held);
-    await firstOf(stop);
+    await firstOf(interruption, session.over);
     if (!interruption.aborted) {
       throw new CommandError(exitCodes.error, "session expired");
     }
   } finally {
     await client.deleteRange({ key: place.key }).catch(() => {});
-  }
-}
-
-/** An interrupt wins over whatever it makes of a call. */
-async function waitFor<T>(wait: Promise<T>, interruption: AbortSignal): Promise<T> {
-  try {
-    return await orFail(wait);
-  } catch (error) {
-    checkStop(interruption);
-    throw error;
   }
 }
 
