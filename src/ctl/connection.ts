@@ -25,23 +25,26 @@ const pingIntervalMsMin = 10_000;
 /** What a client connects with. */
 export type Connection = ClientOptions;
 
-/** Reads the files; undefined where nothing asks for TLS. Fails with CommandError. */
-export async function readTls(files: TlsFiles): Promise<TlsOptions | undefined> {
+/**
+ * Reads the files; undefined where nothing asks for TLS. Fails with CommandError, which names flags
+ * that begin with `flagPrefix`.
+ */
+export async function readTls(files: TlsFiles, flagPrefix = "--"): Promise<TlsOptions | undefined> {
   const { cacert, cert, key, serverName, insecureTransport, insecureSkipVerify } = files;
   if ((cert === "") !== (key === "")) {
     throw new CommandError(
       exitCodes.badArguments,
       `KeyFile and CertFile must both be present[key: ${key}, cert: ${cert}]`,
-      "give both --cert and --key, or neither",
+      `give both ${flagPrefix}cert and ${flagPrefix}key, or neither`,
     );
   }
   if (cacert === "" && cert === "" && serverName === "" && insecureTransport) {
     return undefined;
   }
   return {
-    ...(cacert === "" ? {} : { ca: await fileOf("--cacert", cacert) }),
-    ...(cert === "" ? {} : { certificate: await fileOf("--cert", cert) }),
-    ...(key === "" ? {} : { privateKey: await fileOf("--key", key) }),
+    ...(cacert === "" ? {} : { ca: await fileOf(`${flagPrefix}cacert`, cacert) }),
+    ...(cert === "" ? {} : { certificate: await fileOf(`${flagPrefix}cert`, cert) }),
+    ...(key === "" ? {} : { privateKey: await fileOf(`${flagPrefix}key`, key) }),
     ...(serverName === "" ? {} : { serverName }),
     insecureSkipVerify,
   };

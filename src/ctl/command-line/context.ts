@@ -109,20 +109,22 @@ export class Context {
 
 /** The client's options for TLS, and the flags that they come from. */
 const flagsOfOptions: Readonly<Record<string, string>> = {
-  "tls.ca": "--cacert",
-  "tls.certificate": "--cert",
-  "tls.privateKey": "--key",
+  "tls.ca": "cacert",
+  "tls.certificate": "cert",
+  "tls.privateKey": "key",
 };
 
-/** A refusal of endpoints or certificates names the flag. */
-function connectOrFail(connection: Connection): Client {
+/** A refusal of endpoints or certificates names the flag, which begins with `flagPrefix`. */
+export function connectOrFail(connection: Connection, flagPrefix = "--"): Client {
   try {
     return connect(connection);
   } catch (error) {
     if (!(error instanceof RangeError || error instanceof TypeError)) {
       throw error;
     }
-    const text = error.message.replace(/tls\.\w+/g, (option) => flagsOfOptions[option] ?? option);
+    const text = error.message.replace(/tls\.\w+/g, (option) =>
+      option in flagsOfOptions ? `${flagPrefix}${flagsOfOptions[option]}` : option,
+    );
     throw new CommandError(exitCodes.badArguments, text, undefined, { cause: error });
   }
 }

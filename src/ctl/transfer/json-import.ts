@@ -3,7 +3,7 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { bytesToHex, TextFault, TextLines } from "../../base/index.ts";
-import { LeaseNotFoundError } from "../../client/index.ts";
+import { LeaseNotFoundError, onAbort } from "../../client/index.ts";
 import {
   Compare,
   CompareResult,
@@ -12,7 +12,13 @@ import {
   type RequestOp,
 } from "../../wire/index.ts";
 import { type Arguments, type Context, isSet, wholeFlag } from "../command-line/context.ts";
-import { CommandError, exitCodes, orFail, textOf } from "../command-line/failure.ts";
+import {
+  CommandError,
+  exitCodes,
+  failIfInterrupted,
+  orFail,
+  textOf,
+} from "../command-line/failure.ts";
 import type { Io } from "../terminal/io.ts";
 import { checkFileKind } from "./file-check.ts";
 import { KeyPrefixes } from "./key-prefixes.ts";
@@ -27,8 +33,14 @@ export async function importJson(context: Context, argv: Arguments, path: string
   // A file is read twice: a mistake in its last line shows before the first key is written. What
   // comes through a pipe, as by <(zcat FILE), can be read only once.
   const isFile = path !== "-" && (await stat(path)).isFile();
-  const total = isFile ? await checkFile(path, context.io, new KeyPrefixes(argv)) : undefined;
-  await new Import(context, argv).run(path, total);
+  try {
+    const total = isFile ? await checkFile(path, context.io, new KeyPrefixes(argv)) : undefined;
+    await new Import(context, argv).run(path, total);
+  } catch (error) {
+    // An interrupt wins over whatever it makes of reading and writing.
+    failIfInterrupted(context.io.interruption());
+    throw error;
+  }
 }
 
 /** Resolves with the number of keys. */
@@ -87,6 +99,7 @@ async function* linesOf(path: string, io: Io): AsyncGenerator<TransferLine, void
 async function* textLinesOf(path: string, io: Io): AsyncGenerator<string, void> {
   const input = path === "-" ? io.stdinStream() : createReadStream(path);
   const lines = new TextLines();
+  const stopListening = onAbort(io.interruption(), () => input.destroy());
   try {
     for await (const piece of input) {
       yield* lines.push(piece as Uint8Array);
@@ -96,6 +109,8 @@ async function* textLinesOf(path: string, io: Io): AsyncGenerator<string, void> 
     throw error instanceof TextFault
       ? new CommandError(exitCodes.invalidInput, `${shownPath(path)}, ${error.message}`)
       : error;
+  } finally {
+    stopListening();
   }
 }
 

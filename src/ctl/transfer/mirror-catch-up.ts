@@ -6,6 +6,7 @@
 import type { Client } from "../../client/index.ts";
 import { type KeyValue, RangeRequest, type RequestOp } from "../../wire/index.ts";
 import { orFail } from "../command-line/failure.ts";
+import { unlessTooMany } from "./mirror-destination.ts";
 import { type KeySpan, readPages } from "./pages.ts";
 
 const keysAtOnce = 100;
@@ -84,8 +85,13 @@ async function pairsAt(
       request: { kind: "requestRange", value: RangeRequest.create({ key, revision }) },
     }),
   );
-  const { responses } = await orFail(client.txn({ success }));
-  return responses.flatMap(({ response }) =>
+  const reply = await orFail(unlessTooMany(client.txn({ success }), keys.length));
+  if (reply === undefined) {
+    const half = keys.length >> 1;
+    const first = await pairsAt(client, keys.slice(0, half), revision);
+    return [...first, ...(await pairsAt(client, keys.slice(half), revision))];
+  }
+  return reply.responses.flatMap(({ response }) =>
     response?.kind === "responseRange" ? response.value.kvs : [],
   );
 }

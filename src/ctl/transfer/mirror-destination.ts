@@ -35,6 +35,18 @@ function isPassing({ status, code }: ClientError): boolean {
   return passing.has(status) || code === "tooManyRequests";
 }
 
+/** Undefined when a transaction of `count` operations is beyond the members' --max-txn-ops. */
+export async function unlessTooMany<T>(txn: Promise<T>, count: number): Promise<T | undefined> {
+  try {
+    return await txn;
+  } catch (error) {
+    if (count > 1 && error instanceof ClientError && error.code === "tooManyOps") {
+      return undefined;
+    }
+    throw error;
+  }
+}
+
 export class Destination {
   readonly #client: Client;
   readonly #options: DestinationOptions;

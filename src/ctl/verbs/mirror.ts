@@ -8,9 +8,10 @@
 // continues where the last one stopped.
 
 import { idToHex } from "../../base/index.ts";
-import { type Client, ClientError, connect } from "../../client/index.ts";
+import { type Client, ClientError } from "../../client/index.ts";
 import {
   type Arguments,
+  connectOrFail,
   type Context,
   isSet,
   positionals,
@@ -30,6 +31,7 @@ import { Mirror, type MirrorOptions } from "../transfer/mirror-run.ts";
 import { boolFlag, numberFlag, type Verb, valueFlag } from "../command-line/verb.ts";
 
 const maxTxnOpsDefault = 128;
+const flagPrefix = "--dest-";
 
 async function makeMirror(context: Context, argv: Arguments): Promise<void> {
   const [endpoints, ...rest] = positionals(argv);
@@ -41,7 +43,7 @@ async function makeMirror(context: Context, argv: Arguments): Promise<void> {
     );
   }
   const connection = await destinationOf(context, argv, endpoints.split(","));
-  const destination = connect(connection);
+  const destination = connectOrFail(connection, flagPrefix);
   try {
     const options = mirrorOptions(argv);
     const identity = {
@@ -89,14 +91,17 @@ async function destinationOf(
   endpoints: readonly string[],
 ): Promise<Connection> {
   const insecure = textFlag(argv, "dest-insecure-transport");
-  const tls = await readTls({
-    cacert: textFlag(argv, "dest-cacert"),
-    cert: textFlag(argv, "dest-cert"),
-    key: textFlag(argv, "dest-key"),
-    serverName: "",
-    insecureTransport: insecure !== "false",
-    insecureSkipVerify: false,
-  });
+  const tls = await readTls(
+    {
+      cacert: textFlag(argv, "dest-cacert"),
+      cert: textFlag(argv, "dest-cert"),
+      key: textFlag(argv, "dest-key"),
+      serverName: "",
+      insecureTransport: insecure !== "false",
+      insecureSkipVerify: false,
+    },
+    flagPrefix,
+  );
   const password = textFlag(argv, "dest-password");
   const auth = await readUser(context.io, textFlag(argv, "dest-user"), password);
   return {

@@ -19,7 +19,7 @@ import {
   wholeFlag,
 } from "../command-line/context.ts";
 import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
-import { txnBytesMax } from "../transfer/mirror-destination.ts";
+import { txnBytesMax, unlessTooMany } from "../transfer/mirror-destination.ts";
 import { type KeySpan, keySpan, readPages } from "../transfer/pages.ts";
 import { bytesOf } from "../terminal/raw-text.ts";
 import { sameValue, showDiff } from "../output/show-diff.ts";
@@ -199,15 +199,22 @@ async function isConfirmed(
 async function write(context: Context, changes: readonly Change[]): Promise<void> {
   const living = new LivingLeases(context);
   using progress = context.progress("reverting");
+  let partLength = txnOpsMax;
   for (let at = 0; at < changes.length; ) {
-    const part = firstPart(changes.slice(at, at + txnOpsMax));
+    const part = firstPart(changes.slice(at, at + partLength));
     const compare = part.map(({ key, after }) => unchanged(key, after));
     const success: RequestOp[] = [];
     for (const change of part) {
       success.push(await undoing(change, living));
     }
-    const { succeeded } = await orFail(context.client.txn({ compare, success }));
-    if (!succeeded) {
+    const reply = await orFail(
+      unlessTooMany(context.client.txn({ compare, success }), part.length),
+    );
+    if (reply === undefined) {
+      partLength = part.length >> 1;
+      continue;
+    }
+    if (!reply.succeeded) {
       throw new CommandError(
         exitCodes.error,
         `somebody has changed some of the keys meanwhile; ${at} of ${changes.length} keys are ` +
@@ -219,8 +226,9 @@ async function write(context: Context, changes: readonly Change[]): Promise<void
     progress.count(at, "keys", changes.length);
   }
   progress.end();
-  if (living.missed > 0) {
-    context.io.errorLine(`Warning: ${living.missed} keys will not expire: their leases have ended`);
+  const missed = changes.filter(({ before }) => living.hasEnded(before?.lease ?? 0n)).length;
+  if (missed > 0) {
+    context.io.errorLine(`Warning: ${missed} keys will not expire: their leases have ended`);
   }
 }
 
@@ -249,20 +257,22 @@ async function undoing({ key, before }: Change, living: LivingLeases): Promise<R
     return { request: { kind: "requestDeleteRange", value: DeleteRangeRequest.create({ key }) } };
   }
   const lease = (await living.has(before.lease)) ? before.lease : 0n;
-  living.missed += lease === before.lease ? 0 : 1;
   const value = PutRequest.create({ key, value: before.value, lease });
   return { request: { kind: "requestPut", value } };
 }
 
 /** A key comes back with its lease only if that has not expired meanwhile. */
 class LivingLeases {
-  /** Keys that came back without theirs. */
-  missed = 0;
   readonly #context: Context;
   readonly #known = new Map<bigint, boolean>([[0n, false]]);
 
   constructor(context: Context) {
     this.#context = context;
+  }
+
+  /** Of those that were asked for. */
+  hasEnded(id: bigint): boolean {
+    return id !== 0n && this.#known.get(id) === false;
   }
 
   async has(id: bigint): Promise<boolean> {
