@@ -176,7 +176,7 @@ export async function connectionOf(
 
 function checkEndpoint(endpoint: string): void {
   if (
-    !/^unix:|^(?:https?:\/\/)?(?:\[[0-9a-fA-F:.%]+\]|[^\s/:[\]]+)(?::\d{1,5})?\/?$/.test(endpoint)
+    !/^unixs?:|^(?:https?:\/\/)?(?:\[[0-9a-fA-F:.%]+\]|[^\s/:[\]]+)(?::\d{1,5})?\/?$/.test(endpoint)
   ) {
     throw new CommandError(
       exitCodes.badArguments,

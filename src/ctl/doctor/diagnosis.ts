@@ -1,8 +1,8 @@
 // Explains why a call got no answer: connects to each endpoint once more and describes what
 // happens. Only a command that has already failed does this.
 
-import { connect as connectPlain, type Socket } from "node:net";
-import { connect as connectSecure } from "node:tls";
+import type { Socket } from "node:net";
+import { addressOf, socketTo } from "../address.ts";
 import type { Connection } from "../connection.ts";
 import { textOf } from "../command-line/failure.ts";
 
@@ -25,29 +25,15 @@ export function diagnose(connection: Connection): Promise<string[]> {
 }
 
 async function probe(connection: Connection, endpoint: string): Promise<string> {
-  const { tls } = connection;
-  const secure =
-    endpoint.startsWith("https://") || (tls !== undefined && !endpoint.startsWith("http:"));
-  if (/^unixs?:/.test(endpoint)) {
-    return "no answer; is a member listening on that socket?";
-  }
-  const { hostname, port } = new URL(`http://${endpoint.replace(/^https?:\/\//, "")}`);
-  const address = { host: hostname.replace(/^\[(.*)\]$/, "$1"), port: Number(port) || 80 };
-  const socket = secure
-    ? connectSecure({
-        ...address,
-        ALPNProtocols: ["h2"],
-        rejectUnauthorized: tls?.insecureSkipVerify !== true,
-        ...(tls?.serverName === undefined ? {} : { servername: tls.serverName }),
-        ...(tls?.ca === undefined ? {} : { ca: Buffer.from(tls.ca) }),
-        ...(tls?.certificate === undefined ? {} : { cert: Buffer.from(tls.certificate) }),
-        ...(tls?.privateKey === undefined ? {} : { key: Buffer.from(tls.privateKey) }),
-      })
-    : connectPlain(address);
+  const address = addressOf(endpoint, connection.tls);
+  let socket: Socket | undefined;
   try {
-    return await firstSign(socket, secure);
+    socket = socketTo(address, { ALPNProtocols: ["h2"] });
+    return await firstSign(socket, address.tls !== undefined);
+  } catch (error) {
+    return textOf(error);
   } finally {
-    socket.destroy();
+    socket?.destroy();
   }
 }
 
@@ -89,6 +75,7 @@ function answerText(bytes: Buffer): string {
 
 const faults: readonly (readonly [RegExp, string])[] = [
   [/ECONNREFUSED/, "connection refused; is a member listening there?"],
+  [/ENOENT/, "no such socket; is a member listening there?"],
   [/ENOTFOUND|EAI_AGAIN/, "no such host"],
   [/EHOSTUNREACH|ENETUNREACH/, "no way to that host"],
   [/wrong version number|packet length too long/, "does not speak TLS: write http://"],

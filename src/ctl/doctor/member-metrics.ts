@@ -1,7 +1,7 @@
 // Fetches the metrics of a member from /metrics on its client port.
 
-import { get as getPlain } from "node:http";
-import { get as getSecure } from "node:https";
+import { get } from "node:http";
+import { addressOf, socketTo } from "../address.ts";
 import type { Connection } from "../connection.ts";
 import { CommandError, exitCodes, textOf } from "../command-line/failure.ts";
 
@@ -23,23 +23,19 @@ export async function metricsReply(
   connection: Connection,
   endpoint: string,
 ): Promise<MetricsReply> {
-  const { tls } = connection;
-  const hasScheme = /^https?:\/\//.test(endpoint);
-  const base = hasScheme ? endpoint : `${tls === undefined ? "http" : "https"}://${endpoint}`;
-  const url = new URL("/metrics", base);
+  const address = addressOf(endpoint, connection.tls);
+  const url = `${endpoint.replace(/\/$/, "")}/metrics`;
   const options = {
+    host: address.host,
+    port: address.port,
+    path: "/metrics",
+    createConnection: () => socketTo(address).setTimeout(timeoutMs),
     timeout: timeoutMs,
-    agent: false as const,
-    ...(tls?.ca === undefined ? {} : { ca: Buffer.from(tls.ca) }),
-    ...(tls?.certificate === undefined ? {} : { cert: Buffer.from(tls.certificate) }),
-    ...(tls?.privateKey === undefined ? {} : { key: Buffer.from(tls.privateKey) }),
-    ...(tls?.serverName === undefined ? {} : { servername: tls.serverName }),
-    ...(tls?.insecureSkipVerify === true ? { rejectUnauthorized: false } : {}),
   };
   try {
     const startedMs = Date.now();
     return await new Promise<MetricsReply>((resolve, reject) => {
-      const request = (url.protocol === "https:" ? getSecure : getPlain)(url, options, (reply) => {
+      const request = get(options, (reply) => {
         let text = "";
         reply.setEncoding("utf8").on("data", (chunk: string) => {
           text += chunk;
@@ -49,11 +45,11 @@ export async function metricsReply(
           if (reply.statusCode === 200) {
             resolve({ text, clockOffsetMs: offsetOf(reply.headers.date, startedMs) });
           } else {
-            reject(new Error(`${url.href} answered ${reply.statusCode}`));
+            reject(new Error(`${url} answered ${reply.statusCode}`));
           }
         });
       });
-      request.once("timeout", () => request.destroy(new Error(`${url.href} does not answer`)));
+      request.once("timeout", () => request.destroy(new Error(`${url} does not answer`)));
       request.once("error", reject);
     });
   } catch (error) {

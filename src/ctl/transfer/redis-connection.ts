@@ -1,23 +1,16 @@
 // A connection to a Redis server, or to the client port of a cluster as a Redis client.
 
 import { once } from "node:events";
-import { connect as connectPlain, isIP, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
-import { connect as connectTls } from "node:tls";
-import type { TlsOptions } from "../../client/index.ts";
+import { type Address, addressOf, socketTo } from "../address.ts";
 import { CommandError, exitCodes, textOf } from "../command-line/failure.ts";
 import type { Connection } from "../connection.ts";
 import { RedisRefusal, type RedisReply, ReplyReader } from "./redis-replies.ts";
 
-export interface RedisAddress {
+export interface RedisAddress extends Address {
   /** For messages: without a password. */
   readonly name: string;
-  readonly host: string;
-  readonly port: number;
-  /** Of a socket in the file system, instead of host and port. */
-  readonly path?: string;
-  /** Without it the connection is not encrypted. */
-  readonly tls?: TlsOptions;
   readonly username?: string;
   readonly password?: string;
 }
@@ -63,13 +56,13 @@ export class RedisConnection implements Disposable {
 
   /** Connects and logs in. Fails with CommandError. */
   static async open(address: RedisAddress, timeouts: RedisTimeouts): Promise<RedisConnection> {
-    const socket = socketTo(address);
+    let socket: Socket | undefined;
     try {
+      socket = socketTo(address);
       const signal = AbortSignal.timeout(timeouts.dialMs);
       await once(socket, address.tls === undefined ? "connect" : "secureConnect", { signal });
     } catch (error) {
-      socket.on("error", () => undefined);
-      socket.destroy();
+      socket?.on("error", () => undefined).destroy();
       const text = textOf(error);
       throw new CommandError(exitCodes.badConnection, `${address.name}: ${text}`, undefined, {
         cause: error,
@@ -196,40 +189,6 @@ function bytesOfCommands(commands: readonly Words[]): Uint8Array {
   return Buffer.concat([...parts, Buffer.from(text, "latin1")]);
 }
 
-function socketTo({ host, port, path, tls }: RedisAddress): Socket {
-  const place = path === undefined ? { host, port } : { path };
-  if (tls === undefined) {
-    return connectPlain(place);
-  }
-  const { ca, certificate, privateKey, serverName = "", insecureSkipVerify } = tls;
-  const name = serverName || (isIP(host) === 0 ? host : "");
-  return connectTls({
-    ...place,
-    ...(ca === undefined ? {} : { ca: Buffer.from(ca) }),
-    ...(certificate === undefined ? {} : { cert: Buffer.from(certificate) }),
-    ...(privateKey === undefined ? {} : { key: Buffer.from(privateKey) }),
-    ...(name === "" ? {} : { servername: name }),
-    rejectUnauthorized: insecureSkipVerify !== true,
-  });
-}
-
-/** grpc-js takes the port of HTTPS when an endpoint names none. */
-const defaultPort = 443;
-
-function addressOf(endpoint: string, { tls, auth }: Connection): RedisAddress {
-  const isSecure =
-    endpoint.startsWith("https://") || (tls !== undefined && !/^(?:http:|unix:)/.test(endpoint));
-  const [, host = "", port] = /^(?:https?:\/\/)?(.*?)(?::(\d+))?\/?$/.exec(endpoint) ?? [];
-  return {
-    name: endpoint,
-    host: host.replace(/^\[(.*)\]$/, "$1"),
-    port: Number(port ?? defaultPort),
-    ...(endpoint.startsWith("unix:") ? { path: endpoint.replace(/^unix:(?:\/\/)?/, "") } : {}),
-    ...(isSecure ? { tls: tls ?? {} } : {}),
-    ...auth,
-  };
-}
-
 /** To the first endpoint that answers, as a Redis client. Fails with CommandError. */
 export async function connectToCluster(
   connection: Connection,
@@ -246,7 +205,12 @@ export async function connectToCluster(
   let failure: unknown;
   for (const endpoint of connection.endpoints) {
     try {
-      return await RedisConnection.open(addressOf(endpoint, connection), timeouts);
+      const address = {
+        name: endpoint,
+        ...addressOf(endpoint, connection.tls),
+        ...connection.auth,
+      };
+      return await RedisConnection.open(address, timeouts);
     } catch (error) {
       failure ??= error;
     }

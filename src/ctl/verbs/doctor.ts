@@ -4,6 +4,7 @@
 import { connect as connectTls } from "node:tls";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlarmRequestAlarmAction } from "../../wire/index.ts";
+import { addressOf } from "../address.ts";
 import {
   askEndpoints,
   type MemberReading,
@@ -166,10 +167,9 @@ async function certificatesOf(readings: readonly MemberReading[]): Promise<Certi
 
 /** Of whatever serves there: what it is signed by is not the question. */
 function certificateOf(url: string): Promise<CertificateFact[]> {
-  const { hostname, port } = new URL(url);
+  const { host, port } = addressOf(url, undefined);
   return new Promise((resolve) => {
-    const host = hostname.replace(/^\[|\]$/g, "");
-    const socket = connectTls({ host, port: Number(port), rejectUnauthorized: false });
+    const socket = connectTls({ host, port, rejectUnauthorized: false });
     const end = (facts: CertificateFact[]): void => {
       socket.destroy();
       resolve(facts);
