@@ -12,10 +12,10 @@ export interface Side {
   readonly value: Uint8Array | undefined;
 }
 
-/** Prints nothing when the values are the same; returns whether they differ. */
-export function showDiff(io: Io, before: Side, after: Side): boolean {
+/** Prints nothing when the values are the same. */
+export function showDiff(io: Io, before: Side, after: Side): void {
   if (sameValue(before.value, after.value)) {
-    return false;
+    return;
   }
   const { paint } = io.terminal.output;
   io.line(paint("bold", `--- ${nameOf(before)}`));
@@ -23,7 +23,7 @@ export function showDiff(io: Io, before: Side, after: Side): boolean {
   const values = [before.value, after.value].map((value) => value ?? new Uint8Array(0));
   if (!values.every(isText)) {
     showBytes(io, before, after);
-    return true;
+    return;
   }
   const [old = [], young = []] = values.map((value) => linesOf(Buffer.from(value).toString()));
   for (const { head, lines } of hunksOf(diffLines(old, young))) {
@@ -43,7 +43,6 @@ export function showDiff(io: Io, before: Side, after: Side): boolean {
       }
     }
   }
-  return true;
 }
 
 function nameOf({ name, value }: Side): string {
