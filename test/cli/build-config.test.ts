@@ -202,6 +202,22 @@ describe("relations", () => {
       ["--initial-cluster-state=old"],
       'invalid value "old" for --initial-cluster-state: expected one of "new", "existing"',
     ],
+    [
+      ["--listen-peer-urls=unix:///run/q"],
+      "--listen-peer-urls cannot listen on unix:///run/q: members talk over TCP",
+    ],
+    [
+      ["--auto-compaction-retention=-1h"],
+      "--auto-compaction-retention must not be negative (set to -1h)",
+    ],
+    [
+      ["--auto-compaction-retention=soon"],
+      expect.stringContaining("CompactionRetention") as string,
+    ],
+    [
+      ["--enable-log-rotation", "--log-outputs=a.log,b.log"],
+      "--log-outputs requires a single file path when --log-rotate-config-json is defined",
+    ],
     [["--max-txn-ops=0"], "--max-txn-ops must be >0 (set to 0)"],
     [["--feature-gates=toString=true"], "unrecognized feature gate: toString"],
     [["--memory-budget=1MiB"], "--memory-budget must be at least 16MiB (set to 1MiB)"],

@@ -1,7 +1,9 @@
 // The server process from start to exit, on a real port and a real data directory.
 
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { createConnection } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -101,6 +103,21 @@ describe("a server that runs", () => {
     expect(await end).toMatch(/^Error: node1 ended \(0\)/);
     expect(alone.log).toContain('"msg":"stopped"');
     expect(alone.log).not.toContain("ready to serve");
+  });
+
+  it("ends at once on a second signal, while a client holds up its stop", async () => {
+    await using held = await ClusterProcesses.create(1);
+    const [slow] = held.members as [MemberProcess];
+    await slow.start();
+    const socket = createConnection(slow.options.clientPort, "127.0.0.1").on("error", () => {});
+    socket.write(
+      "POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\nExpect: 100-continue\r\n\r\n",
+    );
+    await once(socket, "data");
+    // Those that come soon after the first are taken for the same one.
+    await expect.poll(() => (slow.signal("SIGINT"), slow.running)).toBe(false);
+    expect(slow.log).toContain("second signal; exiting at once");
+    expect(slow.log).not.toContain('"msg":"stopped"');
   });
 
   it("stops when it is told to, and starts again on its data", async () => {

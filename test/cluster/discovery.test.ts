@@ -28,9 +28,13 @@ afterAll(async () => {
   await rm(directory, { recursive: true });
 });
 
-async function prepare(name: string, token = "token-1"): Promise<MemberProcess> {
+async function prepare(name: string, token = "token-1", ...more: string[]): Promise<MemberProcess> {
   const [clientPort, peerPort] = (await freePorts(2)) as [number, number];
-  const flags = [`--discovery-endpoints=${service.endpoints[0]}`, `--discovery-token=${token}`];
+  const flags = [
+    `--discovery-endpoints=${service.endpoints[0]}`,
+    `--discovery-token=${token}`,
+    ...more,
+  ];
   const dataDirectory = join(directory, name);
   const member = new MemberProcess({ name, clientPort, peerPort, dataDirectory, flags });
   members.push(member);
@@ -52,6 +56,13 @@ test("without a size nobody begins, and nothing is left behind", async () => {
   await registered.put("/_etcd/registry/token-2/_config/size", "three");
   const other = await prepare("bad", "token-2");
   await expect(other.start()).rejects.toThrow("discovery: size key is bad");
+});
+
+test("a file for TLS that cannot be used is named", async () => {
+  const absent = await prepare("absent", "token-3", `--discovery-cacert=${directory}/absent.pem`);
+  await expect(absent.start()).rejects.toThrow(/cannot read a file for discovery: .*absent\.pem/);
+  const wrong = await prepare("wrong", "token-3", `--discovery-cacert=${import.meta.filename}`);
+  await expect(wrong.start()).rejects.toThrow("--discovery-cacert cannot be used: it is not PEM");
 });
 
 test("three find each other, a fourth is refused, and later starts need nobody", async () => {

@@ -344,6 +344,32 @@ describe.skipIf(!isInstalled)("import --redis", () => {
     });
   });
 
+  it("goes on past a library that exists, a missing database and a value too large", async () => {
+    const code = "#!lua name=kept\nredis.register_function('kept', function() end)";
+    await target.call("FUNCTION", "LOAD", "REPLACE", code);
+    const long = `\u0080\0\u0004\0\0${"e".repeat(0x40000)}`;
+    const keys = [
+      `\u00f5${String.fromCharCode(code.length)}${code}`,
+      `\u0001\u0005first\u0001${long}`,
+      `\u0001\u0005later\u0002\u0001e${long}`,
+      "\u00fe\u0020\0\u0003far\u0001v",
+      "\u00fe\0\0\u0004last\u0001v",
+    ];
+    writeFileSync(file, Buffer.from(`REDIS0011${keys.join("")}\u00ff${"\0".repeat(8)}`, "latin1"));
+    const tooLarge =
+      "of database 0: its value is too large: see --max-request-bytes of the members";
+    expect(await importing("--skip-existing", file)).toEqual({
+      exit: 1,
+      out: "1 keys imported, 1 skipped: they exist already\n",
+      err:
+        `key first ${tooLarge}\nkey later ${tooLarge}\n` +
+        "key far of database 32: ERR DB index is out of range\n" +
+        "Error: 3 keys cannot be imported; they are named above\n",
+    });
+    expect(await target.keys("*:import:*")).toEqual([]);
+    await target.call("FUNCTION", "DELETE", "kept");
+  });
+
   it("reads the files of Redis 8.8 and Valkey 9", async () => {
     writeFileSync(
       file,

@@ -306,6 +306,21 @@ describe("options", () => {
       },
       "peerUrls must name the port",
     ],
+    [{ memory: true, cluster: { members: { default: "http://127.0.0.1:1" } } }, "advertises"],
+    [
+      {
+        memory: true,
+        cluster: { members: { default: "http://127.0.0.1:0", b: "http://127.0.0.1:0" } },
+      },
+      "must not name an address twice",
+    ],
+    [{ memory: true, clientUrls: "unix:///run/q" }, "clientUrls: cannot listen on unix:///run/q"],
+    [{ memory: true, corsOrigins: "*" } as never, "corsOrigins must be a list"],
+    [
+      { memory: true, tls: { client: { certFile: "", keyFile: "" } } },
+      "needs certFile and keyFile",
+    ],
+    [{ memory: true, quotaBytes: 0.5 }, "quotaBytes must be a whole number"],
     [{ memory: true, port: 1 } as unknown as NodeOptions, 'no option "port"; it has name, dataDir'],
   ])("%j are refused", (options, message) => {
     expect(() => configOf(options)).toThrow(message);
