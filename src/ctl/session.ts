@@ -92,7 +92,7 @@ export async function enter(
 
 /**
  * Waits until every key under `name` that is older than `place` is gone; resolves with the revision
- * at which that was so. Fails with CommandError when it is interrupted, or the place itself is gone.
+ * at which that was so. Fails with CommandError on an interrupt, or when the place is gone.
  */
 export async function awaitTurn(
   client: Client,
