@@ -5,7 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { grpcStatus } from "../../src/base/index.ts";
+import { ClientError, connect, prefixRange } from "../../src/client/index.ts";
 import { runControl } from "../../src/ctl/main.ts";
+import { noTerminal } from "../../src/ctl/terminal/terminal.ts";
+import { readPages } from "../../src/ctl/transfer/pages.ts";
 import { control, printed } from "../support/control.ts";
 import { MemoryIo } from "../support/memory-io.ts";
 import { ClusterProcesses } from "../support/processes.ts";
@@ -99,6 +103,43 @@ it("revert goes on in smaller transactions where the members take no large ones"
   await fill("reverted/", 60, "new");
   await printed([at, "revert", "--prefix", "--yes", `--rev=${revision}`, "reverted/"]);
   expect(await printed([at, "get", "--prefix", "reverted/"])).toBe(before);
+});
+
+describe("a range that is read in pages", () => {
+  it("blames --max-recv-bytes for a reply that is too large, and not for a busy member", async () => {
+    await fill("limited/", 1, "v".repeat(2_000));
+    expect(await control([at, "export", "limited/", "--max-recv-bytes=1000"])).toMatchObject({
+      exit: 1,
+      err: expect.stringContaining("Hint: --max-recv-bytes is the limit"),
+    });
+    await using client = connect({ endpoints: [endpoint] });
+    const busy = new ClientError(grpcStatus.resourceExhausted, "etcdserver: too many requests");
+    vi.spyOn(client, "range").mockRejectedValue(busy);
+    await expect(readPages(client, {}).next()).rejects.toMatchObject({ hint: undefined });
+  });
+
+  it("says when its revision is compacted away between two pages", async () => {
+    await fill("paged/", 201, "v");
+    await using client = connect({ endpoints: [endpoint] });
+    const pages = readPages(client, prefixRange("paged/"));
+    await pages.next();
+    await fill("paged/", 1, "later");
+    await printed([at, "compaction", await newestRevision()]);
+    await expect(pages.next()).rejects.toThrow(
+      /^revision \d+ was compacted away while it was read/,
+    );
+  });
+});
+
+it("revert overwrites nothing that is written while it asks", async () => {
+  await fill("asked/", 1, "old");
+  const revision = await newestRevision();
+  await fill("asked/", 1, "new");
+  const io = new MemoryIo("", { ...noTerminal, isInteractive: true });
+  vi.spyOn(io, "readLine").mockImplementation(() => fill("asked/", 1, "newer").then(() => "y"));
+  expect(await runControl([at, "revert", `--rev=${revision}`, "asked/0"], {}, io)).toBe(1);
+  expect(io.err).toContain("0 of 1 keys are reverted, and nothing was overwritten");
+  expect(await printed([at, "get", "asked/0"])).toBe("asked/0\nnewer\n");
 });
 
 describe("import", () => {

@@ -1,7 +1,7 @@
 // Reads a range of any length in pages of some megabytes, all at one revision. Memory holds one
 // page at a time, and later writes are not seen.
 
-import { emptyBytes, grpcStatus } from "../../base/index.ts";
+import { emptyBytes } from "../../base/index.ts";
 import { type Client, ClientError } from "../../client/index.ts";
 import type { KeyValue, RangeRequest, RangeResponse } from "../../wire/index.ts";
 import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
@@ -60,7 +60,7 @@ async function readPage(
         { cause: error },
       );
     }
-    if (error instanceof ClientError && error.status === grpcStatus.resourceExhausted) {
+    if (error instanceof ClientError && error.message.startsWith("Received message larger")) {
       throw new CommandError(exitCodes.error, error.message, "--max-recv-bytes is the limit");
     }
     return orFail(Promise.reject(error));
