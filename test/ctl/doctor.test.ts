@@ -64,9 +64,8 @@ function reading(id: number, draft: Draft = {}): MemberReading {
   };
 }
 
-function say(drafts: readonly Draft[], others: Partial<ClusterFacts> = {}): string[] {
-  const after = drafts.map((draft, at) => reading(at + 1, draft));
-  const facts: ClusterFacts = {
+function factsOf(after: readonly MemberReading[]): ClusterFacts {
+  return {
     before: after,
     after,
     alarms: [],
@@ -77,9 +76,12 @@ function say(drafts: readonly Draft[], others: Partial<ClusterFacts> = {}): stri
     silentEndpoints: [],
     certificates: [],
     nowMs: Date.UTC(2026, 0, 1),
-    ...others,
   };
-  const found = findingsOf(facts);
+}
+
+function say(drafts: readonly Draft[], others: Partial<ClusterFacts> = {}): string[] {
+  const after = drafts.map((draft, at) => reading(at + 1, draft));
+  const found = findingsOf({ ...factsOf(after), ...others });
   for (const { cause, mend, severity } of found) {
     expect(cause).not.toBe("");
     expect(severity === "note" || mend.length > 0).toBe(true);
@@ -287,6 +289,15 @@ describe("from facts", () => {
   test.each(cases)("%s", (_, drafts, facts, expected) => {
     expect(say(drafts, facts).join("\n")).toMatch(expected);
   });
+
+  test.each([[true], [false]])(
+    "only a voter that never started counts: learner %s",
+    (isLearner) => {
+      const after = [reading(1), reading(2, { isLearner, started: false })];
+      const found = findingsOf(factsOf(after)).find(({ what }) => what.includes("never started"));
+      expect(found?.cause.includes("counts for the quorum")).toBe(!isLearner);
+    },
+  );
 
   test("heartbeats that are late now, not long ago", () => {
     const late = (count: number): MemberReading =>

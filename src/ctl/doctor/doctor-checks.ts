@@ -101,7 +101,8 @@ function checkAway({ after }: ClusterFacts): Finding[] {
       if (member.endpoint === "") {
         return warning(
           `member ${id} (${member.peerUrls.join(", ")}) has never started`,
-          "it was added and not started, or added by mistake; it counts for the quorum",
+          "it was added and not started, or added by mistake" +
+            (member.isLearner ? "" : "; it counts for the quorum"),
           `start it with --initial-cluster-state=existing, or: quoratectl member remove ${id}`,
         );
       }
