@@ -175,6 +175,9 @@ function connectOrRefuse(service: ServiceDiscovery): Clients.Client {
 function clientOptions(service: ServiceDiscovery): Parameters<typeof Clients.connect>[0] {
   const { caFile, certFile, keyFile, insecureTransport, insecureSkipVerify } = service;
   const isSecure = !insecureTransport || insecureSkipVerify || `${caFile}${certFile}` !== "";
+  if (isSecure && (certFile === "") !== (keyFile === "")) {
+    throw new ConfigError("give both --discovery-cert and --discovery-key, or neither");
+  }
   const read = (path: string): Uint8Array | undefined => {
     try {
       return path === "" ? undefined : readFileSync(path);

@@ -63,6 +63,8 @@ test("a file for TLS that cannot be used is named", async () => {
   await expect(absent.start()).rejects.toThrow(/cannot read a file for discovery: .*absent\.pem/);
   const wrong = await prepare("wrong", "token-3", `--discovery-cacert=${import.meta.filename}`);
   await expect(wrong.start()).rejects.toThrow("--discovery-cacert cannot be used: it is not PEM");
+  const half = await prepare("half", "token-3", `--discovery-cert=${import.meta.filename}`);
+  await expect(half.start()).rejects.toThrow("give both --discovery-cert and --discovery-key");
 });
 
 test("three find each other, a fourth is refused, and later starts need nobody", async () => {
