@@ -156,6 +156,17 @@ describe("a partition", () => {
     expect((await cluster.leader()).status().term).toBe(term);
   });
 
+  it("replaces an earlier one", async () => {
+    const leader = await cluster.leader();
+    const [first, second] = cluster.members.filter((member) => member !== leader);
+    await cluster.isolate(first);
+    await cluster.isolate(second);
+    await putUntilDone([first?.endpoint ?? ""], "replaced", "1");
+    expect(await localValue(second?.endpoint ?? "", "replaced")).toBeUndefined();
+    cluster.heal();
+    await putUntilDone([second?.endpoint ?? ""], "replaced", "2");
+  });
+
   it("holds for a member that starts while it lasts", async () => {
     const follower = cluster.members.find((member) => !member.status().isLeader);
     await follower?.kill();
