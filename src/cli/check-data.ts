@@ -39,15 +39,11 @@ export async function runCheckData(
     out(`quorate check-data expects one argument, the directory\n\n${checkDataHelp}`);
     return 2;
   }
-  const findings: Finding[] = [];
+  // Several checks may read the same damaged row.
+  const byText = new Map<string, Finding>();
   let checked: CheckedData;
   try {
-    const onFinding = (finding: Finding): void => {
-      // Several checks may read the same damaged row.
-      if (!findings.some(({ what }) => what === finding.what)) {
-        findings.push(finding);
-      }
-    };
+    const onFinding = (finding: Finding): unknown => byText.set(finding.what, finding);
     checked = await checkData(path, { onFinding, onProgress: progress });
   } catch (error) {
     if (!(error instanceof StorageError) && !(error instanceof Error && "syscall" in error)) {
@@ -58,6 +54,7 @@ export async function runCheckData(
     return 2;
   }
   progress("");
+  const findings = [...byText.values()];
   const problems = findings.filter(({ kind }) => kind === "problem");
   out(asJson ? `${JSON.stringify({ ...checked, findings })}\n` : textOf(path, checked, findings));
   return problems.length > 0 ? 1 : 0;
