@@ -111,7 +111,8 @@ export function reachOf(endpoint: string, tls: TlsOptions | undefined): Reach {
     (tls !== undefined && !/^(?:http:\/\/|unix:)/.test(endpoint));
   const target = endpoint
     .replace(/^https?:\/\//, "")
-    .replace(/^unixs:/, "unix:")
+    // For etcd, unix://name is a relative path.
+    .replace(/^unixs?:(?:\/\/(?!\/))?/, "unix:")
     .replace(/\/$/, "");
   if (target === "" || /[\s?#]|^[a-z]+:\/\/(?!\/)/.test(target)) {
     throw new RangeError(`not an endpoint: "${endpoint}"`);

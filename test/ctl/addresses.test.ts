@@ -3,7 +3,7 @@
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { addressOf } from "../../src/ctl/address.ts";
 import { control, printed } from "../support/control.ts";
@@ -27,6 +27,7 @@ afterAll(async () => {
 
 it.each([
   [[`--endpoints=${plain}`]],
+  [[`--endpoints=unix://${relative(".", join(directory, "plain"))}`]],
   [[`--endpoints=${secure}`, "--insecure-transport=false", "--insecure-skip-tls-verify"]],
 ])("reads metrics and Redis' keys through a socket: %#", async (flags) => {
   const top = await printed([...flags, "top", "--interval=100ms", "-w=fields"]);
