@@ -7,9 +7,18 @@ import { splitLine } from "./words.ts";
 
 export const loginBytesMax = 1_024;
 
-export const unauthenticated = answerOnly((output) =>
-  output.ascii("CLIENT_ERROR unauthenticated\r\n"),
-);
+const unauthenticatedLine = "CLIENT_ERROR unauthenticated\r\n";
+
+export const unauthenticated = answerOnly((output) => output.ascii(unauthenticatedLine));
+
+/**
+ * Clients log in only when they connect. On a connection that stayed open, the values that they go
+ * on to store would be taken for names and passwords.
+ */
+export const lostLogin: Turn = new Turn((session, output) => {
+  output.ascii(unauthenticatedLine);
+  session.end();
+});
 
 export function logIn(value: Buffer): Turn {
   return new Turn(async (session, output) => {

@@ -4,9 +4,10 @@
 import type { Session } from "../session/session.ts";
 import type { Input } from "./input.ts";
 import { metaCommands } from "./meta-commands.ts";
+import { countOf } from "./numbers.ts";
 import { answerOnly, type Parser, type Request, Turn } from "./request.ts";
 import { PendingValue, textCommands, type TextCommand } from "./text-commands.ts";
-import { logIn, loginBytesMax, unauthenticated } from "./text-login.ts";
+import { logIn, loginBytesMax, lostLogin, unauthenticated } from "./text-login.ts";
 import { splitLine, textOf } from "./words.ts";
 
 /** As in Memcached, where only lines of keys to get may be longer. */
@@ -23,6 +24,8 @@ const commands: ReadonlyMap<string, TextCommand> = new Map([...textCommands, ...
 export class TextParser implements Parser {
   readonly #input: Input;
   #pending: PendingValue | undefined;
+  /** At its last request; also without a password, as while authentication is off. */
+  #wasLoggedIn = false;
 
   constructor(input: Input) {
     this.#input = input;
@@ -34,7 +37,12 @@ export class TextParser implements Parser {
       if (line === undefined) {
         return this.#judgeLength();
       }
-      const parsed = session.isLoggedIn ? this.#parse(line) : this.#parseLogin(line);
+      const { isLoggedIn } = session;
+      if (!isLoggedIn && (this.#wasLoggedIn || session.hasGivenPassword)) {
+        return lostLogin;
+      }
+      this.#wasLoggedIn = isLoggedIn;
+      const parsed = isLoggedIn ? this.#parse(line) : this.#parseLogin(line);
       if (!(parsed instanceof PendingValue)) {
         return parsed;
       }
@@ -66,9 +74,9 @@ export class TextParser implements Parser {
     const [name, , , , size] = words;
     const sizeBytes =
       name !== undefined && size !== undefined && textOf(name) === "set"
-        ? Number(textOf(size))
-        : Number.NaN;
-    return sizeBytes >= 0 && sizeBytes <= loginBytesMax
+        ? countOf(size)
+        : undefined;
+    return sizeBytes !== undefined && sizeBytes <= loginBytesMax
       ? new PendingValue(sizeBytes, false, logIn)
       : unauthenticated;
   }

@@ -25,6 +25,11 @@ export class Session {
     return this.member.requests.callers.of(this.#client);
   }
 
+  /** Whether it has given a right password, be that void by now. */
+  get hasGivenPassword(): boolean {
+    return this.#client.login !== undefined;
+  }
+
   /** Always while authentication is off. */
   get isLoggedIn(): boolean {
     if (!this.member.requests.handle.auth.enabled) {
