@@ -256,12 +256,11 @@ export class Connection implements Holder, Sender {
         first === binaryMagic ? new BinaryParser(this.#input) : new TextParser(this.#input);
     }
     const next = this.#parser.next(this.#session);
-    const { rates } = this.#member.requests;
-    if (rates === undefined || next === undefined || next instanceof Turn) {
+    if (next === undefined || next instanceof Turn) {
       return next;
     }
     try {
-      rates.check(this.#session.client, this.#member.clock.monotonicMs());
+      this.#session.checkRate();
       return next;
     } catch (error) {
       const refusals = next.commands.map(() => refusalOf(error));
@@ -282,9 +281,7 @@ export class Connection implements Holder, Sender {
       this.#nowMs = performance.now();
       const elapsedMs = this.#nowMs - sinceMs;
       commands.forEach((command, at) => {
-        const answer = answers[at] as Answer;
-        statistics.count(command, answer);
-        metrics.ended(command, answer, elapsedMs);
+        metrics.ended(command, answers[at] as Answer, elapsedMs);
       });
       if (showsOutage(this.#member.requests.handle, elapsedMs)) {
         // Clients look for another server when their connection closes. What they have sent since
@@ -295,11 +292,18 @@ export class Connection implements Holder, Sender {
       for (const request of requests) {
         request.answer(this.#output, answers, from, accessTimes);
         const isNoticed = request.isUnnoticed !== true;
+        const { counter } = request;
+        if (counter !== undefined) {
+          statistics.counts[counter]++;
+        }
         for (const command of request.commands) {
-          if (isNoticed) {
-            accessTimes.note(command, answers[from] as Answer);
+          const answer = answers[from++] as Answer;
+          if (counter === undefined) {
+            statistics.count(command, answer);
           }
-          from++;
+          if (isNoticed) {
+            accessTimes.note(command, answer);
+          }
         }
       }
     });

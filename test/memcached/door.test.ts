@@ -197,6 +197,15 @@ it("tells monitoring what it looks for", async () => {
   expect((await fields("stats settings")).get("evictions")).toBe("off");
 });
 
+it("tells how long ago a key was used, of the last 10,000 keys", async () => {
+  await talk([["mg used h\nset used 0 0 1\n1\nmg used h", "EN\nSTORED\nHD h0"]]);
+  const client = connect();
+  await expect.poll(() => client.send("mg used h l u\r\n").line()).toMatch(/^HD h1 l[1-9]/);
+  client.socket.destroy();
+  const others = Array.from({ length: 10_000 }, (_, at) => `ms other${at} 1 q\n1\n`);
+  await talk([[`${others.join("")}mg used h l`, "HD h0 l0"]]);
+});
+
 it("lists all keys for administration tools", async () => {
   const client = connect();
   const many = Array.from({ length: 200 }, (_, at) => `many${at}`);
@@ -232,6 +241,7 @@ it("ends connections that end, or that send no commands", async () => {
   for (const [sent, answered] of [
     ["version\r\nquit\r\nversion\r\n", "VERSION 1.6.18\r\n<closed>"],
     [`x${"y".repeat(3_000)}`, "<closed>"],
+    [`get ${"k".repeat(1_048_576)}`, "CLIENT_ERROR line is too long\r\n<closed>"],
     ["patch / HTTP/1.1\r\nflush_all\r\n", "<closed>"],
   ] as const) {
     expect(await connect().send(sent).reads(answered)).toBe(answered);

@@ -5,14 +5,19 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
 import { RawClient, talk } from "../redis/door-world.ts";
 import { run } from "../support/programs.ts";
+import { askInBinary, packet } from "./compare/binary-requests.ts";
 
 let node: EmbeddedNode;
 let port = 0;
+let token = "";
+/** Was served before authentication was enabled. */
+let early: RawClient;
 
-async function call(path: string, body: object): Promise<void> {
-  const options = { method: "POST", body: JSON.stringify(body) };
+async function call(path: string, body: object): Promise<Response> {
+  const options = { method: "POST", headers: { authorization: token }, body: JSON.stringify(body) };
   const reply = await fetch(new URL(`/v3/auth/${path}`, node.clientUrl), options);
   expect(reply.status, path).toBe(200);
+  return reply;
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
@@ -28,7 +33,10 @@ beforeAll(async () => {
   const perm = { permType: "READWRITE", key, range_end: rangeEnd };
   await call("role/grant", { name: "app", perm });
   await call("user/grant", { user: "app", role: "app" });
+  early = await talk(new RawClient(port), [["get a", "END;"]]);
   await call("enable", {});
+  const login = await call("authenticate", { name: "root", password: "rootpass" });
+  ({ token } = (await login.json()) as { readonly token: string });
 });
 
 afterAll(async () => {
@@ -42,7 +50,9 @@ test("the text protocol logs in with its first set", async () => {
     ["get app:a", `${stranger};`],
     ["set x 0 0 9;app wrong", "CLIENT_ERROR authentication failure;"],
     ["set x 0 0 3;app", "CLIENT_ERROR bad authentication token format;"],
-    ["set x 0 0 99999999", `${stranger};`],
+    ...["99999999", "1.5", "0x1", "1e0", "-1"].map(
+      (size) => [`set x 0 0 ${size};mn;mn`, `${stranger};`.repeat(3)] as const,
+    ),
   ]);
   await talk(new RawClient(port), [
     ["set x 0 0 11;app apppass;set app:a 0 0 1;1", "STORED;STORED;"],
@@ -52,9 +62,13 @@ test("the text protocol logs in with its first set", async () => {
     ["set other 0 0 1;1", `${denied};`],
     [`set other 0 0 1048576;${"x".repeat(1_048_576)}`, `${denied};`],
     ["flush_all", `${denied};`],
+    ["mg other v q;ms other 1 q;1;md other q;ma other q;me other", `${denied};`.repeat(5)],
+    ["lru_crawler metadump all;stats cachedump 1 0;stats detail dump", `${denied};`.repeat(3)],
     ["incr app:a 1", "2;"],
   ]);
-  await talk(new RawClient(port), [["set x 0 0 13;root rootpass;flush_all", "STORED;OK;"]]);
+  await talk(new RawClient(port), [
+    ["set x 0 0 13;root rootpass;flush_all;stats detail dump", "STORED;OK;END;"],
+  ]);
 });
 
 test("the binary protocol logs in by SASL", async () => {
@@ -69,4 +83,42 @@ test("the binary protocol logs in by SASL", async () => {
   request[11] = 1;
   const answer = await new RawClient(port).send(request).reads(`${" ".repeat(37)}<closed>`);
   expect(answer.slice(24)).toBe("Auth failure.<closed>");
+});
+
+function sasl(value: string, key = "PLAIN"): string {
+  return packet(0x80, 0x21, { key, value });
+}
+
+test("the binary protocol refuses wrong logins, and what a user may not do", async () => {
+  const client = new RawClient(port);
+  const refused = [sasl("\0app\0wrong"), sasl("app apppass"), sasl("\0app\0apppass", "CRAM-MD5")];
+  for (const request of refused) {
+    expect(await askInBinary(client, request)).toBe("0x20 Auth failure.");
+  }
+  expect(await askInBinary(client, sasl("\0app\0apppass"))).toBe("0x0 Authenticated");
+  const denied = [
+    packet(0x80, 0x09, { key: "other" }),
+    packet(0x80, 0x11, { extras: "\0".repeat(8), key: "other", value: "1" }),
+    packet(0x80, 0x10, { key: "detail dump" }),
+  ];
+  for (const request of denied) {
+    expect(await askInBinary(client, request)).toBe("0x20 Auth failure.");
+  }
+  expect(await askInBinary(client, packet(0x80, 0x00, { key: "app:none" }))).toBe("0x1 Not found");
+});
+
+test("a connection ends when its login is void, and no value is taken for a login", async () => {
+  await call("user/add", { name: "old", password: "oldpass" });
+  const text = await talk(new RawClient(port), [["set x 0 0 11;old oldpass", "STORED;"]]);
+  const binary = new RawClient(port);
+  expect(await askInBinary(binary, sasl("\0old\0oldpass"))).toBe("0x0 Authenticated");
+  await call("user/changepw", { name: "old", password: "newpass" });
+  for (const client of [early, text]) {
+    client.send("set note 0 0 11\r\nsecret text\r\n");
+    expect(await client.line()).toBe("CLIENT_ERROR unauthenticated");
+  }
+  expect(await askInBinary(binary, packet(0x80, 0x00, { key: "a" }))).toMatch(/^0x20 Auth fail/);
+  for (const client of [early, text, binary]) {
+    expect(await client.reads("<closed>")).toBe("<closed>");
+  }
 });

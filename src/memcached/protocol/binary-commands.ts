@@ -6,10 +6,10 @@ import type { Output } from "../../port/index.ts";
 import { MemcachedCommand, MemcachedCommandAction as action } from "../../wire/index.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
 import { statuses } from "../refusals.ts";
-import { statistics } from "../session/statistics-report.ts";
+import { type Fields, statistics } from "../session/statistics-report.ts";
 import { version } from "../session/version.ts";
 import { type Repeated, writeAnswer, writeError, writeRefusal } from "./binary-answer.ts";
-import { answerOnly, type Request, Turn } from "./request.ts";
+import { answerOnly, refusableTurn, type Request, Turn } from "./request.ts";
 import { textOf } from "./words.ts";
 
 export interface BinaryRequest extends Repeated {
@@ -273,25 +273,39 @@ function quit(isQuiet: boolean): BinaryCommand {
   );
 }
 
+/** Undefined for an error. The lines of `stats detail dump` are the value of one field. */
+function fieldsOf(report: Fields | string): Fields | undefined {
+  if (typeof report !== "string") {
+    return report;
+  }
+  if (report.endsWith("END")) {
+    return [["detailed", `${report}\r\n`]];
+  }
+  return report.includes("ERROR") ? undefined : [];
+}
+
 const stats: BinaryCommand = {
   extrasBytes: [0],
   hasKey: undefined,
   hasValue: false,
   parse: (asked) =>
-    new Turn(async (session, output) => {
-      const fields = await statistics(session, textOf(asked.key).split(" "));
-      if (fields === "ERROR") {
-        writeError(output, asked, statuses.notFound);
-        return;
-      }
-      for (const [name, value] of typeof fields === "string" ? [] : fields) {
-        writeAnswer(output, asked, statuses.success, {
-          key: utf8(name),
-          value: utf8(String(value)),
-        });
-      }
-      writeAnswer(output, asked, statuses.success, {});
-    }),
+    refusableTurn(
+      async (session, output) => {
+        const fields = fieldsOf(await statistics(session, textOf(asked.key).split(" ")));
+        if (fields === undefined) {
+          writeError(output, asked, statuses.notFound);
+          return;
+        }
+        for (const [name, value] of fields) {
+          writeAnswer(output, asked, statuses.success, {
+            key: utf8(name),
+            value: Buffer.from(String(value), "latin1"),
+          });
+        }
+        writeAnswer(output, asked, statuses.success, {});
+      },
+      (output, refusal) => writeRefusal(output, asked, refusal),
+    ),
 };
 
 const mechanisms = plain(

@@ -101,7 +101,8 @@ export class BinaryParser implements Parser {
     }
     if (fits(header) && session.member.buffered.refuses(bodyBytes)) {
       this.#input.skip(bodyBytes);
-      return answerOnly((output) => writeRefusal(output, header, outOfMemory));
+      const refusal = answerOnly((output) => writeRefusal(output, header, outOfMemory));
+      return { ...refusal, counter: "store_no_memory" };
     }
     return undefined;
   }
@@ -121,7 +122,7 @@ export class BinaryParser implements Parser {
         : writeRefusal(output, header, refusal);
     return setOpcodes.has(opcode) && keyBytes > 0 && cas === 0
       ? dropOutdated(head.subarray(extrasBytes), tell)
-      : answerOnly((output) => tell(output));
+      : { ...answerOnly((output) => tell(output)), counter: "store_too_large" };
   }
 }
 

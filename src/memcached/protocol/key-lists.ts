@@ -1,12 +1,10 @@
 // Lists of all keys, which administration tools ask for. They are sent a part at a time, as fast as
 // the client reads them.
 
-import { QuorateError } from "../../base/index.ts";
 import { itemOverheadBytes } from "../commands/execution.ts";
 import type { StoredItem } from "../data-access.ts";
-import { refusalOf } from "../refusals.ts";
 import type { Session } from "../session/session.ts";
-import { Turn } from "./request.ts";
+import { refusableTurn, type Turn, writeRefusalLine } from "./request.ts";
 
 /** Values are loaded to tell their sizes, so this bounds the memory that a part takes. */
 const partItems = 32;
@@ -54,23 +52,19 @@ export function listKeys(
   limit: number = Number.POSITIVE_INFINITY,
   cursor = 0,
 ): Turn {
-  return new Turn(async (session, output) => {
-    try {
-      const part = await session.member.data.items(session.caller, cursor, partItems);
-      const items = part.items.slice(0, limit);
-      for (const item of items) {
-        output.bytes(Buffer.from(describe(item, session), "latin1"));
-      }
-      if (part.cursor !== 0 && items.length < limit) {
-        return listKeys(describe, limit - items.length, part.cursor);
-      }
-      output.ascii("END\r\n");
-    } catch (error) {
-      if (!(error instanceof QuorateError)) {
-        throw error;
-      }
-      output.ascii(`${refusalOf(error).text}\r\n`);
+  return refusableTurn(async (session, output) => {
+    if (cursor === 0) {
+      session.checkRate();
     }
+    const part = await session.member.data.items(session.caller, cursor, partItems);
+    const items = part.items.slice(0, limit);
+    for (const item of items) {
+      output.bytes(Buffer.from(describe(item, session), "latin1"));
+    }
+    if (part.cursor !== 0 && items.length < limit) {
+      return listKeys(describe, limit - items.length, part.cursor);
+    }
+    output.ascii("END\r\n");
     return undefined;
-  });
+  }, writeRefusalLine);
 }

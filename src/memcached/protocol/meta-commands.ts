@@ -5,7 +5,7 @@ import { MemcachedCommand, MemcachedCommandAction as action } from "../../wire/i
 import { itemOverheadBytes } from "../commands/execution.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
 import type { Access } from "../session/access-times.ts";
-import { FlagError, MetaFlags } from "./meta-flags.ts";
+import { decodedKey, FlagError, MetaFlags } from "./meta-flags.ts";
 import { countOf } from "./numbers.ts";
 import type { Request } from "./request.ts";
 import { keyBytesMax, line, PendingValue, type TextCommand } from "./text-commands.ts";
@@ -292,10 +292,14 @@ const inspect: TextCommand["parse"] = ([, word, ...rest]) => {
     return badFormat;
   }
   const isEncoded = rest.length > 0 && textOf(rest[0] as Buffer) === "b";
-  const key = isEncoded ? Buffer.from(textOf(word), "base64") : word;
+  const key = isEncoded ? decodedKey(word) : word;
+  if (key === undefined) {
+    return badFormat;
+  }
   return {
     commands: [MemcachedCommand.create({ action: action.GET, key, returnsCas: true })],
     isUnnoticed: true,
+    counter: "cmd_meta",
     answer(output, answers, from, accessTimes) {
       const answer = answers[from] as Answer;
       if (!(answer instanceof Item)) {

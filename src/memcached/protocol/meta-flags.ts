@@ -22,6 +22,12 @@ export class FlagError extends Error {
   }
 }
 
+/** Undefined for what is not base64. */
+export function decodedKey(word: Buffer): Buffer | undefined {
+  const text = textOf(word);
+  return base64.test(text) ? Buffer.from(text, "base64") : undefined;
+}
+
 const noBytes = Buffer.alloc(0);
 
 export class MetaFlags {
@@ -78,14 +84,11 @@ export class MetaFlags {
 
   /** The key that stands in a command, which may be in base64. */
   keyOf(word: Buffer): Buffer {
-    if (!this.has("b")) {
-      return word;
-    }
-    const text = textOf(word);
-    if (!base64.test(text)) {
+    const key = this.has("b") ? decodedKey(word) : word;
+    if (key === undefined) {
       throw new FlagError("error decoding key");
     }
-    return Buffer.from(text, "base64");
+    return key;
   }
 
   #number<T>(letter: string, parse: (word: Buffer) => T | undefined, otherwise: T, error: string) {

@@ -3,6 +3,7 @@
 import type { Output } from "../../port/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../../wire/index.ts";
 import { type Answer, Refusal } from "../commands/result.ts";
+import { refusalOf } from "../refusals.ts";
 import type { AccessTimes } from "../session/access-times.ts";
 import type { Session } from "../session/session.ts";
 
@@ -13,6 +14,8 @@ export interface Request {
   answer(output: Output, answers: readonly Answer[], from: number, accessTimes: AccessTimes): void;
   /** Its reads do not count as accesses. */
   readonly isUnnoticed?: boolean;
+  /** What `stats` counts it as, in place of its commands. */
+  readonly counter?: "cmd_meta" | "store_too_large" | "store_no_memory";
   /** What is left of it, to be asked for once it is answered. */
   readonly rest?: (() => Request | undefined) | undefined;
 }
@@ -27,6 +30,21 @@ export class Turn {
   constructor(run: Run) {
     this.run = run;
   }
+}
+
+/** A turn that the member may refuse or fail at. `refuse` tells the client. */
+export function refusableTurn(run: Run, refuse: (output: Output, refusal: Refusal) => void): Turn {
+  return new Turn(async (session, output) => {
+    try {
+      return await run(session, output);
+    } catch (error) {
+      return refuse(output, refusalOf(error));
+    }
+  });
+}
+
+export function writeRefusalLine(output: Output, { text }: Refusal): void {
+  output.ascii(`${text}\r\n`);
 }
 
 export interface Parser {
@@ -48,6 +66,7 @@ export function dropOutdated(
 ): Request {
   return {
     commands: [MemcachedCommand.create({ action: MemcachedCommandAction.DELETE, key })],
+    counter: "store_too_large",
     answer(output, answers, from) {
       const given = answers[from];
       answer(output, given instanceof Refusal ? given : undefined);

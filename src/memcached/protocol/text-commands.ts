@@ -10,7 +10,15 @@ import type { Session } from "../session/session.ts";
 import { version } from "../session/version.ts";
 import { describeForCachedump, describeForMetadump, listKeys, sizeClass } from "./key-lists.ts";
 import { countOf, integerOf, unsigned64Of } from "./numbers.ts";
-import { answerOnly, dropOutdated, type Request, silence, Turn } from "./request.ts";
+import {
+  answerOnly,
+  dropOutdated,
+  refusableTurn,
+  type Request,
+  silence,
+  Turn,
+  writeRefusalLine,
+} from "./request.ts";
 import { Retrieval } from "./retrieval.ts";
 import { textOf } from "./words.ts";
 
@@ -53,10 +61,12 @@ export class PendingValue {
     if (!fitsItem(target?.key.length ?? 0, this.sizeBytes)) {
       const tell = (output: Output, refusal: Refusal | undefined): void =>
         output.ascii(this.#isQuiet ? "" : (refusal?.text ?? tooLarge) + lineEnd);
-      return target?.isReplaced === true ? dropOutdated(target.key, tell) : this.#refuse(tooLarge);
+      return target?.isReplaced === true
+        ? dropOutdated(target.key, tell)
+        : { ...this.#refuse(tooLarge), counter: "store_too_large" };
     }
     return member.buffered.refuses(this.sizeBytes)
-      ? this.#refuse("SERVER_ERROR out of memory storing object")
+      ? { ...this.#refuse("SERVER_ERROR out of memory storing object"), counter: "store_no_memory" }
       : undefined;
   }
 
@@ -339,7 +349,7 @@ const stats: TextCommand = {
 };
 
 function report(args: readonly Buffer[]): Turn {
-  return new Turn(async (session, output) => {
+  return refusableTurn(async (session, output) => {
     const fields = await statistics(session, args.map(textOf));
     if (typeof fields === "string") {
       output.ascii(fields + lineEnd);
@@ -349,7 +359,7 @@ function report(args: readonly Buffer[]): Turn {
       output.ascii(`STAT ${name} ${value}${lineEnd}`);
     }
     output.ascii("END\r\n");
-  });
+  }, writeRefusalLine);
 }
 
 function answering(request: Request | Turn): TextCommand {

@@ -4,6 +4,8 @@
 import { type MemcachedCommand, MemcachedCommandAction } from "../../wire/index.ts";
 import { type Answer, Item } from "../commands/result.ts";
 
+const { GET, INVALIDATE, FLUSH } = MemcachedCommandAction;
+
 const keysMax = 10_000;
 
 export interface Access {
@@ -37,13 +39,17 @@ export class AccessTimes {
 
   /** To be told of every command that was executed. */
   note({ action, key }: MemcachedCommand, answer: Answer): void {
-    const isRead = action === MemcachedCommandAction.GET;
-    if (!this.#isOn || !(answer instanceof Item || (answer === "done" && key.length > 0))) {
+    // An item that is marked as stale keeps its value.
+    if (!this.#isOn || action === INVALIDATE || !(answer instanceof Item || answer === "done")) {
+      return;
+    }
+    if (action === FLUSH) {
+      this.#noted.clear();
       return;
     }
     const name = nameOf(key);
     this.#noted.delete(name);
-    this.#noted.set(name, { atMs: performance.now(), wasRead: isRead });
+    this.#noted.set(name, { atMs: performance.now(), wasRead: action === GET });
     if (this.#noted.size > keysMax) {
       const [oldest] = this.#noted.keys();
       this.#noted.delete(oldest as string);

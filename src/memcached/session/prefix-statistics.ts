@@ -7,6 +7,8 @@ import { type Answer, Item } from "../commands/result.ts";
 /** Further ones are not counted. */
 const prefixesMax = 10_000;
 const colon = 0x3a;
+/** Would break the lines of the report. Binary keys may have them. */
+const separators = /[ \r\n]/;
 
 interface Uses {
   get: number;
@@ -20,7 +22,8 @@ export class PrefixStatistics {
   readonly #byPrefix = new Map<string, Uses>();
 
   count({ action: done, key }: MemcachedCommand, answer: Answer): void {
-    const length = this.isOn ? key.indexOf(colon) : -1;
+    const isCounter = done === action.INCREMENT || done === action.DECREMENT;
+    const length = isCounter ? -1 : key.indexOf(colon);
     const uses = length > 0 ? this.#usesOf(Buffer.from(key.subarray(0, length))) : undefined;
     if (uses === undefined) {
       return;
@@ -28,7 +31,7 @@ export class PrefixStatistics {
     if (done === action.GET) {
       uses.get++;
       uses.hit += answer instanceof Item ? 1 : 0;
-    } else if (done === action.DELETE) {
+    } else if (done === action.DELETE || done === action.INVALIDATE) {
       uses.del++;
     } else {
       uses.set++;
@@ -38,7 +41,7 @@ export class PrefixStatistics {
   #usesOf(bytes: Buffer): Uses | undefined {
     const prefix = bytes.toString("latin1");
     let uses = this.#byPrefix.get(prefix);
-    if (uses === undefined && this.#byPrefix.size < prefixesMax) {
+    if (uses === undefined && this.#byPrefix.size < prefixesMax && !separators.test(prefix)) {
       uses = { get: 0, hit: 0, set: 0, del: 0 };
       this.#byPrefix.set(prefix, uses);
     }

@@ -16,10 +16,6 @@ export class Session {
     this.end = end;
   }
 
-  get client(): Client {
-    return this.#client;
-  }
-
   /** Throws QuorateError when the login is void, as after a change of the password. */
   get caller(): Caller {
     return this.member.requests.callers.of(this.#client);
@@ -43,6 +39,12 @@ export class Session {
       }
       throw error;
     }
+  }
+
+  /** Counts a request. Throws tooManyRequests when the client has none left. */
+  checkRate(): void {
+    const { requests, clock } = this.member;
+    requests.rates?.check(this.#client, clock.monotonicMs());
   }
 
   /** Rejects with QuorateError. */

@@ -1,8 +1,10 @@
 // STATS: the figures that monitoring reads. What the member does not know is 0, since clients look
 // for the names.
 
+import { permit } from "../../base/index.ts";
 import { commonDatabase } from "../../types/index.ts";
 import { itemBytesMax } from "../commands/execution.ts";
+import { everything } from "../commands/rights.ts";
 import type { Session } from "./session.ts";
 import { version } from "./version.ts";
 
@@ -115,25 +117,29 @@ function settings({ member }: Session): Fields {
   ];
 }
 
-function detail({ member }: Session, argument: string): string {
+function detail({ member, caller }: Session, argument: string): string {
   const { byPrefix } = member.statistics;
+  const { auth } = member.requests.handle;
   switch (argument) {
     case "on":
     case "off":
       byPrefix.isOn = argument === "on";
       return "OK";
     case "dump":
+      // It shows how the keys of all users begin.
+      permit(auth.checkRead(auth.renewed(caller), everything.key, everything.rangeEnd));
       return byPrefix.report();
     default:
       return "CLIENT_ERROR usage: stats detail on|off|dump";
   }
 }
 
-/** A text for an answer that has no fields. */
+/** A text for an answer that has no fields. Rejects with QuorateError. */
 export async function statistics(
   session: Session,
   [kind = "", argument = ""]: readonly string[],
 ): Promise<Fields | string> {
+  session.checkRate();
   switch (kind) {
     case "":
       return general(session);

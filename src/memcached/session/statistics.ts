@@ -2,6 +2,7 @@
 
 import { type MemcachedCommand, MemcachedCommandAction as action } from "../../wire/index.ts";
 import { type Answer, Item, Refusal } from "../commands/result.ts";
+import { outOfMemory } from "../refusals.ts";
 import { PrefixStatistics } from "./prefix-statistics.ts";
 
 /** Named as clients read them. */
@@ -50,26 +51,26 @@ export class Statistics {
   count(command: MemcachedCommand, answer: Answer): void {
     const { action: done, changesExpiry, comparesCas } = command;
     const { byPrefix, counts } = this;
+    if (answer instanceof Refusal) {
+      counts.store_no_memory += answer === outOfMemory ? 1 : 0;
+      return;
+    }
     if (byPrefix.isOn) {
       byPrefix.count(command, answer);
     }
     const isMissing = answer === "notFound";
-    if (answer instanceof Refusal) {
-      return;
-    }
-    if (done === action.GET) {
+    if (done === action.GET && changesExpiry) {
+      counts.cmd_touch++;
+      counts[isMissing ? "touch_misses" : "touch_hits"]++;
+    } else if (done === action.GET) {
       counts.cmd_get++;
-      counts[answer instanceof Item ? "get_hits" : "get_misses"]++;
-      if (changesExpiry) {
-        counts.cmd_touch++;
-        counts[isMissing ? "touch_misses" : "touch_hits"]++;
-      }
+      counts[isMissing ? "get_misses" : "get_hits"]++;
     } else if (done === action.DELETE || done === action.INVALIDATE) {
-      counts[isMissing ? "delete_misses" : "delete_hits"]++;
-    } else if (done === action.INCREMENT) {
-      counts[isMissing ? "incr_misses" : "incr_hits"]++;
-    } else if (done === action.DECREMENT) {
-      counts[isMissing ? "decr_misses" : "decr_hits"]++;
+      counts[answer === "done" ? "delete_hits" : "delete_misses"]++;
+    } else if (done === action.INCREMENT || done === action.DECREMENT) {
+      const name = done === action.INCREMENT ? "incr" : "decr";
+      counts[`${name}_hits`] += answer instanceof Item ? 1 : 0;
+      counts[`${name}_misses`] += isMissing ? 1 : 0;
     } else if (done === action.FLUSH) {
       counts.cmd_flush++;
     } else {

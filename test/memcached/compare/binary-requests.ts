@@ -1,6 +1,7 @@
 // Random requests of the binary protocol: a header of 24 bytes, then extras, key and value.
 
 import type { SeededRng } from "../../../src/base/index.ts";
+import type { RawClient } from "../../redis/door-world.ts";
 import type { Dialect } from "./compare.ts";
 
 const headerBytes = 24;
@@ -48,6 +49,13 @@ export function packet(magic: number, opcode: number, parts: Parts): string {
   head.writeUInt32BE(extras.length + key.length + value.length, 8);
   head.writeUInt32BE(opaque, 12);
   return `${head.toString("latin1")}${cas}${extras}${key}${value}`;
+}
+
+/** The status and the body of the next answer, as "0x1 Not found". */
+export async function askInBinary(client: RawClient, request: string): Promise<string> {
+  const header = Buffer.from(await client.send(request).reads(" ".repeat(headerBytes)), "latin1");
+  const body = await client.reads(" ".repeat(header.readUInt32BE(8)));
+  return `0x${header.readUInt16BE(6).toString(16)} ${body}`;
 }
 
 const request = (opcode: number, parts: Parts): string => packet(0x80, opcode, parts);
