@@ -73,6 +73,21 @@ const subscriberCommands = new Set([
 
 const notQueued = new Set(["exec", "discard", "multi", "watch", "quit", "reset"]);
 
+/**
+ * Taken also beyond the limit on requests. Clients send further commands without waiting for the
+ * reply, and those would run outside their transaction, unguarded, or in another database.
+ */
+const neverLimited = new Set([
+  "multi",
+  "discard",
+  "watch",
+  "unwatch",
+  "select",
+  "client|reply",
+  "reset",
+  "quit",
+]);
+
 export function dispatch(session: Session, request: Request): DataCommand | Turn {
   const entry = session.member.commands.get(request.name);
   session.lastCommand = entry?.name ?? "";
@@ -216,7 +231,9 @@ function refusalOf(
     try {
       rates.check(session.client, member.clock.monotonicMs());
     } catch (error) {
-      return errorReplyOf(error);
+      if (!neverLimited.has(calledNameOf(entry, request.args))) {
+        return errorReplyOf(error);
+      }
     }
   }
   if (link.protocolVersion === 2 && session.isSubscriber && !subscriberCommands.has(name)) {
