@@ -138,10 +138,9 @@ export class Client extends RecipeCalls implements AsyncDisposable {
    * one. etcd before 3.7 does not know the call, and answers with status unimplemented.
    */
   async *rangeStream(request: Partial<RangeRequest>): AsyncGenerator<RangeResponse, undefined> {
-    const options = { token: await this.channels.token(), requireLeader: false };
     const bytes = RangeRequest.encode(RangeRequest.create(request));
-    const channel = await this.channels.forStream();
-    for await (const reply of messagesOf(channel, rangeStreamPath, bytes, options)) {
+    const call = { path: rangeStreamPath, request: bytes, requireLeader: false };
+    for await (const reply of messagesOf(this.channels, call)) {
       yield RangeStreamResponse.decode(reply).rangeResponse ?? RangeResponse.create({});
     }
   }
@@ -268,14 +267,9 @@ export class Client extends RecipeCalls implements AsyncDisposable {
   async *snapshot(endpoint: string): AsyncGenerator<SnapshotResponse, undefined> {
     const { channel, own } = this.channels.channelTo(endpoint);
     try {
-      const token = await this.channels.token();
-      const options = { token, requireLeader: false };
-      for await (const bytes of messagesOf(
-        channel,
-        snapshotPath,
-        SnapshotRequest.encode({}),
-        options,
-      )) {
+      const request = SnapshotRequest.encode({});
+      const call = { path: snapshotPath, request, requireLeader: false, channel };
+      for await (const bytes of messagesOf(this.channels, call)) {
         yield SnapshotResponse.decode(bytes);
       }
     } finally {

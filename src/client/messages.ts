@@ -1,22 +1,51 @@
 // Calls with a stream of replies: KV.RangeStream, Maintenance.Snapshot and Election.Observe.
 
-import { cancelCall, type Channel, type StreamOptions } from "./channel.ts";
+import { grpcStatus } from "../base/index.ts";
+import { cancelCall, type Channel } from "./channel.ts";
+import { AuthRefusals, type Channels } from "./channels.ts";
+import { ClientClosedError } from "./client-error.ts";
 
-/** Every message of one stream. Rejects with ClientError. Ends the call when it is left early. */
+export interface StreamedCall {
+  readonly path: string;
+  readonly request: Uint8Array;
+  readonly requireLeader: boolean;
+  /** Where it must go; to whichever endpoint is in use, unless told. */
+  readonly channel?: Channel;
+}
+
+/**
+ * Every message of one stream, which is asked for again only if its token is refused. Rejects with
+ * ClientError. Ends the call when it is left early.
+ */
 export async function* messagesOf(
-  channel: Channel,
-  path: string,
-  request: Uint8Array,
-  options: StreamOptions,
+  channels: Channels,
+  call: StreamedCall,
 ): AsyncGenerator<Uint8Array, undefined> {
-  const stream = channel.source(path, request, options);
-  try {
-    for await (const bytes of stream as AsyncIterable<Uint8Array>) {
-      yield bytes;
+  const { path, request, requireLeader } = call;
+  const refusals = new AuthRefusals();
+  for (let hasBegun = false; ; ) {
+    const token = await channels.token();
+    const channel = call.channel ?? (await channels.forStream());
+    const stream = channel.source(path, request, { token, requireLeader });
+    try {
+      for await (const bytes of stream as AsyncIterable<Uint8Array>) {
+        hasBegun = true;
+        yield bytes;
+      }
+      return;
+    } catch (cause) {
+      if (channels.closed) {
+        throw new ClientClosedError({ cause });
+      }
+      const error = channel.error(cause);
+      if (error.status === grpcStatus.unavailable) {
+        channels.leave(channel);
+      }
+      if (!channels.mayAskAgain(error, token, refusals) || hasBegun) {
+        throw error;
+      }
+    } finally {
+      cancelCall(stream);
     }
-  } catch (error) {
-    throw channel.error(error);
-  } finally {
-    cancelCall(stream);
   }
 }

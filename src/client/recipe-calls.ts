@@ -47,11 +47,9 @@ export class RecipeCalls extends AuthCalls {
    * with ClientError when the member does; the next call begins with the leader of then.
    */
   async *observe(request: Partial<LeaderRequest>): AsyncGenerator<LeaderResponse, undefined> {
-    const token = await this.channels.token();
     const bytes = LeaderRequest.encode(LeaderRequest.create(request));
-    const options = { token, requireLeader: true };
-    const channel = await this.channels.forStream();
-    for await (const reply of messagesOf(channel, observePath, bytes, options)) {
+    const call = { path: observePath, request: bytes, requireLeader: true };
+    for await (const reply of messagesOf(this.channels, call)) {
       yield LeaderResponse.decode(reply);
     }
   }

@@ -1,5 +1,5 @@
 // Renews all leases of a client on one stream. Renewals of different leases do not wait for each
-// other; a lease has at most one renewal under way.
+// other; those of one lease are answered in their order.
 
 import { grpcStatus } from "../base/index.ts";
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../wire/index.ts";
@@ -110,7 +110,28 @@ export class Renewals {
    * does not answer in time is left. Rejects with ClientError.
    */
   async renew(id: bigint, limits: CallLimits): Promise<LeaseKeepAliveResponse> {
-    const stream = await this.#open(limits);
+    const shared = await this.#open(limits);
+    try {
+      return await this.#renewOn(shared, id, limits);
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.code !== "permissionDenied") {
+        throw error;
+      }
+    }
+    // A server ends the whole stream for one lease that is denied, and does not say which.
+    const own = new RenewalStream(shared.channel, shared.token);
+    try {
+      return await this.#renewOn(own, id, limits);
+    } finally {
+      own.end(new ClientClosedError());
+    }
+  }
+
+  async #renewOn(
+    stream: RenewalStream,
+    id: bigint,
+    limits: CallLimits,
+  ): Promise<LeaseKeepAliveResponse> {
     if (limits.signal?.aborted === true) {
       throw abortedBy(limits.signal);
     }
