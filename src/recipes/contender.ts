@@ -17,7 +17,7 @@ import {
   type RequestOp,
 } from "../wire/index.ts";
 import { HoldLostError, onHoldLost } from "./hold-lost.ts";
-import { anyOf, giveBack, giveBackSoon, untilAnswered } from "./patience.ts";
+import { anyOf, giveBack, giveBackSoon, untilAnswered, wasLeaseLost } from "./patience.ts";
 
 /** A store with any codec. Recipes encode their values themselves. */
 export type AnyStore = Quorate<unknown, never>;
@@ -78,7 +78,7 @@ export class Contender {
       try {
         return await Contender.#enter(store, name, value, lease, signal);
       } catch (error) {
-        const wasLost = !lease.alive && signal?.aborted !== true;
+        const wasLost = wasLeaseLost(lease, error) && signal?.aborted !== true;
         giveBackSoon(lease);
         // The store was away for longer than the TTL: nothing is lost by beginning anew.
         if (!wasLost) {

@@ -29,7 +29,7 @@ import { ClientClosedError, optionCheck } from "../client/index.ts";
 import { type Codec, type Entry, json, type Lease, type Quorate } from "../sdk/index.ts";
 import { Cache, type CacheOptions, type Freshness } from "./cache.ts";
 import type { AnyStore } from "./contender.ts";
-import { anyOf, giveBack, giveBackSoon, pause, untilAnswered } from "./patience.ts";
+import { anyOf, giveBack, giveBackSoon, pause, untilAnswered, wasLeaseLost } from "./patience.ts";
 
 /** One instance of a service. */
 export interface Instance<M = unknown> {
@@ -216,7 +216,7 @@ export class Registration<M = unknown> implements AsyncDisposable {
         );
         return lease;
       } catch (error) {
-        const wasLost = !lease.alive && !signal.aborted;
+        const wasLost = wasLeaseLost(lease, error) && !signal.aborted;
         giveBackSoon(lease);
         if (!wasLost) {
           throw error;

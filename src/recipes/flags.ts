@@ -21,9 +21,9 @@
 // Costs: one read and one watch for all flags (cache.ts), and a write of the file after each
 // change.
 
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { readFile, rename, writeFile } from "node:fs/promises";
-import { type CallOptions, optionCheck, timerMs } from "../client/index.ts";
+import { type CallOptions, ClientClosedError, optionCheck, timerMs } from "../client/index.ts";
 import { json, type Quorate, text } from "../sdk/index.ts";
 import { Cache, type Freshness } from "./cache.ts";
 import { withoutMark } from "./config-tree.ts";
@@ -90,6 +90,8 @@ export class FeatureFlags implements AsyncDisposable {
   readonly #store: Quorate;
   readonly #defaults: ReadonlyMap<string, Flag>;
   readonly #file: string | undefined;
+  /** Others may write the same file: in this process, or in containers with the same process id. */
+  readonly #writerId = randomBytes(4).toString("hex");
   readonly #stop = new AbortController();
   readonly #problems = new Map<string, string>();
   readonly #listeners = new Set<(change: FlagChange) => void>();
@@ -126,6 +128,11 @@ export class FeatureFlags implements AsyncDisposable {
     if (flags.#failure !== undefined) {
       throw flags.#failure;
     }
+    void opening.then(() => {
+      if (flags.#failure !== undefined && !(flags.#failure instanceof ClientClosedError)) {
+        process.emitWarning(`the flags are not read from the store: ${String(flags.#failure)}`);
+      }
+    });
     return flags;
   }
 
@@ -292,7 +299,7 @@ export class FeatureFlags implements AsyncDisposable {
     const content = JSON.stringify(Object.fromEntries(this.#flags), undefined, 2);
     this.#saving = this.#saving.then(async () => {
       try {
-        const fresh = `${file}.${process.pid}.new`;
+        const fresh = `${file}.${this.#writerId}.new`;
         await writeFile(fresh, `${content}\n`);
         await rename(fresh, file);
       } catch (error) {

@@ -74,7 +74,8 @@ export async function tryLock(
       return new Lock(name, contender);
     }
   } catch (error) {
-    await contender.leave().catch(() => undefined);
+    // Whoever gives up must not wait for a store that does not answer.
+    contender.leave().catch(() => undefined);
     throw error;
   }
   await contender.leave();

@@ -9,6 +9,7 @@ import {
   type CallOptions,
   ClientClosedError,
   ClientError,
+  LeaseNotFoundError,
   NoSpaceError,
   timerMs,
 } from "../client/index.ts";
@@ -106,6 +107,11 @@ export async function giveBack(lease: Lease): Promise<void> {
 /** The same for whoever does not wait for it. */
 export function giveBackSoon(lease: Lease): void {
   giveBack(lease).catch(() => undefined);
+}
+
+/** Whether a call failed since its lease had ended. The store may know that before its holder. */
+export function wasLeaseLost(lease: Lease, error: unknown): boolean {
+  return error instanceof LeaseNotFoundError || !lease.alive;
 }
 
 /** Aborts after `ms`, or after some weeks if that is longer. */

@@ -25,7 +25,6 @@ import { randomBytes } from "node:crypto";
 import { must, Semaphore } from "../base/index.ts";
 import {
   type CallOptions,
-  LeaseNotFoundError,
   onAbort,
   optionCheck,
   takeTurn,
@@ -45,7 +44,7 @@ import {
 import type { AnyStore } from "./contender.ts";
 import { HoldLostError, onHoldLost } from "./hold-lost.ts";
 import { OnceWriter } from "./once-writer.ts";
-import { anyOf, giveBack, giveBackSoon, inTime, untilAnswered } from "./patience.ts";
+import { anyOf, giveBack, giveBackSoon, inTime, untilAnswered, wasLeaseLost } from "./patience.ts";
 import { padNumber } from "./sortable.ts";
 import { untilEvent } from "./until-event.ts";
 
@@ -157,12 +156,12 @@ export class QueueItem<V> implements AsyncDisposable {
       anyOf(signal, this.#over.signal),
     );
     // With a receipt of ours there, only an answer was lost.
-    if (!result.succeeded && result.results[0] === undefined) {
-      this.#end("lease");
+    const isDone = result.succeeded || result.results[0] !== undefined;
+    this.#end(isDone ? "released" : "lease");
+    giveBackSoon(this.#lease);
+    if (!isDone) {
       throw this.#over.signal.reason;
     }
-    this.#end("released");
-    giveBackSoon(this.#lease);
   }
 
   /** Returns the item to the queue, before all later ones. Idempotent. */
@@ -419,7 +418,7 @@ function endAfter(lease: Lease, error: unknown, signal: AbortSignal | undefined)
     lease.abandon();
     throw error;
   }
-  const wasLost = error instanceof LeaseNotFoundError || !lease.alive;
+  const wasLost = wasLeaseLost(lease, error);
   giveBackSoon(lease);
   signal?.throwIfAborted();
   // The store was away for longer than the TTL: nothing is lost by beginning anew.

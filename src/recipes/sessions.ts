@@ -18,10 +18,11 @@
 // lease of its own, which takes some hundred bytes in the store. A longer time to live needs a new
 // lease and a write.
 
-import { type Codec, type Entry, json, type Quorate } from "../sdk/index.ts";
+import { bytes, type Codec, type Entry, json, type Operation, type Quorate } from "../sdk/index.ts";
 import {
   type CallOptions,
   CallAbortedError,
+  ClientError,
   DeadlineExceededError,
   LeaseNotFoundError,
   NoSpaceError,
@@ -50,6 +51,9 @@ const checkOptions = optionCheck<SessionsOptions<never>>("Sessions", {
   patienceMs: true,
 });
 
+/** A session with its data as it is stored. */
+type Stored = Entry<Uint8Array>;
+
 const ttlSecondsDefault = 86_400;
 const patienceMsDefault = 10_000;
 const attemptsMax = 20;
@@ -57,6 +61,8 @@ const attemptsMax = 20;
 /** All calls reject with ClientError, or with InvalidValueError if the codec refuses the data. */
 export class Sessions<D = Record<string, unknown>> {
   readonly #store: Quorate<D>;
+  /** A session that the codec refuses, as after a change of its schema, can still be ended. */
+  readonly #undecoded: Quorate<Uint8Array>;
   readonly #ttlSeconds: number;
   readonly #patienceMs: number;
 
@@ -67,13 +73,14 @@ export class Sessions<D = Record<string, unknown>> {
       throw new RangeError(`ttlSeconds must be above 0 (not ${ttlSeconds})`);
     }
     this.#store = store.namespace(prefix).withCodec(codec);
+    this.#undecoded = this.#store.withCodec(bytes);
     this.#ttlSeconds = ttlSeconds;
     this.#patienceMs = options.patienceMs ?? patienceMsDefault;
   }
 
   /** The data of a session, or undefined if there is none or it has expired. */
   async get(id: string): Promise<D | undefined> {
-    return (await this.#entry(id))?.value;
+    return (await this.#patiently((call) => this.#store.get(id, call)))?.value;
   }
 
   /**
@@ -85,7 +92,9 @@ export class Sessions<D = Record<string, unknown>> {
       // Renewed first: once others can see the data, it must not be written again.
       entry !== undefined && (await this.#renew(entry)) > 0
         ? this.#replace(entry, data)
-        : this.#putLeased(id, entry?.modRevision ?? 0, data, ttlSeconds),
+        : this.#putLeased(id, entry?.modRevision ?? 0, ttlSeconds, (lease) =>
+            this.#store.op.put(id, data, { lease }),
+          ),
     );
   }
 
@@ -148,17 +157,13 @@ export class Sessions<D = Record<string, unknown>> {
     return this.#patiently((call) => this.#store.count({ prefix: "" }, call));
   }
 
-  #entry(id: string): Promise<Entry<D> | undefined> {
-    return this.#patiently((call) => this.#store.get(id, call));
-  }
-
   /** Gives `step` the session as it is now, until that resolves with true. */
   async #untilSettled(
     id: string,
-    step: (entry: Entry<D> | undefined) => Promise<boolean>,
+    step: (entry: Stored | undefined) => Promise<boolean>,
   ): Promise<void> {
     for (let attempt = 1; attempt <= attemptsMax; attempt++) {
-      if (await step(await this.#entry(id))) {
+      if (await step(await this.#patiently((call) => this.#undecoded.get(id, call)))) {
         return;
       }
     }
@@ -169,7 +174,7 @@ export class Sessions<D = Record<string, unknown>> {
    * False if the session was changed or deleted meanwhile. The write requires the previous data, so
    * a delayed request cannot restore old data.
    */
-  async #replace({ key, modRevision }: Entry<D>, data: D): Promise<boolean> {
+  async #replace({ key, modRevision }: Stored, data: D): Promise<boolean> {
     const done = await this.#patiently((call) =>
       this.#store
         .txn()
@@ -181,21 +186,35 @@ export class Sessions<D = Record<string, unknown>> {
   }
 
   /** With a new lease. False if the session is not at `modRevision` any more; 0 is for none. */
-  async #putLeased(id: string, modRevision: number, data: D, ttlSeconds: number): Promise<boolean> {
+  async #putLeased(
+    id: string,
+    modRevision: number,
+    ttlSeconds: number,
+    put: (leaseId: bigint) => Operation<unknown>,
+  ): Promise<boolean> {
     const lease = await this.#patiently((call) =>
       this.#store.client.leaseGrant({ ttl: Math.ceil(ttlSeconds) }, call),
     );
+    let mayBeStored = false;
     const done = await this.#patiently((call) =>
       this.#store
         .txn()
         .if(this.#store.when(id).modRevision("=", modRevision))
-        .do(this.#store.op.put(id, data, { lease: lease.id }))
-        .else(this.#store.op.get(id))
-        .commit(call),
+        .do(put(lease.id))
+        .else(this.#undecoded.op.get(id))
+        .commit(call)
+        .catch((error: unknown) => {
+          mayBeStored ||= error instanceof ClientError && error.uncertain;
+          throw error;
+        }),
     ).catch((error: unknown) => {
       // The lease ended before the session began.
       if (error instanceof LeaseNotFoundError) {
         return undefined;
+      }
+      // Otherwise each refused session would leave a lease for its whole time to live.
+      if (!mayBeStored) {
+        this.#revoke(lease.id, {}).catch(() => undefined);
       }
       throw error;
     });
@@ -211,7 +230,7 @@ export class Sessions<D = Record<string, unknown>> {
   }
 
   /** Resolves with the time to live, seconds; at most 0 if the lease has ended. */
-  async #renew({ leaseId }: Entry<D>): Promise<number> {
+  async #renew({ leaseId }: Stored): Promise<number> {
     if (leaseId === undefined) {
       return Number.POSITIVE_INFINITY;
     }
@@ -222,11 +241,10 @@ export class Sessions<D = Record<string, unknown>> {
   }
 
   /** To a new lease. False if the session was changed or deleted meanwhile. */
-  async #move(
-    { key, value, modRevision, leaseId }: Entry<D>,
-    ttlSeconds: number,
-  ): Promise<boolean> {
-    const isMoved = await this.#putLeased(key, modRevision, value, ttlSeconds);
+  async #move({ key, value, modRevision, leaseId }: Stored, ttlSeconds: number): Promise<boolean> {
+    const isMoved = await this.#putLeased(key, modRevision, ttlSeconds, (lease) =>
+      this.#undecoded.op.put(key, value, { lease }),
+    );
     if (isMoved && leaseId !== undefined) {
       await this.#revoke(leaseId, {}).catch(() => undefined);
     }

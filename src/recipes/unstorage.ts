@@ -8,6 +8,7 @@
 //
 // `storage.watch` hears of changes that any process has made.
 
+import { ClientClosedError } from "../client/index.ts";
 import { type EventOf, Quorate, type QuorateOptions, text, type Watch } from "../sdk/index.ts";
 import type { AnyStore } from "./contender.ts";
 import { storeOf } from "./store-of.ts";
@@ -106,6 +107,9 @@ async function follow(
       }
     }
   } catch (error) {
-    process.emitWarning(`a storage hears of changes no longer: ${String(error)}`);
+    // Who closes the store wants no more of it.
+    if (!(error instanceof ClientClosedError)) {
+      process.emitWarning(`a storage hears of changes no longer: ${String(error)}`);
+    }
   }
 }

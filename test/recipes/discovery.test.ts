@@ -11,7 +11,8 @@ import {
   ServerCredentials,
   type ServiceDefinition,
 } from "@grpc/grpc-js";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { PermissionDeniedError } from "../../src/client/index.ts";
 import { follow, type Instance, register, registerGrpcResolver } from "../../src/recipes/index.ts";
 import { json, Quorate } from "../../src/sdk/index.ts";
 import type { TestCluster } from "../../src/testing/index.ts";
@@ -252,6 +253,20 @@ describe("a grpc-js client that dials quorate:///orders", () => {
     await server.start("team/b", 10);
     const client = new Client("quorate://teams/team/b", credentials.createInsecure());
     expect(await call(client)).toBe("nested");
+    client.close();
+  });
+
+  it("is told when the list is denied, and finds the service once it is not", async () => {
+    await using own = new Quorate({ endpoints: cluster.endpoints });
+    registerGrpcResolver(own, { authority: "denied" });
+    await using server = new OrdersServer("permitted");
+    await server.start("guarded", 10);
+    const range = vi.spyOn(own.client, "range");
+    range.mockRejectedValue(new PermissionDeniedError());
+    const client = new Client("quorate://denied/guarded", credentials.createInsecure());
+    await expect(call(client)).rejects.toThrow("permission denied");
+    range.mockRestore();
+    await expect.poll(() => call(client).catch(String)).toBe("permitted");
     client.close();
   });
 
