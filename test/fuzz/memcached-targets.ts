@@ -39,9 +39,15 @@ const line = fc
   )
   .map((words) => Buffer.from(`${words.join(" ")}\r\n`));
 
+/** How a size `N` is written. JavaScript would take all of these for numbers. */
+const sizeForm = fc.oneof(fc.constant("N"), fc.constantFrom("N.5", "Ne-1", "0xN", "+N", "-N"));
+
 const stored = fc
-  .tuple(fc.constantFrom("set a 0 0", "ms a", "add b 7 -1", "append a 0 0"), fc.string())
-  .map(([head, value]) => Buffer.from(`${head} ${Buffer.byteLength(value)}\r\n${value}\r\n`));
+  .tuple(fc.constantFrom("set a 0 0", "ms a", "add b 7 -1", "append a 0 0"), sizeForm, fc.string())
+  .map(([head, form, value]) => {
+    const size = form.replace("N", String(Buffer.byteLength(value)));
+    return Buffer.from(`${head} ${size}\r\n${value}\r\n`);
+  });
 
 const binary = fc
   .tuple(fc.integer({ min: 0, max: 0x26 }), fc.constantFrom(0, 4, 8, 20), fc.nat(5), fc.nat(9))
