@@ -14,7 +14,14 @@ import { CorruptionError, emptyBytes, noLease, readU64, writeU64 } from "../base
 import { numberMark } from "../mvcc/index.ts";
 import { Collection, type CollectionStore } from "./collection.ts";
 import { isHuge, LongString, type StringPart } from "./long-string.ts";
-import { deadlineKey, droppedKey, fieldDeadlineKey, isHeadOf, newRecord } from "./records.ts";
+import {
+  deadlineKey,
+  droppedKey,
+  fieldDeadlineKey,
+  isHeadOf,
+  newRecord,
+  readDeadline,
+} from "./records.ts";
 import { marksSize, noMarks, readMarks, type StringMarks, writeMarks } from "./string-marks.ts";
 import { readVarint, varintBytes, writeVarint } from "./varint.ts";
 
@@ -50,7 +57,7 @@ export function plainText(
   if (flags !== deadlineFlag || record.length < 9) {
     return notPlain;
   }
-  return readU64(record, 1) <= expiredMs ? undefined : record.subarray(9);
+  return readDeadline(record, 1) <= expiredMs ? undefined : record.subarray(9);
 }
 
 export class KeyEntry {
@@ -123,7 +130,7 @@ export class KeyEntry {
     }
     this.#type = type;
     this.#isStored = true;
-    this.#deadlineMs = dueAt === 1 ? 0 : readU64(record, 1);
+    this.#deadlineMs = dueAt === 1 ? 0 : readDeadline(record, 1);
     this.#storedDeadlineMs = this.#deadlineMs;
     this.#storedDueMs = marksAt === dueAt ? 0 : readU64(record, dueAt);
     this.#storedId = isLarge ? readU64(record, valueAt) : 0;

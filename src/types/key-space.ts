@@ -15,6 +15,7 @@ import {
   headKey,
   nameOfHead,
   nextIdKey,
+  readDeadline,
   readU48,
   spaceKey,
   spaceOfHead,
@@ -116,7 +117,7 @@ export class KeySpace implements StateClock {
   #spaceOf(index: number): number {
     const record = this.reader.value(spaceKey(index));
     const space = record === undefined ? index : readU48(record, 0);
-    const clearedMs = record === undefined || record.length === 6 ? 0 : readU64(record, 6);
+    const clearedMs = record === undefined || record.length === 6 ? 0 : readDeadline(record, 6);
     const isCleared = clearedMs !== 0 && clearedMs + roundingMs <= this.clockMs;
     return isCleared ? this.#leave(index, space) : space;
   }

@@ -199,6 +199,14 @@ function dueRange(prefix: number, endMs: number): readonly [Uint8Array, Uint8Arr
   return [Uint8Array.of(prefix), end];
 }
 
+/**
+ * Memcached clients could store times beyond 2^53 with earlier versions. These are read as the
+ * numbers that were written, so that the row of such a deadline is found again.
+ */
+export function readDeadline(bytes: Uint8Array, at: number): number {
+  return joinHalves(readU32(bytes, at), readU32(bytes, at + 4));
+}
+
 /** Of either kind. */
 export function parseDeadline(key: Uint8Array): {
   readonly deadlineMs: number;
@@ -206,7 +214,7 @@ export function parseDeadline(key: Uint8Array): {
 } {
   const head = key.slice(8);
   head[0] = headPrefix;
-  return { deadlineMs: readU64(key, 1), head };
+  return { deadlineMs: readDeadline(key, 1), head };
 }
 
 export function droppedKey(id: number): Uint8Array {

@@ -112,6 +112,20 @@ it("lets keys expire for all members at once, by the rules for seconds", async (
   }
 });
 
+it("reads times beyond 2^53 ms, which earlier versions let into the log", async () => {
+  const memcached = await start(3);
+  const { leader, follower } = memcached.cluster;
+  const seconds = Number.MAX_SAFE_INTEGER;
+  const flush: Line = { action: action.FLUSH, expirySeconds: seconds };
+  await memcached.run(leader, set("a", "1", seconds), { ...set("b", "2", seconds), flags: 7 });
+  await memcached.run(leader, flush);
+  await memcached.cluster.run(2_000);
+  expect(await memcached.values(follower, get("a"), get("b"))).toEqual(["1", "2"]);
+  await memcached.run(follower, set("a", "3", 1), { action: action.DELETE, key: "b" });
+  await memcached.cluster.run(2_000);
+  expect(await memcached.values(leader, get("a"), get("b"))).toEqual(["notFound", "notFound"]);
+});
+
 it("empties everything at the time that was asked for last", async () => {
   const memcached = await start(3);
   const { leader, follower } = memcached.cluster;

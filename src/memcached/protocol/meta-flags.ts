@@ -1,6 +1,6 @@
 // The flags of a meta command: one letter each, some with a word glued to it.
 
-import { countOf, integerOf, unsigned64Of } from "./numbers.ts";
+import { countOf, secondsOf, unsigned64Of } from "./numbers.ts";
 import { textOf } from "./words.ts";
 
 const flagsMax = 20;
@@ -62,7 +62,7 @@ export class MetaFlags {
 
   /** A time in seconds. */
   seconds(letter: string): number {
-    return this.#number(letter, integerOf, 0, "bad token in command line format");
+    return this.#number(letter, secondsOf, 0, "bad token in command line format");
   }
 
   cas(): number {

@@ -5,12 +5,13 @@ const minus = 0x2d;
 const plus = 0x2b;
 /** So many digits have room in a number. */
 const safeDigits = 15;
+const secondsMax = Math.floor(Number.MAX_SAFE_INTEGER / 1_000);
 
 /**
  * A whole number, undefined for anything else. What does not fit into 2^53 becomes the largest
  * number that does, with its sign.
  */
-export function integerOf(bytes: Uint8Array): number | undefined {
+function integerOf(bytes: Uint8Array): number | undefined {
   const sign = bytes[0];
   const start = sign === minus || sign === plus ? 1 : 0;
   const { length } = bytes;
@@ -29,7 +30,13 @@ export function integerOf(bytes: Uint8Array): number | undefined {
   return sign === minus ? -bounded : bounded;
 }
 
-/** The same from 0 on. */
+/** The same for an expiry or a delay, which stays within 2^53 also as milliseconds. */
+export function secondsOf(bytes: Uint8Array): number | undefined {
+  const value = integerOf(bytes);
+  return value === undefined ? undefined : Math.min(value, secondsMax);
+}
+
+/** A whole number from 0 on. */
 export function countOf(bytes: Uint8Array): number | undefined {
   const value = integerOf(bytes);
   return value === undefined || value < 0 ? undefined : value;

@@ -9,7 +9,7 @@ import { statistics } from "../session/statistics-report.ts";
 import type { Session } from "../session/session.ts";
 import { version } from "../session/version.ts";
 import { describeForCachedump, describeForMetadump, listKeys, sizeClass } from "./key-lists.ts";
-import { countOf, integerOf, unsigned64Of } from "./numbers.ts";
+import { countOf, secondsOf, unsigned64Of } from "./numbers.ts";
 import {
   answerOnly,
   dropOutdated,
@@ -149,7 +149,7 @@ function storage(storing: number, comparesCas = false): TextCommand {
       ];
       const isQuiet = words.length > count && endsQuiet(words);
       const flags = unsigned64Of(flagsWord);
-      const expirySeconds = integerOf(expiryWord);
+      const expirySeconds = secondsOf(expiryWord);
       const sizeBytes = countOf(sizeWord);
       const cas = comparesCas && casWord !== undefined ? unsigned64Of(casWord) : 0n;
       if (
@@ -203,7 +203,7 @@ function getAndTouch(returnsCas: boolean): TextCommand {
     wordsMin: 2,
     wordsMax: Number.POSITIVE_INFINITY,
     parse([, expiryWord, ...keys]) {
-      const expirySeconds = integerOf(expiryWord as Buffer);
+      const expirySeconds = secondsOf(expiryWord as Buffer);
       return expirySeconds === undefined ? badExpiry : retrieval(keys, returnsCas, expirySeconds);
     },
   };
@@ -215,7 +215,7 @@ const touch: TextCommand = {
   parse(words) {
     const [, key, expiryWord] = words as readonly [Buffer, Buffer, Buffer];
     const isQuiet = endsQuiet(words);
-    const expirySeconds = integerOf(expiryWord);
+    const expirySeconds = secondsOf(expiryWord);
     if (key.length > keyBytesMax || expirySeconds === undefined) {
       return quietly(isQuiet, key.length > keyBytesMax ? badFormat : badExpiry);
     }
@@ -280,7 +280,7 @@ const flush: TextCommand = {
   parse(words) {
     const isQuiet = endsQuiet(words);
     const delay = words.length > (isQuiet ? 2 : 1) ? words[1] : undefined;
-    const expirySeconds = delay === undefined ? 0 : integerOf(delay);
+    const expirySeconds = delay === undefined ? 0 : secondsOf(delay);
     return expirySeconds === undefined
       ? quietly(isQuiet, badExpiry)
       : worded(MemcachedCommand.create({ action: action.FLUSH, expirySeconds }), isQuiet, flushed);
