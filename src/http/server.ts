@@ -2,6 +2,7 @@
 // client port hands connections to it.
 
 import { createServer, IncomingMessage, type Server, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
 import type { Logger } from "../base/index.ts";
@@ -62,7 +63,7 @@ export function createHttpServer(
   };
   const server = createServer(
     {
-      IncomingMessage: Request,
+      IncomingMessage: requestClass((socket) => connections.isAnswering(socket)),
       headersTimeout: limits.headersTimeoutMs,
       requestTimeout: limits.requestTimeoutMs,
       keepAliveTimeout: limits.keepAliveTimeoutMs,
@@ -71,7 +72,7 @@ export function createHttpServer(
     },
     answer,
   );
-  const connections = new HttpConnections(server, bounds, logger);
+  const connections: HttpConnections = new HttpConnections(server, bounds, logger);
   server.maxHeadersCount = limits.headersMax;
   if (openWebSocket === undefined) {
     return server;
@@ -95,20 +96,22 @@ export function createHttpServer(
 
 /**
  * node:http lets go of a connection if `upgrade` is set, whatever protocol was offered. Others than
- * WebSocket, such as h2c, are declined by an ordinary answer. Node.js 20 has no
- * `shouldUpgradeCallback` for that.
+ * WebSocket, such as h2c, are declined by an ordinary answer. So is an upgrade that would overtake
+ * the answer to an earlier request. Node.js 20 has no `shouldUpgradeCallback` for that.
  */
-class Request extends IncomingMessage {
-  // Only declared, since the constructor of IncomingMessage sets it.
-  declare isUpgradeOffered: boolean;
+function requestClass(isAnswering: (socket: Socket) => boolean): typeof IncomingMessage {
+  return class extends IncomingMessage {
+    // Only declared, since the constructor of IncomingMessage sets it.
+    declare isUpgradeTaken: boolean;
 
-  get upgrade(): boolean {
-    return this.isUpgradeOffered && (this.method === "CONNECT" || asksForWebSocket(this));
-  }
+    get upgrade(): boolean {
+      return this.isUpgradeTaken && (this.method === "CONNECT" || asksForWebSocket(this));
+    }
 
-  set upgrade(isOffered: boolean) {
-    this.isUpgradeOffered = isOffered;
-  }
+    set upgrade(isOffered: boolean) {
+      this.isUpgradeTaken = isOffered && !isAnswering(this.socket);
+    }
+  };
 }
 
 function asksForWebSocket({ headers, method }: IncomingMessage): boolean {

@@ -1,7 +1,7 @@
 // The gateway over WebSockets: streams that take requests while they live, and clients that break
 // the protocol.
 
-import { type AddressInfo, createServer, type Server } from "node:net";
+import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   type GrpcStatus,
@@ -75,6 +75,25 @@ function put(key: string): void {
   world.node.store.put(utf8(key), utf8("1"), 0n);
   world.node.commit();
 }
+
+it.each(["/v3/watch", "/nowhere"])(
+  "an upgrade of %s behind a request is declined",
+  async (path) => {
+    const socket = connect(portNumber, "127.0.0.1").setEncoding("latin1");
+    onTestFinished(() => void socket.destroy());
+    let text = "";
+    socket.on("data", (chunk: string) => (text += chunk));
+    const upgrade = ["Connection: Upgrade", "Upgrade: websocket", "Sec-WebSocket-Version: 13"];
+    const head = (target: string, ...fields: readonly string[]): string =>
+      [`GET ${target} HTTP/1.1`, "Host: 127.0.0.1", ...fields, "\r\n"].join("\r\n");
+    socket.write(
+      head("/version") + head(path, ...upgrade, `Sec-WebSocket-Key: ${"A".repeat(22)}==`),
+    );
+    const statuses = (): string[] => text.match(/(?<=HTTP\/1\.1 )\d+/g) ?? [];
+    await until(() => statuses().length === 2 || socket.closed);
+    expect(statuses()).toEqual(["200", expect.stringMatching(/^[45]/)]);
+  },
+);
 
 describe("a watch", () => {
   it("takes further requests, and a message is an answer", async () => {
