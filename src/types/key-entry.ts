@@ -14,14 +14,8 @@ import { CorruptionError, emptyBytes, noLease, readU64, writeU64 } from "../base
 import { numberMark } from "../mvcc/index.ts";
 import { Collection, type CollectionStore } from "./collection.ts";
 import { isHuge, LongString, type StringPart } from "./long-string.ts";
-import {
-  deadlineKey,
-  droppedKey,
-  fieldDeadlineKey,
-  isHeadOf,
-  newRecord,
-  readDeadline,
-} from "./records.ts";
+import { deadlineKey, droppedKey, fieldDeadlineKey, isHeadOf, newRecord } from "./records.ts";
+import { readDeadline } from "./stored-deadline.ts";
 import { marksSize, noMarks, readMarks, type StringMarks, writeMarks } from "./string-marks.ts";
 import { readVarint, varintBytes, writeVarint } from "./varint.ts";
 

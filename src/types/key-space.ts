@@ -15,12 +15,12 @@ import {
   headKey,
   nameOfHead,
   nextIdKey,
-  readDeadline,
   readU48,
   spaceKey,
   spaceOfHead,
   writeU48,
 } from "./records.ts";
+import { readDeadline } from "./stored-deadline.ts";
 import { Work } from "./work.ts";
 
 /** Databases that clients choose by a number. */

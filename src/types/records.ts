@@ -31,6 +31,7 @@ import {
   writeU32,
   writeU64,
 } from "../base/index.ts";
+import { readDeadline } from "./stored-deadline.ts";
 
 export const clockKey: Uint8Array = Uint8Array.of(0, 0);
 export const nextIdKey: Uint8Array = Uint8Array.of(0, 1);
@@ -197,14 +198,6 @@ function dueRange(prefix: number, endMs: number): readonly [Uint8Array, Uint8Arr
   end[0] = prefix;
   writeU64(end, 1, endMs);
   return [Uint8Array.of(prefix), end];
-}
-
-/**
- * Memcached clients could store times beyond 2^53 with earlier versions. These are read as the
- * numbers that were written, so that the row of such a deadline is found again.
- */
-export function readDeadline(bytes: Uint8Array, at: number): number {
-  return joinHalves(readU32(bytes, at), readU32(bytes, at + 4));
 }
 
 /** Of either kind. */
