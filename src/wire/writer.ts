@@ -104,7 +104,10 @@ export class Writer {
     this.uint64(this.mark() - mark);
   }
 
-  /** A whole number, 0 to 2^53 - 1 (uint32, uint64 counters, lengths). */
+  /**
+   * A whole number, 0 to 2^53 - 1 (uint32, uint64 counters, lengths). A larger one is written as
+   * the largest: readers would refuse it, and in the log that stops every member.
+   */
   uint64(value: number): void {
     if (value < 0x80) {
       this.#byte(value);
@@ -122,7 +125,8 @@ export class Writer {
       slab[at] = rest;
       return;
     }
-    this.#varint64(value >>> 0, Math.floor(value / 0x1_0000_0000) >>> 0);
+    const bounded = Number.isFinite(value) ? Math.min(value, Number.MAX_SAFE_INTEGER) : value;
+    this.#varint64(bounded >>> 0, Math.floor(bounded / 0x1_0000_0000) >>> 0);
   }
 
   /** int32, enums and int64 counters: a safe integer; a negative one takes ten bytes. */

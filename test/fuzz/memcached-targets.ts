@@ -11,6 +11,7 @@ import { AccessTimes } from "../../src/memcached/session/access-times.ts";
 import type { Session } from "../../src/memcached/session/session.ts";
 import { Output } from "../../src/port/index.ts";
 import { BufferedTotal } from "../../src/port/index.ts";
+import { MemcachedTransaction } from "../../src/wire/index.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";
 import { receive } from "./receive.ts";
@@ -48,6 +49,16 @@ const stored = fc
     const size = form.replace("N", String(Buffer.byteLength(value)));
     return Buffer.from(`${head} ${size}\r\n${value}\r\n`);
   });
+
+/** A number at the edge of some type, in each place of a command that takes one. */
+const extreme = fc
+  .tuple(
+    fc.constantFrom("cas a N N 1 N\r\nx", "ms a 1 CN FN TN\r\nx", "mg a NN RN TN", "ma a DN JN CN"),
+    fc.constantFrom(31n, 32n, 53n, 63n, 64n),
+    fc.bigInt(-1n, 1n),
+  )
+  .map(([form, bits, offset]) => form.replaceAll(/N(?=\s|$)/g, String(2n ** bits + offset)))
+  .map((text) => Buffer.from(`${text}\r\n`));
 
 const binary = fc
   .tuple(fc.integer({ min: 0, max: 0x26 }), fc.constantFrom(0, 4, 8, 20), fc.nat(5), fc.nat(9))
@@ -92,6 +103,8 @@ function parse(
           found.push("turn");
           continue;
         }
+        // An entry of the log that cannot be decoded would stop all members.
+        MemcachedTransaction.decode(MemcachedTransaction.encode({ commands: next.commands }));
         const output = new Output();
         for (const ending of endings) {
           next.answer(output, Array(next.commands.length).fill(ending), 0, accessTimes);
@@ -127,6 +140,6 @@ function target(
 }
 
 export const memcachedTargets: readonly Target[] = [
-  target("Memcached requests as text", TextParser, fc.oneof(line, stored)),
+  target("Memcached requests as text", TextParser, fc.oneof(line, stored, extreme)),
   target("Memcached requests in binary", BinaryParser, binary),
 ];

@@ -38,6 +38,18 @@ async function talk(exchanges: readonly Exchange[]): Promise<void> {
   client.socket.destroy();
 }
 
+it.each(["9007199254740992", "9223372036854775808", "18446744073709551615"])(
+  "takes %s as a cas and as a time",
+  async (number) => {
+    await talk([
+      [`set huge 0 ${number} 1\nx`, "STORED"],
+      [`cas huge 0 0 1 ${number}\ny`, "EXISTS"],
+      [`ms huge 1 C${number}\ny`, "EX"],
+      ["get huge", "VALUE huge 0 1\nx\nEND"],
+    ]);
+  },
+);
+
 it("stores, reads and deletes", async () => {
   await talk([
     ["set a 5 0 3\nabc", "STORED"],

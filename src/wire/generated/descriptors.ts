@@ -1031,7 +1031,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 4, name: "flags", jsonName: "flags", property: "flags", type: "uint32", repeated: false },
       { number: 5, name: "expiry_seconds", jsonName: "expirySeconds", property: "expirySeconds", type: "int64", repeated: false, asNumber: true },
       { number: 6, name: "changes_expiry", jsonName: "changesExpiry", property: "changesExpiry", type: "bool", repeated: false },
-      { number: 7, name: "cas", jsonName: "cas", property: "cas", type: "uint64", repeated: false, asNumber: true },
+      { number: 7, name: "cas", jsonName: "cas", property: "cas", type: "int64", repeated: false, asNumber: true },
       { number: 8, name: "compares_cas", jsonName: "comparesCas", property: "comparesCas", type: "bool", repeated: false },
       { number: 9, name: "takes_stale", jsonName: "takesStale", property: "takesStale", type: "bool", repeated: false },
       { number: 10, name: "creates", jsonName: "creates", property: "creates", type: "bool", repeated: false },

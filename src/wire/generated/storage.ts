@@ -2214,7 +2214,7 @@ export const MemcachedCommand = {
       writer.tag(64);
     }
     if (message.cas !== 0) {
-      writer.uint64(message.cas);
+      writer.int64(message.cas);
       writer.tag(56);
     }
     if (message.changesExpiry) {
@@ -2284,7 +2284,7 @@ export const MemcachedCommand = {
           changesExpiry = reader.bool();
           break;
         case 56:
-          cas = reader.uint64();
+          cas = reader.int64();
           break;
         case 64:
           comparesCas = reader.bool();
