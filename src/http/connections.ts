@@ -49,10 +49,6 @@ class HttpConnection {
     }
   }
 
-  get isAnswering(): boolean {
-    return this.#waitingCount > 0;
-  }
-
   /** Resolves when all answers before this one have gone; never when the client has first. */
   turn(response: ServerResponse): Promise<void> {
     const before = this.#lastAnswer;
@@ -88,11 +84,6 @@ export class HttpConnections {
   /** The answers of a connection leave one after the other: resolves when it is this one's turn. */
   turn(response: ServerResponse): Promise<void> | undefined {
     return this.#of(response)?.turn(response);
-  }
-
-  /** Whether a request of the connection still waits for its answer. */
-  isAnswering(socket: Socket): boolean {
-    return this.#connections.get(socket)?.isAnswering === true;
   }
 
   watchedOf(response: ServerResponse): WatchedSocket | undefined {

@@ -2,7 +2,6 @@
 // client port hands connections to it.
 
 import { createServer, IncomingMessage, type Server, ServerResponse } from "node:http";
-import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
 import type { Logger } from "../base/index.ts";
@@ -63,7 +62,7 @@ export function createHttpServer(
   };
   const server = createServer(
     {
-      IncomingMessage: requestClass((socket) => connections.isAnswering(socket)),
+      IncomingMessage: Request,
       headersTimeout: limits.headersTimeoutMs,
       requestTimeout: limits.requestTimeoutMs,
       keepAliveTimeout: limits.keepAliveTimeoutMs,
@@ -72,7 +71,7 @@ export function createHttpServer(
     },
     answer,
   );
-  const connections: HttpConnections = new HttpConnections(server, bounds, logger);
+  const connections = new HttpConnections(server, bounds, logger);
   server.maxHeadersCount = limits.headersMax;
   if (openWebSocket === undefined) {
     return server;
@@ -99,19 +98,22 @@ export function createHttpServer(
  * WebSocket, such as h2c, are declined by an ordinary answer. So is an upgrade that would overtake
  * the answer to an earlier request. Node.js 20 has no `shouldUpgradeCallback` for that.
  */
-function requestClass(isAnswering: (socket: Socket) => boolean): typeof IncomingMessage {
-  return class extends IncomingMessage {
-    // Only declared, since the constructor of IncomingMessage sets it.
-    declare isUpgradeTaken: boolean;
+class Request extends IncomingMessage {
+  // Only declared, since the constructor of IncomingMessage sets it.
+  declare isUpgradeOffered: boolean;
 
-    get upgrade(): boolean {
-      return this.isUpgradeTaken && (this.method === "CONNECT" || asksForWebSocket(this));
-    }
+  get upgrade(): boolean {
+    return this.isUpgradeOffered && (this.method === "CONNECT" || asksForWebSocket(this));
+  }
 
-    set upgrade(isOffered: boolean) {
-      this.isUpgradeTaken = isOffered && !isAnswering(this.socket);
-    }
-  };
+  set upgrade(isOffered: boolean) {
+    this.isUpgradeOffered = isOffered && !isAnswering(this.socket);
+  }
+}
+
+/** Not documented. It alone also tells of the refusals that node:http makes by itself. */
+function isAnswering(socket: object): boolean {
+  return (socket as { readonly _httpMessage?: unknown })._httpMessage instanceof ServerResponse;
 }
 
 function asksForWebSocket({ headers, method }: IncomingMessage): boolean {

@@ -76,24 +76,24 @@ function put(key: string): void {
   world.node.commit();
 }
 
-it.each(["/v3/watch", "/nowhere"])(
-  "an upgrade of %s behind a request is declined",
-  async (path) => {
-    const socket = connect(portNumber, "127.0.0.1").setEncoding("latin1");
-    onTestFinished(() => void socket.destroy());
-    let text = "";
-    socket.on("data", (chunk: string) => (text += chunk));
-    const upgrade = ["Connection: Upgrade", "Upgrade: websocket", "Sec-WebSocket-Version: 13"];
-    const head = (target: string, ...fields: readonly string[]): string =>
-      [`GET ${target} HTTP/1.1`, "Host: 127.0.0.1", ...fields, "\r\n"].join("\r\n");
-    socket.write(
-      head("/version") + head(path, ...upgrade, `Sec-WebSocket-Key: ${"A".repeat(22)}==`),
-    );
-    const statuses = (): string[] => text.match(/(?<=HTTP\/1\.1 )\d+/g) ?? [];
-    await until(() => statuses().length === 2 || socket.closed);
-    expect(statuses()).toEqual(["200", expect.stringMatching(/^[45]/)]);
-  },
-);
+it.each([
+  ["/v3/watch", "Accept: */*", "200"],
+  ["/nowhere", "Accept: */*", "200"],
+  ["/nowhere", "Expect: what node:http refuses by itself", "417"],
+])("an upgrade of %s behind a request with %s is declined", async (path, field, status) => {
+  const socket = connect(portNumber, "127.0.0.1").setEncoding("latin1");
+  onTestFinished(() => void socket.destroy());
+  let text = "";
+  socket.on("data", (chunk: string) => (text += chunk));
+  const head = (target: string, ...fields: readonly string[]): string =>
+    [`GET ${target} HTTP/1.1`, "Host: 127.0.0.1", ...fields, "\r\n"].join("\r\n");
+  const key = `Sec-WebSocket-Key: ${"A".repeat(22)}==`;
+  const upgrade = ["Connection: Upgrade", "Upgrade: websocket", "Sec-WebSocket-Version: 13", key];
+  socket.write(head("/version", field) + head(path, ...upgrade));
+  const statuses = (): string[] => text.match(/(?<=HTTP\/1\.1 )\d+/g) ?? [];
+  await until(() => statuses().length === 2 || socket.closed);
+  expect(statuses()).toEqual([status, expect.stringMatching(/^[45]/)]);
+});
 
 describe("a watch", () => {
   it("takes further requests, and a message is an answer", async () => {
