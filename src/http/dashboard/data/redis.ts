@@ -45,9 +45,11 @@ export async function redisKeys(
   caller: Caller,
 ): Promise<RedisKeys> {
   const databaseIndex = request.count("database", databaseIndexMax);
+  // Before anything is begun: its refusal would find nobody who waits for it.
+  const [pattern, after] = [request.text("pattern"), request.text("after")];
   const [databases, { keys, next }] = await Promise.all([
     redis.databases(caller),
-    redis.keys(caller, databaseIndex, request.text("pattern"), request.text("after")),
+    redis.keys(caller, databaseIndex, pattern, after),
   ]);
   return { databases, next, keys: keys.map((key) => ({ ...key, name: toBase64(key.name) })) };
 }
