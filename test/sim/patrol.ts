@@ -105,7 +105,8 @@ export class Patrol {
     const entriesMax = snapshotCount + catchUpEntries + queueMax;
     const most: readonly (readonly [string, number, number])[] = [
       ["proposals pending", member.pendingProposals, queueMax],
-      ["entries to apply", commit - applied, queueMax],
+      // What a snapshot stands for is committed before that is installed, and is not in the log.
+      ["entries to apply", Math.min(commit - applied, durable.entries.length), queueMax],
       ["entries to commit", durable.lastIndex - commit, queueMax],
       ["entries in its log", durable.entries.length, entriesMax],
       ["bytes of log", logBytes, 8 * segmentBytes + entriesMax * (valueBytesMax + 500)],
