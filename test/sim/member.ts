@@ -228,14 +228,13 @@ export class SimMember {
     return this.#node?.data.read(system, [], false, isPending, true) !== false;
   }
 
-  /** The versions of etcd's keys that compaction has freed in this life. It must be up. */
+  /** The versions that compaction has freed in this life, in both stores. It must be up. */
   get freedVersions(): number {
-    const freed = this.#node?.read(
-      system,
-      false,
-      ({ store }) => (store as Store).compactedVersions,
-    );
-    return typeof freed === "number" ? freed : 0;
+    const freedIn = (store: unknown): number => (store as Store).compactedVersions;
+    return [
+      this.#node?.read(system, false, ({ store }) => freedIn(store)),
+      this.#node?.data.read(system, [], false, freedIn, true),
+    ].reduce((sum: number, freed) => sum + (typeof freed === "number" ? freed : 0), 0);
   }
 
   /** Whether it would answer a linearizable read now without asking others. */
