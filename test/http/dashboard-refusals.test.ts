@@ -13,7 +13,7 @@ test("leaves no rejection that would end the member", async () => {
   await client.userAdd({ name: "root", password: "secret" });
   await client.userGrantRole({ user: "root", role: "root" });
   await client.authEnable();
-  const onUnhandled = vi.fn();
+  const onUnhandled = vi.fn<() => void>();
   process.on("unhandledRejection", onUnhandled);
   onTestFinished(() => void process.off("unhandledRejection", onUnhandled));
   for (const question of questions) {
