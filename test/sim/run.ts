@@ -46,8 +46,6 @@ export interface Report {
 
 /** The healed quorum answers everything within this, simulated milliseconds. */
 const answerWithinMs = 30_000;
-/** Or later, while it has fewer entries left to apply at each look. */
-const backlogLookMs = 5_000;
 
 /** One life, for `playLife` and for the tests of the checks. */
 export class Life {
@@ -267,9 +265,6 @@ export class Life {
       watcher.settle();
     }
     await world.run(fromMs + answerWithinMs);
-    if (!probes.every((probe) => probe.isDone())) {
-      await this.#awaitBacklog();
-    }
     if (!this.#hasQuorum()) {
       world.marks.hit("no quorum left");
       return;
@@ -281,19 +276,6 @@ export class Life {
     });
     await this.#redis?.settle(this.#healed);
     await this.#compareStates();
-  }
-
-  /** With a tiny cache and slow reads, a member may apply no more than twenty entries a second. */
-  async #awaitBacklog(): Promise<void> {
-    const backlog = (): number =>
-      this.#healed
-        .map((member) => member.status() ?? { commit: 0, applied: 0 })
-        .reduce((sum, { commit, applied }) => sum + commit - applied, 0);
-    let before = backlog() > 0 ? Number.POSITIVE_INFINITY : 0;
-    while (backlog() < before) {
-      before = backlog();
-      await this.#world.run(this.#world.scheduler.nowMs + backlogLookMs);
-    }
   }
 
   /** A write and a read through `member`, tried until they succeed. */
