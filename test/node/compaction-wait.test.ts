@@ -94,6 +94,7 @@ it("keep a share of the time when it never does", () => {
     writes.runTimer();
     expect(writes.wait.holds()).toBe(false);
     writes.nowMs += appliedMs;
+    writes.wait.noteApplied();
   }
   expect(writes.waitsMs).toEqual([200, 16, 128, 200]);
 });

@@ -1,7 +1,7 @@
 // A received state is put in place of one that is being read: what was asked of the old records
 // must never become part of the new state. Both states are real, over engines that wait when told.
 
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import {
   CorruptionError,
   SeededRng,
@@ -108,6 +108,8 @@ interface World {
   readonly fatal: unknown[];
   /** How often it said that it waits for a checkpoint. */
   readonly waits: { readonly count: number };
+  /** What ends each wait for compaction. */
+  readonly timers: (() => void)[];
   /** Runs what was put off to the next turn of the event loop; false when nothing was. */
   turn(): boolean;
   /** The value of `key` in the state in use. */
@@ -122,8 +124,13 @@ async function makeWorld(): Promise<World> {
   const fatal: unknown[] = [];
   const waits = { count: 0 };
   const later: (() => void)[] = [];
+  const timers: (() => void)[] = [];
   const clock = {
     monotonicMs: () => 0,
+    after: (_: number, work: () => void) => {
+      timers.push(work);
+      return { cancel: () => {} };
+    },
     soon: (work: () => void) => later.push(work),
   } as Partial<Clock> as Clock;
   const machine = new StateMachine(old.state, before, old.applied, clock, {
@@ -143,6 +150,7 @@ async function makeWorld(): Promise<World> {
     before,
     fatal,
     waits,
+    timers,
     turn: () => {
       const work = later.shift();
       work?.();
@@ -351,6 +359,38 @@ test("applied entries are not kept, though others wait all the time", async () =
   }
   expect(await countReachable(given)).toBeLessThan(60);
   expect(machine.applied).toBeLessThan(first + given.length - 1);
+});
+
+test("an entry waits for compaction once, however often it misses records", async () => {
+  const { machine, before, turn, timers, fatal } = await makeWorld();
+  before.letGo();
+  vi.spyOn(machine.state.stores, "isCompactionBehind", "get").mockReturnValue(true);
+  const first = machine.applied + 1;
+  machine.enqueue(
+    ["key/0", "key/9"].map((name, i) => {
+      const request = PutRequest.create({ key: utf8(name), prevKv: true });
+      const data = encodeCommand("put", PutRequest.encode(request), envelope);
+      return { index: toLogIndex(first + i), term, kind: "command", data };
+    }),
+  );
+  const endWait = async (): Promise<void> => {
+    expect(timers).toHaveLength(1);
+    timers.pop()?.();
+    while (turn() || machine.waitsForDisk) {
+      await rest();
+    }
+  };
+  await endWait();
+  expect(before.asked).toBeGreaterThan(1);
+  expect(machine.applied).toBeGreaterThanOrEqual(first);
+  // The turn of the writes is over once something is applied.
+  const { applied } = machine;
+  const data = encodeCommand("put", PutRequest.encode(PutRequest.create({ key })), envelope);
+  machine.enqueue([{ index: toLogIndex(first + 2), term, kind: "command", data }]);
+  expect(machine.applied).toBe(applied);
+  await endWait();
+  expect(machine.applied).toBe(first + 2);
+  expect(fatal).toEqual([]);
 });
 
 describe("a command that deletes all keys", () => {

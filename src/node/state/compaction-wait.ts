@@ -35,7 +35,6 @@ export class CompactionWait {
       return true;
     }
     if (this.#isTurnOfWrites || !this.#hooks.isBehind()) {
-      this.#isTurnOfWrites = false;
       return false;
     }
     const sinceMs = this.#clock.monotonicMs();
@@ -43,6 +42,11 @@ export class CompactionWait {
     this.#wait = { sinceMs, timer: this.#clock.after(waitMs, () => this.#end()) };
     this.#hooks.onBegin();
     return true;
+  }
+
+  /** Until then the writes keep their turn: an entry may need several rounds of loading. */
+  noteApplied(): void {
+    this.#isTurnOfWrites = false;
   }
 
   /** Compaction has made a step. */

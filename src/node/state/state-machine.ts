@@ -366,6 +366,7 @@ export class StateMachine {
           return;
         }
         this.#endEntrySet();
+        this.#compactionWait.noteApplied();
         if (endedMs === undefined) {
           this.#runLater();
           this.#trim();
