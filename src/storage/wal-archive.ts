@@ -11,8 +11,13 @@ import type { WritePosition } from "./wal-codec.ts";
 import type { LogArchive, WalBatch } from "./wal-contract.ts";
 import { scanRecords } from "./wal-scan.ts";
 
-/** What is read at a time, or more if a single write was larger. */
+/** What is read and checked at a time, or more if a single write was larger. */
 const extentBytesTarget = 4 * 1024 * 1024;
+/**
+ * The leader asks for the next slice when the member has acknowledged the last one. So a slice must
+ * fill the window of replication, or the member would be slower than those that keep up.
+ */
+const sliceExtentsMax = 4;
 /** Segments are kept while the disk has as much free as they take, and at least this. */
 const freeBytesMin = 256 * 1024 * 1024;
 
@@ -122,6 +127,29 @@ export class WalArchive implements LogArchive {
   }
 
   async readAfter(index: LogIndex, through: LogIndex): Promise<LogSlice | undefined> {
+    const first = await this.#readExtent(index, through);
+    if (first === undefined) {
+      return undefined;
+    }
+    let { entries } = first;
+    for (let count = 1; count < sliceExtentsMax; count++) {
+      const next = await this.#readExtent((index + entries.length) as LogIndex, through);
+      if (next === undefined) {
+        break;
+      }
+      entries = entries.concat(next.entries);
+    }
+    return { ...first, entries };
+  }
+
+  /** Resolves when no segment is left aside. */
+  async close(): Promise<void> {
+    this.#forgetBefore(Number.POSITIVE_INFINITY);
+    await this.#removing;
+  }
+
+  /** The rest of the extent in which the entry after `index` is. */
+  async #readExtent(index: LogIndex, through: LogIndex): Promise<LogSlice | undefined> {
     const extent = this.#extentAfter(index);
     if (extent === undefined || index >= Math.min(through, extent.lastIndex)) {
       return undefined;
@@ -154,12 +182,6 @@ export class WalArchive implements LogArchive {
       throw new CorruptionError(`log segment ${sequence} at offset ${offset}: a record is damaged`);
     }
     return { previousIndex: index, previousTerm, entries };
-  }
-
-  /** Resolves when no segment is left aside. */
-  async close(): Promise<void> {
-    this.#forgetBefore(Number.POSITIVE_INFINITY);
-    await this.#removing;
   }
 
   /** The number of the oldest segment that somebody needs. */

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { must, silentLogger, toMemberId } from "../../src/base/index.ts";
-import type { Logger, LogIndex, MemberId } from "../../src/base/index.ts";
+import type { Logger, LogIndex, LogSlice, MemberId } from "../../src/base/index.ts";
 import { LaggingMembers } from "../../src/node/peers/lagging-members.ts";
 import type { LogArchive } from "../../src/storage/index.ts";
 import { electionTimeoutMs, VirtualCluster } from "./virtual-cluster.ts";
@@ -34,18 +34,29 @@ const member = toMemberId(2n);
 
 /** A leader of a store of 800 MiB, whose entries take a mebibyte each. */
 function leading() {
-  const log = { lastIndex: 1_000, match: 1_000, next: 1_001, isLeader: true };
-  const seen = { kept: undefined as number | undefined, warnings: 0 };
+  const log = { lastIndex: 1_000, match: 1_000, next: 1_001, isLeader: true, isActive: true };
+  const seen = { kept: undefined as number | undefined, warnings: 0, reads: [] as number[] };
   const archive: LogArchive = {
     keepAfter: (index) => {
       seen.kept = index;
     },
     bytesAfter: (index) => (index < 1 ? undefined : (log.lastIndex - index) * mebibyte),
-    readAfter: () => Promise.resolve(undefined),
+    readAfter: (index, through) => {
+      seen.reads.push(index);
+      const entries = Array.from({ length: Math.min(16, through - index) });
+      const slice = { previousIndex: index, entries } as unknown as LogSlice;
+      return Promise.resolve(index < through ? slice : undefined);
+    },
   };
   const raft = () => {
     const [match, next, lastIndex] = [log.match, log.next, log.lastIndex] as LogIndex[];
-    const standing = { match, next, state: "probe", recentlyActive: true, isLearner: false };
+    const standing = {
+      match,
+      next,
+      state: "probe",
+      recentlyActive: log.isActive,
+      isLearner: false,
+    };
     const progress = new Map<MemberId, object>(log.isLeader ? [[member, standing]] : []);
     return { firstIndex: log.lastIndex - 20, lastIndex, progress } as never;
   };
@@ -57,7 +68,15 @@ function leading() {
     lagging.tick();
     return [seen.kept, lagging.read(member) !== undefined];
   };
-  return { lagging, seen, after };
+  /** Reads for the member, and ahead. It acknowledges all. */
+  const supply = async (): Promise<void> => {
+    const slice = must(await lagging.read(member));
+    expect(slice.previousIndex).toBe(log.match);
+    await lagging.readAhead(member, slice);
+    log.match += slice.entries.length;
+    log.next = log.match + 1;
+  };
+  return { lagging, log, seen, after, supply };
 }
 
 test("the log is kept for a member that is away while that is better than a snapshot", () => {
@@ -95,5 +114,40 @@ test("a member that is slower than the writes gets another snapshot, with a warn
   expect(after({ lastIndex: 2_200, match: 1_100, next: 1_101 })).toEqual([undefined, false]);
   expect(seen.warnings).toBe(0);
   lagging.beginSnapshot(member, 2_200 as LogIndex);
-  expect(seen).toEqual({ kept: 2_200, warnings: 1 });
+  expect(seen).toMatchObject({ kept: 2_200, warnings: 1 });
+});
+
+test("the next entries are read while the last ones are on their way, and only once", async () => {
+  const { log, seen, supply } = leading();
+  log.lastIndex = 1_090;
+  await supply();
+  expect(seen.reads).toEqual([1_000, 1_016]);
+  await supply();
+  expect(seen.reads).toEqual([1_000, 1_016, 1_032]);
+});
+
+test("entries that left memory after the read ahead are read too", async () => {
+  const { log, seen, supply } = leading();
+  log.lastIndex = 1_030;
+  await supply();
+  log.lastIndex = 1_090;
+  await supply();
+  expect(seen.reads).toEqual([1_000, 1_009, 1_009, 1_025]);
+});
+
+test("what was read ahead is of no use to a member that stands elsewhere", async () => {
+  const { log, seen, supply } = leading();
+  log.lastIndex = 1_090;
+  await supply();
+  Object.assign(log, { match: 1_005, next: 1_006 });
+  await supply();
+  expect(seen.reads).toEqual([1_000, 1_016, 1_005, 1_021]);
+});
+
+test("it is not kept for a member that has fallen silent", async () => {
+  const { log, seen, after, supply } = leading();
+  log.lastIndex = 1_090;
+  await supply();
+  after({ isActive: false });
+  expect(seen.reads).toEqual([1_000, 1_016, 1_016]);
 });

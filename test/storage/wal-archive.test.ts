@@ -66,6 +66,17 @@ test("entries that are asked for outlast a cut, and go when they are needed no m
   await expect.poll(kept).toEqual([]);
 });
 
+test("a slice has the entries of several segments, and not of all", async () => {
+  const { wal, archive, fill, kept } = await openLog();
+  await fill(1_500);
+  archive.keepAfter(at(1));
+  await wal.markSnapshot(meta(1_490, 1), at(1_490));
+  const segmentEntries = 1_490 / (await kept()).length;
+  const { entries: found } = must(await archive.readAfter(at(1), at(1_489)));
+  expect(brief(found)).toEqual(brief(entries(2, 1 + found.length, 1)));
+  expect(Math.round(found.length / segmentEntries)).toBe(4);
+});
+
 test("kept segments are removed by a stop, and by the start after a crash", async () => {
   for (const isStopped of [true, false]) {
     const { path, wal, archive, fill, kept } = await openLog();

@@ -20,6 +20,11 @@ export interface LaggingMembersNode {
   stateBytes(): number;
 }
 
+interface ReadAhead {
+  readonly index: LogIndex;
+  readonly slice: Promise<LogSlice | undefined> | undefined;
+}
+
 export class LaggingMembers {
   readonly #node: LaggingMembersNode;
   readonly #archive: LogArchive | undefined;
@@ -28,6 +33,7 @@ export class LaggingMembers {
   readonly #recovering = new Map<MemberId, LogIndex>();
   /** Members that have not caught up since they got entries from the disk. */
   readonly #reading = new Set<MemberId>();
+  readonly #ahead = new Map<MemberId, ReadAhead>();
   /** The end of the log at the last tick. */
   #lastIndex: number = Number.POSITIVE_INFINITY;
 
@@ -51,14 +57,21 @@ export class LaggingMembers {
         }
       }
     }
+    for (const id of this.#ahead.keys()) {
+      if (!this.#reading.has(id) || progress.get(id)?.recentlyActive !== true) {
+        this.#ahead.delete(id);
+      }
+    }
     this.#lastIndex = lastIndex;
     this.#keep();
   }
 
   /** The next entries for a member that the core has none for; undefined if it needs a snapshot. */
   read(id: MemberId): Promise<LogSlice | undefined> | undefined {
-    const { progress, firstIndex, lastIndex } = this.#node.raft();
+    const { progress, lastIndex } = this.#node.raft();
     const index = ((progress.get(id)?.next ?? 1) - 1) as LogIndex;
+    const ahead = this.#ahead.get(id);
+    this.#ahead.delete(id);
     if (!this.#mayCatchUp(id, index)) {
       return undefined;
     }
@@ -67,7 +80,18 @@ export class LaggingMembers {
       const fields = { to: idToHex(id), entries: lastIndex - index };
       this.#logger.info(fields, "sending log entries from the disk");
     }
-    return this.#archive?.readAfter(index, (firstIndex - 1) as LogIndex);
+    // What was still in memory when it was read ahead may have been dropped since.
+    return ahead?.index === index
+      ? ahead.slice?.then((slice) => slice ?? this.#readAfter(index))
+      : this.#readAfter(index);
+  }
+
+  /** Reads what follows a slice while that is on its way. Rejects as `read` would. */
+  async readAhead(id: MemberId, { previousIndex, entries }: LogSlice): Promise<void> {
+    const index = (previousIndex + entries.length) as LogIndex;
+    const slice = this.#readAfter(index);
+    this.#ahead.set(id, { index, slice });
+    await slice;
   }
 
   /** A snapshot begins that stands at `index` or later. */
@@ -82,6 +106,10 @@ export class LaggingMembers {
     }
     this.#recovering.set(id, index);
     this.#keep();
+  }
+
+  #readAfter(index: LogIndex): Promise<LogSlice | undefined> | undefined {
+    return this.#archive?.readAfter(index, (this.#node.raft().firstIndex - 1) as LogIndex);
   }
 
   #keep(): void {

@@ -78,6 +78,7 @@ export class SnapshotExchange {
         if (slice !== undefined) {
           this.#sending.delete(request.to);
           this.#core.driver.supplyEntries(request.to, slice);
+          this.#lagging.readAhead(request.to, slice).catch(this.#onFatal);
         } else if (!abort.signal.aborted) {
           this.#beginSnapshot(request, abort.signal);
         }
