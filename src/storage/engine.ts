@@ -30,6 +30,8 @@ export interface ScanRange {
   readonly to: Uint8Array | undefined;
   readonly reverse?: boolean | undefined;
   readonly limit?: number | undefined;
+  /** For a reader in a hurry: so many bytes of large values may be read at once. */
+  readonly chunkBytesMax?: number | undefined;
 }
 
 export type Row = readonly [key: Uint8Array, value: Uint8Array];

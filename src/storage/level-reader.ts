@@ -134,7 +134,7 @@ export class LevelReader implements EngineReader {
         ...range,
         to: end,
       })) {
-        for (const { keys, found } of inPieces(stored, scanChunkBytes)) {
+        for (const { keys, found } of inPieces(stored, range.chunkBytesMax ?? scanChunkBytes)) {
           const values = await loadValues(this.#values, keys, found);
           yield keys.map((key, i) => [key, values[i] as Uint8Array]);
           this.#check();

@@ -32,6 +32,8 @@ const chunkBytesTarget = 256 * 1024;
  * earlier versions do not know them.
  */
 const chunkBytesMax = 64 * 1024 * 1024 - 5;
+/** Each read takes a turn of the event loop, and those of a busy leader are long. */
+const readBytesMax = 2 * 1024 * 1024;
 const batchBytesTarget = 1024 * 1024;
 const rowHeadBytes = 8;
 const chunkTypes = { header: 1, rows: 2, end: 3, part: 4 } as const;
@@ -88,7 +90,8 @@ async function* encodeChunks(
   };
   yield seal(encodeHeader(header));
   let rowCount = 0;
-  for await (const rows of reader.scan({ from: new Uint8Array(0), to: undefined })) {
+  const all = { from: new Uint8Array(0), to: undefined, chunkBytesMax: readBytesMax };
+  for await (const rows of reader.scan(all)) {
     rowCount += rows.length;
     for (const group of groupRows(rows)) {
       for (const chunk of inParts(encodeRows(group))) {

@@ -1,12 +1,16 @@
 // Each chunk of a snapshot is one frame between members, and a record may be longer than that.
 
+import { join } from "node:path";
 import { Readable } from "node:stream";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { toClusterId, toLogIndex, toTerm, utf8 } from "../../src/base/index.ts";
 import { queueBytesMax } from "../../src/peer/frame-socket.ts";
 import { frameBytesMax, frameHead, frameKinds } from "../../src/peer/framing.ts";
+import { createLevelEngine } from "../../src/storage/index.ts";
 import { createMemoryEngine } from "../../src/storage/memory-engine.ts";
 import { fillFromSnapshot, streamSnapshot } from "../../src/storage/snapshot-stream.ts";
+import { ValueLog } from "../../src/storage/value-log.ts";
+import { temporaryDirectory } from "./wal-fixtures.ts";
 
 const conf = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 const header = {
@@ -40,4 +44,18 @@ it("sends a record whole that fits into a frame, as earlier versions expect it",
 
 it("sends a longer one in several chunks", async () => {
   expect(Math.max(...(await transfer(valueBytesMax + 1)))).toBeLessThanOrEqual(sentBytesMax);
+});
+
+it("reads large values in few trips to the disk, and sends them in small chunks", async () => {
+  const engine = await createLevelEngine(join(await temporaryDirectory(), "state"));
+  onTestFinished(() => engine.close());
+  const value = new Uint8Array(100_000);
+  const keys = Array.from({ length: 100 }, (_, at) => utf8(String(at)));
+  const rows = keys.map((key) => ({ kind: "put" as const, key, value, isApart: true }));
+  await engine.write(rows, { sync: true });
+  const read = vi.spyOn(ValueLog.prototype, "read");
+  onTestFinished(() => read.mockRestore());
+  const chunks = (await Readable.from(streamSnapshot(engine, header)).toArray()) as Uint8Array[];
+  expect(read.mock.calls.map(([places]) => places.length)).toEqual([20, 20, 20, 20, 20]);
+  expect(Math.max(...chunks.map(({ length }) => length))).toBeLessThan(256 * 1024);
 });
