@@ -46,6 +46,24 @@ const refusals: Partial<Record<ErrorCode, Refusal>> = {
   requestTooLarge: tooLarge,
 };
 
+const wrongLogin = new Refusal(
+  "CLIENT_ERROR authentication failure",
+  statuses.authenticationFailed,
+);
+const wrongLoginCodes: ReadonlySet<ErrorCode> = new Set([
+  "authFailed",
+  "authNotEnabled",
+  "noPasswordUser",
+  "userEmpty",
+]);
+
+/** A client that is told of a wrong password during an outage would not try again. */
+export function refusalOfLogin(error: unknown): Refusal {
+  return error instanceof QuorateError && wrongLoginCodes.has(error.code)
+    ? wrongLogin
+    : refusalOf(error);
+}
+
 export function refusalOfCode(code: ErrorCode): Refusal {
   return refusals[code] ?? refusalOf(new QuorateError(code));
 }

@@ -1,7 +1,9 @@
 // Quorate's users as those of Memcached clients: both ways to log in, and what roles open to them.
 
 import { fileURLToPath } from "node:url";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { QuorateError } from "../../src/base/index.ts";
+import { Logins } from "../../src/requests/logins.ts";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
 import { RawClient, talk } from "../redis/door-world.ts";
 import { run } from "../support/programs.ts";
@@ -121,4 +123,22 @@ test("a connection ends when its login is void, and no value is taken for a logi
   for (const client of [early, text, binary]) {
     expect(await client.reads("<closed>")).toBe("<closed>");
   }
+});
+
+test("a failed login by SASL ends the one before it", async () => {
+  const client = new RawClient(port);
+  expect(await askInBinary(client, sasl("\0root\0rootpass"))).toBe("0x0 Authenticated");
+  expect(await askInBinary(client, sasl("root"))).toBe("0x20 Auth failure.");
+  expect(await askInBinary(client, packet(0x80, 0x00, { key: "a" }))).toBe("0x20 Auth failure.");
+});
+
+test.each([
+  ["noLeader", "no leader"],
+  ["tooManyRequests", "too many requests"],
+] as const)("a login that fails with %s does not blame the password", async (code, text) => {
+  const logIn = vi.spyOn(Logins.prototype, "logIn").mockRejectedValue(new QuorateError(code));
+  onTestFinished(() => logIn.mockRestore());
+  await talk(new RawClient(port), [["set x 0 0 13;root rootpass", `SERVER_ERROR ${text};`]]);
+  const answer = await askInBinary(new RawClient(port), sasl("\0root\0rootpass"));
+  expect(answer).toBe(`0x86 SERVER_ERROR ${text}`);
 });

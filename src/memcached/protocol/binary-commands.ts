@@ -5,7 +5,7 @@ import { emptyBytes, fromUtf8, QuorateError, readU32, utf8, writeU32 } from "../
 import type { Output } from "../../port/index.ts";
 import { MemcachedCommand, MemcachedCommandAction as action } from "../../wire/index.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
-import { statuses } from "../refusals.ts";
+import { refusalOfLogin, statuses } from "../refusals.ts";
 import { type Fields, statistics } from "../session/statistics-report.ts";
 import { version } from "../session/version.ts";
 import { type Repeated, writeAnswer, writeError, writeRefusal } from "./binary-answer.ts";
@@ -330,6 +330,8 @@ const logIn: BinaryCommand = {
         writeError(output, asked, statuses.unknownCommand);
         return;
       }
+      // As in Memcached, whatever becomes of this login.
+      session.logOut();
       const [, name, password] = fromUtf8(asked.value).split("\0");
       try {
         if (textOf(asked.key) !== "PLAIN" || name === undefined || password === undefined) {
@@ -338,10 +340,7 @@ const logIn: BinaryCommand = {
         await session.logIn(name, password);
         writeAnswer(output, asked, statuses.success, { value: utf8("Authenticated") });
       } catch (error) {
-        if (!(error instanceof QuorateError)) {
-          throw error;
-        }
-        writeError(output, asked, statuses.authenticationFailed);
+        writeRefusal(output, asked, refusalOfLogin(error));
       }
     }),
 };

@@ -1,8 +1,9 @@
 // Logging in over the text protocol, as Memcached has it: the first command of a connection stores
 // "user password" under any key.
 
-import { fromUtf8Exactly, QuorateError } from "../../base/index.ts";
-import { answerOnly, Turn } from "./request.ts";
+import { fromUtf8Exactly } from "../../base/index.ts";
+import { refusalOfLogin } from "../refusals.ts";
+import { answerOnly, Turn, writeRefusalLine } from "./request.ts";
 import { splitLine } from "./words.ts";
 
 export const loginBytesMax = 1_024;
@@ -31,10 +32,7 @@ export function logIn(value: Buffer): Turn {
       await session.logIn(fromUtf8Exactly(name), fromUtf8Exactly(password));
       output.ascii("STORED\r\n");
     } catch (error) {
-      if (!(error instanceof QuorateError)) {
-        throw error;
-      }
-      output.ascii("CLIENT_ERROR authentication failure\r\n");
+      writeRefusalLine(output, refusalOfLogin(error));
     }
   });
 }

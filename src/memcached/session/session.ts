@@ -47,6 +47,10 @@ export class Session {
     requests.rates?.check(this.#client, clock.monotonicMs());
   }
 
+  logOut(): void {
+    this.#client = { ...this.#client, login: undefined };
+  }
+
   /** Rejects with QuorateError. */
   async logIn(name: string, password: string): Promise<void> {
     const { member } = this;
