@@ -42,6 +42,6 @@ export { abortedBy, errorOf } from "./failures.ts";
 export { callOptionNames, optionCheck } from "./options.ts";
 export { keyBytes, oneKey, openEnd, prefixEnd, prefixRange } from "./ranges.ts";
 export { onAbort, orAborted, takeManyListeners, timerMs } from "./timers.ts";
-export type { TlsOptions } from "./tls.ts";
+export { type TlsOptions, usesTls } from "./tls.ts";
 export type { UserOptions } from "./tokens.ts";
 export { Watcher, type WatchOptions } from "./watcher.ts";

@@ -105,10 +105,15 @@ function withoutAddressAsName(secure: ChannelCredentials): ChannelCredentials {
  * "https://" (and "unixs:") means TLS, "http://" (and "unix:") means none; an endpoint that says
  * neither uses TLS when `tls` is given. As etcd's Go client reads endpoints.
  */
-export function reachOf(endpoint: string, tls: TlsOptions | undefined): Reach {
-  const secure =
+export function usesTls(endpoint: string, tls: TlsOptions | undefined): boolean {
+  return (
     /^(?:https:\/\/|unixs:)/.test(endpoint) ||
-    (tls !== undefined && !/^(?:http:\/\/|unix:)/.test(endpoint));
+    (tls !== undefined && !/^(?:http:\/\/|unix:)/.test(endpoint))
+  );
+}
+
+export function reachOf(endpoint: string, tls: TlsOptions | undefined): Reach {
+  const secure = usesTls(endpoint, tls);
   const target = endpoint
     .replace(/^https?:\/\//, "")
     // For etcd, unix://name is a relative path.

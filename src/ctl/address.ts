@@ -2,7 +2,7 @@
 
 import { connect as connectPlain, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
-import type { TlsOptions } from "../client/index.ts";
+import { type TlsOptions, usesTls } from "../client/index.ts";
 
 export interface Address {
   readonly host: string;
@@ -18,10 +18,7 @@ const defaultPort = 443;
 
 /** An endpoint without a scheme is encrypted when `tls` is given. */
 export function addressOf(endpoint: string, tls: TlsOptions | undefined): Address {
-  const isSecure =
-    /^(?:https:\/\/|unixs:)/.test(endpoint) ||
-    (tls !== undefined && !/^(?:http:\/\/|unix:)/.test(endpoint));
-  const security = isSecure ? { tls: tls ?? {} } : {};
+  const security = usesTls(endpoint, tls) ? { tls: tls ?? {} } : {};
   const [, path] = /^unixs?:(?:\/\/)?(.*)$/s.exec(endpoint) ?? [];
   if (path !== undefined) {
     // The name that grpc-js expects in the certificate.
