@@ -186,6 +186,9 @@ test("without a member there is no backup, and nothing is left behind", async ()
   expect(unknown).toMatchObject({ exit: 128 });
   const empty = await control(["backup", "fetch", place]);
   expect(empty.err).toContain("has no backup");
+  const mistyped = await control(["backup", "list", join(place, "none")]);
+  expect(mistyped).toMatchObject({ exit: 0, out: "" });
+  expect(mistyped.err).toContain("none has no backup");
   expect(await readFile(join(directory, "scheduled", "notes.db"), "utf8")).toBe("mine");
 });
 

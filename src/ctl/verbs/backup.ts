@@ -208,6 +208,10 @@ async function told<T>(work: Promise<T>): Promise<T> {
 async function list(context: Context, argv: Arguments): Promise<void> {
   const [place = ""] = argumentsOf(argv, "list", 1);
   const kept = await told((await storeOf(context, argv, place)).list());
+  if (kept.length === 0) {
+    // Else a mistyped place would print nothing at all.
+    context.io.errorLine(`${place} has no backup`);
+  }
   context.report({
     header: ["name", "size"],
     rows: kept.map(({ name, sizeBytes }) => [name, sizeText(sizeBytes)]),
