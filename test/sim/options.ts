@@ -160,7 +160,9 @@ export function chooseOptions(seed: number, overrides: Partial<SimOptions> = {})
     snapshotCount: pick(rng, [10, 30, 200, 10_000]),
     catchUpEntries: pick(rng, [0, 3, 10, 100]),
     segmentBytes: pick(rng, [4096, 16_384, 65_536]),
-    memoryBudgetBytes: tiny ? pick(rng, [2_000, 8_000, 32_000]) : 4 * 1024 * 1024,
+    // The table of known pairs takes 10 kB of a store's share. So the smallest leaves no records in
+    // memory, and only the largest leaves some of them most of the time.
+    memoryBudgetBytes: tiny ? pick(rng, [2_000, 64_000, 32_000]) : 4 * 1024 * 1024,
     pageSizeBytesMax: tiny ? pick(rng, [256, 512, 2048]) : 8192,
     blockSizeBytesTarget: tiny ? pick(rng, [256, 1024]) : 8192,
     groupPagesMax: tiny ? pick(rng, [4, 16]) : 128,
