@@ -18,6 +18,8 @@ const extentBytesTarget = 4 * 1024 * 1024;
  * fill the window of replication, or the member would be slower than those that keep up.
  */
 const sliceExtentsMax = 4;
+/** Large writes make a slice full with fewer extents. */
+const fullSliceBytes = (sliceExtentsMax - 1) * extentBytesTarget;
 /** Segments are kept while the disk has as much free as they take, and at least this. */
 const freeBytesMin = 256 * 1024 * 1024;
 
@@ -132,7 +134,7 @@ export class WalArchive implements LogArchive {
       return undefined;
     }
     let { entries } = first;
-    for (let count = 1; count < sliceExtentsMax; count++) {
+    for (let count = 1; count < sliceExtentsMax && dataBytes(entries) <= fullSliceBytes; count++) {
       const next = await this.#readExtent((index + entries.length) as LogIndex, through);
       if (next === undefined) {
         break;
@@ -213,4 +215,8 @@ export class WalArchive implements LogArchive {
 
 function bytesThrough({ bytesBefore, start, end }: Extent): number {
   return bytesBefore + end - start.offset;
+}
+
+function dataBytes(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { data }) => sum + data.length, 0);
 }

@@ -77,6 +77,15 @@ test("a slice has the entries of several segments, and not of all", async () => 
   expect(Math.round(found.length / segmentEntries)).toBe(4);
 });
 
+test("a slice has fewer writes where these are large", async () => {
+  const { archive, append } = await openLog();
+  const data = new Uint8Array(7 * 1024 * 1024);
+  for (let index = 1; index <= 5; index++) {
+    await append([{ ...entry(index, 1), data }]);
+  }
+  expect(must(await archive.readAfter(at(1), at(5))).entries.length).toBe(2);
+});
+
 test("kept segments are removed by a stop, and by the start after a crash", async () => {
   for (const isStopped of [true, false]) {
     const { path, wal, archive, fill, kept } = await openLog();
