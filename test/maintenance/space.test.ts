@@ -110,7 +110,7 @@ test("defrag answers at once, to quoratectl too, and the data stays", async () =
     "defrag",
   ]);
   expect(stdout).toContain(`Finished defragmenting etcd member[${member.endpoint}]`);
-  await expect.poll(() => member.log.includes("gave disk space back"), patient).toBe(true);
+  await expect.poll(() => member.log, patient).toMatch(/"freed":\d.*gave disk space back/);
   expect((await client.range({ key: Buffer.from("k") })).count).toBe(1);
   client.close();
 });

@@ -220,8 +220,10 @@ export class SpaceWatch {
     this.#urgentNotBeforeMs = nowMs + Math.max(settleMs, restMs);
     this.#reclaimNotBeforeMs = nowMs + (isVain ? this.#vainPauseMs : reclaimPauseMs);
     this.#vainPauseMs = isVain ? Math.min(2 * this.#vainPauseMs, vainPauseMsMax) : vainPauseMs;
+    // Under writes the files may have grown all the same.
+    const sizes = { freed: wonBytes, before, after: engine.sizeBytes() };
     this.#logger.info(
-      { before, after: engine.sizeBytes(), elapsedMs: Math.round(nowMs - startedMs) },
+      { ...sizes, elapsedMs: Math.round(nowMs - startedMs) },
       "gave disk space back",
     );
   }
