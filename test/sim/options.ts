@@ -199,6 +199,9 @@ export function chooseOptions(seed: number, overrides: Partial<SimOptions> = {})
   return { ...chosen, ...(hasShortLog && shortLog), ...overrides };
 }
 
+/** The healed quorum answers everything within this, simulated milliseconds. */
+export const answerWithinMs = 30_000;
+
 /** What shrinking may lower, and to what. */
 export const phaseOptions: readonly {
   readonly name: "faultSecs" | "clients" | "watchers" | "members" | "valueBytesMax" | "keys";

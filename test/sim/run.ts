@@ -19,7 +19,7 @@ import { LeaseBook } from "./leases.ts";
 import type { SimMember } from "./member.ts";
 import { healthyLink } from "./network.ts";
 import { Nemesis } from "./nemesis.ts";
-import type { FaultKind, SimOptions } from "./options.ts";
+import { answerWithinMs, type FaultKind, type SimOptions } from "./options.ts";
 import { Patrol } from "./patrol.ts";
 import { RedisLife } from "./redis/life.ts";
 import { Upgrade } from "./upgrade.ts";
@@ -43,9 +43,6 @@ export interface Report {
   /** Equal for equal lives. */
   readonly hash: number;
 }
-
-/** The healed quorum answers everything within this, simulated milliseconds. */
-const answerWithinMs = 30_000;
 
 /** One life, for `playLife` and for the tests of the checks. */
 export class Life {

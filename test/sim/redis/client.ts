@@ -68,14 +68,17 @@ export interface RedisClient {
   watch(databaseIndex: number, keys: readonly string[]): Promise<object | undefined>;
 }
 
+const triesWithinMs = 100_000;
+
 /** Succeeds in the end; for members that were healed. Several lines are a transaction. */
 export async function untilAnswered(
   client: RedisClient,
   databaseIndex: number,
   ...lines: readonly string[]
 ): Promise<Call> {
-  for (let tries = 0; ; tries++) {
-    demand(tries < 1000, `no answer to ${lines.join("; ")}`);
+  const untilMs = client.nowMs + triesWithinMs;
+  for (;;) {
+    demand(client.nowMs < untilMs, `no answer to ${lines.join("; ")}`);
     const { call, done } =
       lines.length === 1
         ? client.run(databaseIndex, ...lines)

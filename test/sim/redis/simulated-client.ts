@@ -81,6 +81,8 @@ export class MemberDoors {
 
 export class SimulatedClient implements RedisClient {
   readonly rng: SeededRng;
+  /** After so long it gives a call up. */
+  patienceMs: number;
   readonly #doors: MemberDoors;
   readonly #world: World;
   readonly #number: number;
@@ -92,6 +94,7 @@ export class SimulatedClient implements RedisClient {
     this.#world = world;
     this.#number = number;
     this.rng = rng;
+    this.patienceMs = world.options.patienceMs;
     const { members } = world;
     this.#home = number % 2 === 0 ? members[(number / 2) % members.length] : undefined;
   }
@@ -210,7 +213,7 @@ export class SimulatedClient implements RedisClient {
     ask: (door: MemberDoor) => Promise<readonly Reply[] | undefined> | readonly Reply[] | undefined,
     errors: ExpectedErrors = {},
   ): Asked {
-    const { members, options, scheduler } = this.#world;
+    const { members, scheduler } = this.#world;
     const member = this.#home ?? (members[this.rng.below(members.length)] as SimMember);
     const { process, node, scriptEngine } = member;
     const call = new Call(scheduler.nowMs);
@@ -231,7 +234,7 @@ export class SimulatedClient implements RedisClient {
           resolve();
         }
       };
-      const patience = scheduler.after(options.patienceMs, () => end(() => undefined));
+      const patience = scheduler.after(this.patienceMs, () => end(() => undefined));
       process.run(() => {
         Promise.resolve()
           .then(() => ask(this.#doors.at(process, node, scriptEngine)))
