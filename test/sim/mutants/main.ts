@@ -1,5 +1,6 @@
 // npm run sim:mutants -- [--only a,b] [--seeds N] [--jobs N]: plants each mutant into a copy of the
-// sources and plays lives until one fails. A mutant that survives fails the run.
+// sources and plays lives until one fails. A mutant that survives fails the run, and so does a life
+// that fails without it too.
 
 import { spawn } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -69,17 +70,20 @@ function run(copy: string, args: readonly string[]): Promise<string> {
   });
 }
 
-/** Plays lives until one fails. */
+async function compile(copy: string): Promise<void> {
+  const compiler = join(root, "node_modules/typescript/bin/tsc");
+  await run(copy, [compiler, "-p", join(copy, "test/sim/tsconfig.json")]);
+}
+
+/** Plays lives until one fails. `seeds` is a range, such as "1..9". */
 async function hunt(
   copy: string,
   flags: readonly string[],
-  seeds: number,
+  seeds: string,
   jobs: string,
 ): Promise<Outcome> {
-  const compiler = join(root, "node_modules/typescript/bin/tsc");
-  await run(copy, [compiler, "-p", join(copy, "test/sim/tsconfig.json")]);
   const main = join(copy, "build/sim/test/sim/main.js");
-  const range = ["--seeds", `1..${seeds}`, ...flags];
+  const range = ["--seeds", seeds, ...flags];
   const args = [main, "--no-corpus", "--until-failure", "--jobs", jobs, ...range];
   const output = await run(copy, args);
   const found = /^seed (\d+) FAILED: (.*)$/m.exec(output);
@@ -93,7 +97,15 @@ async function outcomeOf(mutant: Mutant, seeds: number, jobs: string): Promise<O
   const copy = copySources();
   try {
     plant(copy, mutant);
-    return await hunt(copy, mutant.flags ?? [], seeds, jobs);
+    await compile(copy);
+    const { flags = [] } = mutant;
+    const outcome = await hunt(copy, flags, `1..${seeds}`, jobs);
+    const { lives } = outcome;
+    const sound =
+      lives === undefined ? outcome : await hunt(root, flags, `${lives}..${lives}`, "1");
+    return sound.lives === undefined
+      ? outcome
+      : { lives: undefined, failure: `seed ${lives} fails without it too: ${sound.failure}` };
   } finally {
     rmSync(copy, { recursive: true });
   }
@@ -111,6 +123,7 @@ async function main(): Promise<boolean> {
   );
   const only = values.only?.split(",");
   let survivors = 0;
+  await compile(root);
   process.stdout.write("mutant                       lives  how it was found\n");
   for (const mutant of mutants) {
     if (only === undefined || only.includes(mutant.name)) {
