@@ -2,7 +2,7 @@
 
 import { newestFeatureLevel, SeededRng } from "../../../src/base/index.ts";
 import type { SimMember } from "../member.ts";
-import { answerWithinMs, type SimOptions } from "../options.ts";
+import type { SimOptions } from "../options.ts";
 import type { World } from "../world.ts";
 import { Activities } from "./activities.ts";
 import { Cache } from "./cache.ts";
@@ -53,8 +53,6 @@ export class RedisLife {
       new SimulatedClient(world, number, new SeededRng(options.seed, 400 + number), doors);
     this.#clients = Array.from({ length: clients }, (_, number) => client(number));
     this.#observer = client(clients + (clients % 2 === 0 ? 1 : 0));
-    // It asks healed members only, and its long reads may take longer than others would wait.
-    this.#observer.patienceMs = answerWithinMs;
     this.#store = new StoreWatch(world);
     this.#deadlines = new Deadlines(timedKeys, marks, clockRates(options), world.blackoutsMs);
     this.#fields = new Deadlines(timedFields, marks, clockRates(options), world.blackoutsMs);
@@ -132,6 +130,8 @@ export class RedisLife {
   /** After the end: looks at what is left. `healed` are up and connected, and a quorum. */
   async settle(healed: readonly SimMember[]): Promise<void> {
     let isDone = false;
+    // Its long reads may take longer than other clients wait.
+    this.#observer.relyOn(healed);
     const look = async (): Promise<void> => {
       if (this.#cache === undefined) {
         await this.#activities.settle(this.#observer);

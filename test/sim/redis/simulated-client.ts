@@ -26,6 +26,7 @@ import { plain } from "../../redis/command-world.ts";
 import { textOf } from "../../redis/reply-text.ts";
 import type { QuorateNode } from "../../../src/node/index.ts";
 import type { SimMember } from "../member.ts";
+import { answerWithinMs } from "../options.ts";
 import type { SimProcess } from "../process.ts";
 import { briefly } from "../violation.ts";
 import type { World } from "../world.ts";
@@ -81,20 +82,18 @@ export class MemberDoors {
 
 export class SimulatedClient implements RedisClient {
   readonly rng: SeededRng;
-  /** After so long it gives a call up. */
-  patienceMs: number;
   readonly #doors: MemberDoors;
   readonly #world: World;
   readonly #number: number;
   /** The client always asks this member; others ask any. */
   readonly #home: SimMember | undefined;
+  #healed: readonly SimMember[] | undefined;
 
   constructor(world: World, number: number, rng: SeededRng, doors: MemberDoors) {
     this.#doors = doors;
     this.#world = world;
     this.#number = number;
     this.rng = rng;
-    this.patienceMs = world.options.patienceMs;
     const { members } = world;
     this.#home = number % 2 === 0 ? members[(number / 2) % members.length] : undefined;
   }
@@ -207,13 +206,20 @@ export class SimulatedClient implements RedisClient {
     return watched;
   }
 
+  /** From now on it asks only these, and waits as long as they may take. */
+  relyOn(healed: readonly SimMember[]): void {
+    this.#healed = healed.filter(({ isRemoved }) => !isRemoved);
+  }
+
   /** Of any member, or of its own. `lines` are for the trace. */
   ask(
     lines: readonly string[],
     ask: (door: MemberDoor) => Promise<readonly Reply[] | undefined> | readonly Reply[] | undefined,
     errors: ExpectedErrors = {},
   ): Asked {
-    const { members, scheduler } = this.#world;
+    const { options, scheduler } = this.#world;
+    const members = this.#healed ?? this.#world.members;
+    const patienceMs = this.#healed === undefined ? options.patienceMs : answerWithinMs;
     const member = this.#home ?? (members[this.rng.below(members.length)] as SimMember);
     const { process, node, scriptEngine } = member;
     const call = new Call(scheduler.nowMs);
@@ -234,7 +240,7 @@ export class SimulatedClient implements RedisClient {
           resolve();
         }
       };
-      const patience = scheduler.after(this.patienceMs, () => end(() => undefined));
+      const patience = scheduler.after(patienceMs, () => end(() => undefined));
       process.run(() => {
         Promise.resolve()
           .then(() => ask(this.#doors.at(process, node, scriptEngine)))
