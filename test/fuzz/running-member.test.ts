@@ -38,6 +38,10 @@ async function pester(member: MemberProcess, stream: number, login?: Login): Pro
     }
   });
   await Promise.all(clients);
+  // Clients do not wait for a busy member, so it may have hundreds of connections left to accept.
+  if (member.running) {
+    await fetch(`http://${member.endpoint}/version`, { headers: { connection: "close" } });
+  }
   expectSound(member);
 }
 
