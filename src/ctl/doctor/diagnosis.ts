@@ -65,7 +65,7 @@ function answerText(bytes: Buffer): string {
   if (bytes[3] === settingsFrame) {
     return (
       "answers, but no call came back in time; endpoint status shows whether there is a leader, " +
-      "and --command-timeout gives a large request more time"
+      "--command-timeout gives a large request more time, and --dial-timeout a busy member"
     );
   }
   return bytes[0] === tlsAlert
