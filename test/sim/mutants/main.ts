@@ -75,17 +75,19 @@ async function compile(copy: string): Promise<void> {
   await run(copy, [compiler, "-p", join(copy, "test/sim/tsconfig.json")]);
 }
 
-/** Plays lives until one fails. `seeds` is a range, such as "1..9". */
+function play(copy: string, args: readonly string[]): Promise<string> {
+  return run(copy, [join(copy, "build/sim/test/sim/main.js"), "--no-corpus", ...args]);
+}
+
+/** Plays lives until one fails. */
 async function hunt(
   copy: string,
   flags: readonly string[],
-  seeds: string,
+  seeds: number,
   jobs: string,
 ): Promise<Outcome> {
-  const main = join(copy, "build/sim/test/sim/main.js");
-  const range = ["--seeds", seeds, ...flags];
-  const args = [main, "--no-corpus", "--until-failure", "--jobs", jobs, ...range];
-  const output = await run(copy, args);
+  const range = ["--seeds", `1..${seeds}`, ...flags];
+  const output = await play(copy, ["--until-failure", "--jobs", jobs, ...range]);
   const found = /^seed (\d+) FAILED: (.*)$/m.exec(output);
   const lives = found === null ? undefined : Number(found[1]);
   const shortfall = /^TOO LITTLE: .*$/m.exec(output)?.[0] ?? "";
@@ -99,13 +101,14 @@ async function outcomeOf(mutant: Mutant, seeds: number, jobs: string): Promise<O
     plant(copy, mutant);
     await compile(copy);
     const { flags = [] } = mutant;
-    const outcome = await hunt(copy, flags, `1..${seeds}`, jobs);
-    const { lives } = outcome;
-    const sound =
-      lives === undefined ? outcome : await hunt(root, flags, `${lives}..${lives}`, "1");
-    return sound.lives === undefined
+    const outcome = await hunt(copy, flags, seeds, jobs);
+    if (outcome.lives === undefined) {
+      return outcome;
+    }
+    const unchanged = await play(root, ["--seed", String(outcome.lives), ...flags]);
+    return /^1 lives, 0 failed$/m.test(unchanged)
       ? outcome
-      : { lives: undefined, failure: `seed ${lives} fails without it too: ${sound.failure}` };
+      : { lives: undefined, failure: `seed ${outcome.lives} does not pass without it either` };
   } finally {
     rmSync(copy, { recursive: true });
   }
