@@ -2,6 +2,7 @@
 // snapshot, and tidy once nothing more happens.
 
 import { crc32 } from "node:zlib";
+import { readSettings } from "../../../src/apply/index.ts";
 import { QuorateError, readU64, system } from "../../../src/base/index.ts";
 import type { ValueStore } from "../../../src/mvcc/contract.ts";
 import { hasLeftovers, nextExpiryMs, Work } from "../../../src/types/index.ts";
@@ -25,12 +26,16 @@ interface Sight {
   /** Commands may be executed in parts: then the next entry has begun, and is not applied yet. */
   readonly revision: number;
   readonly hash: number;
+  /** Undefined when the member goes by the memory limit that its store has. */
+  readonly wrongLimit: string | undefined;
 }
 
 export class StoreWatch {
   readonly #world: World;
   /** By applied index and revision. */
   readonly #hashes = new Map<string, number>();
+  /** At the last look. A member reads its limit after a snapshot, so one look may be early. */
+  readonly #wrongLimits = new Map<SimMember, string | undefined>();
 
   constructor(world: World) {
     this.#world = world;
@@ -52,8 +57,14 @@ export class StoreWatch {
       index: member.status()?.applied ?? 0,
       revision: store.revision,
       hash: hashOf(store),
+      wrongLimit: wrongLimitOf(member, store),
     });
-    this.#read(member, look, ({ index, revision, hash }) => {
+    this.#read(member, look, ({ index, revision, hash, wrongLimit }) => {
+      demand(
+        wrongLimit === undefined || wrongLimit !== this.#wrongLimits.get(member),
+        () => `${member.name} keeps ${wrongLimit}`,
+      );
+      this.#wrongLimits.set(member, wrongLimit);
       const place = `${index} ${revision}`;
       const known = this.#hashes.get(place);
       demand(
@@ -115,6 +126,14 @@ export class StoreWatch {
       this.#world.fail(new Violation(`the data store of ${first[0].name} ${first[1]}`));
     }
   }
+}
+
+function wrongLimitOf({ node }: SimMember, store: ValueStore): string | undefined {
+  const { maxBytes } = readSettings(store);
+  const known = node?.data.limits.bytesMax ?? maxBytes;
+  return maxBytes === 0 || known === maxBytes
+    ? undefined
+    : `a limit of ${known} bytes where its store has ${maxBytes}`;
 }
 
 function hashOf(store: ValueStore): number {
