@@ -85,7 +85,10 @@ export class MemberData implements DataAccess {
     const refusals = commands.map((command) => this.#refusalOf(caller, command));
     const room = refusals.includes(outOfMemory) ? this.#roomFor(commands, refusals) : undefined;
     if (room !== undefined) {
-      return room.then(() => this.run(caller, commands));
+      return room.then(
+        () => this.run(caller, commands),
+        (error: unknown) => refuseAll(commands, error),
+      );
     }
     if (refusals.some((refusal) => refusal !== undefined)) {
       return this.#runPermitted(caller, commands, refusals);
@@ -122,10 +125,7 @@ export class MemberData implements DataAccess {
   ): readonly Answer[] | Promise<readonly Answer[]> {
     const { auth, data: handle } = this.#handle;
     const ranges = auth.enabled ? commands.map(rangeOf) : [];
-    const refuse = (error: unknown): readonly Answer[] => {
-      const refusal = refusalOf(error);
-      return commands.map(() => refusal);
-    };
+    const refuse = (error: unknown): readonly Answer[] => refuseAll(commands, error);
     const finish = (found: readonly Result[] | number): ReturnType<DataAccess["run"]> =>
       typeof found === "number"
         ? (large as LargeReplies).inTurn(
@@ -187,8 +187,7 @@ export class MemberData implements DataAccess {
       }
       return results;
     } catch (error) {
-      const refusal = refusalOf(error);
-      return commands.map(() => refusal);
+      return refuseAll(commands, error);
     }
   }
 
@@ -208,6 +207,11 @@ export class MemberData implements DataAccess {
     const isLarger = storing.has(action) || creates;
     return isLarger && !data.hasRoomFor(key.length + value.length) ? outOfMemory : undefined;
   }
+}
+
+function refuseAll(commands: readonly MemcachedCommand[], error: unknown): readonly Answer[] {
+  const refusal = refusalOf(error);
+  return commands.map(() => refusal);
 }
 
 function sizeOfValues(results: readonly Result[]): number {

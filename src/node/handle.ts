@@ -225,7 +225,7 @@ export interface DataHandle {
   readonly isMakingRoom: boolean;
   /**
    * For writes of these sizes which find no room: resolves when they should look again, since keys
-   * are evicted or removed. Undefined where that would help none of them.
+   * are evicted or removed. Undefined where that would help none of them. Rejects in an outage.
    */
   roomFor(sizesBytes: readonly number[]): Promise<void> | undefined;
   /** Of what exists now. */

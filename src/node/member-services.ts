@@ -1,6 +1,13 @@
 // Creates the services around the core of a member and gives each only what it needs.
 
-import { idToHex, type MemberId, newestFeatureLevel, system } from "../base/index.ts";
+import { encodeSettings } from "../apply/index.ts";
+import {
+  idToHex,
+  type MemberId,
+  newestFeatureLevel,
+  operationsLevel,
+  system,
+} from "../base/index.ts";
 import { ElectionPromise } from "./loop/election-promise.ts";
 import { Leadership } from "./loop/leadership.ts";
 import type { DataClock } from "./duties/data-clock.ts";
@@ -188,7 +195,10 @@ export function makeDataService(
     read: (read) => core.machine.read(({ data }) => read(data)),
   });
   const reads = new KeyReads(() => core.machine.state.data.revision);
-  const evictedRoom = new RoomQueue(devices.clock);
+  // It names no setting, so it changes none. Members of all versions with a data store know it.
+  const probeLog = () =>
+    proposer.proposeOnData("dataSettings", encodeSettings({}), system, operationsLevel);
+  const evictedRoom = new RoomQueue(devices.clock, probeLog);
   const eviction = new Eviction(limits, reads, devices, () => evictedRoom.giveUp());
   const debt = new RemovalDebt(
     {
@@ -210,6 +220,7 @@ export function makeDataService(
     limits,
     reads,
     evictedRoom,
+    removedRoom: new RoomQueue(devices.clock, probeLog),
     debt,
     metrics,
     clock,

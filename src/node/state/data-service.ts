@@ -52,7 +52,7 @@ import { KeyFrequencies } from "./key-frequencies.ts";
 import type { KeyReads } from "./key-reads.ts";
 import type { RemovalDebt } from "./removal-debt.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
-import { RoomQueue } from "./room-queue.ts";
+import type { RoomQueue } from "./room-queue.ts";
 import { type PinnedRead, SteppedReads } from "./stepped-reads.ts";
 
 const newsTimeoutMs = 1_000;
@@ -78,6 +78,8 @@ export interface DataServiceParts {
   readonly reads: KeyReads;
   /** Writes that wait for keys to be evicted. */
   readonly evictedRoom: RoomQueue;
+  /** Writes that wait for what has expired or was deleted to be removed. */
+  readonly removedRoom: RoomQueue;
   readonly debt: RemovalDebt;
   readonly metrics: Pick<NodeMetrics, "fault" | "evictedKeys">;
   readonly clock: Pick<Clock, "monotonicMs" | "soon" | "after">;
@@ -97,8 +99,6 @@ export interface DataServiceParts {
 export class DataService implements DataHandle {
   readonly #parts: DataServiceParts;
   readonly #fallingLimit = new FallingLimit();
-  /** Writes that wait for what has expired or was deleted to be removed. */
-  readonly #removedRoom: RoomQueue;
   readonly #core: MemberCore;
   readonly upkeep: DataUpkeep;
   readonly limits: DataLimits;
@@ -116,7 +116,6 @@ export class DataService implements DataHandle {
   constructor(parts: DataServiceParts) {
     this.#parts = parts;
     this.#core = parts.core;
-    this.#removedRoom = new RoomQueue(parts.clock);
     this.upkeep = parts.upkeep;
     this.limits = parts.limits;
     this.peers = parts.peers;
@@ -281,7 +280,7 @@ export class DataService implements DataHandle {
   }
 
   get #isRemoving(): boolean {
-    if (this.#removedRoom.isInVain) {
+    if (this.#parts.removedRoom.isInVain) {
       return false;
     }
     try {
@@ -311,7 +310,7 @@ export class DataService implements DataHandle {
     // Eviction frees the reserve as soon as nobody writes, and no more.
     return (
       (this.#isEvicting ? wait(this.#parts.evictedRoom, reserveBytesOf(bytesMax)) : undefined) ??
-      (this.#isRemoving ? wait(this.#removedRoom, bytesMax) : undefined)
+      (this.#isRemoving ? wait(this.#parts.removedRoom, bytesMax) : undefined)
     );
   }
 
@@ -414,11 +413,11 @@ export class DataService implements DataHandle {
     this.#fallingLimit.follow(this.sizeInUseBytes, this.limits.bytesMax, hasEvicted);
     this.#parts.evictedRoom.changed(hasEvicted, this.#hasRoomFor);
     // Nobody knows how much removal will free, so that alone is no reason to wait longer.
-    this.#removedRoom.changed(false, this.#hasRoomFor);
+    this.#parts.removedRoom.changed(false, this.#hasRoomFor);
     if (isMaintenance && !result.isComplete) {
-      this.#removedRoom.giveUp();
+      this.#parts.removedRoom.giveUp();
     } else if (isMaintenance && !result.isRemovalDue) {
-      this.#removedRoom.releaseAll();
+      this.#parts.removedRoom.releaseAll();
     }
   }
 
