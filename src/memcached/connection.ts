@@ -40,6 +40,12 @@ const turnMsMax = 10;
 /** Answers are given to the socket when there are so many, and when all are ready. */
 const writtenBytesMax = 64 * 1024;
 
+/** A request that waits for the limit on the rate asks again after this. */
+const ratePauseMs = 100;
+const ratePause = new Turn(
+  ({ member }) => new Promise((resolve) => member.clock.after(ratePauseMs, () => resolve())),
+);
+
 /** First byte of every binary request. */
 export const binaryMagic = 0x80;
 
@@ -61,6 +67,8 @@ export class Connection implements Holder, Sender {
   #next: Turn | undefined;
   /** Of the last request. */
   #rest: Request["rest"];
+  /** Waits for the limit on the rate, since a refusal would lose it unnoticed. */
+  #delayed: Request | undefined;
   /** Of the long value that is being read or executed. */
   #admission: Admission | undefined;
   /** A request was executed since that was asked for, so the value is done with. */
@@ -132,7 +140,7 @@ export class Connection implements Holder, Sender {
 
   /** Keeps the total of what clients make the member hold. Who is gone has left it for good. */
   #count(): void {
-    const { sizeBytes } = this.#input;
+    const sizeBytes = this.#input.sizeBytes + (this.#delayed?.commands[0]?.value.length ?? 0);
     if (!this.#socket.destroyed && (sizeBytes > countedBytesMin || this.share.bytes > 0)) {
       this.share.set(sizeBytes);
     }
@@ -172,7 +180,8 @@ export class Connection implements Holder, Sender {
   /** The rest of a long value is read when it has its turn. */
   #regulate(needsInput: boolean): void {
     const { wantedBytes, sizeBytes } = this.#input;
-    if (this.#isEnding || (this.#isAdmissionUsed && !this.#isWaiting)) {
+    const isInUse = this.#isWaiting && this.#delayed === undefined;
+    if (this.#isEnding || (this.#isAdmissionUsed && !isInUse)) {
       this.#endAdmission();
     }
     if (needsInput && !this.#isEnding && wantedBytes > mediumRequestBytesMin) {
@@ -255,7 +264,8 @@ export class Connection implements Holder, Sender {
       this.#parser =
         first === binaryMagic ? new BinaryParser(this.#input) : new TextParser(this.#input);
     }
-    const next = this.#parser.next(this.#session);
+    const next = this.#delayed ?? this.#parser.next(this.#session);
+    this.#delayed = undefined;
     if (next === undefined || next instanceof Turn) {
       return next;
     }
@@ -263,6 +273,10 @@ export class Connection implements Holder, Sender {
       this.#session.checkRate();
       return next;
     } catch (error) {
+      if (next.isSilent === true) {
+        this.#delayed = next;
+        return ratePause;
+      }
       const refusals = next.commands.map(() => refusalOf(error));
       const { accessTimes } = this.#member;
       return answerOnly((output) => next.answer(output, refusals, 0, accessTimes));

@@ -63,6 +63,26 @@ it("refuses every request of Memcached clients that makes work, each with one an
   await talk(client, [["get a", "VALUE a 0 1;1;END;"]]);
 });
 
+it.for([
+  ["set a 0 0 1 noreply;2", "VALUE a 0 1;2;END;"],
+  [`set a 0 0 200000 noreply;${"x".repeat(200_000)};delete a noreply`, "END;"],
+  ["incr a 2 noreply;append a 0 0 1 noreply;4", "VALUE a 0 2;34;END;"],
+  ["touch a -1 noreply", "END;"],
+  ["flush_all noreply", "END;"],
+  [`set a 0 0 2000000 noreply;${"x".repeat(2_000_000)}`, "END;"],
+] as const)(
+  "lets a write wait whose client would not hear of a refusal: %#",
+  async ([sent, found]) => {
+    const { port, refill } = await exhaustedMember();
+    const { mock } = vi.mocked(RequestRates.prototype.check);
+    const checksBefore = mock.calls.length;
+    const client = new RawClient(port).send(`${sent};`.replaceAll(";", "\r\n"));
+    await expect.poll(() => mock.calls.length).toBeGreaterThan(checksBefore + 2);
+    refill();
+    await talk(client, [["get a", found]]);
+  },
+);
+
 const refusedInRedis = "-ERR too many requests;";
 
 it("refuses commands of Redis clients, and the transactions that have one", async () => {

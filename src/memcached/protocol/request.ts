@@ -12,6 +12,8 @@ export interface Request {
   readonly commands: readonly MemcachedCommand[];
   /** Those to its commands begin at `from`. */
   answer(output: Output, answers: readonly Answer[], from: number, accessTimes: AccessTimes): void;
+  /** Its client is told nothing, not even of a refusal. */
+  readonly isSilent?: boolean;
   /** Its reads do not count as accesses. */
   readonly isUnnoticed?: boolean;
   /** What `stats` counts it as, in place of its commands. */

@@ -62,7 +62,7 @@ export class PendingValue {
       const tell = (output: Output, refusal: Refusal | undefined): void =>
         output.ascii(this.#isQuiet ? "" : (refusal?.text ?? tooLarge) + lineEnd);
       return target?.isReplaced === true
-        ? dropOutdated(target.key, tell)
+        ? { isSilent: this.#isQuiet, ...dropOutdated(target.key, tell) }
         : { ...this.#refuse(tooLarge), counter: "store_too_large" };
     }
     return member.buffered.refuses(this.sizeBytes)
@@ -107,6 +107,7 @@ function worded(
 ): Request {
   return {
     commands: [command],
+    isSilent: isQuiet,
     answer(output, answers, from) {
       if (!isQuiet) {
         const answer = answers[from] as Answer;
@@ -227,7 +228,7 @@ const touch: TextCommand = {
     });
     const request = worded(command, isQuiet, touched);
     return {
-      commands: request.commands,
+      ...request,
       answer(output, answers, from, accessTimes) {
         const answer = answers[from] as Answer;
         request.answer(output, [answer instanceof Item ? "done" : answer], 0, accessTimes);
