@@ -23,6 +23,7 @@ export * from "./metrics-text.ts";
 export * from "./metrics.ts";
 export * from "./numbers.ts";
 export * from "./own-value.ts";
+export * from "./partial-range.ts";
 export * from "./passing.ts";
 export * from "./pem.ts";
 export * from "./revision-filter.ts";

@@ -54,15 +54,19 @@ function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-function metadataOf(token: string | undefined, requireLeader: boolean): Metadata {
+function metadataOf(token: string | undefined, flag: string | undefined): Metadata {
   const metadata = new Metadata();
   if (token !== undefined) {
     metadata.set("token", token);
   }
-  if (requireLeader) {
-    metadata.set("hasleader", "true");
+  if (flag !== undefined) {
+    metadata.set(flag, "true");
   }
   return metadata;
+}
+
+function streamMetadataOf({ token, requireLeader }: StreamOptions): Metadata {
+  return metadataOf(token, requireLeader ? "hasleader" : undefined);
 }
 
 /**
@@ -192,7 +196,7 @@ export class Channel {
           (message: Request) => toBuffer(method.encode(message)),
           (bytes: Buffer) => method.decode(bytes),
           request,
-          metadataOf(token, false),
+          metadataOf(token, method.flag),
           deadlineMs === undefined ? {} : { deadline: toWallMs(deadlineMs) },
           (error, response) => {
             signal?.removeEventListener("abort", cancel);
@@ -225,7 +229,7 @@ export class Channel {
         path,
         (bytes: Uint8Array) => toBuffer(bytes),
         (bytes: Buffer): Uint8Array => bytes,
-        metadataOf(options.token, options.requireLeader),
+        streamMetadataOf(options),
       ),
     );
   }
@@ -257,7 +261,7 @@ export class Channel {
         (bytes: Uint8Array) => toBuffer(bytes),
         (bytes: Buffer): Uint8Array => bytes,
         request,
-        metadataOf(options.token, options.requireLeader),
+        streamMetadataOf(options),
       ),
     );
   }

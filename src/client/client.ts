@@ -81,6 +81,11 @@ export interface ClientOptions {
   readonly pingTimeoutMs?: number | undefined;
 }
 
+export interface RangeCallOptions extends CallOptions {
+  /** The reply may end before its limit, after some megabytes, and has `more` then. Not on etcd. */
+  readonly partial?: boolean | undefined;
+}
+
 /** Also for those that pass these options on. */
 export const clientOptionNames = {
   endpoints: true,
@@ -129,8 +134,9 @@ export class Client extends RecipeCalls implements AsyncDisposable {
     return this.channels.endpoints;
   }
 
-  range(request: Partial<RangeRequest>, options: CallOptions = {}): Promise<RangeResponse> {
-    return this.channels.call(methods.range, RangeRequest.create(request), options);
+  range(request: Partial<RangeRequest>, options: RangeCallOptions = {}): Promise<RangeResponse> {
+    const method = options.partial === true ? methods.partialRange : methods.range;
+    return this.channels.call(method, RangeRequest.create(request), options);
   }
 
   /**

@@ -33,7 +33,13 @@
 // Election.Observe are served by one member and end with it.
 
 export type { CallOptions } from "./channels.ts";
-export { Client, type ClientOptions, clientOptionNames, connect } from "./client.ts";
+export {
+  Client,
+  type ClientOptions,
+  clientOptionNames,
+  connect,
+  type RangeCallOptions,
+} from "./client.ts";
 export * from "./errors.ts";
 export { elapsedMs, type Moment, momentNow } from "./elapsed.ts";
 export type { Balancing } from "./endpoints.ts";

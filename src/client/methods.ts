@@ -1,5 +1,6 @@
 // The calls of the API as a table: path, encoding, and whether the call may be repeated.
 
+import { partialRangeMetadata } from "../base/index.ts";
 import * as wire from "../wire/index.ts";
 
 /** A call with one request and one reply. */
@@ -13,6 +14,8 @@ export interface UnaryMethod<Request, Response> {
    * a write that was carried out twice would show.
    */
   readonly repeatable: boolean;
+  /** The name of metadata that is sent as "true". */
+  readonly flag?: string;
 }
 
 interface Codec<Message> {
@@ -34,8 +37,11 @@ function method<Request, Response>(
   };
 }
 
+const range = method("KV/Range", wire.RangeRequest, wire.RangeResponse, true);
+
 export const methods = {
-  range: method("KV/Range", wire.RangeRequest, wire.RangeResponse, true),
+  range,
+  partialRange: { ...range, flag: partialRangeMetadata },
   put: method("KV/Put", wire.PutRequest, wire.PutResponse, false),
   deleteRange: method("KV/DeleteRange", wire.DeleteRangeRequest, wire.DeleteRangeResponse, false),
   txn: method("KV/Txn", wire.TxnRequest, wire.TxnResponse, false),

@@ -22,7 +22,7 @@ export interface ReadOptions extends CallOptions {
 }
 
 export interface RangeOptions extends ReadOptions {
-  /** Entries per call; 1,000 by default. */
+  /** Entries per call at most; 1,000 by default. */
   readonly pageSize?: number | undefined;
   /** The largest number of entries in all. */
   readonly limit?: number | undefined;
@@ -44,6 +44,12 @@ export interface Listing<V> {
   readonly entries: readonly Entry<V>[];
   /** The revision of the entries. A watch from `revision + 1` continues without a gap. */
   readonly revision: number;
+}
+
+interface PageKind {
+  readonly keysOnly: boolean;
+  /** As in `RangeCallOptions`. */
+  readonly partial: boolean;
 }
 
 const pageSizeDefault = 1_000;
@@ -75,21 +81,30 @@ export class EntryRange<Out, In = Out> implements AsyncIterable<Entry<Out>> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Entry<Out>, undefined> {
-    for await (const { entries } of this.pages()) {
+    for await (const { entries } of this.batches()) {
       yield* entries;
     }
   }
 
-  /** The entries in pages, all at the same revision. */
-  async *pages(): AsyncGenerator<Listing<Out>, undefined> {
-    for await (const { kvs, revision } of this.#wirePages(false)) {
+  /** The entries in pages of `pageSize`, all at the same revision. */
+  pages(): AsyncGenerator<Listing<Out>, undefined> {
+    return this.#listings(false);
+  }
+
+  /** Like `pages`, but one ends early after some megabytes. */
+  batches(): AsyncGenerator<Listing<Out>, undefined> {
+    return this.#listings(true);
+  }
+
+  async *#listings(partial: boolean): AsyncGenerator<Listing<Out>, undefined> {
+    for await (const { kvs, revision } of this.#wirePages({ keysOnly: false, partial })) {
       yield { entries: await this.#scope.entries.decodeAll(kvs), revision };
     }
   }
 
   /** Only the keys. Values are not read. */
   async *keys(): AsyncGenerator<string, undefined> {
-    for await (const { kvs } of this.#wirePages(true)) {
+    for await (const { kvs } of this.#wirePages({ keysOnly: true, partial: true })) {
       for (const { key } of kvs) {
         yield this.#scope.space.fromWire(key);
       }
@@ -100,7 +115,7 @@ export class EntryRange<Out, In = Out> implements AsyncIterable<Entry<Out>> {
   async list(): Promise<Listing<Out>> {
     const all: Entry<Out>[] = [];
     let at = 0;
-    for await (const { entries, revision } of this.pages()) {
+    for await (const { entries, revision } of this.batches()) {
       at = revision;
       for (const entry of entries) {
         all.push(entry);
@@ -115,12 +130,13 @@ export class EntryRange<Out, In = Out> implements AsyncIterable<Entry<Out>> {
       count: 1,
       revision: this.#options.revision ?? 0,
       keysOnly: false,
+      partial: false,
     });
     return await this.#scope.entries.decodeSome(kvs[0]);
   }
 
   async *#wirePages(
-    keysOnly: boolean,
+    kind: PageKind,
   ): AsyncGenerator<{ readonly kvs: readonly KeyValue[]; readonly revision: number }, undefined> {
     const { limit = Number.POSITIVE_INFINITY, pageSize = pageSizeDefault } = this.#options;
     let { revision = 0 } = this.#options;
@@ -128,7 +144,7 @@ export class EntryRange<Out, In = Out> implements AsyncIterable<Entry<Out>> {
     let left = limit;
     while (range !== undefined && left > 0) {
       const count = Math.min(left, pageSize);
-      const page: RangeResponse = await this.#page(range, { count, revision, keysOnly });
+      const page: RangeResponse = await this.#page(range, { count, revision, ...kind });
       revision ||= page.header?.revision ?? 0;
       yield { kvs: page.kvs, revision };
       left -= page.kvs.length;
@@ -138,7 +154,7 @@ export class EntryRange<Out, In = Out> implements AsyncIterable<Entry<Out>> {
 
   #page(
     range: WireRange,
-    page: { readonly count: number; readonly revision: number; readonly keysOnly: boolean },
+    page: PageKind & { readonly count: number; readonly revision: number },
   ): Promise<RangeResponse> {
     const { serializable = false, reverse = false } = this.#options;
     return this.#scope.client.range(
@@ -151,7 +167,7 @@ export class EntryRange<Out, In = Out> implements AsyncIterable<Entry<Out>> {
         sortTarget: RangeRequestSortTarget.KEY,
         sortOrder: reverse ? RangeRequestSortOrder.DESCEND : RangeRequestSortOrder.NONE,
       },
-      callOptionsOf(this.#options),
+      { partial: page.partial, ...callOptionsOf(this.#options) },
     );
   }
 

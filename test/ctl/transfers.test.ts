@@ -118,6 +118,19 @@ describe("a range that is read in pages", () => {
     await expect(readPages(client, {}).next()).rejects.toMatchObject({ hint: undefined });
   });
 
+  it("asks for fewer keys when a page takes too long, but not for ever", async () => {
+    await fill("slow/", 300, "v");
+    await using client = connect({ endpoints: [endpoint] });
+    const late = new ClientError(grpcStatus.deadlineExceeded, "Deadline exceeded");
+    const [slow, dead] = [1, 2].map(() => readPages(client, prefixRange("slow/")));
+    await Promise.all([slow?.next(), dead?.next()]);
+    const range = vi.spyOn(client, "range").mockRejectedValueOnce(late);
+    expect((await slow?.next())?.value?.kvs).toHaveLength(100);
+    range.mockClear().mockRejectedValue(late);
+    await expect(dead?.next()).rejects.toThrow("context deadline exceeded");
+    expect(range.mock.calls.map(([{ limit }]) => limit)).toEqual([10_000, 1_250, 157]);
+  });
+
   it("says when its revision is compacted away between two pages", async () => {
     await fill("paged/", 201, "v");
     await using client = connect({ endpoints: [endpoint] });

@@ -4,7 +4,7 @@
 // the memory of all answers in progress.
 
 import { type Caller, concatBytes, emptyBytes, grpcStatus, successor } from "../../base/index.ts";
-import { QuorateError, type Revision } from "../../base/index.ts";
+import { must, partialRangeMetadata, QuorateError, type Revision } from "../../base/index.ts";
 import { type CallContext, type ReplyBytes, RpcError } from "../../grpc/index.ts";
 import type { RangeQuery, RangeResult } from "../../node/handle.ts";
 import type { UnfinishedAnswer } from "./answer-budget.ts";
@@ -16,8 +16,12 @@ import { rangeReply } from "../kv/replies.ts";
 
 /** An answer that grows larger is refused: it would have to be in memory as a whole. */
 const answerBytesMax = 512 * 1024 * 1024;
+/** An answer ends after so much if its client allows that. */
+const partialBytesMin = 4 * 1024 * 1024;
 /** Pairs read one by one and then joined. */
 const keysPerPieceMax = 1_000;
+/** Of these at a time, since their sizes are not known before. */
+const keysAtOnceMax = 16;
 
 /** Values that are read before they are sorted are in memory twice in the end. */
 const readAheadBytesMax = 16 * 1024 * 1024;
@@ -71,7 +75,7 @@ export function readOn(range: LargeRange, first: RangeResult): Promise<ReplyByte
 async function readRest(range: LargeRange, pieces: Pieces, hasMore: boolean): Promise<ReplyBytes> {
   const { query } = range;
   let more = hasMore;
-  while (more && (query.limit === 0 || pieces.keys < query.limit)) {
+  while (more && (query.limit === 0 || pieces.keys < query.limit) && !pieces.suffice(range)) {
     await pieces.turn(range);
     const last = pieces.lastField;
     const result = await readPiece(range, {
@@ -108,13 +112,13 @@ export async function readSelected(range: LargeRange): Promise<ReplyBytes> {
     const { selection, keysOnly } = await select(range, pieces, takesAll(range.query));
     const fields = selection.finish();
     const isWhole = keysOnly === range.query.keysOnly;
-    for (let from = 0; from < fields.length; ) {
-      const some = fields.slice(from, from + pieces.keysPerPiece);
+    while (pieces.keys < fields.length && !pieces.suffice(range)) {
+      const some = fields.slice(pieces.keys, pieces.keys + pieces.keysPerPiece);
       await pieces.turn(range);
       pieces.add(isWhole ? some : await readPairs(range, some));
-      from += some.length;
     }
-    return pieces.reply(range, selection.more, await countOf(range));
+    const more = selection.more || pieces.keys < fields.length;
+    return pieces.reply(range, more, await countOf(range));
   } finally {
     memory.close();
   }
@@ -160,13 +164,23 @@ async function startOfLast(range: LargeRange): Promise<Uint8Array> {
   return lowest === undefined ? query.key : keyOf(lowest.message);
 }
 
-/** The fields of the pairs whose keys are those of `fields`, as the range wants them. */
+/** The pairs whose keys are those of `fields`, as the range wants them, until they fill a piece. */
 async function readPairs(range: LargeRange, fields: readonly Uint8Array[]): Promise<Uint8Array[]> {
   const one: RangeQuery = { ...range.query, ...inKeyOrder, rangeEnd: emptyBytes };
-  const results = await Promise.all(
-    fields.map((field) => readPiece(range, { ...one, key: keyOf(messageOfPair(field)) })),
-  );
-  return results.flatMap(fieldsOf);
+  const pairs: Uint8Array[] = [];
+  for (let sizeBytes = 0; pairs.length < fields.length && sizeBytes < pieceBytesOf(false); ) {
+    const results = await Promise.all(
+      fields
+        .slice(pairs.length, pairs.length + keysAtOnceMax)
+        .map((field) => readPiece(range, { ...one, key: keyOf(messageOfPair(field)) })),
+    );
+    for (const { kvs } of results) {
+      const { field } = must(kvs[0], "the key was found at this revision");
+      pairs.push(field);
+      sizeBytes += field.length;
+    }
+  }
+  return pairs;
 }
 
 /** Reads at the revision of the range; nothing is counted. */
@@ -212,6 +226,11 @@ class Pieces {
   besides(sizeBytes: number): void {
     this.#besidesBytes = sizeBytes;
     this.#held();
+  }
+
+  /** Whether the client is content with these, and asks for the rest itself. */
+  suffice({ call }: LargeRange): boolean {
+    return this.#bytes >= partialBytesMin && call.metadata(partialRangeMetadata) === "true";
   }
 
   /** How many more pairs make a piece, by those that there are. */

@@ -39,6 +39,9 @@ const ofStatus: Partial<Record<GrpcStatus, string>> = {
 };
 
 /** A line that says what to try; undefined where there is nothing better than the error. */
-export function hintOf({ code, status }: ClientError): string | undefined {
+export function hintOf({ code, status, message }: ClientError): string | undefined {
+  if (message.endsWith("or use RangeStream")) {
+    return "get --stream reads a range of any size";
+  }
   return (code === undefined ? undefined : ofCode[code]) ?? ofStatus[status];
 }

@@ -1,10 +1,13 @@
 // Reads a range of any length in pages of some megabytes, all at one revision. Memory holds one
 // page at a time, and later writes are not seen.
+//
+// The number of keys in a page is a guess from the page before. A member ends a page early that
+// turns out to be large. etcd does not, so a page that fails is asked for again with fewer keys.
 
-import { emptyBytes } from "../../base/index.ts";
+import { emptyBytes, grpcStatus } from "../../base/index.ts";
 import { type Client, ClientError } from "../../client/index.ts";
 import type { KeyValue, RangeRequest, RangeResponse } from "../../wire/index.ts";
-import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
+import { callFailure, CommandError, exitCodes, orFail } from "../command-line/failure.ts";
 
 export interface KeySpan {
   readonly key: Uint8Array;
@@ -15,6 +18,7 @@ export interface KeySpan {
 const firstPageKeys = 200;
 const pageKeysMax = 10_000;
 const pageBytesTarget = 4 * 1024 * 1024;
+const shrinkFactor = 8;
 
 /**
  * Pieces of the range that `request` asks for, in the order of keys; at least one, which may be
@@ -29,9 +33,22 @@ export async function* readPages(
   let key = first;
   let left = most;
   let pageKeys = firstPageKeys;
+  let targetBytes = pageBytesTarget;
   for (;;) {
     const limit = most > 0 ? Math.min(left, pageKeys) : pageKeys;
-    const reply = await readPage(client, { ...request, key, revision, limit }, key !== first);
+    let reply: RangeResponse;
+    try {
+      reply = await client.range({ ...request, key, revision, limit }, { partial: true });
+    } catch (error) {
+      const bytesMax = exceededBytesOf(error);
+      const keysMin = bytesMax === undefined ? firstPageKeys : 1;
+      if (limit <= keysMin || (bytesMax === undefined && !isLate(error))) {
+        throw failureOf(error, key === first ? undefined : revision);
+      }
+      pageKeys = Math.ceil(limit / shrinkFactor);
+      targetBytes = Math.min(targetBytes, (bytesMax ?? Number.POSITIVE_INFINITY) / 2);
+      continue;
+    }
     revision ||= reply.header?.revision ?? 0;
     yield reply;
     const last = reply.kvs.at(-1);
@@ -40,38 +57,44 @@ export async function* readPages(
       return;
     }
     key = keyAfter(last.key);
-    pageKeys = nextPageKeys(reply.kvs);
+    pageKeys = nextPageKeys(reply.kvs, targetBytes);
   }
 }
 
-async function readPage(
-  client: Client,
-  request: Partial<RangeRequest>,
-  isLater: boolean,
-): Promise<RangeResponse> {
-  try {
-    return await client.range(request);
-  } catch (error) {
-    if (isLater && error instanceof ClientError && error.code === "compacted") {
-      throw new CommandError(
-        exitCodes.error,
-        `revision ${request.revision} was compacted away while it was read`,
-        "run the command again; a longer --auto-compaction-retention of the members gives it time",
-        { cause: error },
-      );
-    }
-    if (error instanceof ClientError && error.message.startsWith("Received message larger")) {
-      throw new CommandError(exitCodes.error, error.message, "--max-recv-bytes is the limit");
-    }
-    return orFail(Promise.reject(error));
+/** The limit that a reply was too large for, at the server or here. */
+function exceededBytesOf(error: unknown): number | undefined {
+  const text = error instanceof ClientError ? error.message : "";
+  const [, bytesMax] = /message larger than max \(\d+ vs\.? (\d+)\)/.exec(text) ?? [];
+  return bytesMax === undefined ? undefined : Number(bytesMax);
+}
+
+function isLate(error: unknown): boolean {
+  return error instanceof ClientError && error.status === grpcStatus.deadlineExceeded;
+}
+
+/** `begunRevision` is that of the pages before, if there were any. */
+function failureOf(error: unknown, begunRevision: number | undefined): unknown {
+  if (!(error instanceof ClientError)) {
+    return error;
   }
+  if (begunRevision !== undefined && error.code === "compacted") {
+    return new CommandError(
+      exitCodes.error,
+      `revision ${begunRevision} was compacted away while it was read`,
+      "run the command again; a longer --auto-compaction-retention of the members gives it time",
+      { cause: error },
+    );
+  }
+  return error.message.startsWith("Received message larger")
+    ? new CommandError(exitCodes.error, error.message, "--max-recv-bytes is the limit")
+    : callFailure(error);
 }
 
 /** Such that a piece has about the size that is aimed at. */
-function nextPageKeys(kvs: readonly KeyValue[]): number {
+function nextPageKeys(kvs: readonly KeyValue[], targetBytes: number): number {
   const bytes = kvs.reduce((sum, { key, value }) => sum + key.length + value.length + 32, 0);
   const each = bytes / kvs.length;
-  return Math.max(1, Math.min(pageKeysMax, Math.floor(pageBytesTarget / each)));
+  return Math.max(1, Math.min(pageKeysMax, Math.floor(targetBytes / each)));
 }
 
 /** The first key behind `key`. */
