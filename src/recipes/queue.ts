@@ -18,8 +18,8 @@
 //
 // Costs: pushing is one read and one write. Taking is a lease, one read and one write. `done` is
 // one write, and the lease is revoked. The workers of one Queue object wait with one watch, and
-// each new item wakes one worker of every object. The read covers the items in work and a few
-// more. One Queue object pushes its items one after another.
+// each new item wakes one worker of every object. The read covers the keys of the items in work
+// and a few more. One Queue object pushes its items one after another.
 
 import { randomBytes } from "node:crypto";
 import { must, Semaphore } from "../base/index.ts";
@@ -325,14 +325,14 @@ export class Queue<V = unknown> implements AsyncDisposable {
       const done = await this.#store
         .txn()
         .do(
-          this.#store.op.list({ prefix: "claims/" }),
-          this.#store.op.list({ prefix: "items/" }, { limit }),
+          this.#store.op.keys({ prefix: "claims/" }),
+          this.#store.op.keys({ prefix: "items/" }, { limit }),
         )
         .commit(call);
       const { revision } = done;
       const [claims, items] = done.succeeded ? done.results : [];
-      const taken = new Set(claims?.entries.map(({ key }) => key.slice("claims/".length)));
-      const ids = items?.entries.map(({ key }) => key.slice("items/".length)) ?? [];
+      const taken = new Set(claims?.map((key) => key.slice("claims/".length)));
+      const ids = items?.map((key) => key.slice("items/".length)) ?? [];
       const free = ids.filter((id) => !taken.has(id)).slice(0, spareItems);
       this.#takenCount = taken.size;
       if (free.length > 0 || ids.length < limit) {

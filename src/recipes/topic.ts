@@ -17,8 +17,17 @@
 // to 50 or half a mebibyte. A subscriber takes one watch, and reads the history in pages. Every
 // message within `historyMax` takes space in the store.
 
+import { must } from "../base/index.ts";
 import { CompactedError, optionCheck } from "../client/index.ts";
-import { bytes, type Codec, type Entry, json, type Quorate, text } from "../sdk/index.ts";
+import {
+  bytes,
+  type Codec,
+  type Entry,
+  json,
+  type Listing,
+  type Quorate,
+  text,
+} from "../sdk/index.ts";
 import type { AnyStore } from "./contender.ts";
 import { OnceWriter } from "./once-writer.ts";
 import { inTime, untilAnswered } from "./patience.ts";
@@ -177,23 +186,24 @@ export class Topic<V = unknown> implements AsyncDisposable {
   }
 
   /** The history after an offset, page by page; the last page's revision is the newest. */
-  async *#pages(
-    after: number,
-    signal: AbortSignal | undefined,
-  ): AsyncGenerator<{ readonly entries: readonly Entry<V>[]; readonly revision: number }> {
+  async *#pages(after: number, signal: AbortSignal | undefined): AsyncGenerator<Listing<V>> {
     for (let from = after + 1; ; ) {
       const range = { from: padNumber(from, offsetDigits) };
-      const options = { limit: pageSize };
-      const done = await untilAnswered(
-        (call) => this.#store.txn().do(this.#messages.op.list(range, options)).commit(call),
+      const { value } = await untilAnswered(
+        (call) =>
+          this.#messages
+            .range(range, { pageSize, ...call })
+            .batches()
+            .next(),
         signal,
       );
-      const { entries = [] } = done.succeeded ? done.results[0] : {};
-      yield { entries, revision: done.revision };
-      if (entries.length < pageSize) {
+      const page = must(value, "even an empty range has a page");
+      yield page;
+      const last = page.entries.at(-1);
+      if (last === undefined) {
         return;
       }
-      from = Number(entries.at(-1)?.key) + 1;
+      from = Number(last.key) + 1;
     }
   }
 

@@ -120,6 +120,16 @@ export class Operations<Out, In> {
     };
   }
 
+  /** Like `list`, without the values. */
+  keys(range: KeyRange, { limit = 0 }: ListOptions = {}): Operation<readonly string[]> {
+    const { space } = this.#scope;
+    const value = RangeRequest.create({ ...space.rangeToWire(range), limit, keysOnly: true });
+    return {
+      request: () => RequestOp.create({ request: { kind: "requestRange", value } }),
+      result: (response) => rangeOf(response)?.kvs.map(({ key }) => space.fromWire(key)) ?? [],
+    };
+  }
+
   put(key: string, value: In, options: PutOptions = {}): Operation<PutResult<Out>> {
     const { entries } = this.#scope;
     return {
