@@ -103,7 +103,8 @@ export interface RangeQuery extends KeyRange {
   readonly maxCreateRevision: number;
   /**
    * Stop behind pairs of about so many bytes, one at least; `more` is then true. Of effect only
-   * where pairs are returned in key order and not filtered. Absent = no bound.
+   * where pairs are returned in key order and not filtered. It may stop sooner at an old revision.
+   * Absent = no bound.
    */
   readonly sizeBytesMax?: number;
   /** `count` is not asked for and 0. Of effect where `sizeBytesMax` is. */

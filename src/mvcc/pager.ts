@@ -89,7 +89,6 @@ export class Pager {
   #groupLooks = 0;
   #groups = new Map<number, Group>();
   #wanted = new Map<number | string, Uint8Array>();
-  /** Of the blocks among them. */
   #wantedBytes = 0;
   /** Loads in a row that brought another version of a record than the one wanted. */
   readonly #mismatches = new Map<number | string, number>();
@@ -113,6 +112,11 @@ export class Pager {
   /** Whether no more records can be asked for in this round. */
   get wantsEnough(): boolean {
     return this.#wanted.size >= wantedMax;
+  }
+
+  /** Of the blocks among what is wanted. */
+  get wantedBytes(): number {
+    return this.#wantedBytes;
   }
 
   get wantsAny(): boolean {

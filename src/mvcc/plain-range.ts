@@ -15,6 +15,12 @@ import type { StoreState } from "./state.ts";
 import { seekVersion } from "./versions.ts";
 import { nextVisible } from "./visible-slots.ts";
 
+/**
+ * A range with a bound on its size also ends when it has needed so much history to find old
+ * versions. All that must be in memory together, also for their keys alone.
+ */
+const searchedBytesMax = 8 * 1024 * 1024;
+
 /** `kvs` is made when asked for: an answer takes the fields. */
 class PlainResult implements RangeResult {
   readonly fields: readonly Uint8Array[];
@@ -69,6 +75,8 @@ class Fields {
   #found = 0;
   /** What their events take in history, roughly. */
   #eventBytes = 0;
+  /** Of blocks that were looked into or wanted for old versions. */
+  #searchedBytes = 0;
   /** There is a key behind those gathered. */
   more = false;
 
@@ -151,7 +159,11 @@ class Fields {
 
   /** No getter, since V8 does not inline private ones. */
   #isFull(): boolean {
-    return this.#found >= this.#max || this.#eventBytes >= this.#bytesMax;
+    return (
+      this.#found >= this.#max ||
+      this.#eventBytes >= this.#bytesMax ||
+      (this.#searchedBytes >= searchedBytesMax && this.#found > 0)
+    );
   }
 
   #add(page: Page, slot: number): void {
@@ -217,8 +229,13 @@ class Fields {
   }
 
   #seekOld(page: Page, slot: number): "found" | "none" | "missing" {
-    const { entry } = this.#state;
-    entry.read(page, slot);
-    return seekVersion(this.#state, entry, this.#revision);
+    const state = this.#state;
+    const beforeBytes = state.versionBytes + state.pager.wantedBytes;
+    state.entry.read(page, slot);
+    const result = seekVersion(state, state.entry, this.#revision);
+    if (Number.isFinite(this.#bytesMax)) {
+      this.#searchedBytes += state.versionBytes + state.pager.wantedBytes - beforeBytes;
+    }
+    return result;
   }
 }

@@ -103,6 +103,8 @@ export const emptyMeta: StoreMeta = {
 const keyBytesUsual = 64;
 
 export class StoreState {
+  /** Of the blocks that searches for old versions have looked into, each time. It only grows. */
+  versionBytes = 0;
   readonly config: StoreConfig;
   readonly pager: Pager;
   readonly keys: PageTree;

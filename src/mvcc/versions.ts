@@ -139,5 +139,6 @@ function seekPointed(state: StoreState, revision: number, sub: number): SeekResu
   if (result === "none") {
     throw new CorruptionError(`event ${revision}.${sub} is missing from history`);
   }
+  state.versionBytes += result === "found" ? state.history.block.bytes.length : 0;
   return result;
 }

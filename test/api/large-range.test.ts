@@ -1,6 +1,6 @@
 // Ranges read in pieces against the same ranges evaluated in one go.
 
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { AnswerBudget, answerLimits } from "../../src/api/range/answer-budget.ts";
 import type { ApiContext } from "../../src/api/call/context.ts";
 import { type LargeRange, readOn, readSelected } from "../../src/api/range/large-range.ts";
@@ -147,6 +147,39 @@ describe(`ranges read in pieces (SEED=${seed})`, () => {
       readSelected,
     );
     expect(Math.max(...held)).toBeLessThan(35_000_000);
+  });
+
+  it.each([false, true])(
+    "load few large versions of the past at once; keys only: %s",
+    (keysOnly) => {
+      const cold = new ColdStore({ memoryBudgetBytes: 0 });
+      const keys = Array.from({ length: 60 }, (_, at) => `k${at}`);
+      keys.forEach((key) => cold.put(key, new Uint8Array(1_000_000)));
+      const { revision } = cold.store;
+      keys.forEach((key, at) => (at % 2 === 0 ? cold.delete(key) : cold.put(key, "")));
+      cold.checkpoint();
+      cold.reopen();
+      const query = { ...plainQuery, ...everything, revision, keysOnly, sizeBytesMax: 1_000_000 };
+      expect(cold.loadsOf(() => cold.store.range(query)).block).toBeLessThan(15);
+      expect(cold.store.range(query)).toMatchObject({ count: 60, more: true, isCut: true });
+      expect(isLargeSelection(cold.store, { ...query, sortOrder: "descend" })).toBe(true);
+    },
+  );
+
+  it("look for the last keys of the past a few at a time", async () => {
+    const cold = storeWithHistory(new SeededRng(seed));
+    const range = vi.spyOn(cold.store, "range");
+    for (const limit of [31, 32, 63, 64, 200, 5_000]) {
+      const query = { ...plainQuery, ...everything, revision: 1_500 as Revision, limit };
+      await expectSame(
+        cold,
+        apiOver(cold, 5_000),
+        { ...query, sortOrder: "descend" },
+        readSelected,
+      );
+    }
+    const backwards = range.mock.calls.filter(([query]) => query.keysOnly && query.limit > 0);
+    expect(Math.max(...backwards.map(([{ limit }]) => limit))).toBe(32);
   });
 
   it("keep little more of large values than is asked for", () => {

@@ -3,7 +3,14 @@
 // holds the answer once, but not all blocks and pages that it came from. answer-budget.ts limits
 // the memory of all answers in progress.
 
-import { type Caller, concatBytes, emptyBytes, grpcStatus, successor } from "../../base/index.ts";
+import {
+  type Caller,
+  compareBytes,
+  concatBytes,
+  emptyBytes,
+  grpcStatus,
+  successor,
+} from "../../base/index.ts";
 import { must, partialRangeMetadata, QuorateError, type Revision } from "../../base/index.ts";
 import { type CallContext, type ReplyBytes, RpcError } from "../../grpc/index.ts";
 import type { RangeQuery, RangeResult } from "../../node/handle.ts";
@@ -11,7 +18,7 @@ import type { UnfinishedAnswer } from "./answer-budget.ts";
 import type { ApiContext } from "../call/context.ts";
 import { countPairs, keyOf, messageOfPair, PairCursor } from "./pair-keys.ts";
 import { pieceBytesOf } from "../kv/range-query.ts";
-import { RangeSelection, takesAll, takesLastKeys } from "./range-selection.ts";
+import { oldKeysAtOnceMax, RangeSelection, takesAll, takesLastKeys } from "./range-selection.ts";
 import { rangeReply } from "../kv/replies.ts";
 
 /** An answer that grows larger is refused: it would have to be in memory as a whole. */
@@ -159,9 +166,21 @@ async function select(
 /** Of the keys that it wants, and one before them that tells whether there are more. */
 async function startOfLast(range: LargeRange): Promise<Uint8Array> {
   const { query } = range;
-  const { kvs } = await readPiece(range, { ...query, keysOnly: true, limit: query.limit + 1 });
-  const lowest = kvs.at(-1);
-  return lowest === undefined ? query.key : keyOf(lowest.message);
+  const stepKeys = range.at < range.revision ? oldKeysAtOnceMax : Number.POSITIVE_INFINITY;
+  let { rangeEnd } = query;
+  for (let left = query.limit + 1; left > 0; left -= stepKeys) {
+    const limit = Math.min(left, stepKeys);
+    const { kvs } = await readPiece(range, { ...query, rangeEnd, keysOnly: true, limit });
+    const lowest = kvs[limit - 1];
+    if (lowest === undefined) {
+      return query.key;
+    }
+    rangeEnd = keyOf(lowest.message);
+    if (compareBytes(rangeEnd, query.key) === 0) {
+      break;
+    }
+  }
+  return rangeEnd;
 }
 
 /** The pairs whose keys are those of `fields`, as the range wants them, until they fill a piece. */

@@ -16,6 +16,8 @@ const slackBytes = 4 * 1024 * 1024;
 /** Keys looked at in one go, and what their pairs take, bytes. */
 const keysAtOnceMax = 2_000;
 const bytesAtOnceMax = 4 * 1024 * 1024;
+/** At an old revision, where the sizes of pairs are not known before they are read. */
+export const oldKeysAtOnceMax = 32;
 const lastKeysMax = 10_000;
 
 interface Row {
@@ -33,9 +35,10 @@ export function isLargeSelection(store: KeyReader, query: RangeQuery): boolean {
     return false;
   }
   const { count, countedTo } = store.range({ ...query, countOnly: true });
+  const isOld = query.revision > 0 && query.revision < store.revision;
   return (
     countedTo !== undefined ||
-    count > keysAtOnceMax ||
+    count > (isOld ? oldKeysAtOnceMax : keysAtOnceMax) ||
     store.rangeSizeBytes(query, keysAtOnceMax, bytesAtOnceMax) > bytesAtOnceMax
   );
 }
