@@ -5,11 +5,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { grpcStatus } from "../../src/base/index.ts";
+import { grpcStatus, utf8 } from "../../src/base/index.ts";
 import { ClientError, connect, prefixRange } from "../../src/client/index.ts";
 import { runControl } from "../../src/ctl/main.ts";
 import { noTerminal } from "../../src/ctl/terminal/terminal.ts";
+import { Destination } from "../../src/ctl/transfer/mirror-destination.ts";
 import { readPages } from "../../src/ctl/transfer/pages.ts";
+import { PutRequest } from "../../src/wire/index.ts";
 import { control, printed } from "../support/control.ts";
 import { MemoryIo } from "../support/memory-io.ts";
 import { ClusterProcesses } from "../support/processes.ts";
@@ -103,6 +105,19 @@ it("revert goes on in smaller transactions where the members take no large ones"
   await fill("reverted/", 60, "new");
   await printed([at, "revert", "--prefix", "--yes", `--rev=${revision}`, "reverted/"]);
   expect(await printed([at, "get", "--prefix", "reverted/"])).toBe(before);
+});
+
+it("writes that are under way when a command fails do not keep it running", async () => {
+  const client = connect({ endpoints: [endpoint] });
+  const told: string[] = [];
+  const options = { maxTxnOps: 1, signal: AbortSignal.timeout(10_000), tell: told.push.bind(told) };
+  const value = PutRequest.create({ key: utf8("late") });
+  const written = new Destination(client, options).putAll([
+    { request: { kind: "requestPut", value } },
+  ]);
+  client.close();
+  await expect(written).rejects.toThrow("the client is closed");
+  expect(told).toEqual([]);
 });
 
 describe("a range that is read in pages", () => {

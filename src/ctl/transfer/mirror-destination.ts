@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { emptyBytes, grpcStatus } from "../../base/index.ts";
-import { type Client, ClientError } from "../../client/index.ts";
+import { type Client, ClientClosedError, ClientError } from "../../client/index.ts";
 import { Compare, CompareResult, CompareTarget, type RequestOp } from "../../wire/index.ts";
 import { orFail } from "../command-line/failure.ts";
 import { type KeySpan, readPages } from "./pages.ts";
@@ -31,8 +31,12 @@ const passing: ReadonlySet<number> = new Set([
   grpcStatus.cancelled,
 ]);
 
-function isPassing({ status, code }: ClientError): boolean {
-  return passing.has(status) || code === "tooManyRequests";
+/** The client is closed when another transaction has ended the command. */
+function isPassing(error: ClientError): boolean {
+  const { status, code } = error;
+  return (
+    !(error instanceof ClientClosedError) && (passing.has(status) || code === "tooManyRequests")
+  );
 }
 
 /** Undefined when a transaction of `count` operations is beyond the members' --max-txn-ops. */
