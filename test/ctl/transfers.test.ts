@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { grpcStatus, utf8 } from "../../src/base/index.ts";
 import { ClientError, connect, prefixRange } from "../../src/client/index.ts";
 import { runControl } from "../../src/ctl/main.ts";
@@ -105,6 +105,13 @@ it("revert goes on in smaller transactions where the members take no large ones"
   await fill("reverted/", 60, "new");
   await printed([at, "revert", "--prefix", "--yes", `--rev=${revision}`, "reverted/"]);
   expect(await printed([at, "get", "--prefix", "reverted/"])).toBe(before);
+});
+
+it("import holds few large values at a time", async () => {
+  const putAll = vi.spyOn(Destination.prototype, "putAll");
+  onTestFinished(() => putAll.mockRestore());
+  await fill("large/", 20, "v".repeat(1_000_000));
+  expect(putAll.mock.calls.map(([operations]) => operations.length)).toEqual([17, 3]);
 });
 
 it("writes that are under way when a command fails do not keep it running", async () => {

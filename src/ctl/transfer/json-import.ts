@@ -27,6 +27,7 @@ import { exportFormat, LineFault, parseLine, type TransferLine } from "./transfe
 
 export const txnOpsDefault = 128;
 const batchKeys = 1_000;
+const batchBytesMax = 16 * 1024 * 1024;
 
 /** From a file, or from standard input for "-". */
 export async function importJson(context: Context, argv: Arguments, path: string): Promise<void> {
@@ -194,6 +195,7 @@ class Import {
     using progress = this.#context.progress("importing");
     /** By the key in hex. They are written in any order, so none stands in it twice. */
     const batch = new Map<string, PutRequest>();
+    let batchBytes = 0;
     let seen = 0;
     for await (const line of linesOf(path, this.#context.io)) {
       if (line.kind === "lease") {
@@ -205,12 +207,14 @@ class Import {
         continue;
       }
       const name = bytesToHex(put.key);
-      if (batch.size >= batchKeys || batch.has(name)) {
+      if (batch.size >= batchKeys || batchBytes >= batchBytesMax || batch.has(name)) {
         await this.#write([...batch.values()]);
         batch.clear();
+        batchBytes = 0;
         progress.count(seen, "keys", total);
       }
       batch.set(name, put);
+      batchBytes += put.key.length + put.value.length;
     }
     await this.#write([...batch.values()]);
   }
