@@ -30,6 +30,8 @@ const fieldStart = Uint8Array.of(fieldTag);
 const fieldEnd = Uint8Array.of(fieldTag + 1);
 /** Fields up to which a hash answers them in the order in which they came. */
 const orderedMax = 512;
+/** To guess how large the values are. */
+const sampledFields = 16;
 /** Expired fields that one write removes. */
 const removedMax = 1000;
 
@@ -254,6 +256,17 @@ export class HashFields {
     const rows = isOrdered ? found.toSorted((a, b) => orderIn(a.value) - orderIn(b.value)) : found;
     const fields = rows.map(({ key, value }) => this.#living(scatteredName(key), decode(value)));
     return { cursor: next, fields: fields.filter((field) => field !== undefined) };
+  }
+
+  /** Up to `limit`, as many fields as have about `bytesMax`, by the first few from a cursor on. */
+  scanLimitFor(cursor: number, limit: number, bytesMax: number): number {
+    if (limit <= sampledFields || this.#collection.id === 0) {
+      return limit;
+    }
+    const { rows } = scanScattered(this.#collection, fieldTag, cursor, sampledFields);
+    const sampleBytes = rows.reduce((sum, { value }) => sum + value.length, 1);
+    const fitting = Math.floor((bytesMax * sampledFields) / sampleBytes);
+    return Math.min(limit, Math.max(sampledFields, fitting));
   }
 
   /**

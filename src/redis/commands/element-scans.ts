@@ -15,6 +15,9 @@ type Args = readonly Uint8Array[];
 /** Up to so many members SSCAN and ZSCAN return at once, as Redis does; ZSCAN in order. */
 const scannedWhole = 128;
 
+/** About what one HSCAN reads, whatever COUNT says, unless all members must agree on its reply. */
+const scannedBytesMax = 16 * 1024 * 1024;
+
 const empty: Reply = [utf8("0"), []];
 
 function hscan(context: CommandContext, args: Args): Reply {
@@ -28,7 +31,11 @@ function hscan(context: CommandContext, args: Args): Reply {
   const { limit, matches } = parseScanOptions(options, context.work);
   // What a script does may depend on the order.
   const keepsOrder = !context.isInScript || context.featureLevel >= exactScriptsLevel;
-  const { cursor: next, fields } = hash.scan(Number(cursor), limit, keepsOrder);
+  const count =
+    context.deferring === undefined
+      ? limit
+      : hash.scanLimitFor(Number(cursor), limit, scannedBytesMax);
+  const { cursor: next, fields } = hash.scan(Number(cursor), count, keepsOrder);
   const found = fields.filter(({ field }) => matches(field));
   return [
     utf8(String(next)),
