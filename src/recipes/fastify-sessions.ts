@@ -7,6 +7,7 @@
 // @fastify/session saves a session after each request that changed it (with `rolling`, after every
 // request), and saving restarts its time to live. A session lives as long as the longest age that
 // its cookie has had. If the cookie has no age, the time to live of Sessions applies.
+// A request that began before a logout or a `regenerate` cannot bring the old session back.
 
 import { answer, ttlSecondsOf } from "./express-sessions.ts";
 import type { Sessions } from "./sessions.ts";
@@ -15,6 +16,13 @@ import type { Sessions } from "./sessions.ts";
 export interface FastifySessionStore {
   get(id: string, callback: (error: unknown, session?: never) => void): void;
   set(id: string, session: object, callback: (error?: unknown) => void): void;
+  /** Fails with the code ENOENT if the session is gone or of another generation. */
+  compareAndSet(
+    id: string,
+    expectedGeneration: string,
+    session: object,
+    callback: (error?: unknown) => void,
+  ): void;
   destroy(id: string, callback: (error?: unknown) => void): void;
 }
 
@@ -24,9 +32,10 @@ export function fastifySessionStore(sessions: Sessions): FastifySessionStore {
       answer(sessions.get(id), (error, data) => callback(error, (data ?? null) as never));
     },
     set(id, session, callback) {
-      // As JSON has it: a session object's methods are not data.
-      const data = JSON.parse(JSON.stringify(session)) as Record<string, unknown>;
-      answer(sessions.setAndExtend(id, data, ttlSecondsOf(session)), callback);
+      answer(sessions.setAndExtend(id, dataOf(session), ttlSecondsOf(session)), callback);
+    },
+    compareAndSet(id, expectedGeneration, session, callback) {
+      answer(replaceGeneration(sessions, id, expectedGeneration, session), callback);
     },
     destroy(id, callback) {
       answer(
@@ -35,4 +44,39 @@ export function fastifySessionStore(sessions: Sessions): FastifySessionStore {
       );
     },
   };
+}
+
+async function replaceGeneration(
+  sessions: Sessions,
+  id: string,
+  expectedGeneration: string,
+  session: object,
+): Promise<void> {
+  const data = dataOf(session);
+  let wasExpected = false;
+  const isReplaced = await sessions.replace(id, data, (stored) => {
+    const generation = generationOf(id, stored);
+    // Nobody else knows a new generation yet: it is there by a write whose answer was lost.
+    const isOwn = wasExpected && generation === generationOf(id, data);
+    wasExpected ||= generation === expectedGeneration;
+    return generation === expectedGeneration || isOwn;
+  });
+  if (!isReplaced) {
+    throw Object.assign(new Error("the session has ended or was regenerated"), { code: "ENOENT" });
+  }
+  const ttlSeconds = ttlSecondsOf(session);
+  if (ttlSeconds !== undefined) {
+    await sessions.extend(id, ttlSeconds);
+  }
+}
+
+/** As JSON has it: a session object's methods are not data. */
+function dataOf(session: object): Record<string, unknown> {
+  return JSON.parse(JSON.stringify(session)) as Record<string, unknown>;
+}
+
+/** Sessions that @fastify/session stored before its version 11.2 have no metadata. */
+function generationOf(id: string, data: Record<string, unknown>): unknown {
+  const metadata = data["__fastifySessionMetadata"] as { generation?: unknown } | null | undefined;
+  return metadata?.generation ?? id;
 }

@@ -88,7 +88,7 @@ export class Sessions<D = Record<string, unknown>> {
    * session.
    */
   async set(id: string, data: D, ttlSeconds = this.#ttlSeconds): Promise<void> {
-    await this.#untilSettled(id, async (entry) =>
+    await this.#untilSettled(this.#undecoded, id, async (entry) =>
       // Renewed first: once others can see the data, it must not be written again.
       entry !== undefined && (await this.#renew(entry)) > 0
         ? this.#replace(entry, data)
@@ -106,6 +106,30 @@ export class Sessions<D = Record<string, unknown>> {
     }
   }
 
+  /**
+   * As `set`, but only while the session exists and `isExpected` accepts its data; false otherwise.
+   * `isExpected` is asked again after a change by others, or a write whose answer was lost.
+   */
+  async replace(id: string, data: D, isExpected: (stored: D) => boolean): Promise<boolean> {
+    let isReplaced = false;
+    let endedLeaseId: bigint | undefined;
+    await this.#untilSettled(this.#store, id, async (entry) => {
+      if (entry === undefined || (entry.leaseId ?? 0n) === endedLeaseId) {
+        return true;
+      }
+      if (!isExpected(entry.value)) {
+        return true;
+      }
+      if ((await this.#renew(entry)) <= 0) {
+        endedLeaseId = entry.leaseId;
+        return false;
+      }
+      isReplaced = await this.#replace(entry, data);
+      return isReplaced;
+    });
+    return isReplaced;
+  }
+
   /** Restarts the time to live of a session. False if there is none. */
   touch(id: string): Promise<boolean> {
     return this.extend(id, undefined);
@@ -118,7 +142,7 @@ export class Sessions<D = Record<string, unknown>> {
   async extend(id: string, ttlSeconds: number | undefined): Promise<boolean> {
     let exists = false;
     let endedLeaseId: bigint | undefined;
-    await this.#untilSettled(id, async (entry) => {
+    await this.#untilSettled(this.#undecoded, id, async (entry) => {
       if (entry === undefined || (entry.leaseId ?? 0n) === endedLeaseId) {
         return true;
       }
@@ -138,7 +162,7 @@ export class Sessions<D = Record<string, unknown>> {
   async destroy(id: string): Promise<boolean> {
     let created: number | undefined;
     // Until it is seen to be gone: others may give it another lease meanwhile.
-    await this.#untilSettled(id, async (entry) => {
+    await this.#untilSettled(this.#undecoded, id, async (entry) => {
       created ??= entry?.createRevision;
       if (entry === undefined || entry.createRevision !== created) {
         return true;
@@ -158,12 +182,13 @@ export class Sessions<D = Record<string, unknown>> {
   }
 
   /** Gives `step` the session as it is now, until that resolves with true. */
-  async #untilSettled(
+  async #untilSettled<V>(
+    store: Quorate<V>,
     id: string,
-    step: (entry: Stored | undefined) => Promise<boolean>,
+    step: (entry: Entry<V> | undefined) => Promise<boolean>,
   ): Promise<void> {
     for (let attempt = 1; attempt <= attemptsMax; attempt++) {
-      if (await step(await this.#patiently((call) => this.#undecoded.get(id, call)))) {
+      if (await step(await this.#patiently((call) => store.get(id, call)))) {
         return;
       }
     }
@@ -174,7 +199,7 @@ export class Sessions<D = Record<string, unknown>> {
    * False if the session was changed or deleted meanwhile. The write requires the previous data, so
    * a delayed request cannot restore old data.
    */
-  async #replace({ key, modRevision }: Stored, data: D): Promise<boolean> {
+  async #replace({ key, modRevision }: Entry<unknown>, data: D): Promise<boolean> {
     const done = await this.#patiently((call) =>
       this.#store
         .txn()
@@ -230,7 +255,7 @@ export class Sessions<D = Record<string, unknown>> {
   }
 
   /** Resolves with the time to live, seconds; at most 0 if the lease has ended. */
-  async #renew({ leaseId }: Stored): Promise<number> {
+  async #renew({ leaseId }: Entry<unknown>): Promise<number> {
     if (leaseId === undefined) {
       return Number.POSITIVE_INFINITY;
     }
