@@ -52,8 +52,8 @@ export class KeyvQuorate extends EventEmitter {
     try {
       return await this.#cache.get(key);
     } catch (error) {
-      // Keyv 5 says nothing of reads that fail.
-      if (this.listenerCount("error") > 0) {
+      // Keyv 5 says nothing of reads that fail, and Keyv 6 would tell of them twice.
+      if ("namespace" in this && this.listenerCount("error") > 0) {
         this.emit("error", error);
       }
       throw error;
