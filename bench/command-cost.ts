@@ -31,7 +31,7 @@ export async function sendPipelines(
   try {
     for (const lines of pipelines) {
       socket.write(encodeLines([...lines, ["ECHO", lastWord]]), "latin1");
-      for (let text = "\r\n"; !text.endsWith(`${lastWord}\r\n`); ) {
+      for (let text = "\r\n"; !text.endsWith(`${lastWord}\r\n`);) {
         text = text.slice(-2 * lastWord.length) + ((await chunks.next()).value as [string])[0];
         const error = /\r\n-([A-Z]{3,} .*)/.exec(text);
         if (error !== null) {
@@ -48,7 +48,7 @@ export async function sendPipelines(
 export async function measureCost(server: Server, row: string, seconds: number): Promise<number> {
   let count = 0;
   function* pipelines(): Generator<CommandLine[]> {
-    for (const endMs = performance.now() + seconds * 1_000; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + seconds * 1_000; performance.now() < endMs;) {
       // A prime, so that the numbers jump about.
       yield Array.from({ length: pipelineLength }, () =>
         lineOf(row, (count++ * 1_931) % elementCount),

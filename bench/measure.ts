@@ -77,7 +77,7 @@ async function warmUp(run: () => Promise<number>): Promise<void> {
 /** What goes on in the background would slow down the next round, which is the other system's. */
 async function untilAtRest(system: System): Promise<void> {
   const endMs = performance.now() + restingWaitMsMax;
-  for (let share = 1; share >= restingCoreShare && performance.now() < endMs; ) {
+  for (let share = 1; share >= restingCoreShare && performance.now() < endMs;) {
     const before = system.usage().cpuSeconds;
     await setTimeout(restingMs);
     share = ((system.usage().cpuSeconds - before) * 1_000) / restingMs;

@@ -1,7 +1,7 @@
 // What the MVCC store costs by itself: time of one call, memory of one key, bytes written for one
 // put, redo, compaction and hashing of one event. No disk: records are kept in a map.
 //
-//   npx tsx bench/mvcc.ts [keys = 100000]
+//   node bench/mvcc.ts [keys = 100000]
 
 import { noLease, utf8 } from "../src/base/index.ts";
 import { decodeMeta } from "../src/mvcc/checkpoint.ts";
@@ -94,7 +94,7 @@ function row(name: string, figure: string, mean = ""): void {
  */
 function time(name: string, count: number, call: (i: number) => void, between?: () => void): void {
   const runs: number[] = [];
-  for (let done = 0; done < count; ) {
+  for (let done = 0; done < count;) {
     const before = process.hrtime.bigint();
     const from = done;
     const end = Math.min(count, done + runCalls);

@@ -1,6 +1,6 @@
 // What publishing a commit costs in the watch hub, alone, without store or network: with nobody
 // watching, with many watches of one key, with many watches of other keys and ranges, and how
-// fast watches catch up with history. Run: npx tsx bench/watch-hub.ts
+// fast watches catch up with history. Run: node bench/watch-hub.ts
 
 import { SeededRng, noLease, utf8 } from "../src/base/index.ts";
 import type { Revision } from "../src/base/index.ts";
@@ -91,7 +91,7 @@ function measureCatchUp(name: string, watches: number): void {
   }
   const startedMs = performance.now();
   let longestMs = 0;
-  for (let more = true; more; ) {
+  for (let more = true; more;) {
     const stepStartedMs = performance.now();
     more = hub.catchUp();
     longestMs = Math.max(longestMs, performance.now() - stepStartedMs);

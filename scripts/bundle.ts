@@ -35,7 +35,7 @@ const options = {
   bundle: true,
   packages: "external",
   platform: "node",
-  target: "node20",
+  target: "node26",
   logLevel: "warning",
   sourcemap: "external",
   sourcesContent: false,

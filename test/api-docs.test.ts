@@ -62,8 +62,8 @@ describe("the pages", () => {
   const folder = mkdtempSync(join(tmpdir(), "quorate-api-"));
   beforeAll(() => {
     const root = fileURLToPath(new URL("..", import.meta.url));
-    const args = ["tsx", "scripts/generate-api-docs.ts", `--out=${folder}`];
-    execFileSync("npx", args, { cwd: root });
+    const args = ["scripts/generate-api-docs.ts", `--out=${folder}`];
+    execFileSync(process.execPath, args, { cwd: root });
   }, 120_000);
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

@@ -97,8 +97,7 @@ export function createApi(options: ApiOptions): Api {
 function guardedServices(written: readonly Service[], gate: Gate): Service[] {
   const services = new Map<string, Record<string, MethodHandler>>();
   for (const rpc of rpcTable) {
-    const methods = services.get(rpc.service) ?? {};
-    services.set(rpc.service, methods);
+    const methods = services.getOrInsert(rpc.service, {});
     const handler = written.find(({ name }) => name === rpc.service)?.methods[rpc.method];
     methods[rpc.method] = gate.guard(rpc, handler ?? unimplemented(rpc));
   }

@@ -122,5 +122,4 @@ export interface DataOperation<Request, Value> extends OperationBase<Request> {
 }
 
 export type AnyOperation<Request = unknown, Value = unknown> =
-  | Operation<Request, Value>
-  | DataOperation<Request, Value>;
+  Operation<Request, Value> | DataOperation<Request, Value>;

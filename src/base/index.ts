@@ -21,6 +21,7 @@ export * from "./limits.ts";
 export * from "./log-entry.ts";
 export * from "./metrics-text.ts";
 export * from "./metrics.ts";
+export * from "./node-version.ts";
 export * from "./numbers.ts";
 export * from "./own-value.ts";
 export * from "./partial-range.ts";

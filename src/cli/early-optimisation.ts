@@ -3,13 +3,8 @@
 
 import { setFlagsFromString } from "node:v8";
 
-/** Version 24 gains nothing by it. */
-const nodeVersionMin = 26;
-
 /** To be called after the start, whose code is not worth compiling. */
 export function optimiseEarly(): void {
-  if (Number.parseInt(process.versions.node, 10) >= nodeVersionMin) {
-    setFlagsFromString("--invocation-count-for-maglev=50");
-    setFlagsFromString("--minimum-invocations-after-ic-update=30");
-  }
+  setFlagsFromString("--invocation-count-for-maglev=50");
+  setFlagsFromString("--minimum-invocations-after-ic-update=30");
 }

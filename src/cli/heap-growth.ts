@@ -6,7 +6,6 @@
 // data, which no budget covers. Measurements: docs/decisions/process-settings.md.
 
 import { constants, PerformanceObserver } from "node:perf_hooks";
-import type { NodeGCPerformanceDetail } from "node:perf_hooks";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 
 const mebibyte = 1024 * 1024;
@@ -20,8 +19,6 @@ const percentMin = 25;
 const largeBudgetBytesMin = 2_048 * mebibyte;
 /** And from this one on for a larger young generation. */
 const mediumBudgetBytesMin = 1_024 * mebibyte;
-/** Earlier ones cannot bound the growth of buffers, and need a small young generation. */
-const isRecentNode = Number.parseInt(process.versions.node, 10) >= 26;
 
 /** Growth for a heap of which `liveBytes` were left by a collection, in percent of that. */
 export function heapGrowthPercent(liveBytes: number): number {
@@ -47,7 +44,7 @@ export function letHeapGrow(): void {
 
 /** Otherwise a fixed amount of new buffers starts a full collection, however many are alive. */
 export function letBuffersGrow(memoryBudgetBytes: number): void {
-  if (memoryBudgetBytes >= largeBudgetBytesMin && isRecentNode) {
+  if (memoryBudgetBytes >= largeBudgetBytesMin) {
     setFlagsFromString("--external-memory-max-growing-factor=1.1");
     setFlagsFromString("--external-memory-accounted-in-global-limit");
   }
@@ -55,12 +52,12 @@ export function letBuffersGrow(memoryBudgetBytes: number): void {
 
 /** Up to the size in bin/quorate. Requests that wait for the disk are then copied less often. */
 export function letYoungGenerationGrow(memoryBudgetBytes: number): void {
-  if (memoryBudgetBytes >= mediumBudgetBytesMin && isRecentNode) {
+  if (memoryBudgetBytes >= mediumBudgetBytesMin) {
     setFlagsFromString("--semi-space-growth-factor=2");
   }
 }
 
 function isFullCollection(entry: object): boolean {
-  const detail = "detail" in entry && (entry.detail as NodeGCPerformanceDetail);
+  const detail = "detail" in entry && (entry.detail as { readonly kind: number });
   return detail !== false && detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 }

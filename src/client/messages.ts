@@ -23,7 +23,7 @@ export async function* messagesOf(
 ): AsyncGenerator<Uint8Array, undefined> {
   const { path, request, requireLeader } = call;
   const refusals = new AuthRefusals();
-  for (let hasBegun = false; ; ) {
+  for (let hasBegun = false; ;) {
     const token = await channels.token();
     const channel = call.channel ?? (await channels.forStream());
     const stream = channel.source(path, request, { token, requireLeader });

@@ -62,9 +62,8 @@ class RenewalStream {
 
   send(id: bigint, waiting: Waiting): void {
     clearTimeout(this.#idle);
-    const all = this.#waiting.get(id) ?? [];
+    const all = this.#waiting.getOrInsert(id, []);
     all.push(waiting);
-    this.#waiting.set(id, all);
     this.#stream.write(LeaseKeepAliveRequest.encode({ id }));
   }
 

@@ -3,6 +3,7 @@
 // Limits: about 20,000 unary calls a second, no bounds on resets, pings and floods but those of
 // node:http2, and no answer to HTTP/2 requests that are not gRPC.
 
+import type { EventEmitter } from "node:events";
 import { createRequire } from "node:module";
 import type { Duplex } from "node:stream";
 import type { Socket } from "node:net";
@@ -80,7 +81,7 @@ class GrpcJsCall implements CallContext {
     this.#onCallEnd = onCallEnd;
     this.path = call.getPath();
     this.deadlineMs = toMonotonic(call.getDeadline());
-    call.on("cancelled", () => this.#cancel());
+    (call as EventEmitter).on("cancelled", () => this.#cancel());
   }
 
   get peer(): PeerInfo {

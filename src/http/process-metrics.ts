@@ -3,7 +3,7 @@
 // are read when /metrics is requested; only the event loop delay is sampled continuously.
 
 import { readdirSync, readFileSync } from "node:fs";
-import { type IntervalHistogram, monitorEventLoopDelay, performance } from "node:perf_hooks";
+import { type Histogram, monitorEventLoopDelay, performance } from "node:perf_hooks";
 import type { MetricsRegistry } from "../base/index.ts";
 import { busyPoll } from "../port/index.ts";
 
@@ -84,7 +84,7 @@ function registerHeap(registry: MetricsRegistry): void {
 function registerEventLoop(registry: MetricsRegistry): () => void {
   const delay = monitorEventLoopDelay({ resolution: loopSampleMs });
   delay.enable();
-  const reads: readonly (readonly [string, (histogram: IntervalHistogram) => number])[] = [
+  const reads: readonly (readonly [string, (histogram: Histogram) => number])[] = [
     ["min", (histogram) => histogram.min],
     ["mean", (histogram) => histogram.mean],
     ["p50", (histogram) => histogram.percentile(50)],

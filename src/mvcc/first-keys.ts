@@ -26,7 +26,7 @@ export class FirstKeys {
     if (run === undefined) {
       return 0;
     }
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const { first, heads, firstKey, prefixBytes }: Run = run;
       const order = compareFrom(key, firstKey, at, prefixBytes);
       if (order !== 0) {

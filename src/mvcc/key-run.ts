@@ -177,7 +177,7 @@ function headOf48({ blocks, words, commonBytes }: WrittenKeys, key: number): num
 export function insertKeys(tree: PageTree, keys: WrittenKeys): void {
   const run = new KeyRun(keys);
   const pageBytes = tree.pager.limits.pageSizeBytesMax * fullShare;
-  for (let index = 0; index < run.count; ) {
+  for (let index = 0; index < run.count;) {
     run.look(index++);
     const key = run.key;
     tree.set(tree.locate(key), key, run.image, keys.revision);

@@ -211,7 +211,7 @@ export class PairReader {
     reader.at = start + 1;
     const end = reader.next() + reader.at;
     this.keyStart = this.keyEnd = this.valueStart = this.valueEnd = start;
-    for (let at = reader.at; at < end; ) {
+    for (let at = reader.at; at < end;) {
       const tag = bytes[at];
       const valueAt = messageStart(bytes, at);
       if (tag !== keyTag && tag !== valueTag) {

@@ -205,7 +205,7 @@ export class NewestPositions {
       return;
     }
     // By bisection. No run can stand for the others: keys may have been written in their order.
-    for (let low = this.#from; this.#end - low > 1; ) {
+    for (let low = this.#from; this.#end - low > 1;) {
       const middle = low + Math.floor((this.#end - low) / 2);
       if (this.#countBelow(middle) > this.#positionsMax * keptShare) {
         this.#end = middle;

@@ -28,7 +28,7 @@ export function buildPages(
 ): Page[] {
   const pages: Page[] = [];
   const entryBytes = 3 + 1 + payloadBytes + slotBytes - run.commonBytes;
-  for (let from = first; from < end; ) {
+  for (let from = first; from < end;) {
     let to = from;
     let keyBytes = 0;
     let bytes = headerBytes + run.commonBytes;

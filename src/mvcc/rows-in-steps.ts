@@ -218,7 +218,7 @@ class FoundPairs {
   show(visitor: RowVisitor): void {
     const pair = this.#pair;
     const end = Math.min(this.#order.length, this.#shown + stepRowsOf(this.#state));
-    for (let shownBytes = 0; this.#shown < end && shownBytes < stepBytes; ) {
+    for (let shownBytes = 0; this.#shown < end && shownBytes < stepBytes;) {
       const row = this.#shown++;
       const bytes = this.#sources[row] as Uint8Array;
       pair.read(bytes, this.#offsets[row] as number);

@@ -226,7 +226,7 @@ export class Sweep {
 
 /** What lies side by side is copied together. */
 function appendAll(joined: HistoryBlock, block: HistoryBlock, indexes: readonly number[]): void {
-  for (let at = 0; at < indexes.length; ) {
+  for (let at = 0; at < indexes.length;) {
     const from = indexes[at] as number;
     let to = from;
     while (indexes[at] === to) {

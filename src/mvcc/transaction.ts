@@ -222,7 +222,7 @@ export class Writer {
     const previous = empty ? [] : yield* this.#prepare(start, end, wantPrevious);
     const before = this.#written;
     const { keys } = this.#state;
-    for (let from = empty ? undefined : findVisible(keys, start, end); from !== undefined; ) {
+    for (let from = empty ? undefined : findVisible(keys, start, end); from !== undefined;) {
       const next = this.#deleteInPage(from, end);
       from = next && findVisible(keys, next, end);
       if (this.#mayPause()) {
@@ -322,7 +322,7 @@ export class Writer {
         }
       }
     };
-    for (let from: Uint8Array | undefined = start; from !== undefined; ) {
+    for (let from: Uint8Array | undefined = start; from !== undefined;) {
       from = this.#visit(this.#state.keys, from, end, needMore);
       if (!pager.wantsAny && this.#mayPause()) {
         yield;

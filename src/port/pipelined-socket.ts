@@ -151,7 +151,7 @@ export class PipelinedSocket {
     const socket = this.#socket;
     while (this.#queuedBytes > 0 && socket.writable && !socket.writableNeedDrain) {
       socket.cork();
-      for (let leftBytes = pieceBytes; leftBytes > 0 && this.#queuedBytes > 0; ) {
+      for (let leftBytes = pieceBytes; leftBytes > 0 && this.#queuedBytes > 0;) {
         const chunk = this.#queue.shift() as Uint8Array;
         const piece = chunk.length > leftBytes ? chunk.subarray(0, leftBytes) : chunk;
         if (piece !== chunk) {

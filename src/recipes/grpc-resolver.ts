@@ -123,8 +123,10 @@ class Lists {
   }
 
   of(service: string): SharedList {
-    const known = this.#byService.get(service) ?? new SharedList(this.#store, service);
-    this.#byService.set(service, known);
+    const known = this.#byService.getOrInsertComputed(
+      service,
+      () => new SharedList(this.#store, service),
+    );
     return known;
   }
 }

@@ -295,7 +295,7 @@ export class Queue<V = unknown> implements AsyncDisposable {
     let lease: Lease | undefined;
     this.#claimingCount++;
     try {
-      for (let free = ids; free.length > 0; ) {
+      for (let free = ids; free.length > 0;) {
         lease ??= await untilAnswered((call) => this.#store.lease({ ttlSeconds, ...call }), signal);
         try {
           const item = await this.#claimInLimit(free, lease, signal);

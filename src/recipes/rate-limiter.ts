@@ -184,7 +184,7 @@ export class RateLimiter implements AsyncDisposable {
     writer: OnceWriter,
     batch: readonly Waiting[],
   ): Promise<RateLimitAnswer[]> {
-    for (let isNewest = false; ; ) {
+    for (let isNewest = false; ;) {
       const { allowed, used } = this.#share(meter.window?.used ?? 0, batch);
       if (!allowed.includes(true)) {
         if (isNewest) {

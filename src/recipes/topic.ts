@@ -187,7 +187,7 @@ export class Topic<V = unknown> implements AsyncDisposable {
 
   /** The history after an offset, page by page; the last page's revision is the newest. */
   async *#pages(after: number, signal: AbortSignal | undefined): AsyncGenerator<Listing<V>> {
-    for (let from = after + 1; ; ) {
+    for (let from = after + 1; ;) {
       const range = { from: padNumber(from, offsetDigits) };
       const { value } = await untilAnswered(
         (call) =>

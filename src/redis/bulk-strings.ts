@@ -94,7 +94,7 @@ export class BulkStrings {
   /** Those in it and in its arrays, as views; a null is an empty one. It has no numbers. */
   *strings(): Iterable<Uint8Array> {
     for (const chunk of this.chunks) {
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         const marker = chunk[at];
         const isNull = chunk[at + 1] === minus;
         let length = 0;

@@ -94,7 +94,7 @@ function removeUpTo(
       bound = await next(run, key, first, last, ...["LIMIT", String(most), "1"].map(utf8));
       return run(name, [key, first, bound === "" ? last : Buffer.from(`(${bound}`, "latin1")]);
     };
-    for (let removed = 0; ; ) {
+    for (let removed = 0; ;) {
       const count = numberOf(await size.fit(step));
       removed += count;
       if (bound === "") {

@@ -216,7 +216,7 @@ export class GatheredWrites<Command, Reply> {
     wait(first, from, 0);
     first.isContinued = true;
     let last = first;
-    for (let next = first.commands.length - from; next < commands.length; ) {
+    for (let next = first.commands.length - from; next < commands.length;) {
       this.#close(caller);
       if (!this.#gathering.isInOrder(last.commands)) {
         await parts.at(-1);

@@ -148,7 +148,7 @@ export class BcryptHasher implements PasswordHasher {
       job?.resolve(value);
       this.#next();
     });
-    worker.on("error", (error) => {
+    worker.on("error", (error: Error) => {
       this.#worker = undefined;
       this.#failAll(error);
     });

@@ -60,7 +60,7 @@ export class Lease implements AsyncDisposable {
     this.id = id;
     this.ttlSeconds = ttlSeconds;
     this.#renewedAt = grantedAt;
-    const { promise, resolve } = withResolver<LeaseLostError>();
+    const { promise, resolve } = Promise.withResolvers<LeaseLostError>();
     this.lost = promise;
     this.#resolveLost = resolve;
     connection.leases.add(this);
@@ -199,15 +199,6 @@ export class Lease implements AsyncDisposable {
       return signal.aborted;
     }
   }
-}
-
-/** Promise.withResolvers, which Node.js 20 does not have. */
-function withResolver<T>(): { readonly promise: Promise<T>; readonly resolve: (value: T) => void } {
-  let resolve: (value: T) => void = () => {};
-  const promise = new Promise<T>((settle) => {
-    resolve = settle;
-  });
-  return { promise, resolve };
 }
 
 /** A random id above 0 that fits int64. */

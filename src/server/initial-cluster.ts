@@ -15,9 +15,7 @@ export function parseInitialCluster(text: string): InitialMember[] {
     const equals = part.indexOf("=");
     const name = equals < 0 ? part : part.slice(0, equals);
     const url = equals < 0 ? "" : part.slice(equals + 1);
-    const urls = byName.get(name) ?? [];
-    urls.push(url);
-    byName.set(name, urls);
+    byName.getOrInsert(name, []).push(url);
   }
   return [...byName]
     .map(([name, urls]) => ({

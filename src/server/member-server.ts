@@ -5,7 +5,9 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Api, createApi } from "../api/index.ts";
 import {
+  ConfigError,
   MetricsRegistry,
+  nodeVersionFault,
   QuorateError,
   requestOverheadBytes,
   SeededRng,
@@ -62,6 +64,10 @@ export async function startServer(
   logger: Logger,
   parts: ServerParts = {},
 ): Promise<MemberServer> {
+  const fault = nodeVersionFault(process.version);
+  if (fault !== undefined) {
+    throw new ConfigError(fault);
+  }
   await checkPorts(given);
   readLateFiles();
   const own = given.dataDir === "" ? new MemoryDisk() : diskAt(given.dataDir, given.walDir);
@@ -181,10 +187,8 @@ export class MemberServer {
     const registry = new MetricsRegistry();
     registerGates(registry, config.featureGates);
     registerCertificates(registry, security);
-    let fail = (_error: Error): void => {};
-    this.failed = new Promise((resolve) => {
-      fail = resolve;
-    });
+    const { promise: failed, resolve: fail } = Promise.withResolvers<Error>();
+    this.failed = failed;
     this.#network = this.#makeNetwork(member, rng, registry, security);
     this.#node = this.#makeNode(member, rng, registry, fail);
     this.#requests = this.#makeRequests(security);

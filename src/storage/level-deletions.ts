@@ -182,7 +182,7 @@ function encodeChanges(changes: readonly Change[]): Uint8Array {
 
 function decodeChanges(row: Uint8Array): Change[] {
   const changes: Change[] = [];
-  for (let at = 0; at < row.length; ) {
+  for (let at = 0; at < row.length;) {
     const end = at + changeHeadBytes + readU32(row, at + 1);
     changes.push([nameOf(row.subarray(at + changeHeadBytes, end)), row[at] === 1]);
     at = end;

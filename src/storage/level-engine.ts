@@ -271,10 +271,8 @@ class LevelEngine implements Engine {
   /** Does one thing that writes after the other; the first failure is the last. */
   async #alone(work: () => Promise<void>): Promise<void> {
     const before = this.#last;
-    let end = (): void => {};
-    this.#last = new Promise((resolve) => {
-      end = resolve;
-    });
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+    this.#last = ended;
     await before;
     try {
       this.#checkUsable();

@@ -60,7 +60,7 @@ export async function readLiveTables(directory: string): Promise<ReadonlySet<num
 export function liveTablesOf(manifest: Uint8Array): ReadonlySet<number> {
   const live = new Set<number>();
   for (const record of recordsOf(manifest)) {
-    for (const reader = new Varints(record); reader.at < record.length; ) {
+    for (const reader = new Varints(record); reader.at < record.length;) {
       const tag = reader.next();
       const form = fieldForms.get(tag);
       if (form === undefined) {
@@ -86,7 +86,7 @@ export function liveTablesOf(manifest: Uint8Array): ReadonlySet<number> {
 function* recordsOf(file: Uint8Array): Generator<Uint8Array> {
   const view = new DataView(file.buffer, file.byteOffset, file.length);
   const fragments: Uint8Array[] = [];
-  for (let at = 0; at + headBytes <= file.length; ) {
+  for (let at = 0; at + headBytes <= file.length;) {
     const typeAt = at + headBytes - 1;
     const end = at + headBytes + view.getUint16(at + 4, true);
     if (end > file.length || !hasChecksum(file.subarray(typeAt, end), view.getUint32(at, true))) {

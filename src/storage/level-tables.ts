@@ -148,7 +148,7 @@ function unsnap(compressed: Uint8Array): Uint8Array {
     }
     return value;
   };
-  for (let to = 0; to < bytes.length && reader.at < compressed.length; ) {
+  for (let to = 0; to < bytes.length && reader.at < compressed.length;) {
     const tag = little(1);
     const high = tag >> 2;
     if ((tag & 3) === 0) {

@@ -134,7 +134,7 @@ class DirectFile {
 
   async append(bytes: Uint8Array, offset: number): Promise<void> {
     const staged = this.#staged;
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const keptBytes = (offset + from) % blockBytes;
       const piece = bytes.subarray(from, from + stagingBytes - keptBytes);
       const end = keptBytes + piece.length;

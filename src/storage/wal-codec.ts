@@ -187,7 +187,7 @@ export class BatchEncoder {
       this.snapshot(batch.snapshot);
     }
     const { entries } = batch;
-    for (let from = 0; from < entries.length; ) {
+    for (let from = 0; from < entries.length;) {
       const end = this.#joinsEntries ? endOfJoined(entries, from) : from + 1;
       if (end === from + 1) {
         this.entry(entries[from] as Entry);

@@ -138,7 +138,7 @@ export async function readSegment(path: string): Promise<Uint8Array> {
     const { size } = await file.stat();
     const bytes = new Uint8Array(size);
     const piece = Buffer.alloc(readPieceBytes);
-    for (let at = 0; at < size; ) {
+    for (let at = 0; at < size;) {
       const bytesRead = await readFully(file, piece.subarray(0, size - at), at);
       if (bytesRead === 0) {
         return bytes.slice(0, at);
@@ -167,7 +167,7 @@ export function prepareSegment(
     let syncedTo = 0;
     for (let offset = 0; offset < sizeBytes; offset += zeros.length) {
       const end = Math.min(offset + zeros.length, sizeBytes);
-      for (let at = offset; at < end; ) {
+      for (let at = offset; at < end;) {
         const pieceBytes =
           pieceBytesMin * Math.ceil((1 + batchesPerPiece * batchBytes()) / pieceBytesMin);
         await writeFully(file, zeros.subarray(0, Math.min(pieceBytes, end - at)), at);

@@ -77,7 +77,7 @@ export interface DerValue {
 /** The values that lie one after the other in `bytes`. Throws RangeError when they do not. */
 export function readDer(bytes: Buffer): DerValue[] {
   const values: DerValue[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const tag = byteAt(bytes, at);
     let length = byteAt(bytes, at + 1);
     let start = at + 2;

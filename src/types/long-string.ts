@@ -109,7 +109,7 @@ export class LongString implements CollectionState {
     this.#pieces.counter = Math.max(this.length, end);
     this.#pieces.isChanged = true;
     this.#pieces.state = this;
-    for (let from = offset; from < end; ) {
+    for (let from = offset; from < end;) {
       const number = Math.floor(from / pieceBytes);
       const start = number * pieceBytes;
       const to = Math.min(end, start + pieceBytes);

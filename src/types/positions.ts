@@ -58,7 +58,7 @@ function encode(path: Path): Uint8Array {
 
 function decode(position: Uint8Array): number[] {
   const path: number[] = [];
-  for (let at = 0; at < position.length; ) {
+  for (let at = 0; at < position.length;) {
     const flip = (position[at] as number) < 0x80 ? 0xff : 0;
     const first = ((position[at++] as number) ^ flip) - 0x80;
     let value = first;

@@ -149,7 +149,7 @@ function mergedKeys(lists: readonly (readonly Uint8Array[])[]): readonly Uint8Ar
   const left = mergedKeys(lists.slice(0, middle));
   const right = mergedKeys(lists.slice(middle));
   const merged: Uint8Array[] = [];
-  for (let [l, r] = [0, 0]; l < left.length || r < right.length; ) {
+  for (let [l, r] = [0, 0]; l < left.length || r < right.length;) {
     const [first, second] = [left[l], right[r]];
     const order = first === undefined ? 1 : second === undefined ? -1 : compareBytes(first, second);
     merged.push((order <= 0 ? first : second) as Uint8Array);

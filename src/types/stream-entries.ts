@@ -290,7 +290,7 @@ export function encodeFields(fields: readonly Uint8Array[]): Uint8Array {
 
 function decodeFields(record: Uint8Array): Uint8Array[] {
   const fields: Uint8Array[] = [];
-  for (let at = 0; at < record.length; ) {
+  for (let at = 0; at < record.length;) {
     const length = readVarint(record, at);
     const from = at + varintBytes(length);
     at = from + length;

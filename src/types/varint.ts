@@ -42,7 +42,7 @@ export function varints(...values: readonly number[]): Uint8Array {
 
 export function readVarints(record: Uint8Array): number[] {
   const values: number[] = [];
-  for (let at = 0; at < record.length; ) {
+  for (let at = 0; at < record.length;) {
     const value = readVarint(record, at);
     values.push(value);
     at += varintBytes(value);

@@ -1,6 +1,6 @@
 // Replies spliced from stored bytes are those that the generated codecs would make.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { deleteRangeReply, rangeReply, txnReply } from "../../src/api/kv/replies.ts";
 import { concatBytes, toRevision } from "../../src/base/index.ts";
@@ -28,8 +28,8 @@ function headerOf(revision: number): RangeResponse["header"] {
   return { clusterId: 0n, memberId: 0n, revision, raftTerm: 0 };
 }
 
-test("ranges and deletions", () => {
-  fc.assert(
+test("ranges and deletions", async () => {
+  await fc.assert(
     fc.property(
       counter,
       fc.array(pair, { maxLength: 4 }),
@@ -50,8 +50,8 @@ test("ranges and deletions", () => {
   );
 });
 
-test("transactions with responses of every kind, nested", () => {
-  fc.assert(
+test("transactions with responses of every kind, nested", async () => {
+  await fc.assert(
     fc.property(pair, counter, fc.boolean(), (kv, number, succeeded) => {
       const revision = toRevision(number);
       const header = headerOf(number);

@@ -1,6 +1,6 @@
 // The bytes of commands in the log: those of quoratepb.Command, for every kind.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { clockAgeMsMax, commands, encodeCommand, setClockAge } from "../../src/apply/index.ts";
 import type { CommandKind } from "../../src/apply/index.ts";
@@ -31,39 +31,42 @@ test("the table has the field and the message of each kind as the schema has the
   }
 });
 
-test.each(requests)("a $property is encoded as the schema says", ({ number, property, type }) => {
-  const kind = property as CommandKind;
-  const lastTerms = fc.option(fc.integer({ min: 1 }), { nil: undefined });
-  const properties = [
-    messageArbitrary(type),
-    id,
-    counter,
-    fc.string(),
-    counter,
-    lastTerms,
-  ] as const;
-  fc.assert(
-    fc.property(...properties, (value, origin, sequence, user, authRevision, lastTerm) => {
-      const envelope = { origin, sequence, user, authRevision, lastTerm };
-      const body = codecOf(type).encode(value);
-      const bytes = encodeCommand(kind, body, envelope);
-      const taken = kind === "operation" ? 1 + clockAgeMsMax : undefined;
-      const schemaEnvelope = { ...envelope, lastTerm: lastTerm ?? 0, taken: taken ?? 0 };
-      const whole = { ...schemaEnvelope, body: { kind, value } } as unknown as Command;
-      expect(bytes).toEqual(Command.encode(whole));
-      expect(decodeRawCommand(bytes)).toEqual({ ...envelope, taken, field: number, body });
-      expect(commandFieldOf(bytes)).toBe(number);
-      const proposal = lastTerm === undefined ? undefined : { origin, sequence, lastTerm };
-      expect(proposalNumberOf(bytes)).toEqual(proposal);
-      expect(withLastTerm(bytes, 7)).toEqual(
-        encodeCommand(kind, body, { ...envelope, lastTerm: 7 }),
-      );
-      setClockAge(bytes, 5);
-      expect(decodeRawCommand(bytes).taken).toBe(taken && 6);
-    }),
-    { numRuns: 30 },
-  );
-});
+test.each(requests)(
+  "a $property is encoded as the schema says",
+  async ({ number, property, type }) => {
+    const kind = property as CommandKind;
+    const lastTerms = fc.option(fc.integer({ min: 1 }), { nil: undefined });
+    const properties = [
+      messageArbitrary(type),
+      id,
+      counter,
+      fc.string(),
+      counter,
+      lastTerms,
+    ] as const;
+    await fc.assert(
+      fc.property(...properties, (value, origin, sequence, user, authRevision, lastTerm) => {
+        const envelope = { origin, sequence, user, authRevision, lastTerm };
+        const body = codecOf(type).encode(value);
+        const bytes = encodeCommand(kind, body, envelope);
+        const taken = kind === "operation" ? 1 + clockAgeMsMax : undefined;
+        const schemaEnvelope = { ...envelope, lastTerm: lastTerm ?? 0, taken: taken ?? 0 };
+        const whole = { ...schemaEnvelope, body: { kind, value } } as unknown as Command;
+        expect(bytes).toEqual(Command.encode(whole));
+        expect(decodeRawCommand(bytes)).toEqual({ ...envelope, taken, field: number, body });
+        expect(commandFieldOf(bytes)).toBe(number);
+        const proposal = lastTerm === undefined ? undefined : { origin, sequence, lastTerm };
+        expect(proposalNumberOf(bytes)).toEqual(proposal);
+        expect(withLastTerm(bytes, 7)).toEqual(
+          encodeCommand(kind, body, { ...envelope, lastTerm: 7 }),
+        );
+        setClockAge(bytes, 5);
+        expect(decodeRawCommand(bytes).taken).toBe(taken && 6);
+      }),
+      { numRuns: 30 },
+    );
+  },
+);
 
 test("an envelope with a field that is not known, or without one request, does not pass", () => {
   const envelope = { origin: 1n, sequence: 2, user: "", authRevision: 0 };

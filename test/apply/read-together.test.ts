@@ -26,7 +26,7 @@ it("loads together what a read looks up one by one", () => {
   cold.reopen();
   const waits = cold.loadsOf(() => {
     readTogether(cold.store as ValueStore, (data) => {
-      for (let value: unknown; value === undefined; ) {
+      for (let value: unknown; value === undefined;) {
         value = data.value(utf8("key/7"));
       }
     });
@@ -51,7 +51,7 @@ it("loads ahead for a walk through a long range, which begins anew in each round
       found = 0;
       readTogether(cold.store as ValueStore, (data) => {
         let [start, end] = [utf8("key/"), utf8("key0")];
-        for (let rows = data.rows(start, end, 50, isReverse); rows.length > 0; ) {
+        for (let rows = data.rows(start, end, 50, isReverse); rows.length > 0;) {
           listed += rows.length;
           found += rows.length;
           const { key } = rows.at(-1) as ValueRow;

@@ -68,7 +68,7 @@ export function runScript(text: string): string {
     }
     const block: string[] = [];
     if (line === "txn") {
-      for (let depth = 1; depth > 0; ) {
+      for (let depth = 1; depth > 0;) {
         const inner = lines[++i] ?? "end";
         rendered.push(inner);
         block.push(inner.trim());

@@ -1,6 +1,6 @@
 // The union of granted ranges against every key of a small world, one by one.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { compareBytes } from "../../src/base/index.ts";
 import { covers, intervalOf, unionOf } from "../../src/auth/intervals.ts";
@@ -58,10 +58,10 @@ function isCovered(
 }
 
 describe("a union of grants", () => {
-  it("covers what it holds, key by key, and nothing else", () => {
+  it("covers what it holds, key by key, and nothing else", async () => {
     let covered = 0;
     let runs = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyRange, { maxLength: 6 }), anyRange, (granted, asked) => {
         const union = unionOf(granted.map(([key, end]) => intervalOf(key, end)));
         const answer = covers(union, intervalOf(asked[0], asked[1]));
@@ -75,8 +75,8 @@ describe("a union of grants", () => {
     expect(covered).toBeLessThan((runs * 19) / 20);
   });
 
-  it("is disjoint and in order", () => {
-    fc.assert(
+  it("is disjoint and in order", async () => {
+    await fc.assert(
       fc.property(fc.array(anyRange, { maxLength: 8 }), (granted) => {
         const union = unionOf(granted.map(([key, end]) => intervalOf(key, end)));
         union.slice(1).forEach((interval, i) => {

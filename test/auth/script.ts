@@ -144,7 +144,7 @@ export function runScript(text: string): string {
       continue;
     }
     const block: string[] = [];
-    for (let depth = line.endsWith("txn") ? 1 : 0; depth > 0; ) {
+    for (let depth = line.endsWith("txn") ? 1 : 0; depth > 0;) {
       const inner = lines[++i] ?? "end";
       rendered.push(inner);
       block.push(inner.trim());

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { RisingMap } from "../../src/base/index.ts";
 
@@ -9,8 +9,8 @@ const step = fc.oneof(
 );
 
 describe("a map of rising keys", () => {
-  it("holds what a map would, whatever stays and whatever goes", () => {
-    fc.assert(
+  it("holds what a map would, whatever stays and whatever goes", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 300 }), fc.nat(2 ** 33), (steps, start) => {
         const map = new RisingMap<{ key: number }>();
         const twin = new Map<number, { key: number }>();

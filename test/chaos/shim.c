@@ -60,10 +60,10 @@ __attribute__((constructor)) static void begin(void) {
   command = getenv("CHAOS_SHIM_COMMAND");
   synced = getenv("CHAOS_SHIM_SYNCED");
   const char *clock = getenv("CHAOS_SHIM_CLOCK");
-  int fd = clock == NULL ? -1 : open(clock, O_RDONLY | O_CLOEXEC);
+  int fd = clock == nullptr ? -1 : open(clock, O_RDONLY | O_CLOEXEC);
   if (fd >= 0) {
-    void *mapped = mmap(NULL, sizeof(struct clock_faults), PROT_READ, MAP_SHARED, fd, 0);
-    clock_faults = mapped == MAP_FAILED ? NULL : mapped;
+    void *mapped = mmap(nullptr, sizeof(struct clock_faults), PROT_READ, MAP_SHARED, fd, 0);
+    clock_faults = mapped == MAP_FAILED ? nullptr : mapped;
     close(fd);
   }
 }
@@ -72,7 +72,7 @@ static enum what ordered(int *argument) {
   char text[64];
   char object[16];
   char verb[16];
-  if (prefix == NULL || command == NULL || access(command, R_OK) != 0) {
+  if (prefix == nullptr || command == nullptr || access(command, R_OK) != 0) {
     return NOTHING;
   }
   int fd = open(command, O_RDONLY | O_CLOEXEC);
@@ -128,7 +128,7 @@ static void note(const char *what, int fd, off_t number, ssize_t length) {
   int saved = errno;
   struct stat status;
   char line[96];
-  if (synced != NULL && number >= 0 && is_meant(fd) && fstat(fd, &status) == 0) {
+  if (synced != nullptr && number >= 0 && is_meant(fd) && fstat(fd, &status) == 0) {
     int log = open(synced, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (log >= 0) {
       int end = snprintf(line, sizeof line, "%s %llu %lld", what, (unsigned long long)status.st_ino,
@@ -147,9 +147,9 @@ static void note(const char *what, int fd, off_t number, ssize_t length) {
 /* Only after the sync has succeeded; `size` is from before it. */
 static void note_synced(int fd, off_t size) { note("size", fd, size, -1); }
 
-/* How many of the first bytes the file, which is open for writing alone, has there; NULL: none. */
+/* How many of the first bytes the file, which is open for writing alone, has there; null: none. */
 static size_t same_bytes(int fd, const char *bytes, size_t size, off_t at) {
-  if (bytes == NULL) {
+  if (bytes == nullptr) {
     return 0;
   }
   char link[64];
@@ -195,7 +195,7 @@ static off_t place_of(int fd) {
 
 static void sleep_ms(int ms) {
   struct timespec time = {ms / 1000, (long)(ms % 1000) * 1000000};
-  nanosleep(&time, NULL);
+  nanosleep(&time, nullptr);
 }
 
 /* What to do with a write to `fd`. */
@@ -222,7 +222,7 @@ static enum what for_write(int fd, int *argument) {
   if (what == WRITE_SHORT) {                                          \
     RETURN_SHORT;                                                     \
   }                                                                   \
-  int is_noted = synced != NULL && is_synchronous(fd);                \
+  int is_noted = synced != nullptr && is_synchronous(fd);                \
   off_t place = is_noted ? (AT) : -1;                                 \
   size_t same = is_noted ? same_bytes(fd, BYTES, SIZE, place) : 0;    \
   if (is_noted && same < (SIZE)) {                                    \
@@ -262,19 +262,19 @@ ssize_t pwrite64(int fd, const void *bytes, size_t size, off64_t at) {
 }
 
 ssize_t writev(int fd, const struct iovec *parts, int count) {
-  AROUND_WRITE(place_of(fd), NULL, size_of_parts(parts, count),
+  AROUND_WRITE(place_of(fd), nullptr, size_of_parts(parts, count),
                return REAL(write)(fd, parts[0].iov_base, half(parts[0].iov_len)),
                REAL(writev)(fd, parts, count));
 }
 
 ssize_t pwritev(int fd, const struct iovec *parts, int count, off_t at) {
-  AROUND_WRITE(at, NULL, size_of_parts(parts, count),
+  AROUND_WRITE(at, nullptr, size_of_parts(parts, count),
                return REAL(pwrite)(fd, parts[0].iov_base, half(parts[0].iov_len), at),
                REAL(pwritev)(fd, parts, count, at));
 }
 
 ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t at) {
-  AROUND_WRITE(at, NULL, size_of_parts(parts, count),
+  AROUND_WRITE(at, nullptr, size_of_parts(parts, count),
                return REAL(pwrite64)(fd, parts[0].iov_base, half(parts[0].iov_len), at),
                REAL(pwritev64)(fd, parts, count, at));
 }
@@ -292,7 +292,7 @@ static int around_sync(int fd, int (*real)(int)) {
     errno = argument;
     return -1;
   }
-  off_t size = synced == NULL ? -1 : size_of(fd);
+  off_t size = synced == nullptr ? -1 : size_of(fd);
   int result = real(fd);
   if (result == 0) {
     note_synced(fd, size);
@@ -340,7 +340,7 @@ ssize_t preadv64(int fd, const struct iovec *parts, int count, off64_t at) {
 
 static int real_time(clockid_t clock, struct timespec *time) {
   static int (*real)(clockid_t, struct timespec *);
-  if (real == NULL) {
+  if (real == nullptr) {
     real = REAL(clock_gettime);
   }
   return real(clock, time);
@@ -375,7 +375,7 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
   int is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
   int is_even = clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE ||
                 clock == CLOCK_MONOTONIC_RAW || clock == CLOCK_BOOTTIME;
-  if (clock_faults == NULL || !(is_wall || is_even)) {
+  if (clock_faults == nullptr || !(is_wall || is_even)) {
     return real_time(clock, time);
   }
   /* A coarse clock that stands still would go back beside one that drifts. */
@@ -402,7 +402,7 @@ int gettimeofday(struct timeval *restrict time, void *restrict zone) {
 
 /* How long true time takes for what a drifting clock calls `ms`. */
 static int true_ms(int ms) {
-  if (clock_faults == NULL || ms <= 0) {
+  if (clock_faults == nullptr || ms <= 0) {
     return ms;
   }
   int64_t pace = 1000000 + clock_faults->drift_millionths;

@@ -19,7 +19,7 @@ export type ShimCommand =
 export async function buildShim(directory: string): Promise<string | undefined> {
   const library = join(directory, "shim.so");
   try {
-    await run("gcc", ["-shared", "-fPIC", "-O2", "-o", library, source, "-ldl"]);
+    await run("gcc", ["-std=c23", "-shared", "-fPIC", "-O2", "-o", library, source, "-ldl"]);
     return library;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") {
@@ -155,7 +155,7 @@ async function loseSectors(
   try {
     const isAll = rng.below(2) === 0;
     for (const { from, to } of lost) {
-      for (let at = from; at < Math.min(to, size); ) {
+      for (let at = from; at < Math.min(to, size);) {
         const end = Math.min(to, size, (Math.floor(at / sectorBytes) + 1) * sectorBytes);
         if (isAll || rng.below(2) === 0) {
           await file.write(new Uint8Array(end - at), 0, end - at, at);

@@ -1,7 +1,7 @@
 // What a ServerConfig holds, and which settings do not fit together. Texts are etcd's where etcd
 // has one.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { defaultMemoryBudgetBytes } from "../../src/server/index.ts";
 import { parseInitialCluster } from "../../src/server/initial-cluster.ts";
@@ -316,9 +316,9 @@ describe("texts of values", () => {
     }
   });
 
-  it("reads every sum of whole units back", () => {
+  it("reads every sum of whole units back", async () => {
     const part = fc.nat({ max: 999 });
-    fc.assert(
+    await fc.assert(
       fc.property(part, part, part, part, (hours, minutes, seconds, ms) => {
         const expected = hours * 3_600_000 + minutes * 60_000 + seconds * 1000 + ms;
         expect(parseDurationMs(`${hours}h${minutes}m${seconds}s${ms}ms`)).toBe(expected);

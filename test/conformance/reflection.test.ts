@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import * as grpc from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
 import protobuf from "protobufjs";
-import descriptor from "protobufjs/ext/descriptor/index.js";
+import descriptor from "protobufjs/ext/descriptor.js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ClusterProcesses } from "../support/processes.ts";
 

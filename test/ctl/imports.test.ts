@@ -26,7 +26,7 @@ function loadedWith(entry: string): Set<string> {
 }
 
 it("loads nothing of the server", () => {
-  const files = [...loadedWith("src/cli/quoratectl.ts")];
+  const files = [...loadedWith("src/cli/quoratectl.ts").union(loadedWith("src/ctl/index.ts"))];
   expect(files.length).toBeGreaterThan(50);
   const allowed = /^src\/(?:base|wire|client|recipes|ctl)\/|^src\/cli\/quoratectl/;
   expect(files.filter((path) => !allowed.test(path))).toEqual([]);

@@ -1,7 +1,7 @@
 // How quoratectl reads a command line, a line of input and bytes that are no text.
 
 import { spawnSync } from "node:child_process";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { connectionOf, discoverEndpoints } from "../../src/ctl/connection.ts";
 import {
@@ -112,15 +112,15 @@ describe("words", () => {
 });
 
 describe("bytes that are no text", () => {
-  it("survive as strings, whatever they are", () => {
+  it("survive as strings, whatever they are", async () => {
     const bytes = fc.uint8Array({ maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, (given) => {
         expect([...bytesOf(textOfBytes(given))]).toEqual([...given]);
         expect([...bytesOf(goUnquote(goQuote(given)) ?? "none")]).toEqual([...given]);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: "grapheme" }), (text) => {
         expect(textOfBytes(bytesOf(text))).toBe(text);
       }),

@@ -45,6 +45,8 @@ const packages = [
   ...["zod", "keyv", "cache-manager", "unstorage", "express", "express-rate-limit"],
   ...["@types/node", "@types/express"],
 ];
+/** The folder of programs with cache-manager, which needs that version. */
+const withKeyv5 = "with-keyv5";
 
 let folder = "";
 let node: EmbeddedNode;
@@ -58,12 +60,19 @@ beforeAll(async () => {
   for (const name of packages) {
     await symlink(join(root, "node_modules", name), join(folder, "node_modules", name));
   }
+  const modules = join(folder, withKeyv5, "node_modules");
+  await mkdir(modules, { recursive: true });
+  await symlink(join(root, "node_modules", "keyv5"), join(modules, "keyv"));
   await writeFile(join(folder, "package.json"), JSON.stringify({ type: "module" }));
 });
 afterAll(async () => {
   await node?.close();
   await rm(folder, { recursive: true, force: true });
 });
+
+function folderOf(program: string): string {
+  return program.includes('"cache-manager"') ? join(folder, withKeyv5) : folder;
+}
 
 /** The text with addresses on loopback and a folder of the test in the place of those named. */
 function placed(text: string, ports: ReadonlyMap<string, number>): string {
@@ -128,7 +137,7 @@ describe("programs in the documents", () => {
     "are valid in strict TypeScript",
     async () => {
       for (const { name, text } of programs) {
-        await writeFile(join(folder, `${name}.ts`), text);
+        await writeFile(join(folderOf(text), `${name}.ts`), text);
       }
       await writeFile(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions }));
       const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
@@ -161,7 +170,7 @@ describe("programs in the documents", () => {
           .replace('name: "a"', `name: "${member}"`)
           .replace("members.a", `members.${member}`)
           .replaceAll("10.0.0.1:2379", `10.0.0.${i + 1}:2379`);
-        const file = join(folder, `${name}${member}.mjs`);
+        const file = join(folderOf(text), `${name}${member}.mjs`);
         const program = language === "ts" ? await readFile(join(folder, "out", `${name}.js`)) : own;
         await writeFile(file, placed(program.toString(), places));
         await runProgram(file, placed(own, places), servers);
@@ -214,8 +223,8 @@ const compilerOptions = {
   exactOptionalPropertyTypes: true,
   noUncheckedIndexedAccess: true,
   module: "nodenext",
-  target: "es2022",
-  lib: ["es2022", "esnext.disposable"],
+  target: "esnext",
+  lib: ["es2025", "esnext.disposable"],
   types: ["node"],
   skipLibCheck: true,
   outDir: "out",

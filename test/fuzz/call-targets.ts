@@ -1,7 +1,7 @@
 // What members ask of and answer to one another beside raft messages: leases, hashes, and who the
 // members are.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../src/base/index.ts";
 import type { LeaseId, Revision } from "../../src/base/index.ts";
 import {

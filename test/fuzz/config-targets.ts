@@ -1,7 +1,7 @@
 // What an operator writes: the configuration file, flags and variables. Whatever is wrong with
 // them is told by ConfigError, never by a stack.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { buildConfig } from "../../src/cli/build-config.ts";
 import { ConfigError } from "../../src/cli/config-error.ts";
 import { parseConfigFile } from "../../src/cli/config-file.ts";

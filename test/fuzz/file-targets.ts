@@ -4,7 +4,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError, MetricsText, utf8 } from "../../src/base/index.ts";
 import { ConfigError } from "../../src/cli/config-error.ts";
 import { readContexts, writeContexts } from "../../src/ctl/command-line/contexts.ts";
@@ -56,7 +56,7 @@ function nearly(whole: string, keys: readonly string[]): fc.Arbitrary<string> {
 const contexts: Target = {
   name: "files of contexts",
   runs: 200,
-  property: fc.asyncProperty(
+  property: fc.property(
     nearly('{"format":1,"current":"a","contexts":{"a":{"endpoints":"h:1"},"b":{}}}', [
       "format",
       "current",
@@ -79,7 +79,7 @@ const identity = { source: "a", destination: "b", prefix: "/p/", destinationPref
 const checkpoints: Target = {
   name: "checkpoints of a mirror",
   runs: 200,
-  property: fc.asyncProperty(
+  property: fc.property(
     nearly(JSON.stringify({ format: 1, ...identity, revision: 7, copyFrom: "2f70" }), [
       "format",
       "source",
@@ -143,7 +143,7 @@ const initialClusters: Target = {
 const transactions: Target = {
   name: "transactions as text",
   runs: 500,
-  property: fc.asyncProperty(
+  property: fc.property(
     edits,
     fc.constantFrom(
       'mod("key1") > "0"',
@@ -216,7 +216,7 @@ const backup = makeBackup();
 const backups: Target = {
   name: "backup files",
   runs: 100,
-  property: fc.asyncProperty(edits, fc.nat(), fc.nat(63), async (list, page, at) => {
+  property: fc.property(edits, fc.nat(), fc.nat(63), async (list, page, at) => {
     const whole = await backup;
     const file = new MemoryFile();
     // Also where it hurts most: in the head of a page.

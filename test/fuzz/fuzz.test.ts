@@ -1,6 +1,6 @@
 // The small daily dose; `npm run fuzz -- --minutes N` goes on for longer.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { targets } from "./targets.ts";
 
@@ -9,5 +9,5 @@ test("there is something to fuzz", () => {
 });
 
 test.each(targets)("$name", async ({ property, runs }) => {
-  await fc.assert(property as fc.IAsyncProperty<unknown>, { numRuns: runs });
+  await fc.assert(property, { numRuns: runs });
 });

@@ -1,7 +1,7 @@
 // Bytes that Memcached clients send.
 
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Answer } from "../../src/memcached/commands/result.ts";
 import { BinaryParser } from "../../src/memcached/protocol/binary-parser.ts";
 import { Input } from "../../src/memcached/protocol/input.ts";

@@ -1,6 +1,6 @@
 // Bytes that were valid once: edits that keep most of the structure, so that they get deep.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 type Edit =
   | { readonly kind: "flip"; readonly at: number; readonly bit: number }

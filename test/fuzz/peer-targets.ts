@@ -2,7 +2,7 @@
 // on and takes the next link.
 
 import { connect } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SeededRng, concatBytes, silentLogger } from "../../src/base/index.ts";
 import type { ClusterId, MemberId } from "../../src/base/index.ts";
 import { realClock } from "../../src/node/index.ts";
@@ -108,7 +108,7 @@ const speech = fc
 const strangers: Target = {
   name: "strangers on the peer port",
   runs: 60,
-  property: fc.asyncProperty(speech, fc.nat(), async (bytes, cut) => {
+  property: fc.property(speech, fc.nat(), async (bytes, cut) => {
     const { network, port } = await start();
     try {
       const at = cut % (bytes.length + 1);

@@ -1,6 +1,6 @@
 // Commands that another member forwards to the leader: what is taken into the log can be applied.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { LogIndex, Term } from "../../src/base/index.ts";
 import { codecOf, messageArbitrary } from "../wire/messages.ts";
 import { engineOf, loading, makeStates, open } from "./member-state.ts";
@@ -20,7 +20,7 @@ const states = makeStates();
 const proposals: Target = {
   name: "forwarded proposals",
   runs: 300,
-  property: fc.asyncProperty(fc.array(command, { minLength: 1, maxLength: 8 }), async (list) => {
+  property: fc.property(fc.array(command, { minLength: 1, maxLength: 8 }), async (list) => {
     const opened = await open(await engineOf((await states)[1] ?? []));
     let { index } = opened.applied;
     const { applier } = opened.state;

@@ -1,7 +1,7 @@
 // What an import from Redis reads: files that Redis saved, and answers of a server.
 
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RedisReplyError, ReplyReader } from "../../src/ctl/transfer/redis-replies.ts";
 import {
   ByteReader,

@@ -1,7 +1,7 @@
 // Bytes that Redis clients send.
 
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   ProtocolError,
   type Request,
@@ -52,7 +52,7 @@ function parse(bytes: Uint8Array, cuts: readonly number[], isTrusted: boolean): 
       for (const end of [...ends, bytes.length]) {
         receive(parser, bytes.subarray(from, end));
         from = end;
-        for (let next = parser.next(); next ?? parser.awaitedLength !== undefined; ) {
+        for (let next = parser.next(); next ?? parser.awaitedLength !== undefined;) {
           found.push(...(next === undefined ? [] : [next]));
           // Where the bytes come in pieces, so does the room for them.
           parser.roomBytes = next === undefined ? 2 * parser.roomBytes : roomBytes;

@@ -3,7 +3,7 @@
 
 import { generateKeyPairSync } from "node:crypto";
 import { createServer } from "node:http";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { JwtTokens } from "../../src/requests/jwt.ts";
 import { HpackDecoder, HpackError } from "../../src/grpc/hpack-decoder.ts";
 import { speaksHttp2 } from "../../src/grpc/http2-preface.ts";

@@ -2,13 +2,37 @@
 // failure shows the seed, the path to the smallest input, and the input.
 
 import { parseArgs } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readArguments } from "../support/read-arguments.ts";
 import { targets } from "./targets.ts";
 
 const usage = "npm run fuzz -- [--minutes N] [--only PART-OF-A-NAME]";
 /** How long one target is tried before the next has its turn, milliseconds. */
 const turnMs = 5_000;
+
+/** Resolves with the number of inputs that were tried. */
+async function tryFor(
+  name: string,
+  property: fc.Property<unknown>,
+  limitMs: number,
+): Promise<number> {
+  let runs = 0;
+  const count: fc.Plugin<unknown> = () => ({
+    onAllRunsComplete: ({ numRuns }) => {
+      runs = numRuns;
+    },
+  });
+  try {
+    await fc.assert(property, {
+      numRuns: Number.MAX_SAFE_INTEGER,
+      plugins: [fc.interruptAfterTimeLimit(limitMs), count],
+    });
+  } catch (error) {
+    const { message, cause } = error as Error;
+    throw new Error(`${name}\n${message}\n${Error.isError(cause) ? cause.stack : String(cause)}`);
+  }
+  return runs;
+}
 
 async function main(): Promise<void> {
   const { values } = readArguments(() =>
@@ -25,17 +49,8 @@ async function main(): Promise<void> {
   const counts = new Map(chosen.map(({ name }) => [name, 0]));
   do {
     for (const { name, property } of chosen) {
-      const result = await fc.check(property as fc.IAsyncProperty<unknown>, {
-        numRuns: Number.MAX_SAFE_INTEGER,
-        interruptAfterTimeLimit: Math.min(turnMs, (minutes * 60_000) / chosen.length),
-        markInterruptAsFailure: false,
-      });
-      if (result.failed) {
-        const cause = result.errorInstance;
-        const stack = cause instanceof Error ? cause.stack : String(cause);
-        throw new Error(`${name}\n${fc.defaultReportMessage(result)}\n${stack}`);
-      }
-      counts.set(name, (counts.get(name) ?? 0) + result.numRuns);
+      const limitMs = Math.min(turnMs, (minutes * 60_000) / chosen.length);
+      counts.set(name, (counts.get(name) ?? 0) + (await tryFor(name, property, limitMs)));
     }
   } while (performance.now() < untilMs);
   for (const [name, count] of counts) {

@@ -4,7 +4,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError, StorageError } from "../../src/base/index.ts";
 import type { MemberId, Revision } from "../../src/base/index.ts";
 import type { OpenedState } from "../../src/node/index.ts";
@@ -88,7 +88,7 @@ function damage(states: readonly Row[][], at: number, list: Parameters<typeof mu
 const records: Target = {
   name: "records of the state",
   runs: 150,
-  property: fc.asyncProperty(fc.nat(), edits, async (at, list) => {
+  property: fc.property(fc.nat(), edits, async (at, list) => {
     const engine = await engineOf(damage(await madeStates, at, list));
     await boundedAsync([StorageError], async () => readAll(await open(engine)));
   }),
@@ -131,7 +131,7 @@ const header = { clusterId, meta: meta(9, 2) };
 const snapshots: Target = {
   name: "states on their way",
   runs: 150,
-  property: fc.asyncProperty(fc.nat(), edits, fc.nat(3), async (at, list, how) => {
+  property: fc.property(fc.nat(), edits, fc.nat(3), async (at, list, how) => {
     const source = await engineOf((await madeState).slice(0, 60));
     const chunks = await collect(streamSnapshot(source, header));
     const which = at % chunks.length;
@@ -160,7 +160,7 @@ const segmentSizeBytesMax = 8 * 1024;
 const logs: Target = {
   name: "write-ahead logs",
   runs: 40,
-  property: fc.asyncProperty(edits, fc.nat(1), async (list, which) => {
+  property: fc.property(edits, fc.nat(1), async (list, which) => {
     const directory = await mkdtemp(join(tmpdir(), "quorate-fuzz-"));
     try {
       const path = join(directory, "wal");
@@ -215,7 +215,7 @@ const joinedEntries: Target = {
 const pointers: Target = {
   name: "pointers to the state in use",
   runs: 200,
-  property: fc.asyncProperty(edits, fc.boolean(), async (list, isFounding) => {
+  property: fc.property(edits, fc.boolean(), async (list, isFounding) => {
     const directory = await mkdtemp(join(tmpdir(), "quorate-fuzz-"));
     try {
       const pointer = { format: 1, state: 3, installed: header.meta, isFounding } as const;

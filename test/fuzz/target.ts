@@ -2,7 +2,7 @@
 // the contract names, within bounded time and memory.
 
 import { setImmediate } from "node:timers/promises";
-import type fc from "fast-check";
+import type * as fc from "fast-check";
 import { expect } from "./expect.ts";
 
 /** CPU time that one input may take, milliseconds; inputs are some kilobytes at most. */
@@ -14,7 +14,7 @@ export interface Target {
   readonly name: string;
   /** Inputs tried by default. */
   readonly runs: number;
-  readonly property: fc.IProperty<unknown> | fc.IAsyncProperty<unknown>;
+  readonly property: fc.Property<unknown>;
 }
 
 type ErrorClass = abstract new (...args: never[]) => Error;

@@ -2,7 +2,7 @@
 // have theirs in test/node.
 
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError, concatBytes } from "../../src/base/index.ts";
 import { encodeCommand } from "../../src/apply/index.ts";
 import { decodeCommand } from "../support/decode-command.ts";

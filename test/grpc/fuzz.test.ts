@@ -1,7 +1,7 @@
 // Bytes and frames that nobody wrote by hand: the server never throws, and how bytes are cut into
 // chunks changes nothing.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
 import { settingId } from "../../src/grpc/frame.ts";
@@ -115,8 +115,8 @@ function checkServer(server: VirtualServer): void {
 }
 
 describe("fuzz", () => {
-  test("any bytes after the preface", () => {
-    fc.assert(
+  test("any bytes after the preface", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 20 }), (chunks) => {
         const server = new VirtualServer().greet().send(...chunks);
         checkServer(server);
@@ -125,10 +125,10 @@ describe("fuzz", () => {
     );
   });
 
-  test("any frames", () => {
+  test("any frames", async () => {
     let closed = 0;
     let answered = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyFrame, { maxLength: 40 }), (makers) => {
         const server = new VirtualServer().greet().send(...framesOf(makers));
         closed += server.closeWanted ? 1 : 0;
@@ -142,9 +142,9 @@ describe("fuzz", () => {
     expect(answered).toBeGreaterThan(100);
   });
 
-  test("frames broken in one place", () => {
+  test("frames broken in one place", async () => {
     const talk = conversation();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(talk.length - 1), fc.nat(255), (at, value) => {
         const bytes = Buffer.from(talk);
         bytes[at] = value;
@@ -155,11 +155,11 @@ describe("fuzz", () => {
     );
   });
 
-  test("an honest conversation reads the same however it is cut", () => {
+  test("an honest conversation reads the same however it is cut", async () => {
     const talk = conversation();
     const whole = summary(new VirtualServer().send(talk));
     expect(whole.data[0]).toBe("hello");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1 }), (sizes) => {
         const server = new VirtualServer();
         let at = 0;
@@ -174,12 +174,12 @@ describe("fuzz", () => {
     );
   });
 
-  test("replies through windows of any size are whole and in order", () => {
+  test("replies through windows of any size are whole and in order", async () => {
     const step = fc.record({
       id: fc.constantFrom(0, 1, 3),
       bytes: fc.integer({ min: 1, max: 9_000 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 60 }),
         fc.nat(3_000),

@@ -1,7 +1,7 @@
 // HPACK against the examples of RFC 7541 appendix C, the whole Huffman table of appendix B, and
 // inputs that nobody wrote by hand.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { HpackDecoder, HpackError } from "../../src/grpc/hpack-decoder.ts";
 import { HpackEncoder, pushInteger } from "../../src/grpc/hpack-encoder.ts";
@@ -140,8 +140,8 @@ describe("Huffman", () => {
     }
   });
 
-  test("any bytes come back", () => {
-    fc.assert(
+  test("any bytes come back", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (plain) => {
         const encoded = huffmanEncode(plain);
         const length = huffmanDecode(encoded, 0, encoded.length, target);
@@ -161,7 +161,7 @@ describe("Huffman", () => {
 });
 
 describe("decoder", () => {
-  test("any bytes decode, or are refused with HpackError, within the limits", () => {
+  test("any bytes decode, or are refused with HpackError, within the limits", async () => {
     let refused = 0;
     let decoded = 0;
     const block = fc.oneof(
@@ -170,7 +170,7 @@ describe("decoder", () => {
         maxLength: 60,
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(block, { minLength: 1, maxLength: 5 }), (blocks) => {
         const decoder = new HpackDecoder(limits);
         try {
@@ -194,7 +194,7 @@ describe("decoder", () => {
     expect(Math.min(refused, decoded)).toBeGreaterThan(100);
   });
 
-  test("what a plain encoder with a table sends comes back, whatever is evicted", () => {
+  test("what a plain encoder with a table sends comes back, whatever is evicted", async () => {
     const text = fc.string({ unit: "grapheme-ascii", minLength: 1, maxLength: 40 });
     const field = fc.record({ name: text, value: text, huffman: fc.boolean() });
     const step = fc.oneof(
@@ -202,7 +202,7 @@ describe("decoder", () => {
       { weight: 1, arbitrary: fc.integer({ min: 0, max: 4_096 }) },
     );
     const emptiedAndGrown = [[{ name: "a", value: "b", huffman: false }], 0, 34, 34, []];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const decoder = new HpackDecoder(limits);
         const model = new ModelEncoder();
@@ -304,12 +304,12 @@ describe("encoder", () => {
     expect(encoder.okTrailers()).toHaveLength(1);
   });
 
-  test("any order of answers and table sizes is understood", () => {
+  test("any order of answers and table sizes is understood", async () => {
     const action = fc.oneof(
       fc.constantFrom("headers", "trailers", "error", "only", "http"),
       fc.oneof(fc.constantFrom(0, 59, 103, 104, 105, 4_096, 65_536), fc.nat(5_000)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
         const encoder = new HpackEncoder();
         const decoder = new HpackDecoder(limits);

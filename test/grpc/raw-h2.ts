@@ -194,7 +194,7 @@ export class RawH2 {
   constructor(port: number) {
     this.socket = connect(port, "127.0.0.1");
     this.socket.setNoDelay(true);
-    this.socket.on("data", (chunk) => this.parser.push(chunk));
+    this.socket.on("data", (chunk: Buffer) => this.parser.push(chunk));
     this.socket.on("error", () => {});
     this.socket.on("close", () => {
       this.closed = true;

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { must, utf8 } from "../../src/base/index.ts";
 import { gatewayRoutes } from "../../src/http/gateway/gateway-routes.ts";
@@ -157,7 +157,7 @@ describe("protobuf to JSON", () => {
     expect(() => messageToJson("etcdserverpb.Compare", bytes)).toThrow("sets lease anew");
   });
 
-  it("agrees with protobufjs on every reply, wherever its parts end", () => {
+  it("agrees with protobufjs on every reply, wherever its parts end", async () => {
     for (const [service, method] of Object.values(gatewayRoutes)) {
       const name = must(serviceDescriptors[service]?.[method]).response;
       const type = reference.lookupType(name);
@@ -167,7 +167,7 @@ describe("protobuf to JSON", () => {
           type.toObject(type.decode(bytes), { longs: String, enums: String, bytes: String }),
         );
       });
-      fc.assert(agrees, { numRuns: 20 });
+      await fc.assert(agrees, { numRuns: 20 });
     }
   });
 
@@ -178,7 +178,7 @@ describe("protobuf to JSON", () => {
     expect(reply.takePiece()).toBe(`{"kvs":[${"{},".repeat(99)}{}]}`);
   });
 
-  it("writes a long reply in pieces of less than 64 KiB", () => {
+  it("writes a long reply in pieces of less than 64 KiB", async () => {
     const sizes = fc.array(fc.oneof(fc.nat(9), fc.nat(200_000)), { maxLength: 8 });
     const isWhole = fc.property(sizes, fc.integer({ min: 7, max: 99_999 }), (some, partBytes) => {
       const values = [...some, ...Array<number>(3_000).fill(1)].map((size) =>
@@ -194,7 +194,7 @@ describe("protobuf to JSON", () => {
       expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(65_536);
       return pieces.join("") === JSON.stringify({ kvs: expected });
     });
-    fc.assert(isWhole, { numRuns: 30 });
+    await fc.assert(isWhole, { numRuns: 30 });
   });
 
   it("reads every message that there is, empty", () => {

@@ -48,7 +48,7 @@ export class WebSocketClient {
     socket.on("close", () => {
       this.closed = true;
     });
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       this.#received = Buffer.concat([this.#received, chunk]);
       this.#read();
     });

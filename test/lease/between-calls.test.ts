@@ -1,7 +1,7 @@
 // What a Lessor keeps between two calls: new leases until the time is told, and changes until they
 // are collected. fast-check prints the seed of a failure.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { toLeaseId } from "../../src/base/index.ts";
 import type { LeaseId } from "../../src/base/index.ts";
@@ -23,9 +23,9 @@ function loaded(operations: readonly BatchOperation[]): Lessor {
   return lessor;
 }
 
-test("a new lease counts from the next time told, whichever others are revoked before", () => {
+test("a new lease counts from the next time told, whichever others are revoked before", async () => {
   const toggles = fc.array(fc.integer({ min: 1, max: 8 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(toggles), (rounds) => {
       const lessor = new Lessor();
       lessor.promote(0, 0);

@@ -56,7 +56,7 @@ describe(`plain ranges (SEED=${seed})`, () => {
       const whole = ask(cold, { revision, keysOnly });
       const sizeBytesMax = 1 + rng.below(3_000);
       const pieces: string[] = [];
-      for (let key: Uint8Array = everything.key; ; ) {
+      for (let key: Uint8Array = everything.key; ;) {
         const piece = ask(cold, { key, revision, keysOnly, sizeBytesMax, uncounted: true });
         expect(piece.count).toBe(0);
         const bytes = piece.kvs.map(({ field }) => field.length);

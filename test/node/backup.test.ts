@@ -171,7 +171,11 @@ test("has the current ones of many small values in order, and reads the store ab
     view: () => Promise.resolve({ meta, view }),
     createFile: async () => {
       openFiles++;
-      return Object.assign(new MemoryFile(), { close: async () => void openFiles-- });
+      return Object.assign(new MemoryFile(), {
+        close: async () => {
+          openFiles--;
+        },
+      });
     },
     clock: realClock,
   };

@@ -1,12 +1,12 @@
 // Each forwarded command is taken once, in whatever order and however often it comes.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ForwardedNumbers } from "../../src/node/peers/forwarded-numbers.ts";
 
-test("a number is taken once, whatever comes before or after it", () => {
+test("a number is taken once, whatever comes before or after it", async () => {
   const numbers = fc.array(fc.nat(40), { maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, (sequences) => {
       const forwarded = new ForwardedNumbers();
       const seen = new Set<number>();

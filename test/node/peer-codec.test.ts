@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DecodeError, concatBytes } from "../../src/base/index.ts";
 import type { Entry, LogIndex, MemberId, Term } from "../../src/base/index.ts";
@@ -77,9 +77,9 @@ const message: fc.Arbitrary<Message> = fc
   .map(([envelope, body]) => ({ ...envelope, ...body }) as unknown as Message);
 
 describe("raft messages between members", () => {
-  test("come back as they were sent", () => {
+  test("come back as they were sent", async () => {
     const seen = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(message, (sent) => {
         seen.add(sent.kind);
         expect(decodeMessage(concatBytes(encodeFrame(sent).parts))).toEqual(sent);
@@ -90,8 +90,8 @@ describe("raft messages between members", () => {
     expect(seen.size).toBe(kinds.length);
   });
 
-  test("every cut and every byte too many is refused", () => {
-    fc.assert(
+  test("every cut and every byte too many is refused", async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), (sent, at) => {
         const whole = encodeMessage(sent);
         expect(() => decodeMessage(whole.subarray(0, at % whole.length))).toThrow(DecodeError);
@@ -101,7 +101,7 @@ describe("raft messages between members", () => {
     );
   });
 
-  test("arbitrary and altered bytes give a message or DecodeError, nothing else", () => {
+  test("arbitrary and altered bytes give a message or DecodeError, nothing else", async () => {
     const attempt = (input: Uint8Array): void => {
       try {
         const decoded = decodeMessage(input);
@@ -110,8 +110,8 @@ describe("raft messages between members", () => {
         expect(error).toBeInstanceOf(DecodeError);
       }
     };
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), attempt), { numRuns: 2000 });
-    fc.assert(
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), attempt), { numRuns: 2000 });
+    await fc.assert(
       fc.property(message, fc.nat(), fc.integer({ min: 1, max: 255 }), (sent, at, change) => {
         const altered = encodeMessage(sent);
         const i = at % altered.length;

@@ -111,7 +111,7 @@ test("a failure reaches all who share the trip, and holds up no other", async ()
 
 test("an engine is not closed under loads that still wait for it", async () => {
   const { loader, asked, load, occupy } = makeWorld();
-  void [...occupy(), load("waiting")];
+  void Promise.all([...occupy(), load("waiting")]);
   let isDrained = false;
   const drained = loader.drain().then(() => {
     isDrained = true;

@@ -19,7 +19,7 @@ test("frames come whole and in order, also to a reader that pauses", () => {
   const queue = new ByteQueue();
   const received: Uint8Array[] = [];
   let filledBytes = 0;
-  for (let at = 0; at < stream.length; ) {
+  for (let at = 0; at < stream.length;) {
     const chunk = stream.subarray(at, at + anySize());
     const filled = rng.below(2) === 0 ? queue.fill(stream.subarray(at), chunk.length) : 0;
     queue.push(chunk.subarray(filled));

@@ -101,7 +101,7 @@ describe("frames", () => {
     const chunks: Uint8Array[] = [];
     const server = createServer((socket) => {
       socket.once("data", () => {
-        socket.on("data", (chunk) => chunks.push(chunk));
+        socket.on("data", (chunk: Buffer) => chunks.push(chunk));
         socket.write(encodeReply(undefined));
       });
     });

@@ -1,4 +1,4 @@
-// What the core costs per entry, by itself: `npx tsx test/raft/bench.ts`. Members in one process,
+// What the core costs per entry, by itself: `node test/raft/bench.ts`. Members in one process,
 // no disk and no network; entries proposed in batches, as an event loop under load would.
 
 import { must, SeededRng } from "../../src/base/index.ts";
@@ -20,7 +20,7 @@ function makeCluster(size: number): Map<MemberId, RaftNode> {
 /** Runs until nothing moves; returns the Readies taken. */
 function settle(nodes: ReadonlyMap<MemberId, RaftNode>): number {
   let readies = 0;
-  for (let moved = true; moved; ) {
+  for (let moved = true; moved;) {
     moved = false;
     for (const node of nodes.values()) {
       while (node.hasReady(true)) {

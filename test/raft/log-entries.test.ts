@@ -1,7 +1,7 @@
 // The entries in memory against a plain list, with data enough that many of them are packed.
 // fast-check prints the seed of a failure.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { equalBytes } from "../../src/base/index.ts";
 import type { Entry, LogIndex, Term } from "../../src/base/index.ts";
@@ -65,8 +65,8 @@ const step = fc.oneof(
 );
 
 describe("entries in memory", () => {
-  it("are those of a plain list, packed or not", () => {
-    fc.assert(
+  it("are those of a plain list, packed or not", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const entries = new LogEntries(base);
         let twin: Entry[] = [];

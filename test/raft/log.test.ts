@@ -1,6 +1,6 @@
 // The log and the inflight window against naive twins. fast-check prints the seed of a failure.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Entry, EntryKind, LogIndex, Term } from "../../src/base/index.ts";
 import { entryOverheadBytes } from "../../src/raft/config.ts";
@@ -33,8 +33,8 @@ const risingTerms = fc
   .map((terms) => terms.sort((a, b) => a - b));
 
 describe("log", () => {
-  it("finds where logs may agree as a scan from the end would", () => {
-    fc.assert(
+  it("finds where logs may agree as a scan from the end would", async () => {
+    await fc.assert(
       fc.property(risingTerms, fc.nat(25), fc.integer({ min: 1, max: 7 }), (terms, index, term) => {
         const log = logOf(terms);
         let expected = Math.min(index, log.lastIndex);
@@ -76,8 +76,8 @@ describe("log", () => {
     expect(begin(["confChange", "command", "confChange"], 3)).toBe(3);
   });
 
-  it("ends up with the leader's entries from the first conflict on, and with its own before", () => {
-    fc.assert(
+  it("ends up with the leader's entries from the first conflict on, and with its own before", async () => {
+    await fc.assert(
       fc.property(risingTerms, risingTerms, fc.nat(20), (own, sent, at) => {
         const previous = Math.min(at, own.length);
         const floor = previous === 0 ? 1 : (own[previous - 1] as number);
@@ -152,12 +152,12 @@ describe("log", () => {
 });
 
 describe("inflight window", () => {
-  it("holds what a list of (index, bytes) would", () => {
+  it("holds what a list of (index, bytes) would", async () => {
     const step = fc.oneof(
       fc.record({ add: fc.nat(3), bytes: fc.nat(10) }),
       fc.record({ freeTo: fc.nat(60) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 5 }),
         fc.array(step, { maxLength: 50 }),

@@ -1,6 +1,6 @@
 // Quorums and configurations against naive twins. fast-check prints the seed of a failure.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { compareIds } from "../../src/base/index.ts";
 import type { ConfState, MemberId } from "../../src/base/index.ts";
@@ -25,8 +25,8 @@ function naiveIndex(reached: readonly number[]): number {
 }
 
 describe("quorum", () => {
-  it("finds what a majority has reached", () => {
-    fc.assert(
+  it("finds what a majority has reached", async () => {
+    await fc.assert(
       fc.property(fc.array(index, { maxLength: 9 }), (reached) => {
         const expected = naiveIndex(reached);
         expect(majorityIndex([...reached])).toBe(expected);
@@ -35,8 +35,8 @@ describe("quorum", () => {
     );
   });
 
-  it("asks for more than half", () => {
-    fc.assert(
+  it("asks for more than half", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.boolean(), { maxLength: 9 }), (group) => {
         const yes = group.filter(Boolean).length;
         expect(majorityHolds(group, (one) => one)).toBe(
@@ -46,9 +46,9 @@ describe("quorum", () => {
     );
   });
 
-  it("decides a vote as soon as, and only when, nothing can change it", () => {
+  it("decides a vote as soon as, and only when, nothing can change it", async () => {
     const votes = fc.dictionary(fc.constantFrom("1", "2", "3", "4", "5", "6", "7"), fc.boolean());
-    fc.assert(
+    await fc.assert(
       fc.property(ids, votes, (voters, cast) => {
         const given = new Map(
           Object.entries(cast).map(([id, vote]) => [BigInt(id) as MemberId, vote]),
@@ -64,9 +64,9 @@ describe("quorum", () => {
     );
   });
 
-  it("lets a joint vote be lost by either group and won by both", () => {
+  it("lets a joint vote be lost by either group and won by both", async () => {
     const outcomes = fc.tuple(ids, ids, fc.array(fc.boolean(), { minLength: 7, maxLength: 7 }));
-    fc.assert(
+    await fc.assert(
       fc.property(outcomes, ([incoming, outgoing, cast]) => {
         const votes = new Map(cast.map((vote, i) => [BigInt(i + 1) as MemberId, vote]));
         const both = [majorityVote(incoming, votes), majorityVote(outgoing, votes)];
@@ -86,8 +86,8 @@ const steps = fc.array(
 );
 
 describe("configuration changes", () => {
-  it("keep every configuration sound, and end where applying the steps in turn would end", () => {
-    fc.assert(
+  it("keep every configuration sound, and end where applying the steps in turn would end", async () => {
+    await fc.assert(
       fc.property(fc.array(steps, { maxLength: 8 }), (changes) => {
         let conf: ConfState = { ...emptyConf, voters: [1n as MemberId, 2n as MemberId] };
         for (const change of changes) {

@@ -143,7 +143,7 @@ export class RandomCluster {
   }
 
   #settle(): void {
-    for (let moved = true; moved; ) {
+    for (let moved = true; moved;) {
       moved = false;
       for (const member of this.#members) {
         if (member.writeOut !== undefined) {

@@ -339,7 +339,7 @@ class World {
   }
 
   #settle(): void {
-    for (let moved = true; moved; ) {
+    for (let moved = true; moved;) {
       moved = false;
       for (const member of this.members) {
         this.#work(member);

@@ -15,7 +15,6 @@ import { startTestNode, type TestMember } from "../../src/testing/index.ts";
 const load = createRequire(import.meta.url);
 const { createCache } = load("cache-manager");
 const { rateLimit } = load("express-rate-limit");
-const { Keyv } = load("keyv");
 const { createStorage } = load("unstorage");
 
 let node: TestMember;
@@ -43,7 +42,10 @@ async function untilExpired(key: string): Promise<void> {
   });
 }
 
-describe("keyv", () => {
+describe.each([
+  { version: 5, Keyv: load("keyv5").Keyv, keyOfA: "keyv:a" },
+  { version: 6, Keyv: load("keyv").Keyv, keyOfA: "a" },
+])("keyv $version", ({ Keyv, keyOfA }) => {
   it("keeps values of any kind, one or many at a time", async () => {
     const keyv = new Keyv({ store: new KeyvQuorate(store, { prefix }) });
     await keyv.set("a", { b: [1, null, "c"] });
@@ -61,9 +63,9 @@ describe("keyv", () => {
     const keyv = new Keyv({ store: new KeyvQuorate(store, { prefix }) });
     await keyv.set("a", "1", 700);
     expect(await keyv.get("a")).toBe("1");
-    const { leaseId = 0n } = (await store.get(`${prefix}keyv:a`)) ?? {};
+    const { leaseId = 0n } = (await store.get(`${prefix}${keyOfA}`)) ?? {};
     expect((await store.client.leaseTimeToLive({ id: leaseId })).grantedTtl).toBe(2);
-    await untilExpired("keyv:a");
+    await untilExpired(keyOfA);
     expect(await keyv.get("a")).toBeUndefined();
   });
 
@@ -96,11 +98,12 @@ describe("keyv", () => {
 });
 
 it("is a store of cache-manager", async () => {
+  const { Keyv } = load("keyv5");
   const cache = createCache({ stores: [quorateStore(Keyv, store, { prefix })], ttl: 60_000 });
-  const load = vi.fn<() => Promise<string>>(async () => "loaded");
-  expect(await cache.wrap("a", load)).toBe("loaded");
-  expect(await cache.wrap("a", load)).toBe("loaded");
-  expect(load).toHaveBeenCalledTimes(1);
+  const compute = vi.fn<() => Promise<string>>(async () => "loaded");
+  expect(await cache.wrap("a", compute)).toBe("loaded");
+  expect(await cache.wrap("a", compute)).toBe("loaded");
+  expect(compute).toHaveBeenCalledTimes(1);
   await cache.mset([
     { key: "b", value: 1 },
     { key: "c", value: 2, ttl: 500 },

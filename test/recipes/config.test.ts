@@ -1,7 +1,7 @@
 // Configuration: typed, live, always fitting and whole, also while members are killed and links
 // cut.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   afterAll,
   beforeAll,
@@ -49,9 +49,9 @@ afterAll(async () => {
 });
 
 describe("a configuration's keys", () => {
-  it("make the object that they were made of", () => {
+  it("make the object that they were made of", async () => {
     const tree = fc.dictionary(fc.string(), fc.jsonValue());
-    fc.assert(
+    await fc.assert(
       fc.property(tree, (value) => {
         const stored = JSON.parse(JSON.stringify(value)) as unknown;
         expect(objectOf(leavesOf(stored))).toEqual(stored);

@@ -1,7 +1,7 @@
 // Leaderboards: every addition counts once, the order is always whole, while members are killed and
 // links cut.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Leaderboard } from "../../src/recipes/index.ts";
 import { sortableNumber } from "../../src/recipes/sortable.ts";
@@ -23,9 +23,9 @@ afterAll(async () => {
 });
 
 describe("sortable numbers", () => {
-  it("sort as numbers do", () => {
+  it("sort as numbers do", async () => {
     const number = fc.double({ noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(number, number, (a, b) => {
         const [textA, textB] = [sortableNumber(a), sortableNumber(b)];
         expect(textA < textB).toBe(a < b);

@@ -155,11 +155,9 @@ describe("a lock", () => {
 describe("fencing", () => {
   it("refuses the write of a holder that was stopped, and it knows when it goes on", async () => {
     const script = fileURLToPath(new URL("holder.ts", import.meta.url));
-    const holder = spawn(
-      process.execPath,
-      ["--import", "tsx", script, "fenced", ...cluster.endpoints],
-      { stdio: ["pipe", "pipe", "inherit"] },
-    );
+    const holder = spawn(process.execPath, [script, "fenced", ...cluster.endpoints], {
+      stdio: ["pipe", "pipe", "inherit"],
+    });
     const lines: string[] = [];
     holder.stdout.on("data", (text: Buffer) => lines.push(...text.toString().trim().split("\n")));
     try {

@@ -4,6 +4,7 @@
 import type { AddressInfo } from "node:net";
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { promisify } from "node:util";
 import fastifyCookie from "@fastify/cookie";
 import fastifySession from "@fastify/session";
 import express from "express";
@@ -11,6 +12,7 @@ import session from "express-session";
 import Fastify from "fastify";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
+import { DeadlineExceededError } from "../../src/client/index.ts";
 import { ttlSecondsOf } from "../../src/recipes/express-sessions.ts";
 import { expressSessionStore, fastifySessionStore, Sessions } from "../../src/recipes/index.ts";
 import { Quorate, schema } from "../../src/sdk/index.ts";
@@ -297,4 +299,81 @@ describe("@fastify/session", () => {
     expect((await first.inject({ url: "/", cookies })).body).toBe("1");
     await Promise.all([first.close(), second.close()]);
   }, 60_000);
+
+  /** A server whose route /slow changes the session after `meanwhile` has run. */
+  async function serveLogins(prefix: string, meanwhile = async (): Promise<unknown> => undefined) {
+    const sessions = new Sessions(store, { prefix });
+    const app = Fastify();
+    onTestFinished(() => app.close());
+    await app.register(fastifyCookie);
+    const cookie = { secure: false, maxAge: 60_000 };
+    await app.register(fastifySession, {
+      store: fastifySessionStore(sessions),
+      secret,
+      cookie,
+      saveUninitialized: false,
+    });
+    app.get("/", ({ session }) => String((session.views = (session.views ?? 0) + 1)));
+    app.get("/in", async (request) => {
+      await request.session.regenerate();
+      request.session.views = 100;
+      request.session.options({ maxAge: 600_000 });
+      return "in";
+    });
+    app.get("/out", ({ session }) => session.destroy().then(() => "out"));
+    app.get("/slow", async ({ session }) => {
+      await meanwhile();
+      session.views = 50;
+      return "slow";
+    });
+    const visit = async (url: string, cookie = "") => {
+      const { body, cookies } = await app.inject({ url, cookies: { sessionId: cookie } });
+      return { body, cookie: cookies.at(-1)?.value ?? "" };
+    };
+    return { sessions, visit };
+  }
+
+  it("lets no earlier request undo a logout", async () => {
+    const { sessions, visit } = await serveLogins("logout/", () => visit("/out", cookie));
+    const { cookie }: { cookie: string } = await visit("/");
+    expect(await visit("/slow", cookie)).toEqual({ body: "slow", cookie: "" });
+    expect(await sessions.count()).toBe(0);
+  });
+
+  it("lets no earlier request undo a login, which lives as long as its cookie", async () => {
+    let login = "";
+    const { visit } = await serveLogins("login/", async () => {
+      login = (await visit("/in", cookie)).cookie;
+    });
+    const { cookie }: { cookie: string } = await visit("/");
+    expect(await visit("/slow", cookie)).toEqual({ body: "slow", cookie: "" });
+    const { leaseId = 0n } = (await store.range({ prefix: "login/" }).first()) ?? {};
+    expect((await store.client.leaseTimeToLive({ id: leaseId })).grantedTtl).toBe(600);
+    expect([(await visit("/", login)).body, (await visit("/", cookie)).body]).toEqual(["101", "1"]);
+  });
+
+  it("logs in though the answer to the new generation's write is lost", async () => {
+    const { visit } = await serveLogins("lost/");
+    const { cookie } = await visit("/");
+    const txn = store.client.txn.bind(store.client);
+    onTestFinished(() => void vi.restoreAllMocks());
+    const lost = vi.spyOn(store.client, "txn").mockImplementationOnce(async (request, call) => {
+      await txn(request, call);
+      throw new DeadlineExceededError("the answer was lost");
+    });
+    const login = await visit("/in", cookie);
+    expect(lost).toHaveBeenCalled();
+    expect([login.body, (await visit("/", login.cookie)).body]).toEqual(["in", "101"]);
+  });
+
+  it("takes the id for the generation of a session without one", async () => {
+    const sessions = new Sessions(store, { prefix: "earlier/" });
+    const compareAndSet = promisify(fastifySessionStore(sessions).compareAndSet);
+    await sessions.set("s", { views: 1 });
+    await expect(compareAndSet("s", "other", { views: 2 })).rejects.toMatchObject({
+      code: "ENOENT",
+    });
+    await compareAndSet("s", "s", { views: 3 });
+    expect(await sessions.get("s")).toEqual({ views: 3 });
+  });
 });

@@ -193,12 +193,12 @@ it("waits on a connection as Redis does", async () => {
   const other = world.connect();
   const clients = async (count: number): Promise<void> => {
     const expected = `blocked_clients:${count}`;
-    for (let line = ""; line !== expected; ) {
+    for (let line = ""; line !== expected;) {
       other.send("INFO clients\r\n");
-      for (line = await other.line(); !line.startsWith("blocked"); ) {
+      for (line = await other.line(); !line.startsWith("blocked");) {
         line = await other.line();
       }
-      for (let rest = line; rest !== ""; ) {
+      for (let rest = line; rest !== "";) {
         rest = await other.line();
       }
     }
@@ -207,7 +207,7 @@ it("waits on a connection as Redis does", async () => {
   const { data } = world;
   const follow = data.follow.bind(data);
   data.follow = (listener) => {
-    for (const untilMs = performance.now() + 15; performance.now() < untilMs; ) {
+    for (const untilMs = performance.now() + 15; performance.now() < untilMs;) {
       // Keeps the event loop busy.
     }
     return follow(listener);

@@ -81,7 +81,7 @@ it("shows whole results of one moment only, keeps what it acknowledged, and leav
     const owner = pick(rng, [leader, follower]);
     const failing = round < memberFaults.length ? owner : owner === leader ? follower : leader;
     const outcome = begin(redis, owner, `ZUNIONSTORE d 2 a b WEIGHTS ${weight} ${weight}`);
-    for (const last = partCount + 1 + rng.below(6); partCount < last && !outcome.reply; ) {
+    for (const last = partCount + 1 + rng.below(6); partCount < last && !outcome.reply;) {
       const moved = 1 + rng.below(size);
       const move = `redis.call('zincrby', 'a', -1, ${moved}) redis.call('zincrby', 'b', 1, ${moved})`;
       begin(redis, leader, script(move));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { encodePush, type ProtocolVersion } from "../../src/redis/protocol/reply-writer.ts";
 import { FanOut } from "../../src/redis/pubsub/fan-out.ts";
@@ -8,7 +8,7 @@ function subscriber(protocolVersion: ProtocolVersion) {
   return { got, link: { protocolVersion, send: (bytes: Uint8Array) => void got.push(bytes) } };
 }
 
-it("gives each subscriber its messages in order, however audiences overlap", () => {
+it("gives each subscriber its messages in order, however audiences overlap", async () => {
   const channel = fc.nat(3);
   const kind = fc.record({
     version: fc.constantFrom<ProtocolVersion>(2, 3),
@@ -17,7 +17,7 @@ it("gives each subscriber its messages in order, however audiences overlap", () 
   });
   const message = fc.tuple(channel, fc.constantFrom(1, 1, 1, 50, 50, 9_000, 70_000));
   const messages = fc.array(message, { maxLength: 50, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(kind, { maxLength: 5 }), messages, (kinds, sent) => {
       const all = kinds.flatMap(({ version, channels, count }) =>
         Array.from({ length: count }, () => ({ ...subscriber(version), channels })),

@@ -19,7 +19,7 @@ function referenceMatches(a: string, b: string): Match[] {
     }
   }
   const matches: Match[] = [];
-  for (let [i, j] = [a.length, b.length]; i > 0 && j > 0; ) {
+  for (let [i, j] = [a.length, b.length]; i > 0 && j > 0;) {
     let length = 0;
     for (; i > 0 && j > 0 && a[i - 1] === b[j - 1]; i--, j--) {
       length++;

@@ -109,7 +109,7 @@ describe("on three members", () => {
       const lines = String(await asking.send(`CLIENT LIST${options}`));
       return [...lines.matchAll(/ name=(\w*)/g)].map(([, name = ""]) => name).toSorted();
     };
-    await expect.poll(names).toEqual(["", "idle", "waiting"]);
+    await expect.poll(() => names()).toEqual(["", "idle", "waiting"]);
 
     const id = String(await waiting.send("CLIENT ID"));
     expect(await names(` ID ${id}`)).toEqual(["waiting"]);
@@ -119,10 +119,10 @@ describe("on three members", () => {
 
     expect(await asking.send(`CLIENT KILL LADDR 127.0.0.1:${portOf(two)}`)).toBe(1);
     expect(await asking.send("CLIENT KILL 127.0.0.1:1")).toBe("ERR No such client");
-    await expect.poll(names).toEqual(["", "idle"]);
+    await expect.poll(() => names()).toEqual(["", "idle"]);
     await two.kill();
     expect(await asking.send("CLIENT KILL TYPE NORMAL")).toBe(1);
-    await expect.poll(names).toEqual([""]);
+    await expect.poll(() => names()).toEqual([""]);
   });
 
   it("tells sentinel clients of the new master when the old one is gone, and not before", async () => {

@@ -46,7 +46,7 @@ it("reads five million elements with 64 MB of memory", () => {
     import { readFileSync } from "node:fs";
     import { ByteReader, readRdbValue } from ${JSON.stringify(source)};
     console.log(String(readRdbValue(new ByteReader(readFileSync(0)), 10).elements.length));`;
-  const flags = ["--max-old-space-size=64", "--import=tsx", "--input-type=module"];
+  const flags = ["--max-old-space-size=64", "--input-type=module"];
   const printed = execFileSync(process.execPath, [...flags, "-e", program], {
     input: listOf(40_000),
   });

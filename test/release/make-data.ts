@@ -1,6 +1,6 @@
 // Makes the data directory of a released version that data.test.ts opens with every later one:
 //
-//   npx tsx test/release/make-data.ts [COMMIT]
+//   node test/release/make-data.ts [COMMIT]
 //
 // Run it when a release stores something in a new form, and commit the archive beside the older
 // ones. The version of COMMIT is built from git and writes what contents.ts says.

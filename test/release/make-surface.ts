@@ -1,6 +1,6 @@
 // Writes down what a released version offers, which surface.test.ts compares with today's:
 //
-//   npx tsx test/release/make-surface.ts [COMMIT]
+//   node test/release/make-surface.ts [COMMIT]
 //
 // Run it for each release, and commit what it writes beside the lists of the older ones.
 //
@@ -19,7 +19,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { API } from "typescript/unstable/sync";
+import { API } from "typescript/sync";
 import { buildRelease, firstRelease } from "../support/released.ts";
 import { ReleasedTypes } from "./released-types.ts";
 import { describeSurface } from "./surface.ts";
@@ -77,7 +77,7 @@ async function typesProgram(): Promise<string> {
     const compilerOptions = { types: ["node"], skipLibCheck: true, noEmit: true };
     const settings = { extends: join(root, "tsconfig.json"), compilerOptions, files, include: [] };
     await writeFile(config, JSON.stringify(settings));
-    const project = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+    const project = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
     if (project === undefined) {
       throw new Error("the declarations were not read");
     }

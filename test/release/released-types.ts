@@ -7,8 +7,8 @@ import {
   type Identifier,
   type Node,
   SyntaxKind,
-} from "typescript/unstable/ast";
-import { type Project, SymbolFlags, type Symbol as TypeSymbol } from "typescript/unstable/sync";
+} from "typescript/ast";
+import { type Project, SymbolFlags, type Symbol as TypeSymbol } from "typescript/sync";
 import { editedText, methodEdits, type TextEdit } from "./text-edits.ts";
 
 interface Copy {
@@ -299,7 +299,7 @@ export class ReleasedTypes {
     if (symbol === target) {
       return undefined;
     }
-    let node = symbol.declarations[0]?.resolve(this.#project);
+    let node: Node | undefined = symbol.declarations[0]?.resolve(this.#project);
     while (node !== undefined && node.kind !== SyntaxKind.ImportDeclaration) {
       node = node.parent;
     }

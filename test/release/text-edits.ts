@@ -1,6 +1,6 @@
 // Declarations as text with changes in them.
 
-import { type Node, SyntaxKind } from "typescript/unstable/ast";
+import { type Node, SyntaxKind } from "typescript/ast";
 
 export interface TextEdit {
   /** Offsets in the source file. */

@@ -39,14 +39,14 @@ export async function values(store: Quorate): Promise<void> {
   // @ts-expect-error -- the store has text.
   await store.put("a", 1);
   // @ts-expect-error -- it may not be there.
-  void entry.value;
+  Object.keys(entry.value);
   await store.withCodec(bytes).put("a", new Uint8Array(1));
   await store.withCodec(json<readonly number[]>()).put("a", [1]);
   const made = new Quorate({ endpoints, codec: json<{ on: boolean }>() });
   same<typeof made, Quorate<{ on: boolean }>>();
   same<ReturnType<typeof store.namespace>, Quorate>();
   // @ts-expect-error -- without endpoints there is nothing to connect to.
-  void new Quorate({});
+  new Quorate({}).close();
 }
 
 export async function transactions(store: Quorate): Promise<void> {

@@ -72,7 +72,7 @@ function tear(write: Write, rng: Rng): void {
     segment.bytes = overlay(segment.bytes, write, offset, to);
     return;
   }
-  for (let from = offset; from < end; ) {
+  for (let from = offset; from < end;) {
     const to = Math.min(end, (Math.floor(from / sectorBytes) + 1) * sectorBytes);
     if (rng.below(2) === 1) {
       segment.bytes = overlay(segment.bytes, write, from, to);

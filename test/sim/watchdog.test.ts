@@ -10,7 +10,7 @@ async function outcomeOf(work: string): Promise<string> {
   const program = `
     import { watched } from ${JSON.stringify(new URL("watchdog.ts", import.meta.url))};
     process.on("message", () => watched(${work}, ${secondsMax}).then(() => process.send("done")));`;
-  const child = spawn(process.execPath, ["--import=tsx", "--input-type=module", "-e", program], {
+  const child = spawn(process.execPath, ["--input-type=module", "-e", program], {
     stdio: ["ignore", "inherit", "inherit", "ipc"],
   });
   child.send("play");

@@ -30,7 +30,7 @@ async function newDirectory(): Promise<string> {
 
 function startReader(path: string) {
   const script = fileURLToPath(new URL("mapped-reader.ts", import.meta.url));
-  return spawn(process.execPath, ["--import", "tsx", script, path], {
+  return spawn(process.execPath, [script, path], {
     stdio: ["pipe", "pipe", "inherit"],
   });
 }

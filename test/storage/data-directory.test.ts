@@ -148,7 +148,7 @@ describe("a data directory", () => {
   test("belongs to one process at a time, until that process dies", async () => {
     const path = await newDirectory();
     const script = fileURLToPath(new URL("lock-holder.ts", import.meta.url));
-    const holder = spawn(process.execPath, ["--import", "tsx", script, path], {
+    const holder = spawn(process.execPath, [script, path], {
       stdio: ["ignore", "pipe", "inherit"],
     });
     await once(holder.stdout, "data");

@@ -13,7 +13,7 @@ test.each(["rows", "lasting values"])("a write that fails is the last one: %s", 
   const options = { segmentSizeBytesMax: 64 * 1024 };
   await createDataDirectory(path, { identity, salt: 1 }, options);
   const script = fileURLToPath(new URL("limited-writer.ts", import.meta.url));
-  const command = `ulimit -f 512 && exec "${process.execPath}" --import tsx "${script}" "${path}" "${kind}"`;
+  const command = `ulimit -f 512 && exec "${process.execPath}" "${script}" "${path}" "${kind}"`;
   const output = await new Promise<string>((resolve) => {
     execFile("bash", ["-c", command], { timeout: 20_000 }, (_error, stdout) => resolve(stdout));
   });

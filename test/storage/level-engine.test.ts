@@ -162,7 +162,7 @@ describe("the engine on LevelDB", () => {
   test("a killed process loses no batch", async () => {
     const path = join(await temporaryDirectory(), "state");
     const script = fileURLToPath(new URL("engine-writer.ts", import.meta.url));
-    const writer = spawn(process.execPath, ["--import", "tsx", script, path], {
+    const writer = spawn(process.execPath, [script, path], {
       stdio: ["ignore", "pipe", "inherit"],
     });
     let acknowledged = 0;

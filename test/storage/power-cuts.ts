@@ -24,7 +24,7 @@ export class PowerCutDisk {
   run(script: string, ...args: readonly string[]): Promise<string> {
     const env = { ...process.env, ...this.shim.environment };
     const file = fileURLToPath(new URL(script, import.meta.url));
-    const command = ["--import", "tsx", file, this.path, ...args];
+    const command = [file, this.path, ...args];
     return new Promise((resolve) => {
       execFile(process.execPath, command, { env, timeout: runMsMax }, (_error, stdout) =>
         resolve(stdout),

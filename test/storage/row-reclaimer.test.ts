@@ -22,7 +22,9 @@ async function slicesMerged(
         (shareOf(to) - shareOf(from)) * tablesBytes,
       compactRange: async () => undefined,
     },
-    touch: async () => void slices++,
+    touch: async () => {
+      slices++;
+    },
     merging: (merge) => merge(),
     isHeld: () => pass <= heldPasses,
     isStopped: () => false,

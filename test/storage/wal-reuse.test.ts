@@ -60,7 +60,7 @@ class TestLog {
 
   /** Ends with the first batch in the last of `count` further segments. */
   async fillSegments(count: number, data?: Uint8Array): Promise<void> {
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       const roomBytes = this.#roomBytes;
       await this.append(2, data);
       left -= this.#roomBytes > roomBytes ? 1 : 0;

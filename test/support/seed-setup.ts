@@ -1,6 +1,6 @@
 // Gives properties the seed of all tests (seed.ts), and prints it however a test fails.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach } from "vitest";
 import { chosenSeed } from "./seed.ts";
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { messageDescriptors } from "../../src/wire/index.ts";
@@ -22,8 +22,8 @@ test("every message has a codec", () => {
 describe.each(names)("%s", (name) => {
   const codec = codecOf(name);
 
-  test("what we write, we and protobufjs read back; what protobufjs writes, we read", () => {
-    fc.assert(
+  test("what we write, we and protobufjs read back; what protobufjs writes, we read", async () => {
+    await fc.assert(
       fc.property(messageArbitrary(name), (message) => {
         const bytes = codec.encode(message);
         expect(codec.decode(bytes)).toEqual(message);
@@ -35,8 +35,8 @@ describe.each(names)("%s", (name) => {
     );
   });
 
-  test("damaged bytes give a message or DecodeError", () => {
-    fc.assert(
+  test("damaged bytes give a message or DecodeError", async () => {
+    await fc.assert(
       fc.property(
         messageArbitrary(name),
         fc.array(fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 })), { maxLength: 4 }),

@@ -3,7 +3,7 @@
 
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import protobuf from "protobufjs";
 
 import { DecodeError } from "../../src/base/index.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { DecodeError, equalBytes } from "../../src/base/index.ts";
@@ -120,8 +120,8 @@ describe("malformed input", () => {
     expect(() => KeyValue.decode(bytes)).toThrow(DecodeError);
   });
 
-  test("random bytes give a message or DecodeError", () => {
-    fc.assert(
+  test("random bytes give a message or DecodeError", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         expect(decodeOrError(codecOf("etcdserverpb.TxnRequest"), bytes)).toBeDefined();
       }),
@@ -258,10 +258,10 @@ describe("writer", () => {
     },
   );
 
-  test("messages stay as they are, whichever of them are wrapped later", () => {
+  test("messages stay as they are, whichever of them are wrapped later", async () => {
     const size = fc.constantFrom(0, 5, 1_020, 2_000, 64_000, 65_530, 70_000);
     const step = fc.record({ back: fc.nat(3), expected: size, size, isFinished: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
         const writer = new Writer();
         const made: (readonly [message: Uint8Array, copy: Uint8Array])[] = [];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { concatBytes } from "../../src/base/index.ts";
@@ -22,8 +22,8 @@ function stored(kv: KeyValue): { readonly field: Uint8Array; readonly message: U
   return { field: concatBytes([lengthPrefix(2, message.length), message]), message };
 }
 
-test("a header is that of ResponseHeader, the same bytes while nothing changes", () => {
-  fc.assert(
+test("a header is that of ResponseHeader, the same bytes while nothing changes", async () => {
+  await fc.assert(
     fc.property(
       fc.record({ clusterId: id, memberId: id, revision: counter, raftTerm: counter }),
       (header) => {
@@ -37,8 +37,8 @@ test("a header is that of ResponseHeader, the same bytes while nothing changes",
   );
 });
 
-test("WatchResponse from encoded events, with and without the replaced pair", () => {
-  fc.assert(
+test("WatchResponse from encoded events, with and without the replaced pair", async () => {
+  await fc.assert(
     fc.property(
       messageArbitrary("etcdserverpb.WatchResponse") as unknown as fc.Arbitrary<WatchResponse>,
       (any) => {

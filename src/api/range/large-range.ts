@@ -187,7 +187,7 @@ async function startOfLast(range: LargeRange): Promise<Uint8Array> {
 async function readPairs(range: LargeRange, fields: readonly Uint8Array[]): Promise<Uint8Array[]> {
   const one: RangeQuery = { ...range.query, ...inKeyOrder, rangeEnd: emptyBytes };
   const pairs: Uint8Array[] = [];
-  for (let sizeBytes = 0; pairs.length < fields.length && sizeBytes < pieceBytesOf(false); ) {
+  for (let sizeBytes = 0; pairs.length < fields.length && sizeBytes < pieceBytesOf(false);) {
     const results = await Promise.all(
       fields
         .slice(pairs.length, pairs.length + keysAtOnceMax)

@@ -260,7 +260,7 @@ class WatchCall implements CallerWatchSink {
     this.#isBusy = true;
     const body = await encoding;
     const responses = this.#responses(watch, body);
-    for (let isDone = false; !this.#over; ) {
+    for (let isDone = false; !this.#over;) {
       if (this.#lacksRoom) {
         await new Promise<void>((resolve) => {
           this.#onRoom = resolve;

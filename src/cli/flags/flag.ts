@@ -7,15 +7,7 @@
  * separated by commas.
  */
 export type FlagKind =
-  | "string"
-  | "bool"
-  | "int"
-  | "uint"
-  | "duration"
-  | "size"
-  | "urls"
-  | "list"
-  | "choice";
+  "string" | "bool" | "int" | "uint" | "duration" | "size" | "urls" | "list" | "choice";
 
 /**
  * - `works`: does what it does in etcd.

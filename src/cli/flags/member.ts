@@ -89,7 +89,7 @@ export const memberFlags: readonly Flag[] = [
     "bool",
     "false",
     "ignored",
-    "No meaning here: Node.js 20 cannot let processes share a port.",
+    "A member never shares a port: another process would take some of its clients.",
   ),
   row(
     "socket-reuse-address",

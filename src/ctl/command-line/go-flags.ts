@@ -92,7 +92,7 @@ function readLong(text: string, rest: string[], table: readonly ReadFlag[], set:
 }
 
 function readShort(arg: string, rest: string[], table: readonly ReadFlag[], set: Set): void {
-  for (let letters = arg.slice(1); letters !== ""; ) {
+  for (let letters = arg.slice(1); letters !== "";) {
     const letter = letters.slice(0, 1);
     letters = letters.slice(1);
     const flag = table.find((one) => one.short === letter);

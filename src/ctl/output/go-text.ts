@@ -18,7 +18,7 @@ const escapes: Readonly<Record<string, string>> = {
 /** Go's %q of bytes taken as UTF-8: what is not printable, or no UTF-8, is escaped. */
 export function goQuote(bytes: Uint8Array): string {
   let text = "";
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = sequenceLength(bytes, at);
     const piece = bytes.subarray(at, at + Math.max(length, 1));
     text += length === 0 ? `\\x${bytesToHex(piece)}` : quoteCharacter(fromUtf8Exactly(piece));
@@ -74,7 +74,7 @@ export function goUnquote(quoted: string): string | undefined {
     return undefined;
   }
   const parts: Uint8Array[] = [];
-  for (let at = 1; at < quoted.length - 1; ) {
+  for (let at = 1; at < quoted.length - 1;) {
     const next = quoted.indexOf("\\", at);
     const end = next < 0 ? quoted.length - 1 : next;
     parts.push(bytesOf(quoted.slice(at, end)));

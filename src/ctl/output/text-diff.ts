@@ -23,7 +23,7 @@ export interface Hunk {
 export function hunksOf(lines: readonly DiffLine[]): Hunk[] {
   const hunks: Hunk[] = [];
   const changed = lines.flatMap(({ kind }, i) => (kind === "same" ? [] : [i]));
-  for (let at = 0; at < changed.length; ) {
+  for (let at = 0; at < changed.length;) {
     const first = Math.max(0, (changed[at] ?? 0) - contextLines);
     let last = changed[at] ?? 0;
     while (at < changed.length && (changed[at] ?? 0) <= last + 2 * contextLines + 1) {

@@ -16,7 +16,7 @@ export function textOfBytes(bytes: Uint8Array): string {
     return strict.decode(bytes);
   } catch {
     let text = "";
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const length = sequenceLength(bytes, at);
       text +=
         length === 0

@@ -200,7 +200,7 @@ async function write(context: Context, changes: readonly Change[]): Promise<void
   const living = new LivingLeases(context);
   using progress = context.progress("reverting");
   let partLength = txnOpsMax;
-  for (let at = 0; at < changes.length; ) {
+  for (let at = 0; at < changes.length;) {
     const part = firstPart(changes.slice(at, at + partLength));
     const compare = part.map(({ key, after }) => unchanged(key, after));
     const success: RequestOp[] = [];

@@ -68,11 +68,7 @@ function add(root: Branch, rest: string, separator: string, depth: number): void
     const end = rest.indexOf(separator, from);
     const next = end < 0 ? rest.length : end + separator.length;
     const name = rest.slice(from, next);
-    let child = at.children.get(name);
-    if (child === undefined) {
-      child = branch(name);
-      at.children.set(name, child);
-    }
+    const child = at.children.getOrInsertComputed(name, branch);
     child.keys++;
     at = child;
     from = next;

@@ -133,10 +133,7 @@ async function watch(context: Context, argv: Arguments): Promise<void> {
 async function watchInteractively(context: Context): Promise<void> {
   variableRange(context);
   const watchers: Watcher[] = [];
-  let fail: (error: unknown) => void = () => {};
-  const failure = new Promise<never>((_, reject) => {
-    fail = reject;
-  });
+  const { promise: failure, reject: fail } = Promise.withResolvers<never>();
   const start = (watcher: Watcher, command: readonly string[]): void => {
     watchers.push(watcher);
     follow(context, watcher, command).catch(fail);

@@ -75,8 +75,7 @@ export class LearnerPromotion {
       this.#steadySince.delete(id);
       return false;
     }
-    const since = this.#steadySince.get(id) ?? nowMs;
-    this.#steadySince.set(id, since);
+    const since = this.#steadySince.getOrInsert(id, nowMs);
     return nowMs - since >= this.#steadyMs;
   }
 

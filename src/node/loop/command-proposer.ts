@@ -123,7 +123,7 @@ export class CommandProposer {
   }
 
   async #catchUp(): Promise<void> {
-    for (let isOver = false; !isOver; ) {
+    for (let isOver = false; !isOver;) {
       isOver = await this.#core.linearize().then(
         () => true,
         ({ code }: QuorateError) => code === "stopped",

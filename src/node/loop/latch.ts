@@ -7,9 +7,6 @@ export interface Latch {
 }
 
 export function makeLatch(): Latch {
-  let open = (): void => {};
-  const opened = new Promise<void>((resolve) => {
-    open = resolve;
-  });
+  const { promise: opened, resolve: open } = Promise.withResolvers<void>();
   return { opened, open };
 }

@@ -47,7 +47,7 @@ export async function* sortedValues(sort: ValueSort): AsyncGenerator<readonly Ro
   const source = sort.store.beginValueExport();
   const current = new PositionFilter(sort.store.keyCount);
   const starts: Uint8Array[] = [];
-  for (let start: Uint8Array | undefined = emptyBytes; start !== undefined; ) {
+  for (let start: Uint8Array | undefined = emptyBytes; start !== undefined;) {
     starts.push(start);
     const run = await readRun(sort, source, start);
     run.revisions.forEach((revision, at) => current.add(revision, run.subs[at] as number));
@@ -128,7 +128,7 @@ async function currentRows(
   revisions.forEach((revision, rank) => ranks.set(positionName(revision, subs[rank] ?? 0), rank));
   const rows = revisions.map((): Row | undefined => undefined);
   for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const valueStart = at + headBytes + readU32(chunk, at + 12);
       const end = valueStart + readU32(chunk, at + 16);
       const rank = ranks.get(positionName(readU64(chunk, at), readU32(chunk, at + 8)));

@@ -133,7 +133,7 @@ function findAtOnce(
     return findWrittenOne(database, key, range);
   }
   let searchedBytes = featureLevel >= linearCommandsLevel ? firstSearchedBytes : searchedBytesMax;
-  for (let start = range.start; start < range.end; ) {
+  for (let start = range.start; start < range.end;) {
     const first = Math.floor(start / 8);
     const end = Math.min(range.end, (first + searchedBytes) * 8);
     const bytes = database.stringPart(key, first, Math.ceil(end / 8));
@@ -161,7 +161,7 @@ function findWrittenOne(database: Database, key: Uint8Array, range: BitRange): n
 
 function findBitIn(bytes: Uint8Array, bit: number, { start, end }: BitRange): number {
   const others = bit === 1 ? 0 : 0xff;
-  for (let offset = start; offset < end; ) {
+  for (let offset = start; offset < end;) {
     if (offset % 8 === 0 && bytes[offset / 8] === others) {
       offset = 8 * endOfRun(bytes, offset / 8, others);
     } else if (bitAt(bytes, offset) === bit) {

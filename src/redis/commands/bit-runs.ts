@@ -24,7 +24,7 @@ export function endOfRun(bytes: Uint8Array, start: number, byte: number): number
   const view = viewOf(bytes);
   const word = Math.imul(byte, 0x0101_0101);
   let at = start;
-  for (const last = bytes.length - 4; at <= last && view.getInt32(at, true) === word; ) {
+  for (const last = bytes.length - 4; at <= last && view.getInt32(at, true) === word;) {
     at += 4;
   }
   while (at < bytes.length && bytes[at] === byte) {

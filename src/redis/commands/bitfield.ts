@@ -51,7 +51,7 @@ function parseOverflow(arg: Uint8Array): Overflow {
 function parseOperations(args: Args): Operation[] {
   const operations: Operation[] = [];
   let overflow: Overflow = "WRAP";
-  for (let at = 0; at < args.length; ) {
+  for (let at = 0; at < args.length;) {
     const kind = optionOf(args[at]);
     const [first, second, third] = args.slice(at + 1, at + 4);
     if (kind === "OVERFLOW" && first !== undefined) {

@@ -9,13 +9,7 @@ import type { Deferring } from "./long-reads.ts";
 
 /** As COMMAND tells them, and ACL categories follow from them. */
 export type CommandFlag =
-  | "write"
-  | "readonly"
-  | "denyoom"
-  | "fast"
-  | "movablekeys"
-  | "noscript"
-  | "blocking";
+  "write" | "readonly" | "denyoom" | "fast" | "movablekeys" | "noscript" | "blocking";
 
 export type CommandGroup =
   | "generic"

@@ -24,8 +24,7 @@ import {
 
 /** In meters. */
 export type Shape =
-  | { readonly radius: number }
-  | { readonly width: number; readonly height: number };
+  { readonly radius: number } | { readonly width: number; readonly height: number };
 
 const bitsMax = 26;
 /** Redis looks at the cells in this order; [columns to the east, rows to the north]. */

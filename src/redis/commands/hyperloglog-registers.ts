@@ -76,7 +76,7 @@ function writeSparse(registers: readonly Register[]): Uint8Array | undefined {
     }
     index = end;
   };
-  for (let next = 0; next < registers.length; ) {
+  for (let next = 0; next < registers.length;) {
     const register = registers[next] as Register;
     const value = register & valueMask;
     if (value > sparseValueMax) {
@@ -269,7 +269,7 @@ export class HyperLogLog {
 /** How many of them have a lower index. */
 function placeOf(registers: readonly Register[], index: number): number {
   let low = 0;
-  for (let high = registers.length; low < high; ) {
+  for (let high = registers.length; low < high;) {
     const middle = (low + high) >>> 1;
     if ((registers[middle] as Register) >>> valueBits < index) {
       low = middle + 1;

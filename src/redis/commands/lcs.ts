@@ -135,7 +135,7 @@ interface Match {
 function matchesOf(a: Uint8Array, b: Uint8Array, growth: Growth): Match[] {
   const matches: Match[] = [];
   let isOpen = false;
-  for (let i = a.length, j = b.length; i > 0 && j > 0; ) {
+  for (let i = a.length, j = b.length; i > 0 && j > 0;) {
     if (a[i - 1] === b[j - 1]) {
       i--;
       j--;

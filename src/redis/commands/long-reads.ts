@@ -86,7 +86,7 @@ export function* visitUntil(
 
 /** `take` returns how many bytes it has copied, if they may be many. */
 export function* forEachInSteps(count: number, take: Take): Steps<void> {
-  for (let done = 0; done < count; ) {
+  for (let done = 0; done < count;) {
     done = takeSome(done, Math.min(count, done + stepElements), take);
     yield;
   }

@@ -42,9 +42,7 @@ function groupValue(clock: ClockOffset, group: StreamGroup): RdbGroup {
   const pending = Array.from(group.walkPending(0n), (entry) => pendingValue(clock, entry));
   const idsOf = new Map<number, StreamId[]>();
   for (const { id, consumer } of pending) {
-    const ids = idsOf.get(consumer) ?? [];
-    ids.push(id);
-    idsOf.set(consumer, ids);
+    idsOf.getOrInsert(consumer, []).push(id);
   }
   const consumers = group.consumers().map((consumer) => ({
     ...consumerValue(clock, consumer),

@@ -56,7 +56,7 @@ export class GroupPages {
     take: (found: T) => ReadSteps<void> | void,
   ): ReadSteps<void> {
     const limit = Math.min(pageConsumersMax, this.#pageEntries);
-    for (let after: Consumer | undefined; ; ) {
+    for (let after: Consumer | undefined; ;) {
       const from = after;
       const page = yield* this.#read((group) =>
         group.consumers(limit, from).map((each) => [each, look(group, each)] as const),
@@ -99,7 +99,7 @@ export class GroupPages {
   }
 
   *#walk(take: TakePending, limit: number, read: ReadPage): ReadSteps<void> {
-    for (let after: PendingEntry | undefined; ; ) {
+    for (let after: PendingEntry | undefined; ;) {
       const from = after;
       const { page, names } = yield* this.#read((group) => {
         const entries = read(group, limit, from);

@@ -113,7 +113,7 @@ export class TrimmingParser {
 /** The arguments of XTRIM. Throws ErrorReply. */
 export function parseTrimming(args: readonly Uint8Array[], knowsPolicies: boolean): Trimming {
   const parser = new TrimmingParser(knowsPolicies);
-  for (let at = 1; at < args.length; ) {
+  for (let at = 1; at < args.length;) {
     const next = parser.take(args, at);
     if (next === at) {
       throw new ErrorReply(syntaxError);

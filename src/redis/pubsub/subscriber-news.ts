@@ -139,7 +139,7 @@ export class SubscriberNews {
   #take({ rest, changed }: Receiver): RedisSubscriberCount[] {
     const counts: RedisSubscriberCount[] = [];
     const first = changed.values();
-    for (let bytes = 0; counts.length < countsMax && bytes < nameBytesMax; ) {
+    for (let bytes = 0; counts.length < countsMax && bytes < nameBytesMax;) {
       const key = (first.next().value ?? rest.next().value) as string | undefined;
       if (key === undefined) {
         break;

@@ -16,7 +16,7 @@ export function decompress(packed: Uint8Array, length: number): Uint8Array {
   }
   const text = new Uint8Array(length);
   let to = 0;
-  for (let at = 0; at < packed.length; ) {
+  for (let at = 0; at < packed.length;) {
     const control = packed[at++] as number;
     if (control < 32) {
       const literal = packed.subarray(at, at + control + 1);

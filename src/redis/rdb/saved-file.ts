@@ -109,7 +109,7 @@ class PieceReader {
   }
 
   skip(length: number): void {
-    for (let left = length; left > 0; ) {
+    for (let left = length; left > 0;) {
       if (this.#at === this.#end) {
         this.#advance();
       }

@@ -7,12 +7,7 @@ import { ErrorReply, type Reply } from "../reply.ts";
 import type { Session } from "./session.ts";
 
 export type SessionCommandGroup =
-  | "connection"
-  | "server"
-  | "transactions"
-  | "pubsub"
-  | "cluster"
-  | "sentinel";
+  "connection" | "server" | "transactions" | "pubsub" | "cluster" | "sentinel";
 
 /** As COMMAND tells them. `no_auth`: also for clients that have not logged in. */
 export type SessionCommandFlag =

@@ -40,8 +40,7 @@ export class LatencyMonitor {
   }
 
   add(name: string, elapsedMs: number, seconds: number): void {
-    const event = this.events.get(name) ?? new LatencyEvent();
-    this.events.set(name, event);
+    const event = this.events.getOrInsertComputed(name, () => new LatencyEvent());
     event.add({ seconds, elapsedMs: Math.round(elapsedMs) });
   }
 

@@ -109,7 +109,7 @@ function draw(rng: SeededRng): string {
 /** The packets of an answer, each with its cas apart. */
 function packetsOf(answer: string): { readonly cas: string; readonly rest: string }[] {
   const packets = [];
-  for (let at = 0; at < answer.length; ) {
+  for (let at = 0; at < answer.length;) {
     const bodyBytes = Buffer.from(answer.slice(at + 8, at + 12), "latin1").readUInt32BE();
     const end = at + headerBytes + bodyBytes;
     const rest = answer.slice(at, at + 16) + answer.slice(at + headerBytes, end);

@@ -6,6 +6,6 @@ import { describeConsumer, root, run } from "../consumer.ts";
 
 describeConsumer("from a git URL", async (folder) => {
   const quiet = ["--no-fund", "--no-audit", "--prefer-offline"];
-  const packages = [`git+${pathToFileURL(root).href}`, "@types/node@20"];
+  const packages = [`git+${pathToFileURL(root).href}`, "@types/node@26"];
   await run("npm", ["install", ...quiet, ...packages], { cwd: folder });
 });

@@ -1,6 +1,5 @@
-// The oldest versions of Node.js of each range that package.json names run server, client and a
-// cluster, and so does the newest one of those that the Docker image brings. Each comes from the
-// registry once, into build/node.
+// The oldest version of Node.js that package.json names runs server, client and a cluster, and
+// earlier ones are refused in plain words. Each comes from the registry once, into build/node.
 
 import { existsSync, readFileSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
@@ -12,14 +11,8 @@ const { engines } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
   readonly engines: { readonly node: string };
 };
 
-/** "^20.19.0 || >=23": 20.19.0 and 23.0.0. */
-const oldest = engines.node.split("||").map((range) => {
-  const [major, minor = 0, patch = 0] = range.replace(/[^\d.]/g, "").split(".");
-  return `${major}.${minor}.${patch}`;
-});
-
-/** "FROM node:26-slim": the newest version 26. */
-const inImage = /^FROM node:(\d+)/m.exec(readFileSync(join(root, "Dockerfile"), "utf8"))?.[1] ?? "";
+/** ">=26": 26.0.0. */
+const oldest = `${engines.node.replace(">=", "")}.0.0`;
 
 async function nodeOf(version: string): Promise<string> {
   const folder = join(root, "build", "node", version);
@@ -34,21 +27,38 @@ async function nodeOf(version: string): Promise<string> {
   return program;
 }
 
-it.each([...oldest, inImage])(
-  "works with Node.js %s",
+it(`works with Node.js ${oldest}`, async () => {
+  const program = await nodeOf(oldest);
+  expect((await run(program, ["--version"])).stdout).toBe(`v${oldest}\n`);
+  // The package finds itself by its own name.
+  const main = join(root, "build", "node", "main.js");
+  await writeFile(main, javaScript);
+  expect((await run(program, [main], { timeout: 60_000 })).stdout).toBe("world true\n1\n1\ntrue\n");
+  for (const command of ["quorate.cjs", "quoratectl.js"]) {
+    const { stdout } = await run(program, [join(root, "dist/cli", command), "--help"]);
+    expect(stdout).toContain("Usage:");
+  }
+}, 300_000);
+
+it.each(["20.19.0", "24.0.0"])(
+  "refuses Node.js %s before it touches any data",
   async (version) => {
     const program = await nodeOf(version);
-    expect((await run(program, ["--version"])).stdout).toMatch(new RegExp(`^v${version}[.\\n]`));
-    // The package finds itself by its own name.
-    const main = join(root, "build", "node", `main-${version}.js`);
-    await writeFile(main, javaScript);
-    expect((await run(program, [main], { timeout: 60_000 })).stdout).toBe(
-      "world true\n1\n1\ntrue\n",
-    );
-    for (const command of ["quorate.cjs", "quoratectl.js"]) {
-      const { stdout } = await run(program, [join(root, "dist/cli", command), "--help"]);
-      expect(stdout).toContain("Usage:");
+    const data = join(root, "build", "node", `data-${version}`);
+    for (const [command = "", ...args] of [
+      ["quorate.cjs", `--data-dir=${data}`],
+      ["quoratectl.js", "version"],
+    ]) {
+      await expect(
+        run(program, [join(root, "dist/cli", command), ...args], { timeout: 20_000 }),
+      ).rejects.toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining(
+          `Node.js ${Number.parseInt(oldest, 10)} or newer is required, and this is v${version}`,
+        ),
+      });
     }
+    expect(existsSync(data)).toBe(false);
   },
   300_000,
 );

@@ -215,7 +215,7 @@ function differenceFrom(
 async function shortest(server: RedisServer, found: Difference): Promise<Difference> {
   let best = found;
   for (let size = best.lines.length >> 1; size > 0; size = size === 1 ? 0 : size >> 1) {
-    for (let at = 0; at < best.lines.length; ) {
+    for (let at = 0; at < best.lines.length;) {
       const rest = [...best.lines.slice(0, at), ...best.lines.slice(at + size)];
       const smaller = await difference(server, rest, best.way);
       if (smaller === undefined) {

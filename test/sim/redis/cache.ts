@@ -196,7 +196,7 @@ export class Cache {
       node !== undefined &&
       !isRemoved &&
       (node.data.limits.bytesMax !== limitBytes || node.data.sizeInUseBytes >= limitBytes);
-    for (const untilMs = client.nowMs + evictedWithinMs; healed.some(isAbove); ) {
+    for (const untilMs = client.nowMs + evictedWithinMs; healed.some(isAbove);) {
       demand(client.nowMs < untilMs, () => `${healed.find(isAbove)?.name} does not keep the limit`);
       await client.pause(100);
     }

@@ -156,8 +156,7 @@ class LeaseSearch {
   }
 
   #timeOf(id: LeaseId): Promise<LeaseTime> {
-    const time = this.#times.get(id) ?? this.#askForTime(id);
-    this.#times.set(id, time);
+    const time = this.#times.getOrInsertComputed(id, () => this.#askForTime(id));
     return time;
   }
 
