@@ -470,6 +470,7 @@ export class Connection implements Link, Holder {
 
   #closed(): void {
     this.share.total.leave(this);
+    this.#requests.isAbandoned = true;
     if (this.#hasLeft && !this.#isHeld && !this.#isEnding) {
       // As in Redis, what was read before the end is done: its client may have waited for nothing.
       this.#session.replyMode = "off";

@@ -16,15 +16,19 @@ import { changesData } from "./command-kinds.ts";
 import type { DataCommand } from "./data-access.ts";
 import { ProtocolError, type Request, RequestParser } from "./protocol/request-parser.ts";
 import { ErrorReply } from "./reply.ts";
-import { dispatch, Publishing, Queuing, Turn } from "./session/dispatch.ts";
+import { dispatch, Publishing, Queuing, RateRefusal, Turn } from "./session/dispatch.ts";
 import type { Session } from "./session/session.ts";
 
 /** What counts for a transaction, or for a command of many arguments: their size is not told. */
 const unknownSizeBytes = 8 * 1024 * 1024;
 /** For the rest of a long pipeline to arrive. Cut short, it might be sent again as a whole. */
 const pipelineGraceMs = 2_000;
+/** A request that waits for the limit on the rate asks again after this. */
+const ratePauseMs = 100;
 
 export class IncomingRequests {
+  /** The connection is closed: nothing counts what it holds, so it may not wait. */
+  isAbandoned = false;
   readonly #parser = new RequestParser();
   readonly #session: Session;
   readonly #endConnection: () => void;
@@ -38,6 +42,8 @@ export class IncomingRequests {
   #wasThrottled = false;
   /** Decided before. */
   #early: DataCommand | Turn | undefined;
+  /** Waits for the limit on the rate, since a refusal would lose it unnoticed. */
+  #delayed: Request | undefined;
   #hasDropped = false;
   /** Of a client that is sent away. */
   #closesAtMs: number | undefined;
@@ -69,7 +75,8 @@ export class IncomingRequests {
 
   /** The same with those of a request or transaction that is not whole. */
   get heldBytes(): number {
-    return this.#parser.heldBytes + (this.#session.transaction?.sizeBytes ?? 0);
+    const delayedBytes = this.#delayed === undefined ? 0 : totalLength(this.#delayed.args);
+    return this.#parser.heldBytes + delayedBytes + (this.#session.transaction?.sizeBytes ?? 0);
   }
 
   /** A large request waits for its turn. */
@@ -130,7 +137,8 @@ export class IncomingRequests {
     session.admitStranger();
     this.#parser.isTrusted = session.isLoggedIn;
     try {
-      const request = this.#parse();
+      const request = this.#delayed ?? this.#parse();
+      this.#delayed = undefined;
       if (request === undefined) {
         return this.#closesAtMs === undefined ? undefined : this.#closeAfter(this.#closesAtMs);
       }
@@ -140,6 +148,9 @@ export class IncomingRequests {
         this.#hasDropped ? { ...request, lackedMemory: true } : request,
       );
       this.#hasDropped = false;
+      if (session.replyMode !== "on" && decided instanceof RateRefusal && !this.isAbandoned) {
+        return this.#delay(request);
+      }
       statistics.commands++;
       if (decided.name !== undefined && !(decided instanceof Queuing)) {
         metrics.started(decided.name);
@@ -151,6 +162,16 @@ export class IncomingRequests {
       }
       return this.#lastTurn(new ErrorReply(`ERR Protocol error: ${error.message}`));
     }
+  }
+
+  #delay(request: Request): Turn {
+    this.#delayed = request;
+    this.endAdmission();
+    const { clock } = this.#session.member;
+    return new Turn(
+      undefined,
+      () => new Promise((resolve) => clock.after(ratePauseMs, () => resolve(undefined))),
+    );
   }
 
   /** A subscriber stays until the outage is long, since it would miss messages. */

@@ -115,6 +115,36 @@ it.for([
   },
 );
 
+it.for([
+  ["CLIENT REPLY OFF;INCR a;INCR a;CLIENT REPLY ON", "+OK;", "$1;3;"],
+  ["CLIENT REPLY SKIP;DEL a", "", "$-1;"],
+  ["CLIENT REPLY OFF;MULTI;INCR a;EXEC;CLIENT REPLY ON", "+OK;", "$1;2;"],
+] as const)("lets commands wait whose replies are off: %s", async ([sent, answer, found]) => {
+  const { redis, refill } = await exhaustedMember();
+  const { mock } = vi.mocked(RequestRates.prototype.check);
+  const checksBefore = mock.calls.length;
+  redis.send(`${sent};`.replaceAll(";", "\r\n"));
+  await expect.poll(() => mock.calls.length).toBeGreaterThan(checksBefore + 6);
+  refill();
+  await talk(redis, [["GET a", answer + found]]);
+});
+
+it("keeps nothing waiting for a client that is gone", async () => {
+  const { port, redis, refill } = await exhaustedMember();
+  const { mock } = vi.mocked(RequestRates.prototype.check);
+  const checksBefore = mock.calls.length;
+  redis.send(`CLIENT REPLY OFF\r\n${"INCR a\r\n".repeat(5_000)}`);
+  await expect.poll(() => mock.calls.length).toBeGreaterThan(checksBefore + 2);
+  redis.socket.resetAndDestroy();
+  const other = new RawClient(port);
+  const clients = async (): Promise<number> => {
+    refill();
+    const length = await other.send("*2\r\n$6\r\nCLIENT\r\n$4\r\nLIST\r\n").line();
+    return length.startsWith("$") ? (await other.line()).split("id=").length - 1 : -1;
+  };
+  await expect.poll(clients).toBe(1);
+});
+
 it("lets a Redis client quit", async () => {
   const { redis } = await exhaustedMember();
   expect(await redis.send("QUIT\r\n").line()).toBe("+OK");

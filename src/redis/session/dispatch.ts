@@ -1,7 +1,7 @@
 // Decides what a request means for its connection: a command on data, one on the connection, or an
 // error.
 
-import { fromUtf8, totalLength } from "../../base/index.ts";
+import { fromUtf8, QuorateError, totalLength } from "../../base/index.ts";
 import type { Command } from "../commands/command.ts";
 import { tooLarge } from "../commands/limits.ts";
 import { isPublishing } from "../commands/publishing.ts";
@@ -45,6 +45,9 @@ export class Turn {
 /** The command is not executed. */
 export class Refusal extends Turn {}
 
+/** It is beyond the limit on the rate. */
+export class RateRefusal extends Refusal {}
+
 /** The command waits for EXEC. */
 export class Queuing extends Turn {}
 
@@ -56,6 +59,7 @@ export class Publishing extends Turn {}
 
 /** Sent by browsers that were led to this port: the connection is closed without a word. */
 const browserWords = new Set(["post", "host:"]);
+const tooManyRequests = errorReplyOf(new QuorateError("tooManyRequests"));
 /** How much of a request an error repeats, bytes. */
 const quotedBytesMax = 128;
 
@@ -163,7 +167,8 @@ function refuse(
   known: string | undefined,
   refusal: ErrorReply | undefined,
 ): Turn {
-  return new Refusal(known, () => {
+  const Kind = refusal === tooManyRequests ? RateRefusal : Refusal;
+  return new Kind(known, () => {
     if (session.hasLostUser) {
       session.link.end();
     }
@@ -230,9 +235,9 @@ function refusalOf(
   if (rates !== undefined) {
     try {
       rates.check(session.client, member.clock.monotonicMs());
-    } catch (error) {
+    } catch {
       if (!neverLimited.has(calledNameOf(entry, request.args))) {
-        return errorReplyOf(error);
+        return tooManyRequests;
       }
     }
   }
