@@ -89,10 +89,7 @@ function shapes(namespace: protobuf.NamespaceBase): Record<string, unknown> {
 
 /** What the extension adds to Root, which its types leave out. */
 function rootOf(file: readonly object[]): protobuf.Root {
-  const constructor = protobuf.Root as unknown as {
-    fromDescriptor(set: { readonly file: readonly object[] }): protobuf.Root;
-  };
-  return constructor.fromDescriptor({ file });
+  return protobuf.Root.fromDescriptor({ file: [...file] }, { keepCase: true });
 }
 
 describe.each(services)("%s", (service) => {

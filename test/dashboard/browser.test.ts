@@ -328,8 +328,9 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     await expectAccessible();
     await page.getByLabel("Password").fill("secret of ann");
     await press("Sign in");
+    // Until the tree is read again, it is the one that everybody could see.
+    await expect.poll(() => page.getByRole("treeitem", { level: 1 }).count()).toBe(1);
     await line("config/").waitFor();
-    expect(await page.getByRole("treeitem", { level: 1 }).count()).toBe(1);
     await line("other").click();
     await press("History");
     expect(await page.getByRole("button", { name: "Edit", exact: true }).count()).toBe(0);
