@@ -98,6 +98,23 @@ it("keeps the largest size of the data, and counts expired keys anew when told",
   expect(await field(client, "stats", "expired_keys")).toBe("0");
 });
 
+it("tells by MEMORY STATS what INFO tells", async () => {
+  const client = await clientOf(await startOne(10));
+  await client.send(["SET", "large", "x".repeat(1_000_000)]);
+  await client.send("SELECT 3");
+  await client.send("SET small x");
+  const usedBytes = Number(await field(client, "memory", "used_memory"));
+  const items = (await client.send("MEMORY STATS")) as unknown[];
+  const pairs = items.flatMap((name, at) => (at % 2 === 0 ? [[name, items[at + 1]]] : []));
+  expect(Object.fromEntries(pairs)).toMatchObject({
+    "total.allocated": usedBytes,
+    "dataset.bytes": usedBytes,
+    "keys.count": 2,
+    "keys.bytes-per-key": Math.floor(usedBytes / 2),
+    "dataset.percentage": "100",
+  });
+});
+
 it("logs no denial for the errors that a script makes up", async () => {
   const client = await clientOf(await startOne(10));
   for (const code of ["WRONGPASS", "NOPERM"]) {

@@ -6,6 +6,7 @@ import { parseDouble } from "../commands/arguments.ts";
 import { parseSamples } from "../commands/memory-usage.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../reply.ts";
 import { type Answer, container, type SessionCommand, type Subcommand } from "./command.ts";
+import { memoryStatistics } from "./memory-statistics.ts";
 import type { Session } from "./session.ts";
 
 const seeMetrics = new VerbatimReply("Figures of the memory are under /metrics.\n");
@@ -69,8 +70,8 @@ export const diagnosticCommands: readonly SessionCommand[] = [
       {
         name: "stats",
         arity: 2,
-        doc: "Return how much memory the process takes.",
-        execute: () => new MapReply([utf8("total.allocated"), process.memoryUsage.rss()]),
+        doc: "Return the size of the data and the memory of the process.",
+        execute: memoryStatistics,
       },
     ],
   ),
