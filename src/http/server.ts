@@ -1,7 +1,7 @@
 // A node:http server that passes requests over HTTP/1.1 to a handler. It never listens itself; the
 // client port hands connections to it.
 
-import { createServer, type IncomingMessage, type Server, ServerResponse } from "node:http";
+import { createServer, IncomingMessage, type Server, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
 import type { Logger } from "../base/index.ts";
@@ -62,7 +62,7 @@ export function createHttpServer(
   };
   const server = createServer(
     {
-      shouldUpgradeCallback: (request) => openWebSocket !== undefined && isUpgraded(request),
+      IncomingMessage: Request,
       headersTimeout: limits.headersTimeoutMs,
       requestTimeout: limits.requestTimeoutMs,
       keepAliveTimeout: limits.keepAliveTimeoutMs,
@@ -94,11 +94,21 @@ export function createHttpServer(
 }
 
 /**
- * Other protocols than WebSocket, such as h2c, are declined by an ordinary answer. So is an upgrade
- * that would overtake the answer to an earlier request.
+ * node:http lets go of a connection if `upgrade` is set, whatever protocol was offered. Others than
+ * WebSocket, such as h2c, are declined by an ordinary answer. So is an upgrade that would overtake
+ * the answer to an earlier request. `shouldUpgradeCallback` would not be asked about CONNECT.
  */
-function isUpgraded(request: IncomingMessage): boolean {
-  return asksForWebSocket(request) && !isAnswering(request.socket);
+class Request extends IncomingMessage {
+  // Only declared, since the constructor of IncomingMessage sets it.
+  declare isUpgradeOffered: boolean;
+
+  get upgrade(): boolean {
+    return this.isUpgradeOffered && (this.method === "CONNECT" || asksForWebSocket(this));
+  }
+
+  set upgrade(isOffered: boolean) {
+    this.isUpgradeOffered = isOffered && !isAnswering(this.socket);
+  }
 }
 
 /** Not documented. It alone also tells of the refusals that node:http makes by itself. */

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
 import { json } from "node:stream/consumers";
-import { type AddressInfo, createServer, type Server } from "node:net";
+import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import {
   type GrpcStatus,
@@ -62,6 +62,15 @@ const header = {
   revision: "2",
   raft_term: "3",
 };
+
+it("answers a write though a CONNECT comes right behind it", async () => {
+  const socket = connect((port.address() as AddressInfo).port, "127.0.0.1");
+  const put = 'POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 14\r\n\r\n{"key":"YQ=="}';
+  socket.write(`${put}CONNECT a:1 HTTP/1.1\r\nHost: a\r\n\r\n`);
+  const { value: first } = await socket[Symbol.asyncIterator]().next();
+  socket.destroy();
+  expect(String(first)).toMatch(/^HTTP\/1.1 200 /);
+});
 
 // As Java's HttpClient does with every request, and curl with --http2.
 describe("a client that offers to go on with HTTP/2", () => {
