@@ -45,6 +45,7 @@ it.each(["20.19.0", "24.0.0"])(
   async (version) => {
     const program = await nodeOf(version);
     const data = join(root, "build", "node", `data-${version}`);
+    const refusal = `Node.js ${Number.parseInt(oldest, 10)} or newer is required, and this is v${version}`;
     for (const [command = "", ...args] of [
       ["quorate.cjs", `--data-dir=${data}`],
       ["quoratectl.js", "version"],
@@ -53,11 +54,13 @@ it.each(["20.19.0", "24.0.0"])(
         run(program, [join(root, "dist/cli", command), ...args], { timeout: 20_000 }),
       ).rejects.toMatchObject({
         code: 1,
-        stderr: expect.stringContaining(
-          `Node.js ${Number.parseInt(oldest, 10)} or newer is required, and this is v${version}`,
-        ),
+        stderr: expect.stringContaining(refusal),
       });
     }
+    const embedding = `import("quorate/server").then(({ startNode }) => startNode({ dataDir: ${JSON.stringify(data)} }))`;
+    await expect(run(program, ["-e", embedding], { cwd: root, timeout: 20_000 })).rejects.toThrow(
+      refusal,
+    );
     expect(existsSync(data)).toBe(false);
   },
   300_000,
