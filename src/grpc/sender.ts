@@ -5,7 +5,7 @@
 // send take turns, one frame each. Header blocks are encoded only as they are written, because
 // each one changes the HPACK table for the next.
 
-import { emptyBytes, must } from "../base/index.ts";
+import { must } from "../base/index.ts";
 import type { BufferedShare } from "../port/index.ts";
 import type { ReplyBytes } from "./contract.ts";
 import { ConnectionError, errorCode, initialWindowBytes, windowSizeMax } from "./frame.ts";
@@ -13,16 +13,13 @@ import { FrameWriter } from "./frame-writer.ts";
 import { encodeMessage } from "./grpc-text.ts";
 import { HpackEncoder } from "./hpack-encoder.ts";
 import { streamQueueBytesMax } from "./limits.ts";
+import { compact, type WaitingParts } from "./waiting-parts.ts";
 
 /** Bytes framed ahead of a socket that does not take them. */
 const framedBytesMax = 256 * 1024;
 /** Longer DATA frames than this gain nothing, whatever the peer allows. */
 const frameBytesUseful = 64 * 1024;
 const grpcPrefixBytes = 5;
-/** Parts that may wait as they are. */
-const partsWaitingMax = 64;
-/** Pieces that more are put together to: larger ones would cost a mapping of memory each. */
-const pieceBytesMax = 64 * 1024;
 
 /** How a stream ends once its queue is empty. A gRPC status, or one of these. */
 const notEnding = -1;
@@ -30,7 +27,7 @@ const notEnding = -1;
 const endsPlain = -2;
 
 /** The sending half of a stream. */
-export abstract class OutgoingStream {
+export abstract class OutgoingStream implements WaitingParts {
   readonly id: number;
   /** What the peer's window still allows; negative after a SETTINGS change. */
   sendWindow: number;
@@ -42,6 +39,7 @@ export abstract class OutgoingStream {
   /** Bytes waiting, in parts; the first `partOffset` bytes of the first part have gone. */
   parts: Uint8Array[] | undefined = undefined;
   partOffset = 0;
+  compactedCount = 0;
   partsBytes = 0;
   /** In the sender's ready list. */
   ready = false;
@@ -418,6 +416,7 @@ export class Sender {
       }
     }
     stream.partsBytes -= length;
+    stream.compactedCount = Math.max(0, stream.compactedCount - done);
     if (stream.partsBytes === 0) {
       stream.parts = undefined;
     } else {
@@ -447,38 +446,6 @@ export class Sender {
     stream.sendClosed = true;
     stream.onSendClosed();
   }
-}
-
-/**
- * Many small parts that must wait become few, for each may keep something larger in memory. Few
- * stay as they are: events are shared by the streams that they wait in.
- */
-function compact(stream: OutgoingStream): void {
-  const { parts, partOffset, partsBytes } = stream;
-  if (parts === undefined || parts.length <= partsWaitingMax) {
-    return;
-  }
-  const pieces: Uint8Array[] = [];
-  let piece: Uint8Array = emptyBytes;
-  let at = 0;
-  let left = partsBytes;
-  for (const [i, part] of parts.entries()) {
-    let rest = i === 0 && partOffset > 0 ? part.subarray(partOffset) : part;
-    while (rest.length > 0) {
-      if (at === piece.length) {
-        piece = Buffer.allocUnsafeSlow(Math.min(left, pieceBytesMax));
-        pieces.push(piece);
-        at = 0;
-      }
-      const fits = rest.subarray(0, piece.length - at);
-      piece.set(fits, at);
-      at += fits.length;
-      left -= fits.length;
-      rest = rest.subarray(fits.length);
-    }
-  }
-  stream.parts = pieces;
-  stream.partOffset = 0;
 }
 
 /** What stands before each message of gRPC: whether it is compressed, and its length. */

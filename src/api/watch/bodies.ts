@@ -11,6 +11,8 @@ import type { ApiContext } from "../call/context.ts";
 const joinedBodyBytesMax = 32 * 1024;
 /** Events that are encoded in one go. */
 const turnEventsMax = 1_000;
+/** Fewer of them where they are large, since they are copied, bytes. */
+const turnBytesMax = 1024 * 1024;
 
 export interface Body {
   readonly events: readonly WatchEvent[];
@@ -58,10 +60,17 @@ export class BodyEncoder {
     const header = this.#api.headerField(revision);
     const parts: Uint8Array[] = [];
     let sizeBytes = 0;
-    for (let from = 0; from < events.length; from += turnEventsMax) {
+    for (let at = 0; at < events.length;) {
       await this.#api.turn();
       const some: Uint8Array[] = [];
-      sizeBytes += pushEvents(some, events.slice(from, from + turnEventsMax));
+      const [end, endBytes] = [
+        Math.min(events.length, at + turnEventsMax),
+        sizeBytes + turnBytesMax,
+      ];
+      while (at < end && sizeBytes < endBytes) {
+        const { event, previous } = events[at++] as WatchEvent;
+        sizeBytes += pushWatchEvent(some, event.message, previous);
+      }
       parts.push(concatBytes(some));
     }
     return { events, revision, header, parts, sizeBytes };
