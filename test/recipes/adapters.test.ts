@@ -42,10 +42,12 @@ async function untilExpired(key: string): Promise<void> {
   });
 }
 
-describe.each([
-  { version: 5, Keyv: load("keyv5").Keyv, keyOfA: "keyv:a" },
-  { version: 6, Keyv: load("keyv").Keyv, keyOfA: "a" },
-])("keyv $version", ({ Keyv, keyOfA }) => {
+const keyvs = [
+  { version: 5, Keyv: load("keyv5").Keyv, keyPrefix: "keyv:" },
+  { version: 6, Keyv: load("keyv").Keyv, keyPrefix: "" },
+];
+
+describe.each(keyvs)("keyv $version", ({ Keyv, keyPrefix }) => {
   it("keeps values of any kind, one or many at a time", async () => {
     const keyv = new Keyv({ store: new KeyvQuorate(store, { prefix }) });
     await keyv.set("a", { b: [1, null, "c"] });
@@ -63,9 +65,9 @@ describe.each([
     const keyv = new Keyv({ store: new KeyvQuorate(store, { prefix }) });
     await keyv.set("a", "1", 700);
     expect(await keyv.get("a")).toBe("1");
-    const { leaseId = 0n } = (await store.get(`${prefix}${keyOfA}`)) ?? {};
+    const { leaseId = 0n } = (await store.get(`${prefix}${keyPrefix}a`)) ?? {};
     expect((await store.client.leaseTimeToLive({ id: leaseId })).grantedTtl).toBe(2);
-    await untilExpired(keyOfA);
+    await untilExpired(`${keyPrefix}a`);
     expect(await keyv.get("a")).toBeUndefined();
   });
 
@@ -97,8 +99,7 @@ describe.each([
   });
 });
 
-it("is a store of cache-manager", async () => {
-  const { Keyv } = load("keyv5");
+it.each(keyvs)("is a store of cache-manager with Keyv $version", async ({ Keyv, keyPrefix }) => {
   const cache = createCache({ stores: [quorateStore(Keyv, store, { prefix })], ttl: 60_000 });
   const compute = vi.fn<() => Promise<string>>(async () => "loaded");
   expect(await cache.wrap("a", compute)).toBe("loaded");
@@ -110,7 +111,7 @@ it("is a store of cache-manager", async () => {
   ]);
   expect(await cache.mget(["a", "b", "none"])).toEqual(["loaded", 1, undefined]);
   expect(await cache.ttl("a")).toBeGreaterThan(Date.now());
-  await untilExpired("keyv:c");
+  await untilExpired(`${keyPrefix}c`);
   expect(await cache.get("c")).toBeUndefined();
   await cache.del("a");
   expect(await cache.get("a")).toBeUndefined();
