@@ -15,6 +15,9 @@ const signatures: readonly (readonly [RegExp, FileKind, advice: string])[] = [
   [/^504b0304/, "compressed", `${compressed} unzip`],
   [/^28b52ffd/, "compressed", `${compressed} unzstd`],
   [/^fd377a585a00/, "compressed", `${compressed} unxz`],
+  // "VCS", its version, and the codec.
+  [/^5643530101/, "compressed", `${compressed} tail -c +8 | unlz4`],
+  [/^5643530102/, "compressed", `${compressed} tail -c +8 | unzstd`],
   // "REDIS" or "VALKEY".
   [/^(?:5245444953|56414c4b4559)/, "rdb", "it is an RDB file: use quoratectl import --redis"],
   // bbolt's magic number, behind the header of page 0.

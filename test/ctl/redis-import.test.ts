@@ -21,6 +21,8 @@ import { writeInParts } from "../../src/ctl/transfer/redis-large-values.ts";
 import { isRedisInstalled, RedisServer } from "../redis/compare/redis-server.ts";
 import {
   arrayOfRedis88,
+  fileOfRedis812,
+  fileOfValkey92,
   hashOfValkey91,
   streamOfRedis86,
   streamOfRedis88,
@@ -316,7 +318,12 @@ describe.skipIf(!isInstalled)("import --redis", () => {
         fileOf("REDIS0012", { k: hashOfValkey91 }),
         'the value of "k" is of kind 22, which is not known',
       ],
-      [Buffer.from("REDIS0015\u00f2", "latin1"), "parts of kind 242 are not known"],
+      [Buffer.from("REDIS0015\u00f3", "latin1"), "parts of kind 243 are not known"],
+      [Buffer.from("VALKEY081\u00f2", "latin1"), "parts of kind 242 are not known"],
+      [
+        fileOf("REDIS0015", { k: Buffer.of(32, 7, ...Buffer.alloc(10)) }),
+        "a hash has the template 7, which is missing",
+      ],
       [Buffer.from("PK and no dump"), "it is not a file that Redis saved"],
     ];
     for (const [bytes, fault] of cases) {
@@ -384,6 +391,28 @@ describe.skipIf(!isInstalled)("import --redis", () => {
     expect((await importing("--dry-run", file)).out).toBe("1 keys would be imported\n");
     expect((await importing(file)).exit).toBe(0);
     expect(await target.call("HPEXPIRETIME", "h", "FIELDS", 1, "a")).toEqual([9_999_999_999_999]);
+  });
+
+  it("reads the files of Redis 8.12 and Valkey 9.2, and names what it leaves out", async () => {
+    writeFileSync(file, fileOfRedis812);
+    const { exit, out, err } = await importing(file);
+    expect([exit, out]).toEqual([1, "7 keys imported\n"]);
+    expect(err).toContain("has keys that BLESS protects");
+    for (const key of ["expiring", "large"]) {
+      expect(err).toContain(`key ${key} of database 0: sets whose members expire cannot be`);
+    }
+    expect([await target.hget("packed", "name"), await target.bitcount("runs")]).toEqual([
+      "Ada",
+      168,
+    ]);
+
+    writeFileSync(file, fileOfValkey92);
+    expect(await importing(file)).toMatchObject({
+      out: "1 keys imported\n",
+      err: expect.stringContaining("key paths of database 0: path hashes cannot be imported\n"),
+    });
+    writeFileSync(file, Buffer.from("VCS\x01\x02\x00\x01"));
+    expect((await importing(file)).err).toContain("unpack it with tail -c +8 | unzstd");
   });
 
   it("warns of a server that has only a part of a cluster's keys", async () => {

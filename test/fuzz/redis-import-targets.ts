@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import * as fc from "fast-check";
+import { newestFeatureLevel } from "../../src/base/index.ts";
 import { RedisReplyError, ReplyReader } from "../../src/ctl/transfer/redis-replies.ts";
 import {
   ByteReader,
@@ -10,7 +11,14 @@ import {
   readRdbValue,
   savedKeys,
 } from "../../src/redis/rdb/saved-file.ts";
-import { arrayOfRedis88, hashOfValkey91, streamOfRedis88 } from "../redis/later-dumps.ts";
+import {
+  arrayOfRedis88,
+  bitmapOfRedis812,
+  fileOfRedis812,
+  fileOfValkey92,
+  hashOfValkey91,
+  streamOfRedis88,
+} from "../redis/later-dumps.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";
 import { bounded, type Target } from "./target.ts";
@@ -43,7 +51,7 @@ const values: readonly Uint8Array[] = [
   }),
   // Compressed: 20 times the same letter.
   Uint8Array.of(0, 0xc3, 5, 20, 0, 97, 0xe0, 10, 0),
-  ...[streamOfRedis88, arrayOfRedis88].map((dumped) => dumped.subarray(0, -10)),
+  ...[streamOfRedis88, arrayOfRedis88, bitmapOfRedis812].map((dumped) => dumped.subarray(0, -10)),
 ];
 
 const deadline = [252, ...timeMs];
@@ -73,6 +81,21 @@ const ofValkey = Buffer.concat([
   Buffer.of(22, ...string("k"), ...hashOfValkey91.subarray(1, -10), 255, ...Buffer.alloc(8)),
 ]);
 
+const ofOthers = [
+  ofValkey,
+  ...[fileOfRedis812, fileOfValkey92].map((file) => Buffer.from(file).fill(0, file.length - 8)),
+];
+
+/** A few bytes may be a bitmap of 512 MiB. */
+const meter = {
+  featureLevel: newestFeatureLevel,
+  unpack(_: number, bytes: number): void {
+    if (bytes > 2 ** 26) {
+      throw new RdbFormatError("too much work");
+    }
+  },
+};
+
 function readAll(bytes: Uint8Array, pieceBytes: number): unknown[] {
   let at = 0;
   const keys = savedKeys((into) => {
@@ -83,7 +106,7 @@ function readAll(bytes: Uint8Array, pieceBytes: number): unknown[] {
   });
   return Array.from(keys, ({ databaseIndex, deadlineMs, key, value, version }) => {
     bounded([RdbFormatError], () =>
-      readRdbValue(new ByteReader(value ?? Buffer.alloc(0)), version),
+      readRdbValue(new ByteReader(value ?? Buffer.alloc(0), meter), version),
     );
     return [databaseIndex, deadlineMs, Buffer.from(key), value && Buffer.from(value)];
   });
@@ -103,7 +126,9 @@ const savedFiles: Target = {
   property: fc.property(edits, fc.integer({ min: 1, max: 400 }), (list, pieceBytes) => {
     expect(isDeepStrictEqual(readAll(whole, pieceBytes), expected), "a file is read wrong");
     bounded([RdbFormatError], () => readAll(mutate(whole, list), pieceBytes));
-    bounded([RdbFormatError], () => readAll(mutate(ofValkey, list), pieceBytes));
+    for (const file of ofOthers) {
+      bounded([RdbFormatError], () => readAll(mutate(file, list), pieceBytes));
+    }
   }),
 };
 

@@ -30,3 +30,34 @@ export const arrayOfRedis88: Buffer = bytesOf(
 
 /** "a" is 1 and expires at 9,999,999,999,999 ms; "b" is 2. */
 export const hashOfValkey91: Buffer = bytesOf("FgIBYcAB/59yThgJAAABYsAC//////////9QAD342Ma1iaei");
+
+/** The hash "packed" of the file below. */
+export const templateHashOfRedis812: Buffer = bytesOf(
+  "HQASEgAAAAIAg2FnZQSEbmFtZQX/EREAAAADAMCCAiEBg0FkYQT/EQBlh3DPuHCb7g==",
+);
+
+/** With bit 9. */
+export const bitmapOfRedis812: Buffer = bytesOf("IQLDFR4BAQDgAQAEOjAAAAGgDgAQIAcBCQARAEUBRhc+oGqN");
+
+/**
+ * Hashes with templates ("packed", "plain", "long"), compressed bitmaps ("few", "bits", "runs"),
+ * sets whose members expire ("expiring", "large"), and one whose members did ("lasting"). BLESS
+ * protects that.
+ */
+export const fileOfRedis812: Buffer = bytesOf(
+  "UkVESVMwMDE3+glyZWRpcy12ZXIGOC4xMi4y+gpyZWRpcy1iaXRzwED6BWN0aW1lwui1QGv6CHVzZWQtbWVtwrASGg" +
+    "D6CGFvZi1iYXNlwADyQIICA2FnZQRuYW1l8kCDAgFnwwxBLAFmZuD/AOAXAAFmZv4A+wkAHgRsb25nDg4AAAADAMCD" +
+    "AgIBAQH/IwVsYXJnZWyla8mLAgAAAgEBYQDDCUBGAWJi4DkAAWJiIQNmZXcCwxUeAQEA4AEABDowAAABoA4AECAHAQ" +
+    "kA8SIHbGFzdGluZwAAAAAAAAAAEREAAAAEAIFiAgABgWECAAH/HgZwYWNrZWQREQAAAAMAwIICIQGDQWRhBP8gBXBs" +
+    "YWluQILAIsMMQSwBbm7g/wDgFwABbm4iCGV4cGlyaW5nbKVryYsCAAAZGQAAAAQAgWEC9Gyla8mLAgAACYFiAgAB/y" +
+    "EEcnVucxYbAQAAAAAAAAAAAAAAOzAAAAEAAKcAAQADAKcAIQRiaXRzgAAAw1HDQJpgPQEBAOABAAc7MAMABAAAASAB" +
+    "BJMRAwA/QAwBACUgAwApQAMDIAAALyADBAEA//9V4P8A4P8A4P8A4P8A4DsAJHPg/wDg/wDg/wDg/wDg/wDg/wDg/w" +
+    "Dg/wDg/wDg/wDg/wDg/wDg/wDg/wDg/wDg/wDg/wDg/wDg/wDg/wDg/wDg/wDg/wDg/wDg/wDg/wDgvwAHAQBDDT8A" +
+    "4JP/iHUPgT/ygL8=",
+);
+
+/** The path hash "paths", and the string "s". */
+export const fileOfValkey92: Buffer = bytesOf(
+  "VkFMS0VZMDgx+gp2YWxrZXktdmVyBTkuMi4y+gpyZWRpcy1iaXRzwED6BWN0aW1lwui1QGv6CHVzZWQtbWVtwqC8XA" +
+    "D6CGFvZi1iYXNlwAD+APsCABcFcGF0aHMBA2EvYgEBZgF2AAFzwAH/MGhdnHPl/Vc=",
+);

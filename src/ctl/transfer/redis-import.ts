@@ -9,7 +9,13 @@ import { checkFileKind } from "./file-check.ts";
 import { KeyPrefixes } from "./key-prefixes.ts";
 import { connectToCluster, RedisConnection, timeoutsOf } from "./redis-connection.ts";
 import { RedisRefusal } from "./redis-replies.ts";
-import { needsParts, readDump, unreadBytesMax, writeInParts } from "./redis-large-values.ts";
+import {
+  needsParts,
+  readDump,
+  unreadable,
+  unreadBytesMax,
+  writeInParts,
+} from "./redis-large-values.ts";
 import {
   keysOfFile,
   parseRedisUrl,
@@ -71,6 +77,11 @@ export async function importRedis(
     context.io.errorLine(
       `Warning: ${source} is the base of an append-only file, and lacks all later writes; ` +
         "load its folder in Redis, and SAVE there",
+    );
+  }
+  if (extras.hasBlessedKeys === true) {
+    context.io.errorLine(
+      `Warning: ${source} has keys that BLESS protects; here they can be evicted like others`,
     );
   }
   await run.takeLibraries(extras.libraries);
@@ -264,7 +275,7 @@ class RedisImport {
       if (!(reply instanceof RedisRefusal)) {
         this.#imported++;
       } else if (!isTooMuch(reply)) {
-        this.#refused(entry, reply.text);
+        await this.#refused(entry, reply.text);
       } else if (batch.length > 1) {
         // A member may refuse small commands that it got together with many others.
         await this.#writeTogether(target, [entry]);
@@ -285,16 +296,16 @@ class RedisImport {
     if (refusal === undefined) {
       this.#imported++;
     } else {
-      this.#refused(entry, refusal);
+      await this.#refused(entry, refusal);
     }
   }
 
   /** What concerns one key is told, and the others go on. Anything else ends the import. */
-  #refused(entry: Entry, text: string): void {
+  async #refused(entry: Entry, text: string): Promise<void> {
     if (text.startsWith("BUSYKEY")) {
       this.#skipped++;
     } else if (text === "ERR Bad data format") {
-      this.#fail(entry, unreadable(entry.dumped));
+      this.#fail(entry, await unreadable(entry.dumped));
     } else if (text.startsWith(tooLarge)) {
       this.#fail(entry, "its value is too large: see --max-request-bytes of the members");
     } else if (text.startsWith("ERR string exceeds")) {
@@ -308,7 +319,7 @@ class RedisImport {
   async #try(batch: readonly Entry[]): Promise<void> {
     for (const entry of batch) {
       if ((await readDump(entry.dumped)) === undefined) {
-        this.#fail(entry, unreadable(entry.dumped));
+        this.#fail(entry, await unreadable(entry.dumped));
       } else {
         this.#imported++;
       }
@@ -329,16 +340,4 @@ export function countText(keys: number, libraries: number): string {
 
 function nameOf({ databaseIndex, key }: Pick<Entry, "databaseIndex" | "key">): string {
   return `key ${visible(key)} of database ${databaseIndex}`;
-}
-
-const moduleKinds: readonly number[] = [6, 7];
-const arrayKind = 28;
-
-function unreadable([kind = -1]: Uint8Array): string {
-  if (kind === arrayKind) {
-    return "arrays cannot be imported";
-  }
-  return moduleKinds.includes(kind)
-    ? "values of Redis modules cannot be imported"
-    : "its value cannot be read";
 }

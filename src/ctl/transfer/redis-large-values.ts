@@ -138,6 +138,12 @@ export async function readDump(dumped: Uint8Array): Promise<RdbValue | undefined
   }
 }
 
+/** The reason for such a value. */
+export async function unreadable(dumped: Uint8Array): Promise<string> {
+  const values = (await loadFormat()).unreadableValues(dumped);
+  return values === undefined ? "its value cannot be read" : `${values} cannot be imported`;
+}
+
 let format: Promise<typeof SavedFile> | undefined;
 
 /** Other commands start faster without it. */

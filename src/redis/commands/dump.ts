@@ -82,7 +82,7 @@ function dump(context: CommandContext, args: Args): Reply {
   if (value === undefined) {
     return null;
   }
-  const bytes = rdbValueBytes(value);
+  const bytes = rdbValueBytes(value, context.work.featureLevel);
   context.work.keep(0, bytes.length);
   return dumpOf(bytes, versionOf(value));
 }

@@ -112,7 +112,7 @@ export function dumpLongStream(
         if (lacksOwner) {
           group.addConsumer({ name: emptyBytes, number: noConsumer, seenMs: 0, activeMs: 0 });
         }
-        written.push(group.end({ name, ...position }));
+        written.push(group.end({ name, ...position }, state.added));
       }
       if (visit !== undefined) {
         yield* visit.inSteps(moment.pinned);

@@ -43,7 +43,7 @@ export class ByteReader {
     return this.#view.getUint8(this.#advance(1));
   }
 
-  /** Of 1 to 6 bytes, little endian. */
+  /** Little endian; exact up to 2^53. */
   unsigned(length: number): number {
     return this.bytes(length).reduceRight((value, byte) => value * 256 + byte, 0);
   }

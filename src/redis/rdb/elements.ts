@@ -30,7 +30,13 @@ export function readElements<T>(
       kept.push(element);
     }
   }
-  return length === kept.length
-    ? kept
-    : { length, [Symbol.iterator]: () => read(new ByteReader(bytes))[Symbol.iterator]() };
+  if (length === kept.length) {
+    return kept;
+  }
+  // Later walks are not counted again, but must read the same.
+  const meter = reader.meter && {
+    featureLevel: reader.meter.featureLevel,
+    unpack: () => undefined,
+  };
+  return { length, [Symbol.iterator]: () => read(new ByteReader(bytes, meter))[Symbol.iterator]() };
 }

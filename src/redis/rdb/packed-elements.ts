@@ -1,7 +1,7 @@
 // Small collections as Redis packs them into one string: listpacks (since 7.0), ziplists (before),
 // and sets of integers.
 
-import { utf8 } from "../../base/index.ts";
+import { newestFeatureLevel, portableDumpsLevel, utf8 } from "../../base/index.ts";
 import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 
@@ -21,19 +21,25 @@ export function* readListpack(reader: ByteReader): Generator<Uint8Array, void> {
     const before = reader.left + 1;
     reader.meter?.unpack(1, 0);
     yield readListpackElement(reader, code);
-    // Each is followed by its own length, for those who read backwards: 7 bits in a byte.
-    const length = before - reader.left;
-    reader.bytes(
-      length < 128
-        ? 1
-        : length < 16_383
-          ? 2
-          : length < 2_097_151
-            ? 3
-            : length < 268_435_455
-              ? 4
-              : 5,
-    );
+    skipBackwardLength(reader, before - reader.left);
+  }
+}
+
+/**
+ * Each element is followed by its own length, for those who read backwards: 7 bits in a byte. These
+ * lengths would just fit, but have a zero in front. The first releases of Redis 8.8 and 8.10 leave
+ * it out.
+ */
+const paddedLengths: readonly number[] = [2 ** 14 - 1, 2 ** 21 - 1, 2 ** 28 - 1];
+
+function skipBackwardLength(reader: ByteReader, length: number): void {
+  const first = reader.byte();
+  for (let rest = length; rest >= 128; rest = Math.floor(rest / 128)) {
+    reader.byte();
+  }
+  const knowsBoth = (reader.meter?.featureLevel ?? newestFeatureLevel) >= portableDumpsLevel;
+  if (length >= 128 && paddedLengths.includes(length) && (first === 0 || !knowsBoth)) {
+    reader.byte();
   }
 }
 
@@ -62,7 +68,10 @@ function readListpackElement(reader: ByteReader, code: number): Uint8Array {
 }
 
 /** What `readListpack` reads. Numbers are written as such, in the shortest form or with 64 bits. */
-export function listpackBytes(elements: readonly (bigint | Uint8Array)[]): Uint8Array {
+export function listpackBytes(
+  elements: readonly (bigint | Uint8Array)[],
+  featureLevel: number = newestFeatureLevel,
+): Uint8Array {
   const writer = new ByteWriter();
   writer.bytes(new Uint8Array(6));
   for (const element of elements) {
@@ -72,7 +81,9 @@ export function listpackBytes(elements: readonly (bigint | Uint8Array)[]): Uint8
     } else {
       writePackedText(writer, element);
     }
-    writeBackwardLength(writer, writer.length - start);
+    const length = writer.length - start;
+    const isPadded = featureLevel >= portableDumpsLevel && paddedLengths.includes(length);
+    writeBackwardLength(writer, length, isPadded);
   }
   writer.byte(end);
   const packed = writer.written;
@@ -108,11 +119,11 @@ function writePackedText(writer: ByteWriter, text: Uint8Array): void {
 }
 
 /** The highest 7 bits first; all bytes but the first one are flagged. */
-function writeBackwardLength(writer: ByteWriter, length: number): void {
-  if (length < 128) {
+function writeBackwardLength(writer: ByteWriter, length: number, isPadded: boolean): void {
+  if (length < (isPadded ? 1 : 128)) {
     writer.byte(length);
   } else {
-    writeBackwardLength(writer, length >>> 7);
+    writeBackwardLength(writer, length >>> 7, isPadded);
     writer.byte(0x80 | (length & 0x7f));
   }
 }

@@ -2,17 +2,18 @@
 // size can be read. quoratectl loads this file on demand.
 //
 // A value is not taken apart here: its bytes are those that RESTORE takes. Only its end is found,
-// which is possible for everything that Redis 2.6 to 8.8 and Valkey up to 9.1 save, but for values
+// which is possible for everything that Redis 2.6 to 8.12 and Valkey up to 9.2 save, but for values
 // of modules from before 4.0, metadata that modules add to keys, and migrations of slots.
 
 import { emptyBytes, equalBytes, fromUtf8 } from "../../base/index.ts";
 import { requestBytesMax } from "../protocol/request-parser.ts";
 import { ByteReader, RdbFormatError } from "./byte-reader.ts";
-import { Checksum } from "./checksum.ts";
+import { HashTemplates, templateKinds } from "./hash-templates.ts";
 import { libraryMark } from "./libraries.ts";
+import { PieceReader, type ReadPiece } from "./piece-reader.ts";
 import { streamKinds } from "./stream.ts";
 import { readAnyLength, readString } from "./strings.ts";
-import { isKindOfVersion, kinds } from "./value.ts";
+import { isKindOfVersion, isOfValkey, kinds, otherKinds } from "./value.ts";
 
 export { ByteReader, RdbFormatError } from "./byte-reader.ts";
 export { SavedFileWriter } from "./file-writer.ts";
@@ -24,31 +25,28 @@ export {
   rdbValueBytes,
   readRdbValue,
   versionOfDump,
+  unreadableValues,
 } from "./value.ts";
-
-/** Fills `into` from its start; gives how many bytes there were, 0 at the end. */
-export type ReadPiece = (into: Uint8Array) => number;
 
 export interface SavedKey {
   readonly databaseIndex: number;
   readonly key: Uint8Array;
   /** Milliseconds since 1970; 0 for none. */
   readonly deadlineMs: number;
-  /** For `dumpOf`; undefined beyond `keptBytesMax`. */
+  /** For `dumpOf`; undefined for one that is too large to be held. */
   readonly value: Uint8Array | undefined;
   /** Of the format. */
   readonly version: number;
 }
 
-const pieceBytes = 256 * 1024;
-/** Of one value as it is saved, which is held in memory. */
-const keptBytesMax = 2_000_000_000;
 const headBytes = 9;
 /** Before version 5 there was no checksum. */
 const firstVersionWithChecksum = 5;
 
 /** What stands where the kind of a value could. */
 const marks = {
+  neverEvicted: 241,
+  hashTemplate: 242,
   slot: 244,
   functions: libraryMark,
   moduleData: 247,
@@ -65,114 +63,20 @@ const marks = {
 /** New marks count down from these, new kinds of values up from 0. */
 const kindMax = 127;
 
-/** Kinds of values that value.ts does not read. */
-const otherKinds = {
-  moduleValue: 7,
-  hashAsZipmap: 9,
-  array: 28,
-} as const;
-
-/** The bytes of a file one after the other. */
-class PieceReader {
-  readonly #read: ReadPiece;
-  readonly #piece = new Uint8Array(pieceBytes);
-  readonly #checksum = new Checksum();
-  #at = 0;
-  #end = 0;
-  /** What `keep` has copied of earlier pieces; undefined while it copies nothing. */
-  #kept: Uint8Array[] | undefined;
-  #keptBytes = 0;
-  #keptFrom = 0;
-
-  constructor(read: ReadPiece) {
-    this.#read = read;
-  }
-
-  byte(): number {
-    if (this.#at === this.#end) {
-      this.#advance();
-    }
-    return this.#piece[this.#at++] as number;
-  }
-
-  /** Undefined at the end. Nothing is read after it. */
-  byteOrNone(): number | undefined {
-    if (this.#at < this.#end) {
-      return this.#piece[this.#at];
-    }
-    return this.#read(this.#piece) === 0 ? undefined : this.#piece[0];
-  }
-
-  /** A few bytes. */
-  bytes(length: number): Uint8Array {
-    return Uint8Array.from({ length }, () => this.byte());
-  }
-
-  skip(length: number): void {
-    for (let left = length; left > 0;) {
-      if (this.#at === this.#end) {
-        this.#advance();
-      }
-      const step = Math.min(left, this.#end - this.#at);
-      this.#at += step;
-      left -= step;
-    }
-  }
-
-  /** The bytes that `pass` passes, behind `head`; undefined when they are too many. */
-  keep(pass: () => void, head: Uint8Array = emptyBytes): Uint8Array | undefined {
-    const kept = [head];
-    this.#kept = kept;
-    this.#keptBytes = 0;
-    this.#keptFrom = this.#at;
-    pass();
-    this.#kept = undefined;
-    const last = this.#piece.subarray(this.#keptFrom, this.#at);
-    kept.push(last);
-    return this.#keptBytes + last.length > keptBytesMax ? undefined : Buffer.concat(kept);
-  }
-
-  /** Of everything up to here. */
-  checksum(): Uint8Array {
-    this.#checksum.update(this.#piece.subarray(0, this.#at));
-    return this.#checksum.bytes;
-  }
-
-  #copy(): void {
-    if (this.#kept === undefined) {
-      return;
-    }
-    this.#keptBytes += this.#at - this.#keptFrom;
-    if (this.#keptBytes > keptBytesMax) {
-      this.#kept.length = 0;
-    } else {
-      this.#kept.push(this.#piece.slice(this.#keptFrom, this.#at));
-    }
-  }
-
-  #advance(): void {
-    this.#copy();
-    this.#checksum.update(this.#piece.subarray(0, this.#end));
-    this.#keptFrom = 0;
-    this.#at = 0;
-    this.#end = this.#read(this.#piece);
-    if (this.#end === 0) {
-      throw new RdbFormatError("it ends too early");
-    }
-  }
-}
-
 /** What a file has beside its keys. */
 export interface SavedExtras {
   /** The codes of libraries of functions; undefined for one longer than any command may be. */
   readonly libraries: (Uint8Array | undefined)[];
   /** Whether the writes that followed it are in other files. */
   isAppendOnlyBase?: boolean;
+  /** Whether BLESS protects some keys from eviction. */
+  hasBlessedKeys?: boolean;
 }
 
 class SavedFile {
   readonly #reader: PieceReader;
   readonly #extras: SavedExtras;
+  readonly #templates = new HashTemplates();
   #version = 0;
   #databaseIndex = 0;
   #deadlineMs = 0;
@@ -220,7 +124,7 @@ class SavedFile {
     if (key === undefined) {
       throw new RdbFormatError(`a key has more than ${requestBytesMax} bytes`);
     }
-    const value = this.#reader.keep(() => this.#skipValue(kind, key), Uint8Array.of(kind));
+    const value = this.#value(kind, key);
     return {
       databaseIndex: this.#databaseIndex,
       key,
@@ -230,9 +134,35 @@ class SavedFile {
     };
   }
 
+  #value(kind: number, key: Uint8Array): Uint8Array | undefined {
+    const [reader, templates] = [this.#reader, this.#templates];
+    switch (isKindOfVersion(kind, this.#version) ? kind : undefined) {
+      case templateKinds.packedInFile: {
+        const values = reader.keep(() => this.#skipStrings(1));
+        return (
+          values && templates.withNames(templateKinds.packed, templates.numberOf(values), values)
+        );
+      }
+      case templateKinds.plainInFile: {
+        const number = this.#length();
+        const values = reader.keep(() => this.#skipStrings(templates.fieldCount(number)));
+        return values && templates.withNames(templateKinds.plain, number, values);
+      }
+      default:
+        return reader.keep(() => this.#skipValue(kind, key), Uint8Array.of(kind));
+    }
+  }
+
   #mark(kind: number): void {
     const reader = this.#reader;
-    switch (kind) {
+    // Valkey has other meanings for these.
+    const isForeign = kind < marks.slot && isOfValkey(this.#version);
+    switch (isForeign ? undefined : kind) {
+      case marks.neverEvicted:
+        this.#extras.hasBlessedKeys = true;
+        return;
+      case marks.hashTemplate:
+        return this.#template();
       case marks.database:
         this.#databaseIndex = this.#length();
         return;
@@ -260,6 +190,15 @@ class SavedFile {
       default:
         throw new RdbFormatError(`parts of kind ${kind} are not known`);
     }
+  }
+
+  #template(): void {
+    const number = this.#length();
+    const names = this.#reader.keep(() => this.#skipStrings(this.#length()));
+    if (names === undefined) {
+      throw new RdbFormatError("a template of hashes is too large");
+    }
+    this.#templates.add(number, names);
   }
 
   #information(): void {
@@ -290,7 +229,6 @@ class SavedFile {
       case kinds.hashAsListpack:
       case kinds.zsetAsZiplist:
       case kinds.zsetAsListpack:
-      case otherKinds.hashAsZipmap:
         return this.#skipStrings(1);
       case kinds.list:
       case kinds.set:
@@ -327,7 +265,11 @@ class SavedFile {
           this.#skipStrings(2);
         });
       case kinds.hashAsListpackWithDeadlines:
+      case kinds.setAsListpackWithDeadlines:
         reader.skip(8);
+        return this.#skipStrings(1);
+      case kinds.bitmap:
+        this.#skipLengths(1);
         return this.#skipStrings(1);
       case streamKinds.first:
       case streamKinds.withCounters:
@@ -335,6 +277,26 @@ class SavedFile {
       case streamKinds.withProducers:
       case streamKinds.withReleased:
         return this.#skipStream(kind);
+      default:
+        return this.#skipOtherValue(kind, key);
+    }
+  }
+
+  #skipOtherValue(kind: number, key: Uint8Array): void {
+    switch (isKindOfVersion(kind, this.#version) ? kind : undefined) {
+      case otherKinds.hashAsZipmap:
+        return this.#skipStrings(1);
+      case otherKinds.setWithDeadlines:
+        this.#reader.skip(8);
+        return this.#repeat(() => {
+          this.#skipLengths(1);
+          this.#skipStrings(1);
+        });
+      case otherKinds.valkeyPathHash:
+        return this.#repeat(() => {
+          this.#skipStrings(1);
+          this.#skipStrings(2 * this.#length());
+        });
       case otherKinds.array:
         return this.#skipArray();
       case otherKinds.moduleValue:

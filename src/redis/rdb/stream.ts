@@ -1,6 +1,12 @@
 // Streams as DUMP holds them: nodes of entries, then what the stream and its groups are.
 
-import { concatBytes, emptyBytes, laterDumpsLevel } from "../../base/index.ts";
+import {
+  concatBytes,
+  emptyBytes,
+  laterDumpsLevel,
+  newestFeatureLevel,
+  portableDumpsLevel,
+} from "../../base/index.ts";
 import {
   type Consumer,
   deliveriesOf,
@@ -284,7 +290,7 @@ function timeBytes(timeMs: number): Uint8Array {
 }
 
 /** Entries keep their fields to themselves: the node has none to share. */
-function nodeBytes(entries: readonly StreamEntry[]): Uint8Array[] {
+function nodeBytes(entries: readonly StreamEntry[], featureLevel: number): Uint8Array[] {
   const [{ id: first }] = entries as [StreamEntry];
   const elements = entries.flatMap(({ id, fields }) => [
     0n,
@@ -294,7 +300,7 @@ function nodeBytes(entries: readonly StreamEntry[]): Uint8Array[] {
     ...fields,
     BigInt(fields.length + 4),
   ]);
-  const node = listpackBytes([BigInt(entries.length), 0n, 0n, 0n, ...elements]);
+  const node = listpackBytes([BigInt(entries.length), 0n, 0n, 0n, ...elements], featureLevel);
   return [...stringBytes(idBytes(first)), ...stringBytes(node)];
 }
 
@@ -329,12 +335,18 @@ export class RdbGroupWriter {
     this.#consumerCount++;
   };
 
-  /** Its parts, once everything was added. */
-  end({ name, lastId, read }: Omit<RdbGroup, "pending" | "consumers">): Uint8Array[] {
+  /**
+   * Its parts, once everything was added. A client can say that a group has read more entries than
+   * were ever added, for which Redis from 8.10 on refuses the whole file. Hence `readMax`.
+   */
+  end(
+    { name, lastId, read }: Omit<RdbGroup, "pending" | "consumers">,
+    readMax: number,
+  ): Uint8Array[] {
     return [
       ...stringBytes(name),
       ...idAsLengths(lastId),
-      longBytes(read === undefined ? unknownCount : BigInt(read)),
+      longBytes(read === undefined ? unknownCount : BigInt(Math.min(read, readMax))),
       lengthBytes(this.#count),
       this.#pending.written,
       lengthBytes(this.#consumerCount),
@@ -343,21 +355,26 @@ export class RdbGroupWriter {
   }
 }
 
-function groupParts(group: RdbGroup): Uint8Array[] {
+function groupParts(group: RdbGroup, readMax: number): Uint8Array[] {
   const writer = new RdbGroupWriter();
   const consumers = group.consumers.map((consumer, number) => ({ ...consumer, number }));
   group.pending.forEach((entry) => writer.addPending(entry));
   consumers.forEach(({ number, pending }) => pending.forEach((id) => writer.addOwned(number, id)));
   consumers.forEach(writer.addConsumer);
-  return writer.end(group);
+  return writer.end(group, readMax);
 }
 
 /** Writes the kind, then what `readRdbStream` reads. */
 export class RdbStreamWriter {
+  readonly #featureLevel: number;
   readonly #nodes = new ByteWriter();
   #entries: StreamEntry[] = [];
   #count = 0;
   #firstId: StreamId = 0n;
+
+  constructor(featureLevel: number = newestFeatureLevel) {
+    this.#featureLevel = featureLevel;
+  }
 
   readonly add = (entry: StreamEntry): void => {
     if (this.#count++ === 0) {
@@ -369,7 +386,7 @@ export class RdbStreamWriter {
   };
 
   #endNode(): void {
-    nodeBytes(this.#entries).forEach((part) => this.#nodes.bytes(part));
+    nodeBytes(this.#entries, this.#featureLevel).forEach((part) => this.#nodes.bytes(part));
     this.#entries = [];
   }
 
@@ -393,10 +410,19 @@ export class RdbStreamWriter {
   }
 }
 
-export function rdbStreamBytes({ entries, state, groups }: RdbStream): Uint8Array {
-  const writer = new RdbStreamWriter();
+export function rdbStreamBytes(
+  { entries, state, groups }: RdbStream,
+  featureLevel: number,
+): Uint8Array {
+  const writer = new RdbStreamWriter(featureLevel);
   for (const entry of entries) {
     writer.add(entry);
   }
-  return concatBytes(writer.end(state, groups.map(groupParts)));
+  const readMax = featureLevel >= portableDumpsLevel ? state.added : Infinity;
+  return concatBytes(
+    writer.end(
+      state,
+      groups.map((group) => groupParts(group, readMax)),
+    ),
+  );
 }

@@ -1,7 +1,7 @@
 // Values as DUMP and the files of Redis ("RDB") hold them. All forms are read that Redis writes up
-// to 8.8 and Valkey up to 9.1, but for arrays and what modules keep. The plainest ones are written:
-// every Redis since 4.0 reads them, one since 7.0 streams, and one since 7.4 a hash whose fields
-// have deadlines.
+// to 8.12 and Valkey up to 9.2, but for `otherKinds`. The plainest ones are written: every Redis
+// since 4.0 reads them, one since 7.0 streams, and one since 7.4 a hash whose fields have
+// deadlines.
 
 import {
   concatBytes,
@@ -9,6 +9,8 @@ import {
   equalBytes,
   finish,
   laterDumpsLevel,
+  newestFeatureLevel,
+  portableDumpsLevel,
   type Steps,
   utf8,
   writeU32,
@@ -18,7 +20,9 @@ import { floatOf } from "../commands/arguments.ts";
 import { ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { Checksum, checksumOf } from "./checksum.ts";
 import { type Elements, readElements } from "./elements.ts";
+import { readTemplateHash, templateKinds } from "./hash-templates.ts";
 import { readIntegerSet, readListpack, readZiplist } from "./packed-elements.ts";
+import { readRoaringBitmap } from "./roaring-bitmap.ts";
 import { type RdbStream, rdbStreamBytes, readRdbStream, streamKinds } from "./stream.ts";
 import {
   lengthBytes,
@@ -57,6 +61,18 @@ export const kinds = {
   valkeyHashWithDeadlines: 22,
   hashWithDeadlines: 24,
   hashAsListpackWithDeadlines: 25,
+  bitmap: 33,
+  setAsListpackWithDeadlines: 34,
+} as const;
+
+/** Those that are not read. */
+export const otherKinds = {
+  earlyModuleValue: 6,
+  moduleValue: 7,
+  hashAsZipmap: 9,
+  valkeyPathHash: 23,
+  array: 28,
+  setWithDeadlines: 35,
 } as const;
 
 /** What Redis 4.0 and later read, what 7.0 and later read, and what 7.4 and later read. */
@@ -66,16 +82,45 @@ const firstValkeyVersion = 80;
 /** Beyond it, Redis and Valkey give the same numbers to different kinds. */
 const lastSharedKind = streamKinds.withActiveTimes;
 
+const valkeyKinds: readonly number[] = [kinds.valkeyHashWithDeadlines, otherKinds.valkeyPathHash];
+
+export function isOfValkey(version: number): boolean {
+  return version >= firstValkeyVersion;
+}
+
 /** Whether the number means in that version of the format what it means here. */
 export function isKindOfVersion(kind: number, version: number): boolean {
-  const isOfValkey = version >= firstValkeyVersion;
-  return kind <= lastSharedKind || isOfValkey === (kind === kinds.valkeyHashWithDeadlines);
+  return kind <= lastSharedKind || isOfValkey(version) === valkeyKinds.includes(kind);
 }
 
 function isReadable(kind: number, version: number, { meter }: ByteReader): boolean {
-  return meter !== undefined && meter.featureLevel < laterDumpsLevel
-    ? kind !== kinds.valkeyHashWithDeadlines && kind < streamKinds.withProducers
-    : isKindOfVersion(kind, version);
+  const featureLevel = meter?.featureLevel ?? newestFeatureLevel;
+  if (featureLevel < laterDumpsLevel) {
+    return kind !== kinds.valkeyHashWithDeadlines && kind < streamKinds.withProducers;
+  }
+  const isKnown = featureLevel >= portableDumpsLevel || kind <= streamKinds.withReleased;
+  return isKnown && isKindOfVersion(kind, version);
+}
+
+/** What a dump that was refused is one of. Undefined if its kind does not tell. */
+export function unreadableValues(dumped: Uint8Array): string | undefined {
+  const [kind = -1] = dumped;
+  switch (isKindOfVersion(kind, versionOfDump(dumped)) ? kind : undefined) {
+    case otherKinds.earlyModuleValue:
+    case otherKinds.moduleValue:
+      return "values of Redis modules";
+    case otherKinds.array:
+      return "arrays";
+    case otherKinds.valkeyPathHash:
+      return "path hashes";
+    case otherKinds.setWithDeadlines:
+    case kinds.setAsListpackWithDeadlines:
+      return "sets whose members expire";
+    case kinds.bitmap:
+      return "bitmaps beyond 512 MiB";
+    default:
+      return undefined;
+  }
 }
 
 function readTextScore(reader: ByteReader): number {
@@ -120,6 +165,17 @@ function* membersOf(elements: Iterable<Uint8Array>): Generator<ScoredMember, voi
   for (const group of grouped(elements, 2)) {
     const [member, score] = group as [Uint8Array, Uint8Array];
     yield { member, score: scoreOf(score) };
+  }
+}
+
+/** Redis keeps this form when the last deadline of a set is removed. */
+function* lastingMembersOf(elements: Iterable<Uint8Array>): Generator<Uint8Array, void> {
+  for (const group of grouped(elements, 2)) {
+    const [member, deadline] = group as [Uint8Array, Uint8Array];
+    if (scoreOf(deadline) !== 0) {
+      throw new RdbFormatError("a member of a set has a deadline");
+    }
+    yield member;
   }
 }
 
@@ -182,6 +238,8 @@ function readAll(reader: ByteReader, version: number): RdbValue {
   switch (isReadable(kind, version, reader) ? kind : undefined) {
     case kinds.string:
       return { type: "string", text: readString(reader) };
+    case kinds.bitmap:
+      return { type: "string", text: readRoaringBitmap(reader) };
     case kinds.list:
       return { type: "list", elements: readElements(reader, strings) };
     case kinds.listAsZiplist:
@@ -199,6 +257,15 @@ function readAll(reader: ByteReader, version: number): RdbValue {
       };
     case kinds.setAsListpack:
       return { type: "set", elements: readElements(reader, listpack) };
+    case kinds.setAsListpackWithDeadlines:
+      reader.bytes(8);
+      return {
+        type: "set",
+        elements: readElements(reader, (from) => lastingMembersOf(listpack(from))),
+      };
+    case templateKinds.packed:
+    case templateKinds.plain:
+      return readHash(reader, (from) => readTemplateHash(from, kind));
     case kinds.hash:
       return readHash(reader, (from) => readMany(from, readField));
     case kinds.hashAsZiplist:
@@ -299,14 +366,17 @@ function hashBytes(fields: readonly HashField[]): Uint8Array[] {
 }
 
 /** What `readRdbValue` reads. */
-export function rdbValueBytes(value: RdbValue): Uint8Array {
+export function rdbValueBytes(
+  value: RdbValue,
+  featureLevel: number = newestFeatureLevel,
+): Uint8Array {
   switch (value.type) {
     case "string":
       return concatBytes([Uint8Array.of(kinds.string), ...stringBytes(value.text)]);
     case "hash":
       return concatBytes(hashBytes([...value.fields]));
     case "stream":
-      return rdbStreamBytes(value);
+      return rdbStreamBytes(value, featureLevel);
     case "zset":
       return concatBytes([
         Uint8Array.of(kinds.zset),

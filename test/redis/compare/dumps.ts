@@ -33,6 +33,10 @@ const dumped: readonly (readonly [read: string, ...write: string[]])[] = [
     "XDEL k 5-7",
   ],
   ["XINFO STREAM k FULL", "XGROUP CREATE k g $ MKSTREAM"],
+  // Around the sizes at which the length behind an element takes another byte.
+  ...[125, 126, 16_377, 16_378, 16_379].map(
+    (size) => ["XRANGE k - +", `XADD k 1-1 a ${"x".repeat(size)} b c`, "XADD k 2-1 a b"] as const,
+  ),
   ["ZRANGE k 0 -1 WITHSCORES", `ZADD k -0.5 a 1e300 ${"x".repeat(100)} inf b`],
 ];
 
