@@ -48,3 +48,10 @@ it("tells every key that has changed", () => {
   }
   expect(changes).toBeGreaterThan(sequences);
 });
+
+it("tells of a string that BITFIELD has made longer, though no field has changed", () => {
+  const world = new CommandWorld();
+  expect(world.run("BITFIELD k OVERFLOW FAIL SET u8 8 256")).toEqual([null]);
+  expect(world.events).toMatchObject([{ event: "setbit" }]);
+  expect(world.run("STRLEN k")).toBe(2);
+});

@@ -137,8 +137,7 @@ function fitted(value: bigint, { isSigned, bits, overflow }: Operation): bigint 
 interface Outcome {
   /** Null when a value did not fit and must not be written. */
   readonly answer: bigint | null;
-  /** Undefined when nothing was written. */
-  readonly hasChanged: boolean | undefined;
+  readonly hasChanged: boolean;
 }
 
 function perform(text: Text, operation: Operation): Outcome {
@@ -146,13 +145,13 @@ function perform(text: Text, operation: Operation): Outcome {
   const old = fieldIn(span, operation);
   const { kind, operand, isSigned } = operation;
   if (kind === "GET") {
-    return { answer: old, hasChanged: undefined };
+    return { answer: old, hasChanged: false };
   }
   // SET takes a negative number for an unsigned field as a very large one.
   const given = isSigned ? operand : BigInt.asUintN(64, operand);
   const value = fitted(kind === "SET" ? given : old + operand, operation);
   if (value === undefined) {
-    return { answer: null, hasChanged: undefined };
+    return { answer: null, hasChanged: false };
   }
   if (value !== old) {
     writeField(text, span, operation, value);
@@ -174,8 +173,7 @@ function bitfield({ database, notify, featureLevel }: CommandContext, args: Args
   }
   const text = { database, key };
   const outcomes = operations.map((operation) => perform(text, operation));
-  const hasChanged = outcomes.some((outcome) => outcome.hasChanged);
-  if (hasChanged || (isLonger && outcomes.some((outcome) => outcome.hasChanged !== undefined))) {
+  if (isLonger || outcomes.some(({ hasChanged }) => hasChanged)) {
     notify("$", "setbit", key);
   }
   return outcomes.map(({ answer }) => answer);

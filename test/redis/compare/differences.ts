@@ -189,6 +189,15 @@ export function isComparedEvent(event: string): boolean {
   return !/^xgroup-(create|del)consumer /.test(event);
 }
 
+/** Redis before 8.12 does not tell of a string that has grown for a write which then overflows. */
+function mayLackEvent(name: string, answer: Answer): boolean {
+  return (
+    name === "bitfield" &&
+    Array.isArray(answer) &&
+    answer.some((each) => !String(each).startsWith(":"))
+  );
+}
+
 /** "apart": the answers mean the same, but what follows cannot be compared. */
 export type Verdict = "same" | "different" | "apart";
 
@@ -204,7 +213,7 @@ export function judge(line: CommandLine, expected: Answer, actual: Answer): Verd
     areSame(normalizers[name] ?? (/^z|^geo/.test(name) ? scores : undefined)) ||
     isKnown(name, expected, actual)
   ) {
-    return "same";
+    return mayLackEvent(name, expected) ? "apart" : "same";
   }
   return diverging[name] !== undefined && areSame(diverging[name]) ? "apart" : "different";
 }
