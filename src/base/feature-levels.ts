@@ -61,7 +61,8 @@
 //  28  members reuse the files of their logs, which is data format 3 (storage/state-pointer.ts)
 //  29  entries share records in the logs of members, which is data format 4
 //  30  RESTORE reads dumps up to Redis 8.12 (redis/rdb/value.ts), and both widths of a length in a
-//      listpack (redis/rdb/packed-elements.ts); DUMP writes streams that Redis accepts
+//      listpack (redis/rdb/packed-elements.ts); DUMP writes streams that Redis accepts; cjson
+//      and patterns accept what they do in Redis (redis/scripts/json-library.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -113,5 +114,6 @@ export const streamNodeBytesLevel = 27;
 export const reusedSegmentsLevel = 28;
 export const joinedEntriesLevel = 29;
 export const portableDumpsLevel = 30;
+export const conformingLuaLevel = 30;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 30;

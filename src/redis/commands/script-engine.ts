@@ -3,6 +3,7 @@
 
 import {
   completeLuaLevel,
+  conformingLuaLevel,
   countedLuaLevel,
   exactScriptsLevel,
   linearLuaLevel,
@@ -59,7 +60,7 @@ export interface ScriptHost {
 
 /** A feature level at which Lua has changed. */
 export type Edition = number;
-type EditionName = "first" | "exact" | "patched" | "complete" | "counted" | "linear";
+type EditionName = "first" | "exact" | "patched" | "complete" | "counted" | "linear" | "conforming";
 
 /** What a script computes must not depend on a member's version. */
 export const editions: Readonly<Record<EditionName, Edition>> = {
@@ -69,6 +70,7 @@ export const editions: Readonly<Record<EditionName, Edition>> = {
   complete: completeLuaLevel,
   counted: countedLuaLevel,
   linear: linearLuaLevel,
+  conforming: conformingLuaLevel,
 };
 
 const editionsInOrder = Object.values(editions);

@@ -90,7 +90,7 @@ export class LuaEngine implements ScriptEngine {
   readonly #edition: Edition;
   readonly #others: Partial<Record<Edition, LuaEngine>> = {};
 
-  constructor(stepsMax: number = commonStepsMax, edition: Edition = editions.linear) {
+  constructor(stepsMax: number = commonStepsMax, edition: Edition = editions.conforming) {
     this.#stepsMax = stepsMax;
     this.#edition = edition;
   }

@@ -3,7 +3,7 @@
 import { utf8 } from "../../base/index.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import { latin1 } from "../commands/arguments.ts";
-import type { JsonSettings } from "./json-encoder.ts";
+import { arrayMark, type JsonSettings } from "./json-encoder.ts";
 import { LuaError } from "./lua-error.ts";
 import { type LuaState } from "./lua-state.ts";
 import { mayNest } from "./nesting.ts";
@@ -15,7 +15,7 @@ const number = /[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?/y;
 const otherNumber = /^([+-]?)(0x[\da-f]+|inf(?:inity)?|nan)/i;
 /** What C takes for a number, and JSON does not. */
 const notJson = /^(?:\+|-?0[x\d]|-(?:inf|nan))/i;
-/** No number is longer. */
+/** Below feature level 30 no number is longer. */
 const wordBytesMax = 400;
 const signs = new Set(utf8(' \t\r\n,:[]{}"'));
 
@@ -50,6 +50,8 @@ export class JsonDecoder {
   readonly #bytes: Uint8Array;
   readonly #depthMax: number;
   readonly #takesAll: boolean;
+  readonly #marksArrays: boolean;
+  readonly #isConforming: boolean;
   #at = 0;
   /** The strings that had escapes, one after the other. There may be millions of escapes. */
   #unescaped: ByteWriter | undefined;
@@ -57,12 +59,14 @@ export class JsonDecoder {
   constructor(
     lua: LuaState,
     bytes: Uint8Array,
-    { decodeDepthMax, decodedInvalid }: Pick<JsonSettings, "decodeDepthMax" | "decodedInvalid">,
+    { decodeDepthMax, decodedInvalid, marksArrays, isConforming }: JsonSettings,
   ) {
     this.#lua = lua;
     this.#bytes = bytes;
     this.#depthMax = decodeDepthMax;
     this.#takesAll = decodedInvalid === "on";
+    this.#marksArrays = marksArrays === "on";
+    this.#isConforming = isConforming;
   }
 
   decode(): void {
@@ -71,7 +75,9 @@ export class JsonDecoder {
     }
     this.#value(0);
     this.#skipBlanks();
-    if (this.#at < this.#bytes.length) {
+    // As in C, whose programs may store the zero that ends a string.
+    const endsAtZero = this.#isConforming && this.#bytes[this.#at] === 0;
+    if (this.#at < this.#bytes.length && !endsAtZero) {
       this.#fail("the end");
     }
   }
@@ -139,6 +145,9 @@ export class JsonDecoder {
 
   #plain(): void {
     const rest = this.#word();
+    if (this.#isConforming && rest.startsWith(".")) {
+      this.#fail("value");
+    }
     if (this.#takesAll) {
       const [other, sign, value = ""] = otherNumber.exec(rest) ?? [];
       if (other !== undefined) {
@@ -167,7 +176,8 @@ export class JsonDecoder {
   /** All up to the next blank or sign. */
   #word(): string {
     let end = this.#at;
-    const endMax = Math.min(end + wordBytesMax, this.#bytes.length);
+    const { length } = this.#bytes;
+    const endMax = this.#isConforming ? length : Math.min(end + wordBytesMax, length);
     while (end < endMax && !signs.has(this.#bytes[end] as number)) {
       end++;
     }
@@ -202,6 +212,13 @@ export class JsonDecoder {
   #array(depth: number): void {
     const lua = this.#lua;
     lua.pushTable(0, 0);
+    if (this.#marksArrays) {
+      lua.pushTable(0, 1);
+      lua.pushText(arrayMark);
+      lua.pushBoolean(true);
+      lua.set(-3);
+      lua.setMetatable(-2);
+    }
     if (this.#takes("]")) {
       return;
     }
@@ -259,6 +276,9 @@ export class JsonDecoder {
       this.#fail("value", "invalid escape code");
     }
     const unit = this.#unit();
+    if (this.#isConforming && unit >= 0xdc00 && unit <= 0xdfff) {
+      this.#fail("value", "invalid unicode escape code");
+    }
     if (unit < 0xd800 || unit > 0xdbff) {
       return utf8(String.fromCharCode(unit));
     }

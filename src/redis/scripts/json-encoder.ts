@@ -9,6 +9,8 @@ import { numberText } from "./number-text.ts";
 
 /** As scripts may set them. */
 export interface JsonSettings {
+  /** False below feature level 30, where some input is taken otherwise than in Redis. */
+  readonly isConforming: boolean;
   encodeDepthMax: number;
   decodeDepthMax: number;
   /** Significant digits of numbers. */
@@ -23,12 +25,15 @@ export interface JsonSettings {
   encodedInvalid: "off" | "on" | "null";
   /** Whether these, hexadecimal numbers and the like are accepted. */
   decodedInvalid: "off" | "on";
+  /** Whether decoded arrays get a metatable by which they stay arrays when they are empty. */
+  marksArrays: "off" | "on";
   /** Has no effect. */
   keepsBuffer: "off" | "on";
 }
 
-export function jsonSettings(): JsonSettings {
+export function jsonSettings(isConforming: boolean): JsonSettings {
   return {
+    isConforming,
     encodeDepthMax: 1000,
     decodeDepthMax: 1000,
     precision: 14,
@@ -37,9 +42,13 @@ export function jsonSettings(): JsonSettings {
     sparseAsObject: false,
     encodedInvalid: "off",
     decodedInvalid: "on",
+    marksArrays: "off",
     keepsBuffer: "on",
   };
 }
+
+/** The field of a metatable that makes a table an array. */
+export const arrayMark = "__is_cjson_array";
 
 const typeNames = ["nil", "boolean", "userdata", "number", "string", "table", "function"];
 const shortEscapes = new Map(
@@ -115,12 +124,27 @@ export class JsonEncoder {
     if (depth > this.#settings.encodeDepthMax || !mayNest(this.#lua, depth)) {
       throw new LuaError(`Cannot serialise, excessive nesting (${depth})`);
     }
-    const length = this.#arrayLength();
+    const isMarked = this.#settings.isConforming && this.#isMarkedAsArray();
+    const length = isMarked ? this.#lua.lengthAt(-1) : this.#arrayLength();
     if (length > 0) {
       this.#array(length, depth);
+    } else if (isMarked) {
+      this.output.ascii("[]");
     } else {
       this.#object(depth);
     }
+  }
+
+  #isMarkedAsArray(): boolean {
+    const lua = this.#lua;
+    if (!lua.getMetatable(-1)) {
+      return false;
+    }
+    lua.pushText(arrayMark);
+    lua.get(-2);
+    const isMarked = lua.booleanAt(-1);
+    lua.pop(2);
+    return isMarked;
   }
 
   /** 0 for a table that is no array. */

@@ -9,7 +9,7 @@ import { AssertionError, StorageError } from "../../base/index.ts";
 import { LoopCounter, withLoopCounter } from "./loop-counter.ts";
 import { heapBytesMax } from "./lua-heap.ts";
 import { luaPatches, withMemory } from "./lua-patches.ts";
-import { wasm, type WasmMemory, type WasmTable } from "./web-assembly.ts";
+import { asWasmFunction, wasm, type WasmMemory, type WasmTable } from "./web-assembly.ts";
 
 const file = "wasmoon-lua5.1/dist/liblua5.1.wasm";
 /** All members must execute the same code. */
@@ -25,6 +25,7 @@ type LuaFunction =
   | `luaopen_${"base" | "debug" | "math" | "string" | "table"}`
   | `lua_${"call" | "checkstack" | "concat" | "createtable" | "error" | "gettable"}`
   | `lua_${"insert" | "isnumber" | "newstate"}`
+  | `lua_${"getmetatable" | "setmetatable"}`
   | `lua_${"next" | "pcall" | "pushcclosure"}`
   | `lua_${"pushlstring" | "pushvalue" | "rawget" | "rawgeti"}`
   | `lua_${"objlen" | "rawset" | "rawseti" | "replace" | "sethook" | "settop"}`
@@ -126,4 +127,16 @@ export function instantiateLua(
   new LoopCounter({ words: new Int32Array(code.memory.buffer) }).lift();
   code.__wasm_call_ctors();
   return code;
+}
+
+/** Makes a function callable for C code, by the number that is returned. */
+export function placeFunction(
+  { __indirect_function_table: table }: LuaCode,
+  parameters: number,
+  callee: (...args: [number, number, number, number]) => number | void,
+  hasResult = true,
+): number {
+  const at = table.grow(1);
+  table.set(at, asWasmFunction(parameters, hasResult, callee));
+  return at;
 }

@@ -10,13 +10,12 @@
 import { emptyBytes, fromUtf8, utf8 } from "../../base/index.ts";
 import { KnownStrings } from "./known-strings.ts";
 import { LoopCounter } from "./loop-counter.ts";
-import { instantiateLua, type LuaCode } from "./lua-code.ts";
+import { instantiateLua, type LuaCode, placeFunction } from "./lua-code.ts";
 import { LuaError } from "./lua-error.ts";
 import { type HeapCopy, LuaHeap } from "./lua-heap.ts";
 import * as layout from "./lua-layout.ts";
 import { copyValue, elementAt, hasFields, isMarked, slotsOf } from "./lua-tables.ts";
 import type { StateOptions } from "./state-options.ts";
-import { asWasmFunction } from "./web-assembly.ts";
 
 const { dataStart, luaTypes, otherHeapBytes } = layout;
 
@@ -80,7 +79,7 @@ export class LuaState {
     const heap = new LuaHeap(code.memory, heapStart, onFull);
     this.#heap = heap;
     this.loops = new LoopCounter(heap);
-    const allocate = this.#place(4, (_, block, oldBytes, newBytes) => {
+    const allocate = placeFunction(code, 4, (_, block, oldBytes, newBytes) => {
       if (newBytes > 0) {
         onWork(stepsPerBlock + newBytes / bytesPerStep);
       } else if (newBytes < 0 && isPatched) {
@@ -92,24 +91,17 @@ export class LuaState {
     this.#main = code.lua_newstate(allocate, 0);
     this.#thread = this.#main;
     this.#passage = heap.resize(0, 0, passageBytes);
-    this.#dispatchAt = this.#place(1, (thread) => this.#dispatch(thread as number));
-    code.lua_sethook(this.#main, this.#place(2, onSteps, false), layout.countMask, stepsPerCall);
+    this.#dispatchAt = placeFunction(code, 1, (thread) => this.#dispatch(thread as number));
+    code.lua_sethook(
+      this.#main,
+      placeFunction(code, 2, onSteps, false),
+      layout.countMask,
+      stepsPerCall,
+    );
     for (const open of ["base", "string", "table", "math", "debug"] as const) {
       code[`luaopen_${open}`](this.#main);
     }
     this.setTop(0);
-  }
-
-  /** Makes a function callable for C code, by the number that is returned. */
-  #place(
-    parameters: number,
-    callee: (...args: [number, number, number, number]) => number | void,
-    hasResult = true,
-  ): number {
-    const table = this.#code.__indirect_function_table;
-    const at = table.grow(1);
-    table.set(at, asWasmFunction(parameters, hasResult, callee));
-    return at;
   }
 
   #dispatch(thread: number): number {
@@ -457,6 +449,16 @@ export class LuaState {
   /** Sets the key below the top to the value on top, and pops both. */
   set(index: number): void {
     this.#code.lua_rawset(this.#thread, index);
+  }
+
+  /** Pushes that of the table at `index`, if it has one. */
+  getMetatable(index: number): boolean {
+    return this.#code.lua_getmetatable(this.#thread, index) !== 0;
+  }
+
+  /** Pops it. */
+  setMetatable(index: number): void {
+    this.#code.lua_setmetatable(this.#thread, index);
   }
 
   getElement(index: number, element: number): void {

@@ -9,7 +9,6 @@ import { mayNest } from "./nesting.ts";
 
 /** A table deeper than that is packed as nil. */
 const depthMax = 16;
-const unpackedDepthMax = 1000;
 
 /** Bytes that begin a value of a kind: with the size in the byte itself, or in those behind it. */
 interface SizePrefix {
@@ -218,7 +217,7 @@ class Unpacker {
   }
 
   #enter(): void {
-    if (++this.#depth > unpackedDepthMax || !mayNest(this.#lua, this.#depth)) {
+    if (!mayNest(this.#lua, ++this.#depth)) {
       throw new LuaError("too many nested values in input");
     }
     this.#lua.pushTable(0, 0);

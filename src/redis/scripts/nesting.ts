@@ -3,6 +3,7 @@
 
 import type { LuaState } from "./lua-state.ts";
 
+export const dataDepthMax = 1000;
 const shallowDataMax = 100;
 const shallowCallsMax = 20;
 /** Values that an encoder or decoder has on Lua's stack for each level. */
@@ -11,5 +12,5 @@ const valuesPerLevel = 4;
 /** Whether a table may be read or made at that depth, which counts from 1. */
 export function mayNest(lua: LuaState, depth: number): boolean {
   const isTooDeep = depth > shallowDataMax && lua.isPatched && lua.nestedCalls > shallowCallsMax;
-  return !isTooDeep && lua.hasRoomFor(valuesPerLevel);
+  return depth <= dataDepthMax && !isTooDeep && lua.hasRoomFor(valuesPerLevel);
 }

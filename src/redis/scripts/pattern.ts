@@ -1,6 +1,7 @@
 // Lua's patterns, with a bound on the work: some take longer than anybody can wait, and a script is
 // never interrupted by time.
 
+import { type Edition, editions } from "../commands/script-engine.ts";
 import { LuaError } from "./lua-error.ts";
 
 const percent = 0x25;
@@ -79,6 +80,8 @@ export class Matcher {
   readonly #pattern: Uint8Array;
   readonly #onSteps: (steps: number) => void;
   readonly #areSetsCounted: boolean;
+  /** Whether a repetition that takes nothing goes on without a call, as in Redis. */
+  readonly #skipsEmpty: boolean;
   captures: Capture[] = [];
   #steps = 0;
   #depth = 0;
@@ -88,9 +91,10 @@ export class Matcher {
     text: Uint8Array,
     pattern: Uint8Array,
     onSteps: (steps: number) => void,
-    areSetsCounted: boolean,
+    edition: Edition,
   ) {
-    this.#areSetsCounted = areSetsCounted;
+    this.#areSetsCounted = edition >= editions.counted;
+    this.#skipsEmpty = edition >= editions.conforming;
     this.text = text;
     this.#pattern = pattern;
     this.#onSteps = onSteps;
@@ -170,6 +174,11 @@ export class Matcher {
       }
       const itemEnd = this.#itemEnd(place);
       const repeat = pattern[itemEnd];
+      const mayBeEmpty = this.#skipsEmpty && (repeat === star || repeat === dash);
+      if (mayBeEmpty && !this.#fits(at, place, itemEnd)) {
+        place = itemEnd + 1;
+        continue;
+      }
       if (repeat === star || repeat === plus) {
         return this.#most(at, place, itemEnd, repeat === plus ? 1 : 0);
       }

@@ -1,6 +1,7 @@
 // string.find, match, gmatch, gsub and rep: those whose work may grow without bound.
 
 import { utf8 } from "../../base/index.ts";
+import { type Edition, editions } from "../commands/script-engine.ts";
 import { ByteOutput } from "./byte-output.ts";
 import { integerArgument, isLeftOut, numberArgument, optionalInteger } from "./lua-arguments.ts";
 import { LuaError } from "./lua-error.ts";
@@ -103,7 +104,8 @@ function indexOf(
   return -1;
 }
 
-function search(name: "find" | "match", onSteps: OnSteps, isCounted: boolean): HostFunction {
+function search(name: "find" | "match", onSteps: OnSteps, edition: Edition): HostFunction {
+  const isCounted = edition >= editions.counted;
   return (lua) => {
     const text = textArgument(lua, name);
     const pattern = patternArgument(lua, name);
@@ -125,7 +127,7 @@ function search(name: "find" | "match", onSteps: OnSteps, isCounted: boolean): H
       return 2;
     }
     const isAnchored = pattern[0] === caret;
-    const matcher = new Matcher(text, pattern, onSteps, isCounted);
+    const matcher = new Matcher(text, pattern, onSteps, edition);
     for (let at = start; at <= text.length; at++) {
       const end = matcher.matchAt(at, isAnchored ? 1 : 0);
       if (end !== undefined) {
@@ -146,10 +148,10 @@ function search(name: "find" | "match", onSteps: OnSteps, isCounted: boolean): H
 }
 
 /** A step of gmatch: where the next one begins, and the captures; nothing after the last match. */
-function nextMatch(onSteps: OnSteps, isCounted: boolean): HostFunction {
+function nextMatch(onSteps: OnSteps, edition: Edition): HostFunction {
   return (lua) => {
     const text = textArgument(lua, "gmatch");
-    const matcher = new Matcher(text, patternArgument(lua, "gmatch"), onSteps, isCounted);
+    const matcher = new Matcher(text, patternArgument(lua, "gmatch"), onSteps, edition);
     for (let at = lua.numberAt(3); at <= text.length; at++) {
       const end = matcher.matchAt(at, 0);
       if (end !== undefined) {
@@ -238,7 +240,8 @@ function isReplacement(lua: LuaState): boolean {
     : type > luaTypes.boolean;
 }
 
-function substitute(onSteps: OnSteps, isCounted: boolean): HostFunction {
+function substitute(onSteps: OnSteps, edition: Edition): HostFunction {
+  const isCounted = edition >= editions.counted;
   return (lua) => {
     const text = textArgument(lua, "gsub");
     const pattern = patternArgument(lua, "gsub");
@@ -249,7 +252,7 @@ function substitute(onSteps: OnSteps, isCounted: boolean): HostFunction {
       throw new LuaError("bad argument #3 to 'gsub' (string/function/table expected)");
     }
     const output = new ByteOutput();
-    const matcher = new Matcher(text, pattern, onSteps, isCounted);
+    const matcher = new Matcher(text, pattern, onSteps, edition);
     const isExpanded = isCounted && lua.typeAt(3) === luaTypes.string;
     const escapeSteps = isExpanded ? countEscapes(lua.bytesAt(3)) * stepsPerEscape : 0;
     let at = 0;
@@ -297,17 +300,16 @@ function repeat(lengthMax: number, onSteps: OnSteps): HostFunction {
   };
 }
 
-/** `isCounted` is false for the functions as they are below `editions.counted`. */
 export function stringLibrary(
   lengthMax: number,
   onSteps: OnSteps,
-  isCounted: boolean,
+  edition: Edition,
 ): Readonly<Record<string, HostFunction>> {
   return {
-    find: search("find", onSteps, isCounted),
-    match: search("match", onSteps, isCounted),
-    nextMatch: nextMatch(onSteps, isCounted),
-    gsub: substitute(onSteps, isCounted),
+    find: search("find", onSteps, edition),
+    match: search("match", onSteps, edition),
+    nextMatch: nextMatch(onSteps, edition),
+    gsub: substitute(onSteps, edition),
     rep: repeat(lengthMax, onSteps),
   };
 }

@@ -97,6 +97,7 @@ const values: Readonly<Record<string, readonly string[]>> = {
       "[1,]",
       '{"a"}',
     ],
+    ...[".5", "-.5", "+.5", '"\\ude00"', `0.${"0".repeat(500)}1e500`],
     ...["[1] x", "12345678901234567890", "+1", "1.", '"\\x"', '{"1":2}', '"a\tb"'],
   ),
 };
@@ -116,6 +117,7 @@ const calls = [
   "cjson.encode(<any>)",
   "cjson.encode({<any>, <table>})",
   "cjson.decode(<json>)",
+  "cjson.decode(<json!> .. '\\0' .. <text!>)",
   "cmsgpack.pack(<any>, <table>)",
   "cmsgpack.unpack(cmsgpack.pack(<any>, <table>))",
   "cmsgpack.unpack(<text>)",
