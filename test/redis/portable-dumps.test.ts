@@ -6,6 +6,7 @@ import { concatBytes, portableDumpsLevel, utf8 } from "../../src/base/index.ts";
 import { savedKeys } from "../../src/redis/rdb/saved-file.ts";
 import { lengthBytes, stringBytes } from "../../src/redis/rdb/strings.ts";
 import { dumpOf, kinds } from "../../src/redis/rdb/value.ts";
+import type { Reply } from "../../src/redis/reply.ts";
 import { apply } from "./apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "./command-world.ts";
 import { fileOfRedis812, templateHashOfRedis812 } from "./later-dumps.ts";
@@ -143,4 +144,20 @@ it("counts the bytes of a bitmap before it makes them", () => {
   expect(
     plain(runAt(portableDumpsLevel, new CommandWorld(), "eval", script, "0", dumped) ?? null),
   ).toMatch(/^ERR too (?:many|much)/);
+});
+
+it.each([
+  [["0", "IDLETIME", "1", "FREQ", "1"], "ERR syntax error"],
+  [["0", "FREQ", "1", "IDLETIME", "1"], "ERR syntax error"],
+  [["0", "FREQ", "1", "FREQ", "2"], "OK"],
+  [["9223372036854775807"], "ERR invalid expire time in 'restore' command"],
+  [["9223372036854775807", "ABSTTL"], "OK"],
+])("RESTORE with %j answers as Redis from level 30 on", ([time = "", ...options], reply) => {
+  const replies = [portableDumpsLevel, earlierLevel].map((level) => {
+    const world = new CommandWorld();
+    world.pass(0);
+    const dumped = dumpOf(Uint8Array.of(kinds.string, 0), 9);
+    return runAt(level, world, "restore", "k", time, dumped, ...options);
+  });
+  expect(plain(replies as Reply)).toEqual([reply, "OK"]);
 });

@@ -1,6 +1,6 @@
 // DUMP and RESTORE: a value as bytes that other Redis servers understand.
 
-import { laterDumpsLevel } from "../../base/index.ts";
+import { laterDumpsLevel, portableDumpsLevel } from "../../base/index.ts";
 import {
   fromUnixMs,
   ListElements,
@@ -20,8 +20,9 @@ import {
   versions,
 } from "../rdb/value.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
-import { optionOf, parseCount, syntaxError } from "./arguments.ts";
+import { integerMax, optionOf, parseCount, parseInteger, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { invalidExpireTime } from "./deadline.ts";
 import { dumpLarge } from "./dump-large.ts";
 import { streamOf } from "./streams-access.ts";
 import { dumpLongStream, storeStream, streamValue } from "./streams-dump.ts";
@@ -155,7 +156,8 @@ interface RestoreOptions {
 }
 
 /** How often and when the key was used does not matter here. */
-function parseOptions(args: Args): RestoreOptions {
+function parseOptions(args: Args, isStrict: boolean): RestoreOptions {
+  let usage: string | undefined;
   const options: RestoreOptions = { mayReplace: false, isAbsolute: false };
   for (let at = 0; at < args.length; at++) {
     const option = optionOf(args[at]);
@@ -164,6 +166,9 @@ function parseOptions(args: Args): RestoreOptions {
     } else if (option === "ABSTTL") {
       options.isAbsolute = true;
     } else if ((option === "IDLETIME" || option === "FREQ") && at + 1 < args.length) {
+      if (isStrict && (usage ??= option) !== option) {
+        throw new ErrorReply(syntaxError);
+      }
       const value = parseCount(args[++at] as Uint8Array);
       if (value < 0 || (option === "FREQ" && value > 255)) {
         const bound = option === "FREQ" ? ">= 0 and <= 255" : ">= 0";
@@ -184,13 +189,17 @@ function restore(context: CommandContext, args: Args): Reply {
     ...Uint8Array[],
   ];
   const { database, keySpace, nowMs, notify } = context;
-  const { mayReplace, isAbsolute } = parseOptions(rest);
+  const isStrict = context.featureLevel >= portableDumpsLevel;
+  const { mayReplace, isAbsolute } = parseOptions(rest, isStrict);
   if (!mayReplace && database.has(key)) {
     throw new ErrorReply("BUSYKEY Target key name already exists.");
   }
   const timeMs = parseCount(time);
   if (timeMs < 0) {
     throw new ErrorReply("ERR Invalid TTL value, must be >= 0");
+  }
+  if (isStrict && !isAbsolute && parseInteger(time) + BigInt(nowMs) > integerMax) {
+    throw new ErrorReply(invalidExpireTime("restore"));
   }
   const value = parseDump(dumped, context.work);
   const deadlineMs = timeMs === 0 || isAbsolute ? fromUnixMs(keySpace, timeMs) : timeMs + nowMs;
