@@ -159,19 +159,55 @@ it("compares the cas, which a touch does not change", async () => {
   ]);
 });
 
+const bad = "CLIENT_ERROR bad command line format";
+
+it.each([
+  [`set ${"k".repeat(251)} 0 0 11`, bad],
+  [`set ${"k".repeat(251)} 0 0 11 noreply`, ""],
+  [`ms ${"k".repeat(251)} 11 T0`, bad],
+  ["add k x 0 11", bad],
+  ["append k 0 1.5 11", bad],
+  ["cas k 0 0 11 None", bad],
+  ["cas k 0 0 11", bad],
+  ["set k -1 0 11", bad],
+])("drops the value of a line that it refuses (%#)", async (sent, answered) => {
+  await talk([
+    ["set kept 0 0 1\n1", "STORED"],
+    [`${sent}\ndelete kept`, answered],
+    ["get kept", "VALUE kept 0 1\n1\nEND"],
+  ]);
+});
+
+it.each([
+  "set k 0 0 -1",
+  "set k 0 0 4294967296 noreply",
+  "set  0 0 13",
+  "set two words 0 0 13",
+  "set user 42 0 0 13",
+  "set kept 42 0 2592000 13",
+  "set three more words 0 0 13",
+  "cas two words 0 0 13 7",
+  "ms two words 13",
+])("closes the connection if the length of a value is in doubt: %s", async (sent) => {
+  await talk([["set kept 0 0 1\n1", "STORED"]]);
+  const client = connect();
+  client.send(lines(`${sent}\n  delete kept`));
+  const expected = `${lines(bad)}<closed>`;
+  expect(await client.reads(expected)).toBe(expected);
+  await talk([["get kept", "VALUE kept 0 1\n1\nEND"]]);
+});
+
+it("ignores one word too many if the value fits", async () => {
+  await talk([["set k 0 0 1 0\n1", "STORED"]]);
+});
+
 it("tells what is wrong in the protocol's words", async () => {
   const long = "k".repeat(251);
-  const bad = "CLIENT_ERROR bad command line format";
   await talk([
     ["nonsense", "ERROR"],
     ["get", "ERROR"],
-    ["set a 0 0", "ERROR"],
+    ["set a 0", "ERROR"],
     [`get ${long}`, bad],
-    // The value of a line that is wrong is read as a command.
-    [`set ${long} 0 0 1\nx`, `${bad}\nERROR`],
-    ["set a -1 0 1\nx", `${bad}\nERROR`],
-    ["set a 0 x 1\nx", `${bad}\nERROR`],
-    ["set a 0 0 -1\nx", `${bad}\nERROR`],
     ["set a 0 0 1\nxyz", "CLIENT_ERROR bad data chunk\nERROR"],
     ["touch a x", "CLIENT_ERROR invalid exptime argument"],
     ["gat x a", "CLIENT_ERROR invalid exptime argument"],

@@ -6,9 +6,15 @@ import { itemOverheadBytes } from "../commands/execution.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
 import type { Access } from "../session/access-times.ts";
 import { decodedKey, FlagError, MetaFlags } from "./meta-flags.ts";
-import { countOf } from "./numbers.ts";
 import type { Request } from "./request.ts";
-import { keyBytesMax, line, PendingValue, type TextCommand } from "./text-commands.ts";
+import {
+  keyBytesMax,
+  line,
+  PendingValue,
+  type TextCommand,
+  unknownValue,
+  valueSizeOf,
+} from "./text-commands.ts";
 import { textOf } from "./words.ts";
 
 const lineEnd = "\r\n";
@@ -217,9 +223,15 @@ function storage(parts: Parts): (value: Buffer) => Request {
 
 const set: TextCommand["parse"] = (words) => {
   const [, word, sizeWord, ...rest] = words;
-  const sizeBytes = sizeWord === undefined ? undefined : countOf(sizeWord);
-  if (word === undefined || word.length > keyBytesMax || sizeBytes === undefined) {
+  if (word === undefined || sizeWord === undefined) {
     return badFormat;
+  }
+  const sizeBytes = valueSizeOf(sizeWord);
+  if (sizeBytes === undefined) {
+    return unknownValue;
+  }
+  if (word.length > keyBytesMax) {
+    return new PendingValue(sizeBytes, false, () => badFormat);
   }
   try {
     const flags = new MetaFlags(rest);

@@ -32,13 +32,15 @@ interface Target {
   readonly key: Buffer;
   /** Whatever it holds now. */
   readonly isReplaced: boolean;
+  /** Whether the key may have had a blank, so that neither it nor the length is the right one. */
+  readonly isDoubtful?: boolean;
 }
 
 /** A request whose value is still to come. */
 export class PendingValue {
   readonly sizeBytes: number;
   readonly complete: (value: Buffer) => Request | Turn;
-  readonly badChunk: Request;
+  readonly badChunk: Request | Turn;
   readonly #target: Target | undefined;
   readonly #isQuiet: boolean;
 
@@ -52,13 +54,17 @@ export class PendingValue {
     this.complete = complete;
     this.#target = target;
     this.#isQuiet = isQuiet;
-    this.badChunk = this.#refuse("CLIENT_ERROR bad data chunk");
+    this.badChunk =
+      target?.isDoubtful === true ? unknownValue : this.#refuse("CLIENT_ERROR bad data chunk");
   }
 
   /** Said before the value has come, which is then dropped. */
-  refusalIn({ member }: Session): Request | undefined {
+  refusalIn({ member }: Session): Request | Turn | undefined {
     const target = this.#target;
     if (!fitsItem(target?.key.length ?? 0, this.sizeBytes)) {
+      if (target?.isDoubtful === true) {
+        return unknownValue;
+      }
       const tell = (output: Output, refusal: Refusal | undefined): void =>
         output.ascii(this.#isQuiet ? "" : (refusal?.text ?? tooLarge) + lineEnd);
       return target?.isReplaced === true
@@ -87,8 +93,21 @@ export function line(text: string): Request {
   return answerOnly((output) => output.ascii(whole));
 }
 
-const badFormat = line("CLIENT_ERROR bad command line format");
+const badFormatText = "CLIENT_ERROR bad command line format";
+const badFormat = line(badFormatText);
 const unknownCommand = line("ERROR");
+
+/** For a line whose value may have any length. What follows must not be taken for commands. */
+export const unknownValue: Turn = new Turn((session, output) => {
+  output.ascii(badFormatText + lineEnd);
+  session.end();
+});
+
+/** Undefined for a word that is no length of a value. */
+export function valueSizeOf(word: Buffer | undefined): number | undefined {
+  const sizeBytes = word && countOf(word);
+  return sizeBytes !== undefined && sizeBytes <= 0x7fff_fffd ? sizeBytes : undefined;
+}
 
 /** `text` unless the client wants no answer. */
 function quietly(isQuiet: boolean, request: Request): Request {
@@ -137,10 +156,18 @@ const flushed = { ...endings, done: "OK" };
 function storage(storing: number, comparesCas = false): TextCommand {
   const count = comparesCas ? 6 : 5;
   return {
-    wordsMin: count,
-    wordsMax: count + 1,
+    wordsMin: 4,
+    wordsMax: Number.POSITIVE_INFINITY,
     parse(words) {
-      const [, key, flagsWord, expiryWord, sizeWord, casWord] = words as readonly [
+      const isQuiet = words.length === count + 1 && endsQuiet(words);
+      const sizeBytes = valueSizeOf(words[4]);
+      // A key that is empty or has blanks moves other words to the place of the length.
+      if (sizeBytes === undefined || words.length > count + 1) {
+        return unknownValue;
+      }
+      // Memcached ignores one word more, if all else is right.
+      const isDoubtful = words.length > count && !isQuiet;
+      const [, key, flagsWord, expiryWord, , casWord] = words as readonly [
         Buffer,
         Buffer,
         Buffer,
@@ -148,20 +175,18 @@ function storage(storing: number, comparesCas = false): TextCommand {
         Buffer,
         Buffer | undefined,
       ];
-      const isQuiet = words.length > count && endsQuiet(words);
       const flags = unsigned64Of(flagsWord);
       const expirySeconds = secondsOf(expiryWord);
-      const sizeBytes = countOf(sizeWord);
-      const cas = comparesCas && casWord !== undefined ? unsigned64Of(casWord) : 0n;
+      const cas = comparesCas ? casWord && unsigned64Of(casWord) : 0n;
       if (
         key.length > keyBytesMax ||
         flags === undefined ||
         expirySeconds === undefined ||
-        sizeBytes === undefined ||
-        sizeBytes > 0x7fff_fffd ||
         cas === undefined
       ) {
-        return quietly(isQuiet, badFormat);
+        return isDoubtful
+          ? unknownValue
+          : new PendingValue(sizeBytes, isQuiet, () => quietly(isQuiet, badFormat));
       }
       const complete = (value: Buffer): Request =>
         worded(
@@ -178,7 +203,7 @@ function storage(storing: number, comparesCas = false): TextCommand {
           endings,
         );
       const isReplaced = storing === action.SET && !comparesCas;
-      return new PendingValue(sizeBytes, isQuiet, complete, { key, isReplaced });
+      return new PendingValue(sizeBytes, isQuiet, complete, { key, isReplaced, isDoubtful });
     },
   };
 }

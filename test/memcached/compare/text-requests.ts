@@ -20,7 +20,8 @@ const values = [
   "5 apples",
 ];
 const times = ["0", "0", "100", "1000000", "2592001", "-1"];
-const flags = ["0", "0", "7", "65535", "4294967295", "4294967296", "-1", "x"];
+/** Debian's memcached takes the value of a line that it refuses for commands, so none is drawn. */
+const flags = ["0", "0", "7", "65535", "4294967295", "4294967296"];
 const deltas = ["0", "1", "9", "18446744073709551615", "-1", "x", "99999999999999999999"];
 
 type Draw = <T>(list: readonly T[]) => T;
@@ -54,11 +55,7 @@ function text(rng: SeededRng, pick: Draw): string {
         `${pick(["set", "set", "add", "replace", "append", "prepend"])} ${key} ${pick(flags)} ${pick(times)}`,
       );
     case 3:
-      return stored(
-        pick,
-        `cas ${key} ${pick(flags)} 0`,
-        ` ${pick([casWord, olderCasWord, "0", "x"])}`,
-      );
+      return stored(pick, `cas ${key} ${pick(flags)} 0`, ` ${pick([casWord, olderCasWord, "0"])}`);
     case 4:
       return `incr ${key} ${pick(deltas)}\r\n`;
     case 5:
@@ -117,7 +114,6 @@ function meta(rng: SeededRng, pick: Draw): string {
         "mg a v v\r\n",
         "mg a !\r\n",
         "ms a\r\n",
-        "ms a x\r\n",
         "ms a 1 !\r\nx\r\n",
         "md a v v\r\n",
         "mg YWJj b k v\r\n",
