@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { concatBytes, portableDumpsLevel, utf8 } from "../../src/base/index.ts";
 import { savedKeys } from "../../src/redis/rdb/saved-file.ts";
 import { lengthBytes, stringBytes } from "../../src/redis/rdb/strings.ts";
-import { dumpOf, kinds } from "../../src/redis/rdb/value.ts";
+import { dumpOf, kinds, rdbValueBytes } from "../../src/redis/rdb/value.ts";
 import type { Reply } from "../../src/redis/reply.ts";
 import { apply } from "./apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "./command-world.ts";
@@ -58,6 +58,22 @@ it.each([
   world.run("RESTORE", "copy", 0, runAt(level, world, "dump", "k") as Uint8Array);
   const [group] = world.run("XINFO GROUPS copy") as Plain[][];
   expect(group?.slice(8, 10)).toEqual(["entries-read", read]);
+});
+
+it.each([
+  [portableDumpsLevel, 1],
+  [earlierLevel, 0],
+])("dumps no stream that has more entries than were added (level %i)", (level, added) => {
+  const entries = [{ id: 1n, fields: [utf8("a"), utf8("b")] }];
+  const state = { lastId: 1n, maxDeletedId: 0n, added: 0 };
+  const stream = { type: "stream", entries, state, groups: [], hasCounters: true } as const;
+  const world = new CommandWorld();
+  world.run("RESTORE", "k", 0, dumpOf(rdbValueBytes(stream, earlierLevel), 10));
+  world.run("RESTORE", "copy", 0, runAt(level, world, "dump", "k") as Uint8Array);
+  expect((world.run("XINFO STREAM copy") as Plain[]).slice(10, 12)).toEqual([
+    "entries-added",
+    added,
+  ]);
 });
 
 describe("a file of Redis 8.12", () => {

@@ -395,6 +395,8 @@ export class RdbStreamWriter {
     if (this.#entries.length > 0) {
       this.#endNode();
     }
+    // A restored dump may have claimed fewer than it had, which Redis from 8.10 on refuses.
+    const addedMin = this.#featureLevel >= portableDumpsLevel ? this.#count : 0;
     return [
       Uint8Array.of(streamKinds.withCounters),
       lengthBytes(Math.ceil(this.#count / nodeEntries)),
@@ -403,7 +405,7 @@ export class RdbStreamWriter {
       ...idAsLengths(state.lastId),
       ...idAsLengths(this.#firstId),
       ...idAsLengths(state.maxDeletedId),
-      lengthBytes(state.added),
+      lengthBytes(Math.max(state.added, addedMin)),
       lengthBytes(groups.length),
       ...groups.flat(),
     ];
