@@ -17,10 +17,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { RedisConnection } from "../../src/ctl/transfer/redis-connection.ts";
-import { writeInParts } from "../../src/ctl/transfer/redis-large-values.ts";
+import { unreadable, writeInParts } from "../../src/ctl/transfer/redis-large-values.ts";
 import { isRedisInstalled, RedisServer } from "../redis/compare/redis-server.ts";
 import {
   arrayOfRedis88,
+  bitmapOfRedis812,
   fileOfRedis812,
   fileOfValkey92,
   hashOfValkey91,
@@ -413,6 +414,10 @@ describe.skipIf(!isInstalled)("import --redis", () => {
     });
     writeFileSync(file, Buffer.from("VCS\x01\x02\x00\x01"));
     expect((await importing(file)).err).toContain("unpack it with tail -c +8 | unzstd");
+  });
+
+  it("does not blame a value that only older members refuse", async () => {
+    expect(await unreadable(bitmapOfRedis812)).toContain("needs a later version");
   });
 
   it("warns of a server that has only a part of a cluster's keys", async () => {

@@ -138,8 +138,11 @@ export async function readDump(dumped: Uint8Array): Promise<RdbValue | undefined
   }
 }
 
-/** The reason for such a value. */
+/** The reason for such a value, or for one that the members cannot read. */
 export async function unreadable(dumped: Uint8Array): Promise<string> {
+  if ((await readDump(dumped)) !== undefined) {
+    return "its value needs a later version of Quorate on all members";
+  }
   const values = (await loadFormat()).unreadableValues(dumped);
   return values === undefined ? "its value cannot be read" : `${values} cannot be imported`;
 }
