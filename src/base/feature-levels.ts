@@ -62,7 +62,8 @@
 //  29  entries share records in the logs of members, which is data format 4
 //  30  RESTORE reads dumps up to Redis 8.12 (redis/rdb/value.ts), and both widths of a length in a
 //      listpack (redis/rdb/packed-elements.ts); DUMP writes streams that Redis accepts; cjson
-//      and patterns accept what they do in Redis (redis/scripts/json-library.ts)
+//      and patterns accept what they do in Redis (redis/scripts/json-library.ts), and so do the
+//      options of RESTORE
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
