@@ -102,7 +102,8 @@ function splitStream(key: Uint8Array, stream: ValueOf<"stream">): ValueParts {
   const groups = stream.groups.map((group) =>
     isClaimed ? { ...group, pending: [], consumers: [] } : group,
   );
-  const state = { lastId: 0n, maxDeletedId: 0n, added: 0 };
+  // In a dump no group has read more than was added. XSETID puts the count right in the end.
+  const state = { lastId: 0n, maxDeletedId: 0n, added: stream.state.added };
   return {
     first: { ...stream, entries: [], state, groups },
     rest: together(streamCommands(key, isClaimed ? stream : { ...stream, groups: [] })),
