@@ -189,13 +189,13 @@ export function isComparedEvent(event: string): boolean {
   return !/^xgroup-(create|del)consumer /.test(event);
 }
 
-/** Redis before 8.12 does not tell of a string that has grown for a write which then overflows. */
-function mayLackEvent(name: string, answer: Answer): boolean {
-  return (
-    name === "bitfield" &&
-    Array.isArray(answer) &&
-    answer.some((each) => !String(each).startsWith(":"))
-  );
+/** Redis before 8.12 does not tell of a string that has grown for writes which all overflow. */
+export function lacksEvent([name = "", , ...words]: CommandLine, answer: Answer): boolean {
+  if (name.toLowerCase() !== "bitfield" || typeof answer === "string") {
+    return false;
+  }
+  const numbers = answer.filter((each) => String(each).startsWith(":"));
+  return numbers.length === words.filter((word) => word.toUpperCase() === "GET").length;
 }
 
 /** "apart": the answers mean the same, but what follows cannot be compared. */
@@ -213,7 +213,7 @@ export function judge(line: CommandLine, expected: Answer, actual: Answer): Verd
     areSame(normalizers[name] ?? (/^z|^geo/.test(name) ? scores : undefined)) ||
     isKnown(name, expected, actual)
   ) {
-    return mayLackEvent(name, expected) ? "apart" : "same";
+    return "same";
   }
   return diverging[name] !== undefined && areSame(diverging[name]) ? "apart" : "different";
 }
