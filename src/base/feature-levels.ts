@@ -64,6 +64,7 @@
 //      listpack (redis/rdb/packed-elements.ts); DUMP writes streams that Redis accepts; cjson
 //      and patterns accept what they do in Redis (redis/scripts/json-library.ts), and so do the
 //      options of RESTORE
+//  31  LMOVEM, ZMOVE, ZMOVEMEMBER and their forms that wait (redis/commands/blocking.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -116,5 +117,6 @@ export const reusedSegmentsLevel = 28;
 export const joinedEntriesLevel = 29;
 export const portableDumpsLevel = 30;
 export const conformingLuaLevel = 30;
+export const batchMovesLevel = 31;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 30;
+export const newestFeatureLevel = 31;

@@ -13,7 +13,7 @@ const largeRequestWordsMax = 100_000;
 /** What a word takes in the log beside its bytes, at least. */
 const wordOverheadBytes = 2;
 
-/** Commands that take up to so many elements as their second argument says, or the option COUNT. */
+/** Commands that take up to so many elements as their second argument says, or an option. */
 const takers = new Map<string, "second" | "option">([
   ["lpop", "second"],
   ["rpop", "second"],
@@ -22,9 +22,13 @@ const takers = new Map<string, "second" | "option">([
   ["zpopmax", "second"],
   ["lmpop", "option"],
   ["zmpop", "option"],
+  ["lmovem", "option"],
+  ["zmove", "option"],
   ["xautoclaim", "option"],
   ["xreadgroup", "option"],
 ]);
+
+const countOptions: ReadonlySet<string> = new Set(["COUNT", "EXACTLY"]);
 
 /** About so many records. */
 export function recordsOf({ name, args }: DataCommand): number {
@@ -62,7 +66,7 @@ export function hasTooManyWords(
 
 /** 0 for what is no count. */
 function countOf(args: readonly Uint8Array[], place: "second" | "option"): number {
-  const option = args.findIndex((arg) => optionOf(arg) === "COUNT");
+  const option = args.findIndex((arg) => countOptions.has(optionOf(arg)));
   const count = place === "second" ? args[1] : option < 0 ? undefined : args[option + 1];
   return count === undefined ? 0 : Math.max(0, Number(latin1(count)) || 0);
 }

@@ -61,6 +61,14 @@ export class ListElements {
     }
   }
 
+  /** What `pop` gives is to be pushed. Popping more than there are only drops the collection. */
+  expectMove(limit: number): void {
+    if (this.#collection.isWorthCounting(limit)) {
+      const { size } = this;
+      this.#collection.expect(Math.min(limit, size), limit <= size ? 2 * limit : size);
+    }
+  }
+
   /** Takes up to `limit` elements from an end; the outermost is the first. */
   pop(limit: number, isLeft: boolean): Uint8Array[] {
     if (this.#collection.isWorthCounting(limit) && limit <= this.size) {

@@ -19,6 +19,7 @@ import {
 import type { RowVisitor } from "../mvcc/contract.ts";
 import type { Collection } from "./collection.ts";
 import type { CollectionRow } from "./collection-rows.ts";
+import { packedElementsMax } from "./packed-map.ts";
 import { elementKeys } from "./passing-keys.ts";
 import { newRecord } from "./records.ts";
 import { memberTag, scanScattered, scatteredKey, scatteredName } from "./scattered.ts";
@@ -246,6 +247,25 @@ export class ScoredMembers {
     if (this.#collection.isWorthCounting(limit)) {
       const count = Math.min(limit, this.count(range) - offset);
       this.#collection.expect(count, 2 * count);
+    }
+  }
+
+  /** The same, and it is to be deleted here. */
+  expectMove(range: ScoreRange, limit: number): void {
+    if (this.#collection.isWorthCounting(limit)) {
+      const count = Math.min(limit, this.count(range));
+      // Each is looked up in the target, which counts once that is large.
+      const reads = 2 * count - packedElementsMax;
+      this.#collection.expect(reads, (count === this.size ? 2 : 4) * count);
+    }
+  }
+
+  /** What `list` has given. Deleting all costs as much as deleting one. */
+  deleteListed(members: readonly ScoredMember[]): void {
+    if (members.length === this.size) {
+      this.#collection.clear();
+    } else {
+      members.forEach((member) => this.delete(member));
     }
   }
 

@@ -248,6 +248,7 @@ const mishaps = ["none", "no room", "its user is deleted"];
 it.each(mishaps)("puts back what was taken for a gone client; mishap: %s", async (mishap) => {
   const world = await WaitingCluster.start(3);
   const { leader, follower } = world.redis.cluster;
+  const many = Array.from({ length: 400 }, (_, at) => at);
   const lines = [
     ["RPUSH k 1 2 3", "BLPOP k 0", "LRANGE k 0 -1"],
     ["RPUSH k 1 2 3", "BRPOP k 0", "LRANGE k 0 -1"],
@@ -255,6 +256,12 @@ it.each(mishaps)("puts back what was taken for a gone client; mishap: %s", async
     ["RPUSH k 1 2 3", "BLMPOP 0 1 k RIGHT COUNT 2", "LRANGE k 0 -1"],
     ["RPUSH k 1 2 3", "BLMOVE k l RIGHT LEFT 0", "LRANGE k 0 -1"],
     ["RPUSH k 1 2 3", "BRPOPLPUSH k l 0", "LRANGE k 0 -1"],
+    ["RPUSH k 1 2 3", "BLMOVEM k l LEFT LEFT 0", "LRANGE k 0 -1"],
+    ["RPUSH k 1 2 3", "BLMOVEM k l LEFT LEFT 0 COUNT 2 OBO", "LRANGE k 0 -1"],
+    ["RPUSH k 1 2 3", "BLMOVEM k l RIGHT LEFT 0 EXACTLY 2 BULK", "LRANGE k 0 -1"],
+    ["RPUSH k 1 2 3", "BLMOVEM k l RIGHT RIGHT 0 COUNT 9 BULK", "LRANGE k 0 -1"],
+    [`RPUSH k ${many.join(" ")}`, "BLMOVEM k l LEFT RIGHT 0 COUNT 300 OBO", "LRANGE k 0 -1"],
+    ["ZADD k 1 a 2.5 b 3 c", "BZMOVE k l MAX 0 COUNT 2", "ZRANGE k 0 -1 WITHSCORES"],
     ["ZADD k 1 a 2.5 b 3 c", "BZPOPMIN k 0", "ZRANGE k 0 -1 WITHSCORES"],
     ["ZADD k 1 a 2.5 b 3 c", "BZPOPMAX k 0", "ZRANGE k 0 -1 WITHSCORES"],
     ["ZADD k 1 a 2.5 b 3 c", "BZMPOP 0 1 k MIN COUNT 2", "ZRANGE k 0 -1 WITHSCORES"],

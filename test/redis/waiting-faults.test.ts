@@ -24,9 +24,25 @@ const kinds: Record<string, QueueKind> = {
     ],
     rest: "LPOP K 1000",
   },
+  "lists with batches": {
+    prepare: [],
+    waits: [
+      "BLPOP K T",
+      "BLMOVEM K L LEFT RIGHT T COUNT 2 OBO",
+      "BLMOVEM K L RIGHT LEFT T EXACTLY 2 BULK",
+      "BLMOVEM K L LEFT LEFT T EXACTLY 3 BULK",
+    ],
+    supplies: ["RPUSH K E", "RPUSH K E E", "RPUSH K E E E;LPOP K", "LMOVEM K L LEFT LEFT"],
+    rest: "LPOP K 1000",
+  },
   "sorted sets": {
     prepare: [],
-    waits: ["BZPOPMIN K T", "BZPOPMAX K L T", "BZMPOP T 2 K L MIN COUNT 2"],
+    waits: [
+      "BZPOPMIN K T",
+      "BZPOPMAX K L T",
+      "BZMPOP T 2 K L MIN COUNT 2",
+      "BZMOVE K L MAX T COUNT 2",
+    ],
     supplies: ["ZADD K 1 E", "ZADD K 1 E 2 E", "ZPOPMIN K", "RENAMENX K L"],
     rest: "ZPOPMIN K 1000",
   },
@@ -90,9 +106,9 @@ it.each(Object.entries(kinds))(
       const killed = [...life.waiters].filter(({ door }) => !door.process.alive);
       killed.forEach((waiter) => life.waiters.delete(waiter));
       for (const key of ["a", "b"]) {
-        const isAwaited = [...life.waiters].some(({ keys }) => keys.includes(key));
+        const waiters = [...life.waiters].filter(({ keys }) => keys.includes(key));
         const rest = elementsIn(await redis.run(cluster.leader, kind.rest.replace(/\bK\b/, key)));
-        expect(isAwaited ? rest : []).toEqual([]);
+        expect(waiters.some(({ takenMin }) => takenMin <= rest.length) ? rest : []).toEqual([]);
         life.taken.push(...rest);
       }
       const taken = new Set(life.taken);

@@ -38,6 +38,8 @@ interface Door {
 interface Waiter extends BlockedClient {
   readonly door: Door;
   readonly keys: readonly string[];
+  /** It goes on waiting beside fewer elements. */
+  readonly takenMin: number;
 }
 
 export function elementsIn(reply: unknown): string[] {
@@ -90,12 +92,13 @@ export class WaitingLife {
     this.#on(member, async (door) => {
       const command = commandOf(line);
       const wait = commands.get(command.name)?.waits?.(command.args) as Wait;
-      const waiter = { caller: nobody, door, keys: wait.keys.map(fromUtf8) };
+      const takenMin = wait.isExact === true ? (wait.wanted as number) : 1;
+      const waiter = { caller: nobody, door, keys: wait.keys.map(fromUtf8), takenMin };
       this.waiters.add(waiter);
       const reply = await door.blocked.run(waiter, command, wait);
       door.failedWaits += reply instanceof ErrorReply ? 1 : 0;
       this.waiters.delete(waiter);
-      if (!line.startsWith("BLMOVE")) {
+      if (!line.includes("MOVE")) {
         this.taken.push(...elementsIn(plain(reply ?? null)));
       }
     });
@@ -108,7 +111,8 @@ export class WaitingLife {
       const replies = data.run(nobody, batch);
       blocked.supply(batch);
       this.#unknown += line.includes("POP") ? 1 : 0;
-      this.taken.push(...elementsIn((await replies).map(plain)));
+      const given = elementsIn((await replies).map(plain));
+      this.taken.push(...(line.includes("MOVE") ? [] : given));
       this.#unknown -= line.includes("POP") ? 1 : 0;
       this.acknowledged.push(...elementsIn(line));
     });

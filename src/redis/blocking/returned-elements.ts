@@ -1,20 +1,15 @@
 // Puts back what a command took for a client that had gone, or had got a timeout: somebody else
 // shall get it. The member does so in its own name, since the client may have lost its rights.
 
-import { equalBytes, system, utf8 } from "../../base/index.ts";
+import { system, utf8 } from "../../base/index.ts";
 import { doubleBytes, latin1 } from "../commands/arguments.ts";
 import { isLeftEnd } from "../commands/lists.ts";
 import type { DataAccess, DataCommand, Happened } from "../data-access.ts";
 import { errorReplyOf } from "../errors.ts";
 import type { DoubleReply, Reply } from "../reply.ts";
+import { moveBack, undoOf } from "./returned-moves.ts";
 
 type Scored = readonly [member: Uint8Array, score: DoubleReply];
-
-/** Tries to move an element back while others change the list in which it is. */
-const movesMax = 10;
-
-const left = utf8("LEFT");
-const right = utf8("RIGHT");
 
 /** `popped` are the elements, the outermost first. */
 function push(
@@ -76,15 +71,12 @@ export class ReturnedElements {
 
   /** `reply` is what the command gave, no error. */
   add(command: DataCommand, reply: Reply): void {
-    const { name, args, databaseIndex } = command;
-    if (name !== "blmove" && name !== "brpoplpush") {
+    const undo = undoOf(command, reply);
+    if (undo === undefined) {
       this.#addPop(command, reply);
-      return;
+    } else {
+      moveBack(this.#data, command.databaseIndex, undo).catch(errorReplyOf);
     }
-    const [source, target, from, to] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
-    const ends = name === "blmove" ? [to, from] : [left, right];
-    const move = { databaseIndex, name: "lmove", args: [target, source, ...ends], isReturn: true };
-    moveBack(this.#data, move, reply as Uint8Array).catch(errorReplyOf);
   }
 
   /** Of clients that have got a timeout. What was moved stays: they may have found it already. */
@@ -108,19 +100,5 @@ export class ReturnedElements {
   /** The last one first, which restores the order of a list. */
   async #send(): Promise<void> {
     await this.#data.run(system, this.#commands.splice(0).reverse());
-  }
-}
-
-/** Only while the element still stands where it was put: else somebody has it. */
-async function moveBack(data: DataAccess, move: DataCommand, element: Uint8Array): Promise<void> {
-  const [list, , end] = move.args as [Uint8Array, Uint8Array, Uint8Array];
-  const look = { ...move, name: "lindex", args: [list, utf8(isLeftEnd(end) ? "0" : "-1")] };
-  for (let moves = 0; moves < movesMax; moves++) {
-    const watched = await data.watch(system, move.databaseIndex, [list]);
-    const [there] = await data.run(system, [look]);
-    const isThere = there instanceof Uint8Array && equalBytes(there, element);
-    if (!isThere || (await data.transact(system, [move], watched)) !== undefined) {
-      return;
-    }
   }
 }

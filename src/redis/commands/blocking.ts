@@ -1,12 +1,14 @@
 // Pops that wait for an element: BLPOP, BLMOVE, BZPOPMIN and the like. What is executed here takes
 // what is there now, as in a transaction or a script. The waiting is done in ../blocking.
 
-import { utf8 } from "../../base/index.ts";
+import { batchMovesLevel, equalBytes, utf8 } from "../../base/index.ts";
 import { DoubleReply, ErrorReply, nullArray, type Reply } from "../reply.ts";
 import { floatOf, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext, Wait } from "./command.ts";
 import { isLeftEnd, lmpop, moveElement, popFrom } from "./lists.ts";
+import { moveElements, parseListBatch, parseListEnds } from "./lists-moves.ts";
 import { numberedKeysAt, parseNumberedKeys, parsePopCount } from "./numbered-keys.ts";
+import { moveFromEnd, parseMoveCount } from "./sorted-sets-moves.ts";
 import { isMaxEnd, popMembers, zmpop } from "./sorted-sets-sample.ts";
 
 type Args = readonly Uint8Array[];
@@ -136,6 +138,53 @@ function moveCommand(
   };
 }
 
+/** BLMOVEM source target from to timeout, then how many. */
+const listBatchCommand: Command = {
+  name: "blmovem",
+  arity: -6,
+  group: "list",
+  flags: ["write", "denyoom", "blocking"],
+  keys: [1, 2, 1],
+  featureLevel: batchMovesLevel,
+  waits(args): Wait {
+    parseListEnds(args);
+    const timeoutMs = parseTimeout(args[4]);
+    const { count: wanted, isExact } = parseListBatch(args.slice(5));
+    const keys = args.slice(0, 1);
+    return { timeoutMs, keys, type: "list", wanted, isExact, argsFor: () => args };
+  },
+  execute(context, args) {
+    const ends = parseListEnds(args);
+    parseTimeout(args[4]);
+    return moveElements(context, args, ends, parseListBatch(args.slice(5)));
+  },
+};
+
+/** BZMOVE source target end timeout, then how many. */
+const memberBatchCommand: Command = {
+  name: "bzmove",
+  arity: -5,
+  group: "sortedset",
+  flags: ["write", "denyoom", "blocking"],
+  keys: [1, 2, 1],
+  featureLevel: batchMovesLevel,
+  waits(args): Wait | undefined {
+    const [source, target, end, timeout] = args as [Uint8Array, Uint8Array, ...Args];
+    isMaxEnd(end);
+    const timeoutMs = parseTimeout(timeout);
+    const wanted = parseMoveCount(args.slice(4));
+    // Nothing ever moves from a key to itself.
+    return equalBytes(source, target)
+      ? undefined
+      : { timeoutMs, keys: [source], type: "zset", wanted, argsFor: () => args };
+  },
+  execute(context, args) {
+    const isMax = isMaxEnd(args[2]);
+    parseTimeout(args[3]);
+    return moveFromEnd(context, args, isMax, args.slice(4));
+  },
+};
+
 export const blockingCommands: readonly Command[] = [
   popCommand("blpop", "list", popElement(true)),
   popCommand("brpop", "list", popElement(false)),
@@ -145,4 +194,6 @@ export const blockingCommands: readonly Command[] = [
   popManyCommand("bzmpop", "zset", zmpop, isMaxEnd),
   moveCommand("blmove", 6, (args) => [isLeftEnd(args[2]), isLeftEnd(args[3])]),
   moveCommand("brpoplpush", 4, () => [false, true]),
+  listBatchCommand,
+  memberBatchCommand,
 ];

@@ -82,6 +82,11 @@ export interface Wait {
   /** How many elements the command takes at most; 1 unless told. */
   readonly wanted?: number;
   /**
+   * For a command on a list that takes `wanted` elements or none. Its clients stand in a line for
+   * that number, where they hold up nobody who would take fewer.
+   */
+  readonly isExact?: boolean;
+  /**
    * For entries that are given to one consumer of a group: the group, one character for each byte
    * of its name. Its clients stand in a line of their own. Without it, every client gets all
    * entries of a stream.

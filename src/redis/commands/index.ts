@@ -14,6 +14,7 @@ import { hyperLogLogCommands } from "./hyperloglog.ts";
 import { keyCommands } from "./keys.ts";
 import { lcsCommand } from "./lcs.ts";
 import { listCommands } from "./lists.ts";
+import { listMoveCommand } from "./lists-moves.ts";
 import { listInsertionCommand, listRemovalCommand } from "./lists-search.ts";
 import { publishingCommands } from "./publishing.ts";
 import { scriptCommands, storeScriptCommand } from "./scripts.ts";
@@ -21,6 +22,7 @@ import { setCommands } from "./sets.ts";
 import { sortCommands } from "./sort.ts";
 import { limitedRemovalCommand } from "./sorted-sets-by-range.ts";
 import { sortedSetCommands } from "./sorted-sets.ts";
+import { sortedSetMoveCommands } from "./sorted-sets-moves.ts";
 import { boundedCounterCommand } from "./strings-bounded.ts";
 import { conditionalStringCommands } from "./strings-conditional.ts";
 import { streamCommands } from "./streams.ts";
@@ -40,10 +42,12 @@ const families: readonly (readonly Command[])[] = [
   keyCommands,
   [lcsCommand],
   listCommands,
+  [listMoveCommand],
   scriptCommands,
   setCommands,
   sortCommands,
   sortedSetCommands,
+  sortedSetMoveCommands,
   [boundedCounterCommand],
   conditionalStringCommands,
   streamCommands,

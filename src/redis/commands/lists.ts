@@ -11,12 +11,12 @@ import { filledBy } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
-function listOf({ database }: CommandContext, key: Uint8Array): ListElements {
+export function listOf({ database }: CommandContext, key: Uint8Array): ListElements {
   return new ListElements(database.collection(key, "list"));
 }
 
 /** Tells that elements of a list are gone, and the key with the last one. */
-function notifyRemoval(
+export function notifyRemoval(
   { notify }: CommandContext,
   event: string,
   key: Uint8Array,

@@ -39,12 +39,18 @@ export function parsePopCount(args: readonly Uint8Array[]): number {
   if (value === undefined || optionOf(option) !== "COUNT") {
     throw new ErrorReply(syntaxError);
   }
-  const count = parseCount(value, countNotAboveZero);
-  if (count < 1) {
-    throw new ErrorReply(countNotAboveZero);
-  }
+  const count = parsePositiveCount(value);
   if (args.length > 2) {
     throw new ErrorReply(syntaxError);
+  }
+  return count;
+}
+
+/** Throws ErrorReply, with `fault` also for what is no integer. */
+export function parsePositiveCount(arg: Uint8Array, fault: string = countNotAboveZero): number {
+  const count = parseCount(arg, fault);
+  if (count < 1) {
+    throw new ErrorReply(fault);
   }
   return count;
 }

@@ -13,7 +13,7 @@ import { inSlices } from "./long-reads.ts";
 type Args = readonly Uint8Array[];
 
 const notANumber = "ERR resulting score is not a number (NaN)";
-const bothExist = "ERR XX and NX options at the same time are not compatible";
+export const bothExist = "ERR XX and NX options at the same time are not compatible";
 const bothCompare = "ERR GT, LT, and/or NX options at the same time are not compatible";
 const oneIncrement = "ERR INCR option supports a single increment-element pair";
 
@@ -78,7 +78,7 @@ function nextScore(
 }
 
 /** Writes it if it differs; returns what happened. */
-function place(
+export function place(
   members: ScoredMembers,
   member: Uint8Array,
   old: number | undefined,

@@ -3,8 +3,8 @@
 //
 // A client gets a ticket when it has found nothing and begins to wait. Tickets rise in the order of
 // the log. A client stands with its ticket in the line of each of its keys. It may take something
-// when that leaves enough for all before it. Clients that wait for other types, or in other
-// consumer groups, stand in lines of their own.
+// when that leaves enough for all before it. Clients that wait for other types, in other
+// consumer groups, or for an exact number of elements stand in lines of their own.
 //
 // The places of one member are kept together, so that all of them can be given up at once. That
 // happens when the member has been started again, and when others have found that it does not take
@@ -51,7 +51,7 @@ export interface LineState extends Line {
   readonly available: number;
 }
 
-/** How much a key holds for a line. Streams must exist, and their groups. */
+/** How many elements the clients of a line can take. Streams must exist, and their groups. */
 export type Content = number | "otherType" | "noGroup";
 
 export interface LineNews {
@@ -70,13 +70,14 @@ const tooManyPlaces = new ErrorReply("ERR too many clients of this member wait f
 const membersKey = utf8("members");
 const placesPrefix = utf8("places ");
 const streamPurpose = "stream ";
+const batchPurpose = "list of ";
 /** Above all tickets. */
 const ticketEnd = Number.MAX_SAFE_INTEGER;
 
 /** Undefined for clients that all get the same: they stand in no line. */
-export function purposeOf({ type, consumerGroup }: Wait): string | undefined {
+export function purposeOf({ type, consumerGroup, wanted = 1, isExact }: Wait): string | undefined {
   if (type !== "stream") {
-    return type;
+    return isExact === true && wanted > 1 ? `${batchPurpose}${wanted}` : type;
   }
   return consumerGroup === undefined ? undefined : `${streamPurpose}${consumerGroup}`;
 }
@@ -88,6 +89,11 @@ export function arePlacesTooLarge({ keys, consumerGroup = "" }: Wait): boolean {
 
 function isOfStream({ purpose }: Line): boolean {
   return purpose.startsWith(streamPurpose);
+}
+
+/** So many elements must be there for each client of the line. */
+function batchSizeOf({ purpose }: Line): number {
+  return purpose.startsWith(batchPurpose) ? Number(purpose.slice(batchPurpose.length)) : 1;
 }
 
 /** Of the line of a consumer group. */
@@ -148,7 +154,7 @@ export class WaitingLines {
   /** Whether a client may take up to `wanted` of the `available` elements. */
   isTurnOf(ticket: number, line: Line, available: number, wanted: number): boolean {
     const before = this.#before(ticket, line);
-    return before === 0 || before + wanted <= available;
+    return before === 0 || before * batchSizeOf(line) + wanted <= available;
   }
 
   /** The first place of each member that has one, the first of all in front. */
@@ -178,7 +184,7 @@ export class WaitingLines {
             rowOf(line, 0),
             rowOf(line, next?.ticket ?? ticketEnd),
           );
-    const turns = Math.min(available, inRow);
+    const turns = Math.min(available / batchSizeOf(line), inRow);
     return { databaseIndex, key, purpose, first, nextTicket: next?.ticket, turns, available };
   }
 
@@ -266,7 +272,8 @@ export class WaitingLines {
       return "otherType";
     }
     if (type === "list") {
-      return new ListElements(database.collection(key, type)).size;
+      const { size } = new ListElements(database.collection(key, type));
+      return size - (size % batchSizeOf(line));
     }
     if (type === "zset") {
       return scoredMembers(database, key).size;

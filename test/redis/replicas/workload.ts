@@ -10,6 +10,8 @@ import { type Draw, type Template, templatesOf } from "../compare/templates.ts";
 const fields = "FIELDS 2 <member> <member>";
 const ids = "IDS 2 <id> <id>";
 const references = "[KEEPREF|DELREF|ACKED]";
+const listEnds = "{LEFT|RIGHT} {LEFT|RIGHT}";
+const listBatch = "[{COUNT|EXACTLY} {<count>|200} {OBO|BULK}]";
 /** Of "return(1)". */
 const sha1 = "930269f31393d0be681588b6ab08dccee7d6bb67";
 
@@ -21,6 +23,11 @@ const furtherTexts = [
   "BZMPOP 0 1 <zset> MAX [COUNT <count>]",
   "BLMOVE <list> <list> LEFT RIGHT 0",
   "BRPOPLPUSH <list> <list> 0",
+  `LMOVEM <list> <list> ${listEnds} ${listBatch}`,
+  `BLMOVEM <list> <list> ${listEnds} 0 ${listBatch}`,
+  "ZMOVE <zset> <zset> {MIN|MAX|BYSCORE <bound> <bound>} [COUNT {<count>|200}]",
+  "BZMOVE <zset> <zset> {MIN|MAX} 0 [COUNT <count>]",
+  "ZMOVEMEMBER <zset> <zset> [NX|XX] MEMBERS 2 <member> <member>",
   "DBSIZE",
   "DUMP <key>",
   "RESTORE <key> 0 <value> REPLACE",
