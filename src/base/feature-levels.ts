@@ -64,7 +64,8 @@
 //      listpack (redis/rdb/packed-elements.ts); DUMP writes streams that Redis accepts; cjson
 //      and patterns accept what they do in Redis (redis/scripts/json-library.ts), and so do the
 //      options of RESTORE
-//  31  LMOVEM, ZMOVE, ZMOVEMEMBER and their forms that wait (redis/commands/blocking.ts)
+//  31  LMOVEM, ZMOVE, ZMOVEMEMBER and their forms that wait (redis/commands/blocking.ts); MAXCOUNT
+//      and MAXSIZE (redis/commands/streams-read-budget.ts); SUNIONCARD and SDIFFCARD
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -118,5 +119,7 @@ export const joinedEntriesLevel = 29;
 export const portableDumpsLevel = 30;
 export const conformingLuaLevel = 30;
 export const batchMovesLevel = 31;
+export const readBudgetLevel = 31;
+export const setCountsLevel = 31;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 31;

@@ -106,7 +106,7 @@ function isBeyond(level: number, command: Command, args: readonly Uint8Array[]):
   const { featureLevel = 0, laterOptions } = command;
   return (
     level < featureLevel ||
-    (laterOptions !== undefined && level < laterOptions.featureLevel && laterOptions.areUsed(args))
+    laterOptions?.some((options) => level < options.featureLevel && options.areUsed(args)) === true
   );
 }
 

@@ -6,7 +6,7 @@
 
 import { utf8 } from "../base/index.ts";
 import { parseAutomaticOptions } from "./commands/streams-pending.ts";
-import { parseStreamRead } from "./commands/streams-read.ts";
+import { limitOf, parseStreamRead } from "./commands/streams-read-options.ts";
 import type { DataCommand } from "./data-access.ts";
 import type { Reply } from "./reply.ts";
 import { type Run, StepSize } from "./step-size.ts";
@@ -33,7 +33,8 @@ export function deliverFewer(
   if (name !== "xreadgroup") {
     return undefined;
   }
-  const { keys, count, isAcknowledged } = parseStreamRead(args, true);
+  const read = parseStreamRead(args, true);
+  const { keys, isAcknowledged } = read;
   const most = (stepMax * (isAcknowledged ? readsPerPending : 1)) / keys.length;
-  return withCount(args.length - 2 * keys.length - 1, count || Number.POSITIVE_INFINITY, most);
+  return withCount(args.length - 2 * keys.length - 1, limitOf(read), most);
 }

@@ -36,6 +36,43 @@ it.each([
   expect(String(plain(apply(world, request, 24).replies))).toContain(text);
 });
 
+const ofLevel31 = [
+  ["XREAD MAXCOUNT 1 STREAMS s 0", "syntax error"],
+  ["XREADGROUP GROUP g c MAXSIZE 1 STREAMS s >", "syntax error"],
+  ["XREADGROUP GROUP g c CLAIM 1 MAXCOUNT 1 STREAMS s >", "syntax error"],
+  ["EVAL return(redis.call('LMOVEM','a','b','LEFT','LEFT')) 0", "Unknown Redis command"],
+  ["EVAL return(redis.call('BZMOVE','a','b','MIN',0)) 0", "Unknown Redis command"],
+  ["EVAL return(redis.call('SUNIONCARD',1,'a')) 0", "Unknown Redis command"],
+] as const;
+
+it.each(ofLevel31)("%s fails as before at level 30", (line, text) => {
+  const world = new CommandWorld();
+  world.run("XGROUP CREATE s g 0 MKSTREAM");
+  const request = { commands: [commandOf(line)] };
+  expect(String(plain(apply(world, request).replies))).not.toContain("ERR");
+  expect(String(plain(apply(world, request, 30).replies))).toContain(text);
+});
+
+it("keeps what is of level 31 out of the log while a member knows level 30 only", async () => {
+  const redis = await RedisCluster.start(3, { olderMembers: 1, olderLevel: 30 });
+  const newer = redis.cluster.world.members[1] as SimMember;
+  const later = [
+    "LMOVEM a b LEFT LEFT",
+    "BLMOVEM a b LEFT LEFT 0",
+    "ZMOVE a b MIN",
+    "BZMOVE a b MIN 0",
+    "ZMOVEMEMBER a b MEMBERS 1 m",
+    "SUNIONCARD 1 a",
+    "SDIFFCARD 1 a",
+    "XREAD MAXCOUNT 1 STREAMS s 0",
+    "XREADGROUP GROUP g c CLAIM 1 MAXSIZE 1 STREAMS s >",
+  ];
+  expect(await redis.run(newer, "INCR n", ...later)).toEqual([
+    1,
+    ...later.map(() => expect.stringContaining("all members are upgraded")),
+  ]);
+});
+
 it.each(["'xgroup','destroy','s','g'", "'hexpire','h',1,'fields',1,'a'"])(
   "refuses a script's %s at the quota as before at level 25",
   (words) => {

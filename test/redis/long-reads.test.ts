@@ -18,141 +18,8 @@ import {
 } from "../../src/redis/reply.ts";
 import { StreamGroup } from "../../src/types/stream-groups.ts";
 import { plain } from "./command-world.ts";
+import { changes, each, filling, numbers, reads, size } from "./long-read-lines.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
-
-const size = 1_000;
-const numbers = Array.from({ length: size }, (_, at) => at);
-const each = (word: (at: number) => string): string => numbers.map(word).join(" ");
-const some = (word: (at: number) => number | string): string =>
-  numbers.slice(0, 120).map(word).join(" ");
-
-const filling = [
-  `MSET ${each((at) => `key${at} v${at}`)}`,
-  `HSET hash ${each((at) => `f${at} v${at}`)}`,
-  `RPUSH list ${each((at) => `e${at}`)}`,
-  `SADD set ${each((at) => `m${at}`)}`,
-  `SADD even ${each((at) => `m${2 * at}`)}`,
-  `SADD few ${numbers
-    .slice(0, 140)
-    .map((at) => `m${9 * at}`)
-    .join(" ")}`,
-  "SADD tiny m18 m4 other",
-  `ZADD zset ${each((at) => `${at / 4} m${at}`)} inf last`,
-  `RPUSH ids ${each((at) => String((at * 7) % 900))}`,
-  `MSET ${each((at) => `weight${at % 950} ${at % 13}`)}`,
-  `GEOADD geo ${each((at) => `${(at % 40) / 10} ${Math.floor(at / 40) / 10} p${at}`)}`,
-  ...numbers.map((at) => `XADD stream ${at + 1}-0 f v${at} g ${"w".repeat(at % 3)}`),
-  "XGROUP CREATE stream group 0",
-  "XREADGROUP GROUP group consumer COUNT 150 STREAMS stream >",
-  "XREADGROUP GROUP group other COUNT 350 STREAMS stream >",
-  "XGROUP CREATECONSUMER stream group lazy",
-  `XCLAIM stream group third 0 ${some((at) => 3 * at + 2)} IDLE 500000 JUSTID`,
-  `XCLAIM stream group consumer 0 ${some((at) => 4 * at + 1)} IDLE 400000 RETRYCOUNT 70`,
-  // Its entries are gone, and still pending.
-  ...numbers.slice(0, 120).map((at) => `XADD trimmed ${at + 1}-0 f v`),
-  "XGROUP CREATE trimmed group 0",
-  "XREADGROUP GROUP group consumer STREAMS trimmed >",
-  "XTRIM trimmed MAXLEN 0",
-  "XNACK trimmed group FATAL IDS 2 9 4",
-  "XADD crowded 1-0 f v",
-  "XADD crowded 2-0 f v",
-  "XGROUP CREATE crowded group 0",
-  ...numbers.slice(0, 300).map((at) => `XGROUP CREATECONSUMER crowded group c${at}`),
-  ...["c7", "c99"].map((name) => `XREADGROUP GROUP group ${name} COUNT 1 STREAMS crowded >`),
-  `HSET timed ${each((at) => `f${at} v${at}`)}`,
-  ...[3, 7].map((by) => `HEXPIRE timed ${by * 1_000} FIELDS 120 ${some((at) => `f${by * at}`)}`),
-];
-
-const changes = [
-  `MSET ${each((at) => `key${2 * at} other`)}`,
-  `DEL ${each((at) => `key${3 * at}`)}`,
-  `HSET hash ${each((at) => `f${2 * at} other`)}`,
-  `HDEL hash ${each((at) => `f${3 * at}`)}`,
-  "LPOP list 400",
-  "LSET list 500 other",
-  "DEL set",
-  "ZPOPMAX zset 300",
-  "XTRIM stream MAXLEN 100",
-  "XGROUP DESTROY stream group",
-  "DEL trimmed timed crowded",
-  "LTRIM ids 100 700",
-  `MSET ${each((at) => `weight${at} 0`)}`,
-  "ZPOPMIN geo 500",
-  "SADD even m1 m3",
-];
-
-const reads = [
-  "KEYS key*",
-  `MGET ${each((at) => `key${at}`)} missing hash`,
-  "HGETALL hash",
-  "HKEYS hash",
-  "HVALS hash",
-  `HMGET hash ${each((at) => `f${at + 5}`)}`,
-  `HMGET list ${each((at) => `f${at}`)}`,
-  "LRANGE list 3 -4",
-  "SMEMBERS set",
-  `SMISMEMBER set ${each((at) => `m${at + 5}`)}`,
-  ...["SUNION", "SINTER", "SDIFF"].map((name) => `${name} set even few`),
-  "SUNION tiny set",
-  // The others are too large to be merged with the first.
-  "SINTER set few even even",
-  "SDIFF few set even even",
-  "ZRANGE zset 0 -1 WITHSCORES",
-  "ZRANGE zset +inf 2 BYSCORE REV LIMIT 7 900",
-  `ZMSCORE zset ${each((at) => `m${at + 5}`)}`,
-  "XRANGE stream - +",
-  "XREVRANGE stream 990 - COUNT 900",
-  "XREAD STREAMS stream missing 5 0",
-  ...["hash", "list", "set", "zset", "stream", "trimmed", "timed"].map((key) => `DUMP ${key}`),
-  "XINFO STREAM stream FULL COUNT 0",
-  "XINFO STREAM stream FULL COUNT 100",
-  "XINFO STREAM trimmed FULL COUNT 0",
-  "XINFO STREAM crowded FULL",
-  "XPENDING crowded group",
-  "DUMP crowded",
-  `EXISTS ${each((at) => `key${at + 5}`)} key7`,
-  "LPOS ids 800",
-  "LPOS ids 800 RANK -1",
-  ...["RANK 2", "COUNT 0 MAXLEN 950", "RANK -1 COUNT 0"].map(
-    (options) => `LPOS ids 350 ${options}`,
-  ),
-  "LPOS ids 7 RANK 2",
-  "LPOS ids 63 RANK -2",
-  "LPOS list missing MAXLEN 701",
-  "SORT ids",
-  "SORT ids DESC LIMIT 10 30",
-  "SORT list",
-  "SORT_RO list ALPHA DESC",
-  "SORT ids BY weight* GET # GET key* GET hash->*",
-  "SORT ids ALPHA BY key*9 DESC",
-  "SORT set ALPHA LIMIT 990 20",
-  ...["list", "set", "zset"].flatMap((key) => [
-    `SORT ${key} BY none LIMIT 7 800`,
-    `SORT ${key} BY none DESC LIMIT 7 999`,
-  ]),
-  "ZUNION 4 zset tiny even missing WEIGHTS 0 2 -1 1 WITHSCORES",
-  "ZUNION 2 geo set AGGREGATE MAX",
-  "ZINTER 2 few zset WEIGHTS 2 3 AGGREGATE COUNT WITHSCORES",
-  "ZINTER 2 set zset AGGREGATE COUNT WITHSCORES",
-  "ZINTER 3 zset set even WEIGHTS 0.5 2 3 WITHSCORES",
-  "ZINTER 1 zset WEIGHTS 0 WITHSCORES",
-  "ZDIFF 3 zset tiny even WITHSCORES",
-  // The others are too large to be read whole.
-  "ZINTER 4 few zset set even WEIGHTS 1 -2 3 4 AGGREGATE MIN WITHSCORES",
-  "ZDIFF 5 few tiny even even zset",
-  "ZINTERCARD 2 zset even",
-  "ZINTERCARD 3 zset set few LIMIT 110",
-  "SINTERCARD 2 set even",
-  "SINTERCARD 2 set even LIMIT 90",
-  "SRANDMEMBER set 1000",
-  "HRANDFIELD hash 5000 WITHVALUES",
-  "ZRANDMEMBER zset 5000 WITHSCORES",
-  "GEOSEARCH geo FROMLONLAT 2 1 BYRADIUS 150 km",
-  "GEOSEARCH geo FROMMEMBER p500 BYBOX 200 100 km DESC COUNT 20 WITHDIST WITHCOORD",
-  "GEORADIUS_RO geo 2 1 150 km COUNT 200 ANY WITHHASH",
-  `GEOPOS geo ${each((at) => `p${at + 5}`)}`,
-  `GEOHASH geo ${each((at) => `p${at + 5}`)}`,
-];
 
 /** Keys that take long to fill. */
 const costly = ["stream", "trimmed", "crowded", "timed", "geo", "hash", "zset", "ids"];
@@ -321,6 +188,10 @@ it.each([
   "LPOS list e50",
   "LPOS list e950 RANK -1",
   "SINTERCARD 2 set even LIMIT 5",
+  "SUNIONCARD 2 set even LIMIT 1000",
+  "SUNIONCARD 2 set none",
+  "SDIFFCARD 2 set even LIMIT 5",
+  "SDIFFCARD 2 set few LIMIT 800",
   "GEOSEARCH geo FROMLONLAT 2 1 BYRADIUS 150 km COUNT 2 ANY",
   "SORT list BY none LIMIT 500 10",
   "XPENDING stream group IDLE 300000 - + 10",

@@ -39,6 +39,34 @@ it("combines sets", () => {
   expect(world.run("SINTER none text")).toMatch(/^WRONGTYPE/);
 });
 
+it.each([20, 600])("counts unions and differences of sets with %i members", (size) => {
+  const world = new CommandWorld();
+  const from = (first: number) => Array.from({ length: size }, (_, at) => first + at);
+  world.run("SADD", "a", ...from(0));
+  world.run("SADD", "b", ...from(5));
+  world.run("SET text x");
+  const replies = {
+    "SUNIONCARD 3 a none b": size + 5,
+    "SUNIONCARD 2 a a APPROX LIMIT 0": size,
+    "SUNIONCARD 2 a b LIMIT 3": 3,
+    [`SUNIONCARD 2 a b LIMIT ${size + 2}`]: size + 2,
+    "SUNIONCARD 1 none": 0,
+    "SDIFFCARD 2 a b": 5,
+    "SDIFFCARD 2 a b LIMIT 2": 2,
+    "SDIFFCARD 2 a b LIMIT 9": 5,
+    "SDIFFCARD 3 a none a": 0,
+    "SDIFFCARD 2 a none": size,
+    "SDIFFCARD 2 none a": 0,
+    "SDIFFCARD 1 a APPROX": "ERR syntax error",
+    "SUNIONCARD 1 a LIMIT -1": "ERR LIMIT can't be negative",
+    "SUNIONCARD 2 a text LIMIT 1": expect.stringMatching(/^WRONGTYPE/),
+    "SDIFFCARD 2 none text": expect.stringMatching(/^WRONGTYPE/),
+  };
+  const runAll = () => Object.keys(replies).map((line) => world.run(line));
+  expect(runAll()).toEqual(Object.values(replies));
+  expect(world.together(runAll)).toEqual(Object.values(replies));
+});
+
 it("chooses members at random, small and large", () => {
   const world = new CommandWorld();
   for (const size of [20, 300]) {

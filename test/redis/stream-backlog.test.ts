@@ -48,8 +48,9 @@ it.each([
   [0, "c"],
   [1, "c COUNT 1000000"],
   [2, "c BLOCK 0"],
-])("delivers each entry once through member %i to %s", async (index, reader) => {
-  const client = await clientOf(index, `XGROUP CREATE x g${index} 0`);
+  [3, "c MAXCOUNT 1000000 MAXSIZE 1000000000"],
+])("delivers each entry once in group %i to %s", async (index, reader) => {
+  const client = await clientOf(index % 3, `XGROUP CREATE x g${index} 0`);
   const line = `XREADGROUP GROUP g${index} ${reader} STREAMS x >`;
   const replies = await Promise.all([client.send(line), client.send(line)]);
   expect(replies.map(idsIn)).toEqual([ids.slice(0, 4_000), ids.slice(4_000)]);

@@ -17,6 +17,7 @@ const lines = [
   ...["HDEL h [a]", "HEXPIRE h 9 FIELDS # [a]", "HGETDEL h FIELDS # [a]", "SADD s [a]"],
   ...["SREM s [a]", "SMISMEMBER s [a]", "SUNION [s]", "SINTER [s]", "SDIFF [s]"],
   ...["SUNIONSTORE d [s]", "SINTERSTORE d [s]", "SDIFFSTORE d [s]", "SINTERCARD # [s]"],
+  ...["SUNIONCARD # [s]", "SDIFFCARD # [s]", "ZMOVEMEMBER z d MEMBERS # [a]"],
   ...["ZADD z [1 a]", "ZREM z [a]", "ZMSCORE z [a]", "ZMPOP # [z] MIN", "ZUNION # [z]"],
   ...["ZINTER # [z]", "ZDIFF # [z]", "ZUNIONSTORE d # [z]", "ZINTERSTORE d # [z]"],
   ...["ZDIFFSTORE d # [z]", "ZINTERCARD # [z]", "GEOPOS z [a]", "XADD x * [a 1]", "XDEL x [1-1]"],

@@ -247,10 +247,12 @@ export const bitmapCommands: readonly Command[] = [
     group,
     flags: ["write", "denyoom"],
     keys: [2, -1, 1],
-    laterOptions: {
-      featureLevel: furtherBitOperatorsLevel,
-      areUsed: ([operator]) => laterOperators.some((each) => each === optionOf(operator)),
-    },
+    laterOptions: [
+      {
+        featureLevel: furtherBitOperatorsLevel,
+        areUsed: ([operator]) => laterOperators.some((each) => each === optionOf(operator)),
+      },
+    ],
     execute: bitop,
   },
 ];

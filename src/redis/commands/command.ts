@@ -124,6 +124,16 @@ export interface StoredResult {
   readonly copied?: Copied;
 }
 
+/**
+ * Options that need a later level than their command. Below it `execute` fails in the log as
+ * earlier versions do, so the member tells the cause before.
+ */
+export interface LaterOptions {
+  readonly featureLevel: number;
+  /** Must not throw. */
+  areUsed(args: readonly Uint8Array[]): boolean;
+}
+
 export interface Command {
   /** In lower case. */
   readonly name: string;
@@ -140,14 +150,7 @@ export interface Command {
   readonly keysOf?: (args: readonly Uint8Array[]) => readonly Uint8Array[];
   /** Versions below this level do not know it, and would stop at it in the log. */
   readonly featureLevel?: number;
-  /**
-   * Options of a write that need a later level. Below it `execute` fails as earlier versions do,
-   * so the member tells the cause before. `areUsed` must not throw.
-   */
-  readonly laterOptions?: {
-    readonly featureLevel: number;
-    areUsed(args: readonly Uint8Array[]): boolean;
-  };
+  readonly laterOptions?: readonly LaterOptions[];
   /** Their arities, by their names in upper case. */
   readonly subcommands?: Readonly<Record<string, number>>;
   /**

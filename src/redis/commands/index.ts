@@ -19,6 +19,7 @@ import { listInsertionCommand, listRemovalCommand } from "./lists-search.ts";
 import { publishingCommands } from "./publishing.ts";
 import { scriptCommands, storeScriptCommand } from "./scripts.ts";
 import { setCommands } from "./sets.ts";
+import { setCountCommands } from "./sets-counts.ts";
 import { sortCommands } from "./sort.ts";
 import { limitedRemovalCommand } from "./sorted-sets-by-range.ts";
 import { sortedSetCommands } from "./sorted-sets.ts";
@@ -45,6 +46,7 @@ const families: readonly (readonly Command[])[] = [
   [listMoveCommand],
   scriptCommands,
   setCommands,
+  setCountCommands,
   sortCommands,
   sortedSetCommands,
   sortedSetMoveCommands,

@@ -9,15 +9,13 @@ import {
   SetMembers,
   unionOf,
 } from "../../types/index.ts";
-import { ErrorReply, type Reply, SetReply } from "../reply.ts";
-import { latin1, optionOf, parseCount, syntaxError } from "./arguments.ts";
-import { countLarge } from "./combined-count.ts";
+import { type Reply, SetReply } from "../reply.ts";
+import { latin1 } from "./arguments.ts";
 import { inPlaceOf, noteStored } from "./combined-in-place.ts";
-import { expectCombined, Source, withWeights } from "./combined-sources.ts";
+import { expectCombined } from "./combined-sources.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { inListedOrder, ListedMembers } from "./integer-sets.ts";
 import { filledBy, type Moment } from "./long-reads.ts";
-import { numberedKeysAt, parseNumberedKeys } from "./numbered-keys.ts";
 
 type Args = readonly Uint8Array[];
 type Sets = readonly SetMembers[];
@@ -25,7 +23,7 @@ type Combine = (sets: Sets) => Uint8Array[];
 
 const scanOptions = [utf8("COUNT"), utf8("1024")];
 
-function setsOf({ database }: CommandContext, keys: Args): SetMembers[] {
+export function setsOf({ database }: CommandContext, keys: Args): SetMembers[] {
   return keys.map((key) => new SetMembers(database.collection(key, "set")));
 }
 
@@ -37,7 +35,10 @@ function smallestFirst(sets: Sets): Sets {
 }
 
 /** Looks the members of the smallest set up in the others. */
-function intersection(sets: readonly SetMembers[], limit = Number.POSITIVE_INFINITY): Uint8Array[] {
+export function intersection(
+  sets: readonly SetMembers[],
+  limit: number = Number.POSITIVE_INFINITY,
+): Uint8Array[] {
   const [smallest, ...others] = smallestFirst(sets);
   const shared: Uint8Array[] = [];
   for (const member of (smallest as SetMembers).walk()) {
@@ -52,12 +53,16 @@ function difference([first, ...others]: readonly SetMembers[]): Uint8Array[] {
   return (first as SetMembers).all().filter((member) => !others.some((set) => set.has(member)));
 }
 
+/** Is shown the members of a result one by one. */
+export type FoundMembers = Pick<ListedMembers, "add" | "replyAfter">;
+
 /** What only reads, for sets of which some are large. Undefined where `Combine` does as well. */
-function readLarge(
+export function readLarge(
   context: CommandContext,
   keys: Args,
   sets: Sets,
   algebra: Algebra,
+  makeFound: () => FoundMembers = () => new ListedMembers(),
 ): Reply | undefined {
   if (context.isInScript || !sets.some((set) => set.isVisitable)) {
     return undefined;
@@ -67,7 +72,7 @@ function readLarge(
     named.sort((a, b) => a.size - b.size);
   }
   const ordered = named.map(({ set }) => set);
-  const members = new ListedMembers();
+  const members = makeFound();
   if (algebra === "union" || isWorthMerging(ordered)) {
     const merged = new MergedMembers(ordered, algebra);
     return filledBy(context, merged.visits, () => members.replyAfter(merged.show(members.add)));
@@ -90,7 +95,7 @@ function* lookUp(
   moment: Moment,
   [first, ...others]: Args,
   wanted: 0 | 1,
-  found: ListedMembers,
+  found: FoundMembers,
 ): ReadSteps<void> {
   let cursor = utf8("0");
   do {
@@ -103,35 +108,6 @@ function* lookUp(
     }
     members.forEach((member) => found.add(member, 0, member.length));
   } while (latin1(cursor) !== "0");
-}
-
-function sintercard(context: CommandContext, args: Args): Reply {
-  const { keys, rest } = parseNumberedKeys(args, 0);
-  let limit = 0;
-  for (let at = 0; at < rest.length; at += 2) {
-    const value = rest[at + 1];
-    if (optionOf(rest[at]) !== "LIMIT" || value === undefined) {
-      throw new ErrorReply(syntaxError);
-    }
-    const fault = "ERR LIMIT can't be negative";
-    limit = parseCount(value, fault);
-    if (limit < 0) {
-      throw new ErrorReply(fault);
-    }
-  }
-  const collections = keys.map((key) => context.database.collection(key, "set"));
-  const sets = collections.map((collection) => new SetMembers(collection));
-  const long =
-    context.deferring !== undefined && sets.every((set) => set.isVisitable)
-      ? countLarge(
-          context,
-          withWeights(
-            collections.map((each, at) => new Source(keys[at] as Uint8Array, each, "set")),
-          ),
-          limit,
-        )
-      : undefined;
-  return long === undefined ? intersection(sets, limit === 0 ? undefined : limit).length : long;
 }
 
 function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[] {
@@ -195,13 +171,4 @@ export const setAlgebraCommands: readonly Command[] = [
   ...commandsOf("sinter", (sets) => intersection(sets), "intersection"),
   ...commandsOf("sunion", unionOf, "union"),
   ...commandsOf("sdiff", difference, "difference"),
-  {
-    name: "sintercard",
-    arity: -3,
-    group: "set",
-    flags: ["readonly", "movablekeys"],
-    keys: [0, 0, 0],
-    keysOf: numberedKeysAt(0),
-    execute: sintercard,
-  },
 ];

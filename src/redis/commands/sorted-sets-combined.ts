@@ -19,7 +19,7 @@ import {
   weighted,
   withWeights,
 } from "./combined-sources.ts";
-import type { Command, CommandContext } from "./command.ts";
+import type { Command, CommandContext, LaterOptions } from "./command.ts";
 import { FoundMembers } from "./found-members.ts";
 import { numberedKeysAt } from "./numbered-keys.ts";
 import { membersReply, membersResult, scoredMembers, storeMembers } from "./sorted-sets-access.ts";
@@ -197,7 +197,7 @@ function zintercard(context: CommandContext, args: Args): Reply {
 
 const combines: Readonly<Record<Algebra, Combine>> = { union, intersection, difference };
 
-const countOption: NonNullable<Command["laterOptions"]> = {
+const countOption: LaterOptions = {
   featureLevel: countingAggregateLevel,
   areUsed(args) {
     const options = args.slice(2 + numberedKeysAt(1)(args).length).map(optionOf);
@@ -254,7 +254,7 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
       flags: ["write", "denyoom", "movablekeys"],
       keys: [1, 1, 1],
       keysOf: (args) => [...args.slice(0, 1), ...numberedKeysAt(1)(args)],
-      ...(algebra !== "difference" && { laterOptions: countOption }),
+      ...(algebra !== "difference" && { laterOptions: [countOption] }),
       result(context, [target, ...args]) {
         const { sources, aggregate } = parse(context, args, store);
         const members = list(context, sources, aggregate, true);

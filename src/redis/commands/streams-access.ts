@@ -17,7 +17,7 @@ import {
 import { BulkStrings } from "../bulk-strings.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { latin1, parseCount } from "./arguments.ts";
-import type { Command, CommandContext } from "./command.ts";
+import type { CommandContext, LaterOptions } from "./command.ts";
 
 const invalidId = "ERR Invalid stream ID specified as stream command argument";
 const idBytesMax = 127;
@@ -108,7 +108,7 @@ export function entryReply({ id, fields }: StreamEntry): Reply {
 
 export interface ListedEntries {
   readonly reply: Reply;
-  readonly isEmpty: boolean;
+  readonly count: number;
   /** Fills `reply`, if it has very many entries. */
   readonly visits: readonly Visit[];
 }
@@ -127,21 +127,23 @@ export function listEntries(
       reply.beginArray(fields.length);
       fields.forEach((field) => reply.add(field, 0, field.length));
     });
-    if (visit !== undefined && visit.elementCount > deferring.elementsAtOnceMax) {
-      return { reply, isEmpty: false, visits: [visit] };
+    const count = visit?.elementCount ?? 0;
+    if (visit !== undefined && count > deferring.elementsAtOnceMax) {
+      return { reply, count, visits: [visit] };
     }
   }
   const found = entries.list(...part);
-  return { reply: found.map(entryReply), isEmpty: found.length === 0, visits: [] };
+  return { reply: found.map(entryReply), count: found.length, visits: [] };
 }
 
-/** Of Redis 8. They are used where the arguments make sense only with them. */
-export function extendedOptions(
-  parse: (args: readonly Uint8Array[], isExtended: boolean) => unknown,
-): NonNullable<Command["laterOptions"]> {
-  const parses = (args: readonly Uint8Array[], isExtended: boolean): boolean => {
+/** Options of these levels are used where the arguments make sense only from then on. */
+export function laterOptionsOf(
+  levels: readonly number[],
+  parse: (args: readonly Uint8Array[], featureLevel: number) => unknown,
+): readonly LaterOptions[] {
+  const parses = (args: readonly Uint8Array[], featureLevel: number): boolean => {
     try {
-      parse(args, isExtended);
+      parse(args, featureLevel);
       return true;
     } catch (error) {
       if (error instanceof ErrorReply) {
@@ -150,8 +152,17 @@ export function extendedOptions(
       throw error;
     }
   };
-  return {
-    featureLevel: extendedStreamsLevel,
-    areUsed: (args) => !parses(args, false) && parses(args, true),
-  };
+  return levels.map((featureLevel) => ({
+    featureLevel,
+    areUsed: (args) => !parses(args, featureLevel - 1) && parses(args, featureLevel),
+  }));
+}
+
+/** Those of Redis 8 for XADD and XTRIM. */
+export function extendedOptions(
+  parse: (args: readonly Uint8Array[], isExtended: boolean) => unknown,
+): readonly LaterOptions[] {
+  return laterOptionsOf([extendedStreamsLevel], (args, level) =>
+    parse(args, level >= extendedStreamsLevel),
+  );
 }

@@ -1,7 +1,7 @@
 // XREAD and XREADGROUP. Waiting with BLOCK is not done here: a command that finds nothing answers
 // as after the time. `waits` says how ../blocking runs it again.
 
-import { extendedStreamsLevel, fromUtf8, utf8 } from "../../base/index.ts";
+import { extendedStreamsLevel, fromUtf8, readBudgetLevel, utf8 } from "../../base/index.ts";
 import {
   type Consumer,
   type Database,
@@ -14,24 +14,25 @@ import {
   type Visit,
 } from "../../types/index.ts";
 import { ErrorReply, KeyedReply, MapReply, nullArray, type Reply } from "../reply.ts";
-import { latin1, noSuchKey, optionOf, parseCount, syntaxError } from "./arguments.ts";
+import { latin1, noSuchKey, optionOf } from "./arguments.ts";
 import type { Command, CommandContext, Wait } from "./command.ts";
 import {
   entryReply,
-  extendedOptions,
   idReply,
+  laterOptionsOf,
+  type ListedEntries,
   listEntries,
   parseStreamId,
   streamOf,
 } from "./streams-access.ts";
+import { ReadBudget } from "./streams-read-budget.ts";
+import { limitOf, parseStreamRead, type StreamRead } from "./streams-read-options.ts";
 import { ReadCounter } from "./streams-reads.ts";
-import { claimIdle } from "./streams-redelivery.ts";
+import { claimIdle, type DeliveryOrder } from "./streams-redelivery.ts";
 import { filledBy } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
 
-const unbalanced =
-  "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.";
 const onlyNew =
   "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.";
 
@@ -41,94 +42,6 @@ function meaningless(sign: string): string {
     "of this consumer by specifying a proper ID, or use the > ID to get new messages. " +
     `The ${sign} ID would just return an empty result set.`
   );
-}
-
-interface StreamRead {
-  readonly keys: Args;
-  /** One for each key. */
-  readonly ids: Args;
-  /** 0 for all. */
-  readonly count: number;
-  /** Undefined without BLOCK; 0 for ever. */
-  readonly blockMs: number | undefined;
-  readonly group: { readonly name: Uint8Array; readonly consumer: Uint8Array } | undefined;
-  readonly isAcknowledged: boolean;
-  /** Undefined without CLAIM. */
-  readonly idleMsMin: number | undefined;
-}
-
-function parseTimeout(arg: Uint8Array): number {
-  const timeoutMs = parseCount(arg, "ERR timeout is not an integer or out of range");
-  if (timeoutMs < 0) {
-    throw new ErrorReply("ERR timeout is negative");
-  }
-  return timeoutMs;
-}
-
-function parseIdle(arg: Uint8Array): number {
-  const idleMs = parseCount(arg, "ERR min-idle-time is not an integer or out of range");
-  if (idleMs < 0) {
-    throw new ErrorReply("ERR min-idle-time must be a positive integer");
-  }
-  return idleMs;
-}
-
-function refuseForRead(option: string, isGroupRead: boolean): void {
-  if (!isGroupRead) {
-    throw new ErrorReply(
-      `ERR The ${option} option is only supported by XREADGROUP. You called XREAD instead.`,
-    );
-  }
-}
-
-/** `isGroupRead` for XREADGROUP. Throws ErrorReply. */
-export function parseStreamRead(args: Args, isGroupRead: boolean, knowsClaim = true): StreamRead {
-  let count = 0;
-  let blockMs: number | undefined;
-  let reader: StreamRead["group"];
-  let isAcknowledged = false;
-  let idleMsMin: number | undefined;
-  for (let at = 0; at < args.length; at++) {
-    const option = optionOf(args[at]);
-    const one = args[at + 1];
-    const other = args[at + 2];
-    if (option === "BLOCK" && one !== undefined) {
-      blockMs = parseTimeout(one);
-      at++;
-    } else if (option === "COUNT" && one !== undefined) {
-      count = Math.max(0, parseCount(one));
-      at++;
-    } else if (option === "STREAMS" && one !== undefined) {
-      const size = (args.length - at - 1) / 2;
-      if (!Number.isInteger(size)) {
-        throw new ErrorReply(unbalanced);
-      }
-      if (isGroupRead && reader === undefined) {
-        throw new ErrorReply("ERR Missing GROUP option for XREADGROUP");
-      }
-      const keys = args.slice(at + 1, -size);
-      const ids = args.slice(-size);
-      return { keys, ids, count, blockMs, group: reader, isAcknowledged, idleMsMin };
-    } else if (option === "GROUP" && one !== undefined && other !== undefined) {
-      refuseForRead(option, isGroupRead);
-      reader = { name: one, consumer: other };
-      at += 2;
-    } else if (option === "CLAIM" && one !== undefined && knowsClaim) {
-      refuseForRead(option, isGroupRead);
-      idleMsMin = parseIdle(one);
-      at++;
-    } else if (option === "NOACK") {
-      refuseForRead(option, isGroupRead);
-      isAcknowledged = true;
-    } else {
-      break;
-    }
-  }
-  throw new ErrorReply(syntaxError);
-}
-
-function limitOf({ count }: StreamRead): number {
-  return count === 0 ? Number.MAX_SAFE_INTEGER : count;
 }
 
 /** The character of an id such as "$" or ">"; empty for a longer one. */
@@ -159,9 +72,13 @@ function refuseToWait({ isInScript }: CommandContext, { blockMs }: StreamRead, n
   }
 }
 
+function budgetOf(read: StreamRead): ReadBudget {
+  return new ReadBudget(limitOf(read), read.totalCountMax, read.totalBytesMax);
+}
+
 function xread(context: CommandContext, args: Args): Reply {
   const { database } = context;
-  const read = parseStreamRead(args, false, context.featureLevel >= extendedStreamsLevel);
+  const read = parseStreamRead(args, false, context.featureLevel);
   refuseToWait(context, read, "xread");
   const parts = read.keys.map((key, at) => {
     const { entries } = streamOf(database, key);
@@ -169,14 +86,35 @@ function xread(context: CommandContext, args: Args): Reply {
   });
   const items: Reply[] = [];
   const visits: Visit[] = [];
+  const budget = budgetOf(read);
   for (const { key, entries, known } of parts) {
-    const found = listEntries(context, entries, known + 1n, streamIdMax, limitOf(read), false);
-    if (!found.isEmpty) {
+    if (budget.isSpent) {
+      break;
+    }
+    const found = listWithin(context, budget, entries, known, budget.beginStream(key));
+    if (found.count > 0) {
+      budget.endStream(found.count);
       items.push(key, found.reply);
       visits.push(...found.visits);
     }
   }
   return filledBy(context, visits, keyedReply(items));
+}
+
+function listWithin(
+  context: CommandContext,
+  budget: ReadBudget,
+  entries: StreamEntries,
+  known: StreamId,
+  limit: number,
+): ListedEntries {
+  if (budget.isSized) {
+    const reply = budget.take(entries, known, limit, entryReply).map(entryReply);
+    return { reply, count: reply.length, visits: [] };
+  }
+  const found = listEntries(context, entries, known + 1n, streamIdMax, limit, false);
+  budget.count(found.count);
+  return found;
 }
 
 function keyedReply(items: readonly Reply[]): Reply {
@@ -214,7 +152,7 @@ function groupPartOf(
 
 function xreadgroup(context: CommandContext, args: Args): Reply {
   const { database, nowMs, notify } = context;
-  const read = parseStreamRead(args, true, context.featureLevel >= extendedStreamsLevel);
+  const read = parseStreamRead(args, true, context.featureLevel);
   refuseToWait(context, read, "xreadgroup");
   const { name, consumer } = read.group as NonNullable<StreamRead["group"]>;
   // A stream may be named twice: the second time finds what the first one has left.
@@ -227,16 +165,22 @@ function xreadgroup(context: CommandContext, args: Args): Reply {
     return { ...part, group };
   });
   const items: Reply[] = [];
+  const budget = budgetOf(read);
   for (const part of parts) {
+    if (budget.isSpent) {
+      break;
+    }
     const { key, historyFrom } = part;
     const reader = seenConsumer(part.group, consumer, nowMs, () =>
       notify("t", "xgroup-createconsumer", key),
     );
+    const order = { consumer: reader, budget, limit: budget.beginStream(key), nowMs };
     const found =
       historyFrom === undefined
-        ? claimAndDeliver(part, reader, read, nowMs)
-        : history(part, historyFrom, reader, limitOf(read), nowMs);
+        ? claimAndDeliver(part, order, read)
+        : history(part, historyFrom, order);
     if (found.length > 0 || historyFrom !== undefined) {
+      budget.endStream(found.length);
       items.push(key, found);
     }
   }
@@ -264,60 +208,60 @@ export function seenConsumer(
 function history(
   { entries, group }: GroupPart,
   from: StreamId,
-  consumer: Consumer,
-  limit: number,
-  nowMs: number,
+  { consumer, budget, limit, nowMs }: DeliveryOrder,
 ): Reply[] {
-  new GroupCosts(group).expectHistory({ first: from, limit, consumer: consumer.number, nowMs });
+  if (!budget.isSized) {
+    new GroupCosts(group).expectHistory({ first: from, limit, consumer: consumer.number, nowMs });
+  }
   const replies: Reply[] = [];
   for (const entry of group.walkPending(from, consumer.number)) {
     const fields = entries.fieldsOf(entry.id);
     if (fields !== undefined) {
       group.setPending({ ...entry, deliveredMs: nowMs, deliveries: entry.deliveries + 1 }, entry);
     }
-    replies.push([idReply(entry.id), fields ?? nullArray]);
-    if (replies.length === limit) {
+    const reply = [idReply(entry.id), fields ?? nullArray];
+    budget.add(reply);
+    if (replies.push(reply) === limit || budget.isSpent) {
       break;
     }
   }
   return replies;
 }
 
-function claimAndDeliver(
-  part: GroupPart,
-  consumer: Consumer,
-  read: StreamRead,
-  nowMs: number,
-): Reply[] {
-  const { idleMsMin } = read;
+/** With CLAIM. It was neither idle nor delivered before. */
+function freshEntryReply({ id, fields }: StreamEntry): Reply {
+  return [idReply(id), fields, 0, 0];
+}
+
+function claimAndDeliver(part: GroupPart, order: DeliveryOrder, read: StreamRead): Reply[] {
+  const { idleMsMin, isAcknowledged } = read;
   if (idleMsMin === undefined) {
-    return deliver(part, consumer, read, nowMs).map(entryReply);
+    return deliver(part, order, isAcknowledged, entryReply);
   }
-  const limit = limitOf(read);
-  const claimed = claimIdle(part.entries, part.group, { consumer, idleMsMin, limit, nowMs });
-  const count = limit - claimed.length;
-  const fresh = count === 0 ? [] : deliver(part, consumer, { ...read, count }, nowMs);
-  // They were neither idle nor delivered before.
-  return [...claimed, ...fresh.map(({ id, fields }) => [idReply(id), fields, 0, 0])];
+  const claimed = claimIdle(part.entries, part.group, order, idleMsMin);
+  const limit = order.limit - claimed.length;
+  return limit === 0
+    ? claimed
+    : [...claimed, ...deliver(part, { ...order, limit }, isAcknowledged, freshEntryReply)];
 }
 
 /** Entries that no consumer of the group has got. */
 function deliver(
   { entries, group }: GroupPart,
-  consumer: Consumer,
-  read: StreamRead,
-  nowMs: number,
-): StreamEntry[] {
-  if (!read.isAcknowledged) {
-    new GroupCosts(group).expectDeliveries(limitOf(read));
+  { consumer, budget, limit, nowMs }: DeliveryOrder,
+  isAcknowledged: boolean,
+  replyOf: (entry: StreamEntry) => Reply,
+): Reply[] {
+  if (!isAcknowledged && !budget.isSized) {
+    new GroupCosts(group).expectDeliveries(limit);
   }
-  const found = entries.list(group.position.lastId + 1n, streamIdMax, limitOf(read));
+  const found = budget.take(entries, group.position.lastId, limit, replyOf);
   if (found.length === 0) {
     return [];
   }
   const counter = new ReadCounter(entries);
   group.position = found.reduce((position, { id }) => counter.next(position, id), group.position);
-  if (!read.isAcknowledged) {
+  if (!isAcknowledged) {
     for (const { id } of found) {
       // It may be pending already, when the group was set back.
       const entry = { id, consumer: consumer.number, deliveredMs: nowMs, deliveries: 1 };
@@ -325,7 +269,7 @@ function deliver(
     }
     group.updateConsumer({ ...consumer, activeMs: nowMs });
   }
-  return found;
+  return found.map(replyOf);
 }
 
 /** How a command with BLOCK waits; not for what a consumer got before. Throws ErrorReply. */
@@ -434,6 +378,9 @@ export const readCommands: readonly Command[] = [
     keys: none,
     keysOf,
     waits: waits(false),
+    laterOptions: laterOptionsOf([readBudgetLevel], (args, level) =>
+      parseStreamRead(args, false, level),
+    ),
     execute: xread,
   },
   {
@@ -444,7 +391,9 @@ export const readCommands: readonly Command[] = [
     keys: none,
     keysOf,
     waits: waits(true),
-    laterOptions: extendedOptions((args, knowsClaim) => parseStreamRead(args, true, knowsClaim)),
+    laterOptions: laterOptionsOf([extendedStreamsLevel, readBudgetLevel], (args, level) =>
+      parseStreamRead(args, true, level),
+    ),
     execute: xreadgroup,
   },
 ];

@@ -17,6 +17,7 @@ import { ErrorReply, type Reply } from "../reply.ts";
 import { optionOf, parseCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { groupOf, idReply, parseIdList, parseStreamId, streamOf } from "./streams-access.ts";
+import type { ReadBudget } from "./streams-read-budget.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -26,9 +27,10 @@ const pageEntriesMax = 256;
 /** Each try of a client that waits is a write. These bound their rate. */
 const retryMsMin = { pending: 10, nonePending: 100 };
 
-export interface IdleClaim {
+/** What XREADGROUP asks of one stream. */
+export interface DeliveryOrder {
   readonly consumer: Consumer;
-  readonly idleMsMin: number;
+  readonly budget: ReadBudget;
   readonly limit: number;
   readonly nowMs: number;
 }
@@ -40,35 +42,45 @@ export interface IdleClaim {
 export function claimIdle(
   entries: StreamEntries,
   group: StreamGroup,
-  { consumer, idleMsMin, limit, nowMs }: IdleClaim,
+  { consumer, budget, limit, nowMs }: DeliveryOrder,
+  idleMsMin: number,
 ): Reply[] {
-  const redelivery = { first: 0n, limit, consumer: consumer.number, nowMs };
-  new GroupCosts(group).expectClaims(redelivery, idleMsMin, 4);
-  const claimed: (readonly [PendingEntry, fields: Args])[] = [];
+  if (!budget.isSized) {
+    const redelivery = { first: 0n, limit, consumer: consumer.number, nowMs };
+    new GroupCosts(group).expectClaims(redelivery, idleMsMin, 4);
+  }
+  const claimed: (readonly [PendingEntry, Reply])[] = [];
   let forgotten = 0;
   let after: Delivery | undefined;
   do {
     const wanted = Math.min(pageEntriesMax, limit - claimed.length);
     const page = group.idleDeliveries(nowMs - idleMsMin, wanted, after);
     for (const { id } of page) {
+      if (budget.isSpent) {
+        break;
+      }
       if (entries.has(id)) {
-        claimed.push([group.pending(id) as PendingEntry, entries.fieldsOf(id) as Args]);
+        const old = group.pending(id) as PendingEntry;
+        const fields = entries.fieldsOf(id) as Args;
+        const reply = [idReply(id), fields, nowMs - deliveredMsOf(old), deliveriesOf(old)];
+        budget.add(reply);
+        claimed.push([old, reply]);
       } else {
         group.acknowledge(id);
         forgotten++;
       }
     }
-    after = page[wanted - 1];
+    after = budget.isSpent ? undefined : page[wanted - 1];
   } while (after !== undefined && claimed.length < limit && forgotten < forgottenMax);
   if (claimed.length > 0) {
     group.updateConsumer({ ...consumer, activeMs: nowMs });
   }
   // Only now, or they would be found again under their new time.
-  return claimed.map(([old, fields]) => {
+  return claimed.map(([old, reply]) => {
     const { id } = old;
     const deliveries = old.deliveries + 1;
     group.setPending({ id, consumer: consumer.number, deliveredMs: nowMs, deliveries }, old);
-    return [idReply(id), fields, nowMs - deliveredMsOf(old), deliveriesOf(old)];
+    return reply;
   });
 }
 

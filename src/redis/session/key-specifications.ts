@@ -41,7 +41,7 @@ const first = fixed([1, 1, 1]);
 const firstHalf = range(-1, 1, 2);
 
 const movableRows: readonly (readonly [names: string, ...searches: Search[]])[] = [
-  ["lmpop sintercard zdiff zinter zintercard zmpop zunion", numbered(1)],
+  ["lmpop sdiffcard sintercard sunioncard zdiff zinter zintercard zmpop zunion", numbered(1)],
   ["blmpop bzmpop eval eval_ro evalsha evalsha_ro fcall fcall_ro", numbered(2)],
   ["msetex", numbered(1, 2)],
   ["zdiffstore zinterstore zunionstore", first, numbered(2)],

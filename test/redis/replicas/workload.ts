@@ -12,6 +12,7 @@ const ids = "IDS 2 <id> <id>";
 const references = "[KEEPREF|DELREF|ACKED]";
 const listEnds = "{LEFT|RIGHT} {LEFT|RIGHT}";
 const listBatch = "[{COUNT|EXACTLY} {<count>|200} {OBO|BULK}]";
+const readBounds = "[MAXCOUNT {<count>|200}] [MAXSIZE {100|9000}]";
 /** Of "return(1)". */
 const sha1 = "930269f31393d0be681588b6ab08dccee7d6bb67";
 
@@ -28,6 +29,9 @@ const furtherTexts = [
   "ZMOVE <zset> <zset> {MIN|MAX|BYSCORE <bound> <bound>} [COUNT {<count>|200}]",
   "BZMOVE <zset> <zset> {MIN|MAX} 0 [COUNT <count>]",
   "ZMOVEMEMBER <zset> <zset> [NX|XX] MEMBERS 2 <member> <member>",
+  "{SUNIONCARD|SDIFFCARD} {2 <set> <set>|3 <set> <set> <set>} [LIMIT {<count>|300}]",
+  `XREAD ${readBounds} STREAMS <stream> <stream> <id> <id>`,
+  `XREADGROUP GROUP <group> <consumer> [CLAIM <idle>] ${readBounds} STREAMS <stream> {>|0}`,
   "DBSIZE",
   "DUMP <key>",
   "RESTORE <key> 0 <value> REPLACE",
