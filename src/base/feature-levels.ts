@@ -65,7 +65,8 @@
 //      and patterns accept what they do in Redis (redis/scripts/json-library.ts), and so do the
 //      options of RESTORE
 //  31  LMOVEM, ZMOVE, ZMOVEMEMBER and their forms that wait (redis/commands/blocking.ts); MAXCOUNT
-//      and MAXSIZE (redis/commands/streams-read-budget.ts); SUNIONCARD and SDIFFCARD
+//      and MAXSIZE (redis/commands/streams-read-budget.ts); SUNIONCARD and SDIFFCARD; the meta
+//      flags E, x, and N of ms (memcached/commands/execution.ts)
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -121,5 +122,6 @@ export const conformingLuaLevel = 30;
 export const batchMovesLevel = 31;
 export const readBudgetLevel = 31;
 export const setCountsLevel = 31;
+export const laterMetaFlagsLevel = 31;
 /** The highest level that this version knows. */
 export const newestFeatureLevel = 31;

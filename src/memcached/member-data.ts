@@ -1,18 +1,25 @@
 // The data of Memcached clients in the replicated state of a member.
 
-import { type Caller, type Clock, system } from "../base/index.ts";
+import { type Caller, type Clock, laterMetaFlagsLevel, system } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
 import type { LargeReplies } from "../port/index.ts";
 import { GatheredWrites, RenewedWrites } from "../requests/index.ts";
 import { commonDatabase, type DataReader, hashOf, KeySpace, KnownPlaces } from "../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../wire/index.ts";
 import { makeCasSeparation } from "./cas-separation.ts";
-import { isRead, needsWrite, read } from "./commands/execution.ts";
+import { hasLaterFlags, isRead, needsWrite, read } from "./commands/execution.ts";
 import { type Answer, Item, type Refusal, type Result } from "./commands/result.ts";
 import { everything, rangeOf, refusalOf as missingRight } from "./commands/rights.ts";
 import { memcachedTransaction } from "./commands/transaction.ts";
 import type { DataAccess, StoredItem } from "./data-access.ts";
-import { noRoom, notPermitted, outOfMemory, refusalOf, refusalOfCode } from "./refusals.ts";
+import {
+  noRoom,
+  notPermitted,
+  outOfMemory,
+  refusalOf,
+  refusalOfCode,
+  stillUpgrading,
+} from "./refusals.ts";
 
 const { GET, SET, ADD, REPLACE, APPEND, PREPEND } = MemcachedCommandAction;
 const storing: ReadonlySet<number> = new Set([SET, ADD, REPLACE, APPEND, PREPEND]);
@@ -83,9 +90,9 @@ export class MemberData implements DataAccess {
     commands: readonly MemcachedCommand[],
   ): readonly Answer[] | Promise<readonly Answer[]> {
     const refusals = commands.map((command) => this.#refusalOf(caller, command));
-    const room = refusals.includes(outOfMemory) ? this.#roomFor(commands, refusals) : undefined;
-    if (room !== undefined) {
-      return room.then(
+    const wait = this.#waitFor(commands, refusals);
+    if (wait !== undefined) {
+      return wait.then(
         () => this.run(caller, commands),
         (error: unknown) => refuseAll(commands, error),
       );
@@ -98,12 +105,18 @@ export class MemberData implements DataAccess {
       : this.#writes.add(caller, commands);
   }
 
-  #roomFor(
+  /** Resolves when they should be tried again: there may be a higher level then, or room. */
+  #waitFor(
     commands: readonly MemcachedCommand[],
     refusals: readonly (Refusal | undefined)[],
   ): Promise<void> | undefined {
+    const { data } = this.#handle;
+    const advanced = refusals.includes(stillUpgrading) ? data.advanceFeatureLevel() : undefined;
+    if (advanced !== undefined || !refusals.includes(outOfMemory)) {
+      return advanced;
+    }
     const refused = commands.filter((_, at) => refusals[at] === outOfMemory);
-    return this.#handle.data.roomFor(refused.map(({ key, value }) => key.length + value.length));
+    return data.roomFor(refused.map(({ key, value }) => key.length + value.length));
   }
 
   /** What is refused has its error, and the rest is executed. */
@@ -202,6 +215,9 @@ export class MemberData implements DataAccess {
       if (missingRight(rights, command) !== undefined) {
         return notPermitted;
       }
+    }
+    if (hasLaterFlags(command) && data.featureLevel < laterMetaFlagsLevel) {
+      return stillUpgrading;
     }
     const { action, key, value, creates } = command;
     const isLarger = storing.has(action) || creates;

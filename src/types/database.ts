@@ -24,7 +24,7 @@ import {
   nameOfHead,
   parseDeadline,
 } from "./records.ts";
-import type { StringMarks } from "./string-marks.ts";
+import type { Cas, StringMarks } from "./string-marks.ts";
 
 /** A key holds another type than what was asked for. */
 export class WrongTypeError extends Error {
@@ -368,14 +368,12 @@ export class Database {
   }
 
   /**
-   * When the value of a string that exists was written, whatever was done to its deadline and marks
-   * since; 0 when it was written in this transaction.
+   * Of a string that exists: the one in its marks, or else when its value was written, whatever was
+   * done to its deadline since. 0 when that was in this transaction.
    */
-  writtenRevisionOf(key: Uint8Array): number {
+  casOf(key: Uint8Array): Cas {
     const { marks, isChanged, head } = this.#entry(key);
-    return marks.revision !== 0 || isChanged
-      ? marks.revision
-      : (this.#reader.meta(head)?.modRevision ?? 0);
+    return marks.cas !== 0 || isChanged ? marks.cas : (this.#reader.meta(head)?.modRevision ?? 0);
   }
 
   /** Expired keys count until they are removed. */

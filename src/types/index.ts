@@ -71,4 +71,4 @@ export * from "./stream-producers.ts";
 export type { Visit } from "./visit.ts";
 export { removedBytesMax } from "./removal-budget.ts";
 export { TooMuchWork, Work } from "./work.ts";
-export { noMarks, type StringMarks } from "./string-marks.ts";
+export { type Cas, casOf, noMarks, type StringMarks, readCas, writeCas } from "./string-marks.ts";

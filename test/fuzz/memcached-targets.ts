@@ -53,7 +53,13 @@ const stored = fc
 /** A number at the edge of some type, in each place of a command that takes one. */
 const extreme = fc
   .tuple(
-    fc.constantFrom("cas a N N 1 N\r\nx", "ms a 1 CN FN TN\r\nx", "mg a NN RN TN", "ma a DN JN CN"),
+    fc.constantFrom(
+      "cas a N N 1 N\r\nx",
+      "ms a 1 CN EN FN TN MA NN\r\nx",
+      "mg a NN RN TN CN EN",
+      "ma a DN JN CN EN",
+      "md a x CN EN FN TN",
+    ),
     fc.constantFrom(31n, 32n, 53n, 63n, 64n),
     fc.bigInt(-1n, 1n),
   )

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
 import { RawClient } from "../redis/door-world.ts";
-import { packet } from "./compare/binary-requests.ts";
+import { askInBinary, packet } from "./compare/binary-requests.ts";
 import { Peer } from "./compare/peers.ts";
 
 let node: EmbeddedNode;
@@ -49,6 +49,68 @@ it.each(["9007199254740992", "9223372036854775808", "18446744073709551615"])(
     ]);
   },
 );
+
+it.each([7n, 2n ** 53n - 1n, 2n ** 53n, 2n ** 64n - 2n])(
+  "keeps %i as the cas that a client has chosen",
+  async (cas) => {
+    const [lower, higher] = [cas - 1n, cas + 1n];
+    await talk([
+      [`ms own 1 E${cas} F3 c\n1`, `HD c${cas}`],
+      ["touch own 100\ngets own", `TOUCHED\nVALUE own 3 1 ${cas}\n1\nEND`],
+      [`cas own 0 0 1 ${higher}\nx\nms own 1 C${lower}\nx\nmd own C${higher}`, "EXISTS\nEX\nEX"],
+      [`ms own 1 I C${higher}\nx`, "EX"],
+      [`ma own C${cas} E${higher} c v`, `VA 1 c${higher}\n2`],
+      [`ms own 1 MA E${lower}\n0\nmg own c v`, `HD\nVA 2 c${lower}\n20`],
+      [`md own I E${higher}\nmg own c`, `HD\nHD c${higher} X W`],
+      [`ms own 1 I C${cas} E${lower}\nx\nmg own c`, `HD\nHD c${lower} Z X`],
+      [`md own\nma own N0 E${cas} c\nmg own N0 E1 c`, `HD\nHD c${cas}\nHD c${cas}`],
+      [`md own\nmg own N0 E${cas} c\nmg own c`, `HD\nHD c${cas} W\nHD c${cas} Z`],
+    ]);
+    const client = connect();
+    const bytes = Buffer.alloc(8);
+    bytes.writeBigUInt64BE(cas);
+    const told = bytes.toString("latin1");
+    const answer = await client.send(packet(0x80, 0x00, { key: "own" })).reads(" ".repeat(28));
+    expect(answer.slice(16, 24)).toBe(told);
+    const set = packet(0x80, 0x01, { extras: "\0".repeat(8), key: "own", value: "y", cas: told });
+    expect(await askInBinary(client, set)).toBe("0x0 ");
+    // The new value has a cas of the store again.
+    expect(await askInBinary(client, set)).toBe("0x2 Data exists for key.");
+    client.socket.destroy();
+  },
+);
+
+it("sends a value only if its cas is not the known one", async () => {
+  await talk([
+    ["ms known 3 E5\nabc", "HD"],
+    ["mg known v s C5", "HD s3"],
+    ["mg known v C4", "VA 3\nabc"],
+    ["mg known v C5 T-1\nmg known v C5", "HD\nEN"],
+    ["mg known Cx", "CLIENT_ERROR bad token in command line format"],
+  ]);
+});
+
+it("makes an item to append to, and tells its size", async () => {
+  await talk([
+    ["ms log 2 MA s\nab", "NS s2"],
+    ["ms log 2 MA N100 T5 F7 s\nab", "HD s2"],
+    ["ms log 3 MP N5 F1 s\nxyz", "HD s5"],
+    ["mg log v f R50", "VA 5 f7\nxyzab"],
+    ["ms log 1 s\n1", "HD s1"],
+    ["ms past 1 MA N-1\n1\nmg past", "HD\nEN"],
+  ]);
+});
+
+it("empties an item instead of deleting it", async () => {
+  await talk([
+    ["md gone x", "NF"],
+    ["ms gone 3 E5 F7 T100\nabc\nmd gone x C4", "HD\nEX"],
+    ["md gone x\nmg gone v c f t", "HD\nVA 0 c5 f0 t-1\n"],
+    ["md gone x I E9 F2\nmg gone s c f", "HD\nHD s0 c9 f2 X W"],
+    ["ms gone 1 ME\nx", "NS"],
+    ["md gone x T-1\nmg gone", "HD\nEN"],
+  ]);
+});
 
 it("stores, reads and deletes", async () => {
   await talk([

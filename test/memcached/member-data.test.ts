@@ -146,7 +146,7 @@ it("gives every value a cas of its own, also in a pipeline", async () => {
   const { leader } = memcached.cluster;
   const setAndTell = (value: string): Line => ({ ...set("a", value), returnsCas: true });
   const answers = await memcached.run(leader, setAndTell("1"), setAndTell("2"), get("a"));
-  const [first = 0, second = 0, read = 0] = answers.map((answer) => (answer as Item).cas);
+  const [first = 0, second = 0, read = 0] = answers.map((answer) => Number((answer as Item).cas));
   expect(first).toBeLessThan(second);
   expect(read).toBe(second);
   const compared: Line = { ...set("a", "3"), comparesCas: true };
@@ -166,7 +166,7 @@ it("stores what connections send together in one entry, but for values with a ca
   const { leader } = memcached.cluster;
   const revisionOf = async (key: string): Promise<number> => {
     const [item] = (await memcached.run(leader, get(key))) as [Item];
-    return item.cas;
+    return Number(item.cas);
   };
   const connections = (...lines: readonly Line[]): readonly Line[][] => lines.map((line) => [line]);
   await memcached.runTogether(
@@ -182,7 +182,7 @@ it("stores what connections send together in one entry, but for values with a ca
     connections(told, { ...told, value: "7" }, compared, told),
   );
   expect(late).toBe("exists");
-  const casOf = (item: string | Item | undefined): number => (item as Item).cas;
+  const casOf = (item: string | Item | undefined): number => Number((item as Item).cas);
   expect(casOf(second)).toBeGreaterThan(casOf(first));
   const next = casOf(last);
   expect(next).toBeGreaterThan(casOf(second));
@@ -214,11 +214,39 @@ it("asks one client to renew a value that is missing, ending or out of date", as
   expect(await marks(get("a"))).toBe("stale 60");
   expect(await marks(renew("a"))).toBe("won stale 60");
   expect(await marks(renew("a"))).toBe("claimed stale 60");
-  const late: Line = { ...set("a", "2"), comparesCas: true, cas: before.cas };
+  const late: Line = { ...set("a", "2"), comparesCas: true, cas: Number(before.cas) };
   expect(await memcached.values(leader, late, { ...late, takesStale: true }, get("a"))).toEqual([
     "exists",
     "done",
     "2",
   ]);
   expect(await marks(renew("a"))).toBe("claimed stale 60");
+});
+
+it("keeps later meta flags out of the log until the last member is upgraded", async () => {
+  const cluster = await VirtualCluster.start(3, { olderMembers: 1, olderLevel: 30 });
+  const memcached = new Memcached(cluster);
+  const [older, newer] = cluster.world.members as [SimMember, SimMember];
+  // Here only the leader has met all members, so it must raise the feature level.
+  await memcached.run(cluster.leader, set("a", "0"));
+  const later: Line[] = [
+    { ...set("a", "2"), chosenCas: 2n ** 60n },
+    { action: action.DELETE, key: "a", empties: true },
+    { action: action.APPEND, key: "b", value: "3", creates: true },
+  ];
+  const refusals = later.map(() => expect.stringContaining("all members are upgraded"));
+  expect(await memcached.values(newer, set("a", "1"), ...later, get("a"))).toEqual([
+    "done",
+    ...refusals,
+    "1",
+  ]);
+  // With its third start it is upgraded.
+  for (let starts = 2; starts <= 3; starts++) {
+    cluster.world.kill(older, false);
+    cluster.world.start(older);
+    await cluster.run(5_000);
+  }
+  expect(await memcached.values(cluster.leader, ...later)).toEqual(["done", "done", "done"]);
+  expect(await memcached.run(older, get("a"))).toMatchObject([{ cas: 2n ** 60n }]);
+  expect(await memcached.values(older, get("a"), get("b"))).toEqual(["", "3"]);
 });

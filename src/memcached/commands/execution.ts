@@ -2,8 +2,16 @@
 // and all keys are strings of one database (`commonDatabase`).
 
 import { emptyBytes, fromUtf8, utf8 } from "../../base/index.ts";
-import { commonDatabase, type Database, type KeySpace, noMarks } from "../../types/index.ts";
+import {
+  type Cas,
+  casOf,
+  commonDatabase,
+  type Database,
+  type KeySpace,
+  noMarks,
+} from "../../types/index.ts";
 import { type MemcachedCommand, MemcachedCommandAction } from "../../wire/index.ts";
+import { comparedCas } from "./cas.ts";
 import { deadlineOf, secondsLeft } from "./expiry.ts";
 import { Item, type Result } from "./result.ts";
 
@@ -32,6 +40,11 @@ export function needsWrite(command: MemcachedCommand, result: Result): boolean {
   return result instanceof Item ? result.isWon : command.creates;
 }
 
+/** Whether members below `laterMetaFlagsLevel` would execute it in another way. */
+export function hasLaterFlags({ action, chosenCas, empties, creates }: MemcachedCommand): boolean {
+  return chosenCas !== 0n || empties || (creates && (action === APPEND || action === PREPEND));
+}
+
 /** A GET that changes nothing yet. */
 export function read(keySpace: KeySpace, command: MemcachedCommand, nowMs: number): Result {
   const database = keySpace.database(commonDatabase);
@@ -49,7 +62,7 @@ export function read(keySpace: KeySpace, command: MemcachedCommand, nowMs: numbe
   return new Item(
     value,
     flags,
-    returnsCas ? database.writtenRevisionOf(key) : 0,
+    returnsCas ? database.casOf(key) : 0,
     secondsLeft(deadlineMs, nowMs),
     isStale,
     isClaimed,
@@ -87,28 +100,28 @@ function fetch(keySpace: KeySpace, command: MemcachedCommand, nowMs: number): Re
       return "notFound";
     }
     const deadlineMs = deadlineOf(keySpace, createdExpirySeconds, nowMs);
-    put(database, key, emptyBytes, 0, deadlineMs, nowMs);
-    if (database.has(key)) {
-      database.setMarks(key, { ...noMarks, isClaimed: true });
-    }
-    return new Item(emptyBytes, 0, 0, secondsLeft(deadlineMs, nowMs), false, false, true);
+    const cas = casOf(command.chosenCas);
+    database.setString(key, emptyBytes, deadlineMs);
+    database.setMarks(key, { ...noMarks, cas, isClaimed: true });
+    removeExpired(database, key, nowMs);
+    return new Item(emptyBytes, 0, cas, secondsLeft(deadlineMs, nowMs), false, false, true);
   }
-  const revision = database.writtenRevisionOf(key);
+  const cas = database.casOf(key);
   if (changesExpiry) {
-    touch(database, key, revision, deadlineOf(keySpace, expirySeconds, nowMs));
+    touch(database, key, cas, deadlineOf(keySpace, expirySeconds, nowMs));
   }
   const item = read(keySpace, command, nowMs);
   if (item instanceof Item && item.isWon) {
-    database.setMarks(key, { ...database.marksOf(key), revision, isClaimed: true });
+    database.setMarks(key, { ...database.marksOf(key), cas, isClaimed: true });
   }
   removeExpired(database, key, nowMs);
   return item;
 }
 
 /** The key keeps its cas. */
-function touch(database: Database, key: Uint8Array, revision: number, deadlineMs: number): void {
+function touch(database: Database, key: Uint8Array, cas: Cas, deadlineMs: number): void {
   database.setDeadline(key, deadlineMs);
-  database.setMarks(key, { ...database.marksOf(key), revision });
+  database.setMarks(key, { ...database.marksOf(key), cas });
 }
 
 /** What has a deadline in the past would be there for the rest of the transaction. */
@@ -119,21 +132,6 @@ function removeExpired(database: Database, key: Uint8Array, nowMs: number): void
   }
 }
 
-function put(
-  database: Database,
-  key: Uint8Array,
-  value: Uint8Array,
-  flags: number,
-  deadlineMs: number,
-  nowMs: number,
-): void {
-  database.setString(key, value, deadlineMs);
-  if (flags !== 0) {
-    database.setMarks(key, { ...noMarks, flags });
-  }
-  removeExpired(database, key, nowMs);
-}
-
 /** One command on one key that changes more than its expiry. */
 class Change {
   readonly #keySpace: KeySpace;
@@ -142,6 +140,8 @@ class Change {
   readonly #command: MemcachedCommand;
   /** Its value is read only where it is used: it may be on the disk. */
   readonly #exists: boolean;
+  /** Of what is written; 0 for the revision. */
+  readonly #newCas: Cas;
 
   constructor(keySpace: KeySpace, command: MemcachedCommand, nowMs: number) {
     this.#database = keySpace.database(commonDatabase);
@@ -149,6 +149,7 @@ class Change {
     this.#nowMs = nowMs;
     this.#command = command;
     this.#exists = this.#database.has(command.key);
+    this.#newCas = casOf(command.chosenCas);
   }
 
   #deadlineOf(expirySeconds: number): number {
@@ -176,25 +177,34 @@ class Change {
   }
 
   get #hasOtherCas(): boolean {
-    const { key, comparesCas, cas } = this.#command;
-    return comparesCas && this.#database.writtenRevisionOf(key) !== cas;
+    const { key, comparesCas } = this.#command;
+    return comparesCas && this.#database.casOf(key) !== comparedCas(this.#command);
   }
 
   #stored(value: Uint8Array): Result {
     const { key, returnsCas } = this.#command;
     const left = secondsLeft(this.#database.deadlineOf(key), this.#nowMs);
-    return returnsCas ? new Item(value, 0, 0, left, false, false, false) : "done";
+    return returnsCas ? new Item(value, 0, this.#newCas, left, false, false, false) : "done";
   }
 
-  #store(): Result {
-    const { key, value, flags, expirySeconds } = this.#command;
-    const deadlineMs = this.#deadlineOf(expirySeconds);
-    put(this.#database, key, value, flags, deadlineMs, this.#nowMs);
+  /** The expiry stays unless it is given. */
+  #write(value: Uint8Array, flags: number, deadlineMs?: number, cas: Cas = this.#newCas): void {
+    const { key } = this.#command;
+    this.#database.setString(key, value, deadlineMs);
+    if (flags !== 0 || cas !== 0) {
+      this.#database.setMarks(key, { ...noMarks, flags, cas });
+    }
+  }
+
+  #store(expirySeconds: number = this.#command.expirySeconds): Result {
+    const { key, value, flags } = this.#command;
+    this.#write(value, flags, this.#deadlineOf(expirySeconds));
+    removeExpired(this.#database, key, this.#nowMs);
     return this.#stored(value);
   }
 
   #compareAndSet(): Result {
-    const { key, value, flags, cas, takesStale } = this.#command;
+    const { key, value, flags, takesStale } = this.#command;
     if (!this.#exists) {
       return "notFound";
     }
@@ -202,20 +212,20 @@ class Change {
       return this.#store();
     }
     const database = this.#database;
-    if (!takesStale || cas > database.writtenRevisionOf(key)) {
+    if (!takesStale || comparedCas(this.#command) > database.casOf(key)) {
       return "exists";
     }
     const { isClaimed } = database.marksOf(key);
     database.setString(key, value);
-    database.setMarks(key, { ...noMarks, flags, isStale: true, isClaimed });
+    database.setMarks(key, { flags, cas: this.#newCas, isStale: true, isClaimed });
     return this.#stored(value);
   }
 
   #extend(): Result {
-    const { key, value: added, action } = this.#command;
+    const { key, value: added, action, creates, createdExpirySeconds } = this.#command;
     const value = this.#database.string(key);
     if (value === undefined) {
-      return "notStored";
+      return creates ? this.#store(createdExpirySeconds) : "notStored";
     }
     if (this.#hasOtherCas) {
       return "exists";
@@ -233,12 +243,7 @@ class Change {
 
   /** Flags and expiry stay. */
   #rewrite(value: Uint8Array): void {
-    const { key } = this.#command;
-    const { flags } = this.#database.marksOf(key);
-    this.#database.setString(key, value);
-    if (flags !== 0) {
-      this.#database.setMarks(key, { ...noMarks, flags });
-    }
+    this.#write(value, this.#database.marksOf(this.#command.key).flags);
   }
 
   #count(): Result {
@@ -270,11 +275,11 @@ class Change {
   }
 
   #createCounter(initial: Uint8Array): Result {
-    const { key, creates, createdExpirySeconds } = this.#command;
+    const { creates, createdExpirySeconds } = this.#command;
     if (!creates) {
       return "notFound";
     }
-    this.#database.setString(key, initial, this.#deadlineOf(createdExpirySeconds));
+    this.#write(initial, 0, this.#deadlineOf(createdExpirySeconds));
     return this.#counted(initial);
   }
 
@@ -282,12 +287,12 @@ class Change {
     const { key } = this.#command;
     const left = secondsLeft(this.#database.deadlineOf(key), this.#nowMs);
     removeExpired(this.#database, key, this.#nowMs);
-    return new Item(text, 0, 0, left, false, false, false);
+    return new Item(text, 0, this.#newCas, left, false, false, false);
   }
 
   /** DELETE or INVALIDATE. */
   #remove(): Result {
-    const { key, action, changesExpiry, expirySeconds } = this.#command;
+    const { key, action, empties, changesExpiry, expirySeconds } = this.#command;
     const database = this.#database;
     if (!this.#exists) {
       return "notFound";
@@ -295,14 +300,22 @@ class Change {
     if (this.#hasOtherCas) {
       return "exists";
     }
-    if (action === DELETE) {
+    if (action === DELETE && !empties) {
       database.delete(key);
       return "done";
     }
-    const { flags } = database.marksOf(key);
-    database.setMarks(key, { ...noMarks, flags, isStale: true });
-    if (changesExpiry) {
-      database.setDeadline(key, this.#deadlineOf(expirySeconds));
+    if (empties) {
+      const cas = this.#newCas === 0 ? database.casOf(key) : this.#newCas;
+      this.#write(emptyBytes, this.#command.flags, this.#deadlineOf(expirySeconds), cas);
+    }
+    if (action !== DELETE) {
+      const { flags } = database.marksOf(key);
+      database.setMarks(key, { ...noMarks, flags, cas: this.#newCas, isStale: true });
+      if (changesExpiry) {
+        database.setDeadline(key, this.#deadlineOf(expirySeconds));
+      }
+    }
+    if (empties || changesExpiry) {
       removeExpired(database, key, this.#nowMs);
     }
     return "done";

@@ -1,11 +1,13 @@
 // What commands give, before a protocol puts it into words.
 
+import type { Cas } from "../../types/index.ts";
+
 /** A key with its value, when the command found it or has written it. */
 export class Item {
   readonly value: Uint8Array;
   readonly flags: number;
-  /** 0 when the command wrote the value: then it is the revision of the entry that did. */
-  cas: number;
+  /** 0 where it is the revision of the entry that the command is in. */
+  cas: Cas;
   /** -1 for a key that never expires. */
   readonly secondsLeft: number;
   readonly isStale: boolean;
@@ -17,7 +19,7 @@ export class Item {
   constructor(
     value: Uint8Array,
     flags: number,
-    cas: number,
+    cas: Cas,
     secondsLeft: number,
     isStale: boolean,
     isClaimed: boolean,

@@ -1,7 +1,8 @@
 // Answers of the binary protocol: a header of 24 bytes, then extras, key and value.
 
-import { emptyBytes, utf8, writeU32, writeU64 } from "../../base/index.ts";
+import { emptyBytes, utf8, writeU32 } from "../../base/index.ts";
 import type { Output } from "../../port/index.ts";
+import { type Cas, writeCas } from "../../types/index.ts";
 import type { Refusal } from "../commands/result.ts";
 import { statuses } from "../refusals.ts";
 
@@ -35,7 +36,7 @@ export interface Body {
   readonly extras?: Uint8Array;
   readonly key?: Uint8Array;
   readonly value?: Uint8Array;
-  readonly cas?: number;
+  readonly cas?: Cas;
 }
 
 export function writeAnswer(
@@ -54,7 +55,7 @@ export function writeAnswer(
   header[7] = status & 0xff;
   writeU32(header, 8, extras.length + key.length + value.length);
   header.set(opaque, 12);
-  writeU64(header, 16, cas);
+  writeCas(header, 16, cas);
   output.bytes(header);
   output.bytes(extras);
   output.bytes(key);

@@ -3,7 +3,9 @@
 
 import { emptyBytes, fromUtf8, QuorateError, readU32, utf8, writeU32 } from "../../base/index.ts";
 import type { Output } from "../../port/index.ts";
+import type { Cas } from "../../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction as action } from "../../wire/index.ts";
+import { comparisonWith } from "../commands/cas.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
 import { refusalOfLogin, statuses } from "../refusals.ts";
 import { type Fields, statistics } from "../session/statistics-report.ts";
@@ -14,7 +16,7 @@ import { textOf } from "./words.ts";
 
 export interface BinaryRequest extends Repeated {
   /** 0 for none. */
-  readonly cas: number;
+  readonly cas: Cas;
   readonly extras: Buffer;
   readonly key: Buffer;
   readonly value: Buffer;
@@ -155,7 +157,7 @@ function store(storing: number, missing: number, isQuiet: boolean): BinaryComman
         value,
         flags: readU32(extras, 0),
         expirySeconds: expiryAt(extras, 4),
-        cas,
+        ...comparisonWith(cas),
         comparesCas: cas !== 0,
         returnsCas: !isQuiet,
       });
@@ -175,7 +177,7 @@ function extend(extending: number, isQuiet: boolean): BinaryCommand {
         action: extending,
         key,
         value,
-        cas,
+        ...comparisonWith(cas),
         comparesCas: cas !== 0,
         returnsCas: !isQuiet,
       });
@@ -194,7 +196,7 @@ function remove(isQuiet: boolean): BinaryCommand {
       const command = MemcachedCommand.create({
         action: action.DELETE,
         key,
-        cas,
+        ...comparisonWith(cas),
         comparesCas: cas !== 0,
       });
       return write(command, asked, isQuiet);
@@ -216,7 +218,7 @@ function count(counting: number, isQuiet: boolean): BinaryCommand {
         value: utf8(extras.readBigUInt64BE(8).toString()),
         creates: readU32(extras, 16) !== neverCreated,
         createdExpirySeconds: expiryAt(extras, 16),
-        cas,
+        ...comparisonWith(cas),
         comparesCas: cas !== 0,
         returnsCas: true,
       });

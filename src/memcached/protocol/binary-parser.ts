@@ -1,7 +1,8 @@
 // Reads requests of the binary protocol: a header of 24 bytes, then extras, key and value.
 
-import { readU32, readU64 } from "../../base/index.ts";
+import { readU32 } from "../../base/index.ts";
 import type { Output } from "../../port/index.ts";
+import { type Cas, readCas } from "../../types/index.ts";
 import { fitsItem } from "../commands/execution.ts";
 import type { Refusal } from "../commands/result.ts";
 import { outOfMemory, statuses } from "../refusals.ts";
@@ -22,7 +23,7 @@ interface Header {
   readonly keyBytes: number;
   readonly extrasBytes: number;
   readonly bodyBytes: number;
-  readonly cas: number;
+  readonly cas: Cas;
 }
 
 function parseHeader(bytes: Uint8Array): Header {
@@ -33,13 +34,8 @@ function parseHeader(bytes: Uint8Array): Header {
     keyBytes: keyHigh * 256 + keyLow,
     extrasBytes,
     bodyBytes: readU32(bytes, 8),
-    cas: casOf(bytes),
+    cas: readCas(bytes, 16),
   };
-}
-
-/** No key has one beyond 2^53. */
-function casOf(bytes: Uint8Array): number {
-  return readU32(bytes, 16) >= 2 ** 21 ? Number.MAX_SAFE_INTEGER : readU64(bytes, 16);
 }
 
 /** After what cannot be understood nothing that follows can be. */

@@ -2,6 +2,7 @@
 
 import type { Output } from "../../port/index.ts";
 import { MemcachedCommand, MemcachedCommandAction as action } from "../../wire/index.ts";
+import { comparisonWith } from "../commands/cas.ts";
 import { itemOverheadBytes } from "../commands/execution.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
 import type { Access } from "../session/access-times.ts";
@@ -37,16 +38,16 @@ class Reply {
   readonly #flags: MetaFlags;
   /** As the client wrote it. */
   readonly #key: Buffer;
-  readonly #tellsNoCas: boolean;
+  readonly #sentBytes: number | undefined;
 
-  /** `tellsNoCas`: whether 0 is told where there is none. */
-  constructor(flags: MetaFlags, key: Buffer, tellsNoCas = false) {
+  /** `sentBytes` are those of the value of an ms, which tells a size and a cas in any case. */
+  constructor(flags: MetaFlags, key: Buffer, sentBytes?: number) {
     this.#flags = flags;
     this.#key = key;
-    this.#tellsNoCas = tellsNoCas;
+    this.#sentBytes = sentBytes;
   }
 
-  /** Without an item only key and opaque are told. */
+  /** Without an item others tell only key and opaque. */
   write(output: Output, head: string, item: Item | undefined, access = noAccess): void {
     output.ascii(head);
     for (const word of this.#flags.words) {
@@ -60,8 +61,8 @@ class Reply {
         output.ascii(this.#flags.has("b") ? " b" : "");
       } else if (item !== undefined) {
         output.ascii(told(letter, item, access));
-      } else if (letter === "c" && this.#tellsNoCas) {
-        output.ascii(" c0");
+      } else if (this.#sentBytes !== undefined && (letter === "c" || letter === "s")) {
+        output.ascii(letter === "c" ? " c0" : ` s${this.#sentBytes}`);
       }
     }
     if (item !== undefined) {
@@ -121,10 +122,14 @@ function refuse(error: unknown, flagError?: string): Request {
 }
 
 const get = onKey(({ flags, key, reply }) => {
+  const knownCas = flags.has("C") ? flags.cas() : undefined;
+  const chosenCas = flags.chosenCas();
   const command = MemcachedCommand.create({
     action: action.GET,
     key,
-    returnsCas: flags.has("c"),
+    returnsCas: flags.has("c") || knownCas !== undefined,
+    // Only an item that is made gets it.
+    chosenCas: flags.has("N") ? chosenCas : 0n,
     changesExpiry: flags.has("T"),
     expirySeconds: flags.seconds("T"),
     creates: flags.has("N"),
@@ -147,7 +152,7 @@ const get = onKey(({ flags, key, reply }) => {
         if (!isQuiet) {
           reply.write(output, "EN", undefined);
         }
-      } else if (wantsValue) {
+      } else if (wantsValue && answer.cas !== knownCas) {
         reply.write(output, `VA ${answer.value.length}`, answer, access);
         output.bytesLine(answer.value);
       } else {
@@ -196,6 +201,10 @@ const storageModes: Readonly<Record<string, number>> = {
   R: action.REPLACE,
 };
 
+function clientFlagsOf(flags: MetaFlags): number {
+  return Number(BigInt.asUintN(32, flags.unsigned64("F", 0n, "bad token in command line format")));
+}
+
 function storage(parts: Parts): (value: Buffer) => Request {
   const { flags, key } = parts;
   const mode = storageModes[flags.mode()];
@@ -205,18 +214,21 @@ function storage(parts: Parts): (value: Buffer) => Request {
   const cas = flags.cas();
   const isSet = mode === action.SET || mode === action.REPLACE;
   const comparesCas = flags.has("C") && (isSet || cas !== 0);
+  const isExtension = mode === action.APPEND || mode === action.PREPEND;
   const template = MemcachedCommand.create({
     // A cas cannot fit a key that is missing.
     action: comparesCas && isSet ? action.SET : mode,
     key,
-    flags: Number(
-      BigInt.asUintN(32, flags.unsigned64("F", 0n, "bad token in command line format")),
-    ),
+    flags: clientFlagsOf(flags),
     expirySeconds: flags.seconds("T"),
-    cas,
+    ...comparisonWith(cas),
     comparesCas,
+    chosenCas: flags.chosenCas(),
     takesStale: flags.has("I") && cas !== 0,
-    returnsCas: flags.has("c"),
+    creates: isExtension && flags.has("N"),
+    createdExpirySeconds: flags.seconds("N"),
+    // The item tells its size too.
+    returnsCas: flags.has("c") || (isExtension && flags.has("s")),
   });
   return (value) => change({ ...template, value }, parts);
 }
@@ -236,7 +248,7 @@ const set: TextCommand["parse"] = (words) => {
   try {
     const flags = new MetaFlags(rest);
     const key = flags.keyOf(word);
-    const complete = storage({ flags, key, reply: new Reply(flags, word, true) });
+    const complete = storage({ flags, key, reply: new Reply(flags, word, sizeBytes) });
     const isReplaced = storageModes[flags.mode()] === action.SET && !flags.has("C");
     return new PendingValue(sizeBytes, false, complete, { key, isReplaced });
   } catch (error) {
@@ -249,12 +261,17 @@ const badFlag = "invalid or duplicate flag";
 
 const remove = onKey((parts) => {
   const { flags, key } = parts;
+  const [isStale, empties] = [flags.has("I"), flags.has("x")];
+  const chosenCas = flags.chosenCas();
   return change(
     MemcachedCommand.create({
-      action: flags.has("I") ? action.INVALIDATE : action.DELETE,
+      action: isStale ? action.INVALIDATE : action.DELETE,
       key,
-      cas: flags.cas(),
+      ...comparisonWith(flags.cas()),
       comparesCas: flags.has("C"),
+      chosenCas: isStale || empties ? chosenCas : 0n,
+      empties,
+      flags: empties ? clientFlagsOf(flags) : 0,
       changesExpiry: flags.has("T"),
       expirySeconds: flags.seconds("T"),
     }),
@@ -285,8 +302,9 @@ const count = onKey((parts) => {
       key,
       value: Buffer.from(initial.toString()),
       delta: flags.unsigned64("D", 1n, "invalid numeric delta value"),
-      cas,
+      ...comparisonWith(cas),
       comparesCas: cas !== 0,
+      chosenCas: flags.chosenCas(),
       returnsCas: flags.has("c"),
       changesExpiry: flags.has("T"),
       expirySeconds: flags.seconds("T"),

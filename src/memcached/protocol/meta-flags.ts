@@ -1,6 +1,7 @@
 // The flags of a meta command: one letter each, some with a word glued to it.
 
-import { countOf, secondsOf, unsigned64Of } from "./numbers.ts";
+import { type Cas, casOf } from "../../types/index.ts";
+import { secondsOf, unsigned64Of } from "./numbers.ts";
 import { textOf } from "./words.ts";
 
 const flagsMax = 20;
@@ -8,7 +9,7 @@ const opaqueBytesMax = 32;
 const base64 = /^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/;
 
 /** Letters that mean something; what they mean is told in the protocol's documentation. */
-const known = new Set("bkqOcCtTNIvfshluRFMJDPL");
+const known = new Set("bkqOcCEtTNIxvfshluRFMJDPL");
 
 /** Answered with CLIENT_ERROR. */
 export class FlagError extends Error {
@@ -65,8 +66,14 @@ export class MetaFlags {
     return this.#number(letter, secondsOf, 0, "bad token in command line format");
   }
 
-  cas(): number {
-    return this.#number("C", countOf, 0, "bad token in command line format");
+  /** To compare with; 0 without one. */
+  cas(): Cas {
+    return casOf(this.unsigned64("C", 0n, "bad token in command line format"));
+  }
+
+  /** For what is written; 0 without one. */
+  chosenCas(): bigint {
+    return this.unsigned64("E", 0n, "bad token in command line format");
   }
 
   unsigned64(letter: string, otherwise: bigint, error: string): bigint {

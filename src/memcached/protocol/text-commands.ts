@@ -2,7 +2,9 @@
 
 import { fromUtf8 } from "../../base/index.ts";
 import type { Output } from "../../port/index.ts";
+import { casOf } from "../../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction as action } from "../../wire/index.ts";
+import { comparisonWith } from "../commands/cas.ts";
 import { fitsItem } from "../commands/execution.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
 import { statistics } from "../session/statistics-report.ts";
@@ -196,7 +198,7 @@ function storage(storing: number, comparesCas = false): TextCommand {
             value,
             flags: Number(BigInt.asUintN(32, flags)),
             expirySeconds,
-            cas: Number(cas),
+            ...comparisonWith(casOf(cas)),
             comparesCas,
           }),
           isQuiet,

@@ -1,4 +1,4 @@
-// MAXCOUNT and MAXSIZE: bounds on all entries that XREAD or XREADGROUP answers, of whichever stream.
+// MAXCOUNT and MAXSIZE: bounds on what XREAD or XREADGROUP answers for all streams together.
 //
 // Sizes are those of version 2 of the protocol, since members must agree on what was delivered.
 

@@ -1040,6 +1040,9 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 13, name: "renewed_below_seconds", jsonName: "renewedBelowSeconds", property: "renewedBelowSeconds", type: "int64", repeated: false, asNumber: true },
       { number: 14, name: "returns_cas", jsonName: "returnsCas", property: "returnsCas", type: "bool", repeated: false },
       { number: 15, name: "renews", jsonName: "renews", property: "renews", type: "bool", repeated: false },
+      { number: 16, name: "large_cas", jsonName: "largeCas", property: "largeCas", type: "uint64", repeated: false },
+      { number: 17, name: "chosen_cas", jsonName: "chosenCas", property: "chosenCas", type: "uint64", repeated: false },
+      { number: 18, name: "empties", jsonName: "empties", property: "empties", type: "bool", repeated: false },
     ],
   },
   "quoratepb.FeatureLevelRecord": {

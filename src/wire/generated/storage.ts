@@ -2132,6 +2132,9 @@ export interface MemcachedCommand {
   readonly renewedBelowSeconds: number;
   readonly returnsCas: boolean;
   readonly renews: boolean;
+  readonly largeCas: bigint;
+  readonly chosenCas: bigint;
+  readonly empties: boolean;
 }
 
 const memcachedCommandFields: KnownFields = {
@@ -2152,6 +2155,9 @@ const memcachedCommandFields: KnownFields = {
     13: "RenewedBelowSeconds",
     14: "ReturnsCas",
     15: "Renews",
+    16: "LargeCas",
+    17: "ChosenCas",
+    18: "Empties",
   },
 };
 
@@ -2173,6 +2179,9 @@ export const MemcachedCommand = {
       renewedBelowSeconds: partial.renewedBelowSeconds ?? 0,
       returnsCas: partial.returnsCas ?? false,
       renews: partial.renews ?? false,
+      largeCas: partial.largeCas ?? 0n,
+      chosenCas: partial.chosenCas ?? 0n,
+      empties: partial.empties ?? false,
     };
   },
   encode(message: MemcachedCommand): Uint8Array {
@@ -2181,6 +2190,18 @@ export const MemcachedCommand = {
     return sharedWriter.finish();
   },
   encodeTo(message: MemcachedCommand, writer: Writer): void {
+    if (message.empties) {
+      writer.bool(message.empties);
+      writer.tag(144);
+    }
+    if (message.chosenCas !== 0n) {
+      writer.big64(message.chosenCas);
+      writer.tag(136);
+    }
+    if (message.largeCas !== 0n) {
+      writer.big64(message.largeCas);
+      writer.tag(128);
+    }
     if (message.renews) {
       writer.bool(message.renews);
       writer.tag(120);
@@ -2262,6 +2283,9 @@ export const MemcachedCommand = {
     let renewedBelowSeconds: MemcachedCommand["renewedBelowSeconds"] = 0;
     let returnsCas: MemcachedCommand["returnsCas"] = false;
     let renews: MemcachedCommand["renews"] = false;
+    let largeCas: MemcachedCommand["largeCas"] = 0n;
+    let chosenCas: MemcachedCommand["chosenCas"] = 0n;
+    let empties: MemcachedCommand["empties"] = false;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -2310,11 +2334,20 @@ export const MemcachedCommand = {
         case 120:
           renews = reader.bool();
           break;
+        case 128:
+          largeCas = reader.uint64Big();
+          break;
+        case 136:
+          chosenCas = reader.uint64Big();
+          break;
+        case 144:
+          empties = reader.bool();
+          break;
         default:
           reader.unknown(tag, memcachedCommandFields);
       }
     }
-    return { action, key, value, flags, expirySeconds, changesExpiry, cas, comparesCas, takesStale, creates, createdExpirySeconds, delta, renewedBelowSeconds, returnsCas, renews };
+    return { action, key, value, flags, expirySeconds, changesExpiry, cas, comparesCas, takesStale, creates, createdExpirySeconds, delta, renewedBelowSeconds, returnsCas, renews, largeCas, chosenCas, empties };
   },
 };
 
