@@ -1,5 +1,6 @@
 // The worst for a lease on reading: one member does not hear the leader and wants to be elected.
-// The leader relies on another one, which then restarts, or does not hear it either.
+// The leader relies on another one, which then does not hear it either. That one may also restart
+// at once, and so forget whom it has heard while the lease lasts.
 
 import type { Rng } from "../../src/base/index.ts";
 import type { SimMember } from "./member.ts";
@@ -32,11 +33,10 @@ export function loseSupporter(
   const restarts = rng.below(2) === 0;
   setCut(candidate, true);
   later(2 * options.electionTimeoutMs + rng.below(options.electionTimeoutMs), () => {
-    if (!restarts) {
-      setCut(other, true);
-    } else if (other.isUp) {
+    setCut(other, true);
+    if (restarts && other.isUp) {
       world.kill(other, false);
-      world.onDown(other);
+      world.start(other);
     }
   });
   later(5 * options.electionTimeoutMs, () => {
