@@ -1,5 +1,4 @@
-// The queue of docs/redis.md while the leader is killed: producers repeat what they are not sure
-// of, and workers drop some messages or give them back. Each is added once, and none is left.
+// The queues of docs/redis.md while the leader is killed.
 
 import { Redis } from "ioredis";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -25,9 +24,28 @@ function connectTo({ options }: MemberProcess): (line: string) => Promise<unknow
   return ask;
 }
 
+/** Work is done before, between and after the kills. */
+async function killLeaderTwice(cluster: ClusterProcesses, doneCount: () => number): Promise<void> {
+  const observers = cluster.members.map(connectTo);
+  const progress = () => expect.poll(doneCount, patient).toBeGreaterThan(doneCount() + 200);
+  for (let kill = 1; kill <= 2; kill++) {
+    await progress();
+    // A member that has just started calls itself master too.
+    const leader = await vi.waitFor(async () => {
+      const roles = await Promise.all(observers.map((ask) => ask("ROLE")));
+      const masters = cluster.members.filter((_, at) => String(roles[at]).startsWith("master"));
+      expect(masters).toHaveLength(1);
+      return masters[0] as MemberProcess;
+    }, patient);
+    await leader.stop("SIGKILL");
+    await progress();
+    await leader.start();
+  }
+}
+
+// Producers repeat what they are not sure of, and workers drop some messages or give them back.
 test("every message is added once and done, through two kills of the leader", async () => {
   await using cluster = await ClusterProcesses.start(3);
-  const observers = cluster.members.map(connectTo);
   const observe = connectTo(cluster.members[0] as MemberProcess);
   await observe("XGROUP CREATE jobs g 0 MKSTREAM");
   const state = { isProducing: true, isWorking: true };
@@ -56,20 +74,7 @@ test("every message is added once and done, through two kills of the leader", as
       await Promise.all((reply as [[string, Delivery[]]] | null)?.[0][1].map(work) ?? []);
     }
   });
-  const progress = () => expect.poll(() => done.size, patient).toBeGreaterThan(done.size + 200);
-  for (let kill = 1; kill <= 2; kill++) {
-    await progress();
-    // A member that has just started calls itself master too.
-    const leader = await vi.waitFor(async () => {
-      const roles = await Promise.all(observers.map((ask) => ask("ROLE")));
-      const masters = cluster.members.filter((_, at) => String(roles[at]).startsWith("master"));
-      expect(masters).toHaveLength(1);
-      return masters[0] as MemberProcess;
-    }, patient);
-    await leader.stop("SIGKILL");
-    await progress();
-    await leader.start();
-  }
+  await killLeaderTwice(cluster, () => done.size);
   state.isProducing = false;
   await Promise.all(producers);
   await expect.poll(() => observe("XLEN jobs"), patient).toBe(0);
@@ -77,4 +82,51 @@ test("every message is added once and done, through two kills of the leader", as
   await Promise.all(workers);
   expect(Object.fromEntries(done)).toEqual(Object.fromEntries(added));
   expect(await observe("XPENDING jobs g - + 1")).toEqual([]);
+}, 120_000);
+
+const movingWorkers = [
+  {
+    take: "BLMOVEM list KEY LEFT RIGHT 0.5 COUNT 5 BULK",
+    look: "LRANGE KEY 0 -1",
+    finish: "LREM KEY 1",
+  },
+  { take: "BZMOVE ranked KEY MIN 0.5 COUNT 5", look: "ZRANGE KEY 0 -1", finish: "ZREM KEY" },
+];
+/** A job gets a new number even if its command is sent again. */
+const addJob = [
+  "local\tjob=redis.call('incr','jobs')",
+  "redis.call('rpush','list','l'..job)",
+  "redis.call('zadd','ranked',job%7,'r'..job)",
+].join(";");
+
+test("every job that is moved to a worker is done once, through two kills of the leader", async () => {
+  await using cluster = await ClusterProcesses.start(3);
+  const observe = connectTo(cluster.members[0] as MemberProcess);
+  const state = { isProducing: true, isWorking: true };
+  const done: string[] = [];
+  const producers = cluster.members.map(connectTo).map(async (ask) => {
+    while (state.isProducing) {
+      await ask(`EVAL ${addJob} 0`);
+    }
+  });
+  const workers = cluster.members.flatMap((member, at) =>
+    movingWorkers.map(async ({ take, look, finish }, kind) => {
+      const [ask, key] = [connectTo(member), `worker:${at}:${kind}`];
+      while (state.isWorking) {
+        await ask(take.replace("KEY", key));
+        // With what an earlier attempt has taken, whose reply was lost.
+        const jobs = (await ask(look.replace("KEY", key))) as string[];
+        done.push(...jobs);
+        await Promise.all(jobs.map((job) => ask(`${finish.replace("KEY", key)} ${job}`)));
+      }
+    }),
+  );
+  await killLeaderTwice(cluster, () => done.length);
+  state.isProducing = false;
+  await Promise.all(producers);
+  await expect.poll(() => observe("EXISTS list ranked"), patient).toBe(0);
+  state.isWorking = false;
+  await Promise.all(workers);
+  const jobs = Array.from({ length: Number(await observe("GET jobs")) }, (_, at) => at + 1);
+  expect(done.sort()).toEqual(jobs.flatMap((job) => [`l${job}`, `r${job}`]).sort());
 }, 120_000);
