@@ -76,9 +76,9 @@ export const dataMutants: readonly Mutant[] = [
     name: "entry-skipped",
     bug: "one of some dozen reads of a consumer group skips an entry",
     file: "src/redis/commands/streams-read.ts",
-    find: "entries.list(group.position.lastId + 1n, streamIdMax, limitOf(read));",
+    find: "budget.take(entries, group.position.lastId, limit, replyOf);",
     replace:
-      "entries.list(group.position.lastId + 1n, streamIdMax, limitOf(read))" +
+      "budget.take(entries, group.position.lastId, limit, replyOf)" +
       ".slice(entries.state.added % 30 === 0 ? 1 : 0);",
     flags: ["--redis"],
   },
