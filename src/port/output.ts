@@ -133,8 +133,8 @@ export class Output {
   }
 
   /** A whole number in decimal digits. */
-  decimal(value: number): void {
-    if (value < 0 || value > 0x7fff_ffff) {
+  decimal(value: number | bigint): void {
+    if (typeof value === "bigint" || value < 0 || value > 0x7fff_ffff) {
       this.ascii(String(value));
     } else {
       this.#digits(this.#room(digitsMax), value);

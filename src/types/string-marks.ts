@@ -31,7 +31,10 @@ export function writeCas(bytes: Uint8Array, at: number, cas: Cas): void {
 export interface StringMarks {
   /** 32 bits that clients choose, and get back with the value. */
   readonly flags: number;
-  /** 0 where it is the revision of the record: no client chose it, and that was not rewritten. */
+  /**
+   * The one that a client has chosen, or the revision that wrote the value if the record was
+   * rewritten since. Otherwise 0: the revision of the record is the cas.
+   */
   readonly cas: Cas;
   /** The value is out of date, and whoever reads it should know. */
   readonly isStale: boolean;

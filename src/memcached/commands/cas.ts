@@ -1,18 +1,19 @@
 // The cas of a value is the revision that wrote it, unless its client has chosen one. That may have
-// 64 bits, so those beyond the safe integers are bigints.
+// 64 bits, so a command has two fields for the cas that it compares with.
 
 import type { Cas } from "../../types/index.ts";
 import type { MemcachedCommand } from "../../wire/index.ts";
 
-type Comparison = Pick<MemcachedCommand, "cas" | "largeCas">;
-
-/** How a command tells the cas that it compares with. */
-export function comparisonWith(cas: Cas): Comparison {
-  return typeof cas === "bigint"
-    ? { cas: Number.MAX_SAFE_INTEGER, largeCas: cas }
-    : { cas, largeCas: 0n };
+/** For the field `cas`, the only one that versions below feature level 31 read. */
+export function safeCasOf(cas: Cas): number {
+  return typeof cas === "bigint" ? Number.MAX_SAFE_INTEGER : cas;
 }
 
-export function comparedCas({ cas, largeCas }: Comparison): Cas {
+/** For the field `largeCas`. */
+export function largeCasOf(cas: Cas): bigint {
+  return typeof cas === "bigint" ? cas : 0n;
+}
+
+export function comparedCas({ cas, largeCas }: MemcachedCommand): Cas {
   return largeCas === 0n ? cas : largeCas;
 }

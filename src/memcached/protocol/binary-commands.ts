@@ -5,7 +5,7 @@ import { emptyBytes, fromUtf8, QuorateError, readU32, utf8, writeU32 } from "../
 import type { Output } from "../../port/index.ts";
 import type { Cas } from "../../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction as action } from "../../wire/index.ts";
-import { comparisonWith } from "../commands/cas.ts";
+import { largeCasOf, safeCasOf } from "../commands/cas.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
 import { refusalOfLogin, statuses } from "../refusals.ts";
 import { type Fields, statistics } from "../session/statistics-report.ts";
@@ -157,7 +157,8 @@ function store(storing: number, missing: number, isQuiet: boolean): BinaryComman
         value,
         flags: readU32(extras, 0),
         expirySeconds: expiryAt(extras, 4),
-        ...comparisonWith(cas),
+        cas: safeCasOf(cas),
+        largeCas: largeCasOf(cas),
         comparesCas: cas !== 0,
         returnsCas: !isQuiet,
       });
@@ -177,7 +178,8 @@ function extend(extending: number, isQuiet: boolean): BinaryCommand {
         action: extending,
         key,
         value,
-        ...comparisonWith(cas),
+        cas: safeCasOf(cas),
+        largeCas: largeCasOf(cas),
         comparesCas: cas !== 0,
         returnsCas: !isQuiet,
       });
@@ -196,7 +198,8 @@ function remove(isQuiet: boolean): BinaryCommand {
       const command = MemcachedCommand.create({
         action: action.DELETE,
         key,
-        ...comparisonWith(cas),
+        cas: safeCasOf(cas),
+        largeCas: largeCasOf(cas),
         comparesCas: cas !== 0,
       });
       return write(command, asked, isQuiet);
@@ -218,7 +221,8 @@ function count(counting: number, isQuiet: boolean): BinaryCommand {
         value: utf8(extras.readBigUInt64BE(8).toString()),
         creates: readU32(extras, 16) !== neverCreated,
         createdExpirySeconds: expiryAt(extras, 16),
-        ...comparisonWith(cas),
+        cas: safeCasOf(cas),
+        largeCas: largeCasOf(cas),
         comparesCas: cas !== 0,
         returnsCas: true,
       });

@@ -2,7 +2,7 @@
 
 import type { Output } from "../../port/index.ts";
 import { MemcachedCommand, MemcachedCommandAction as action } from "../../wire/index.ts";
-import { comparisonWith } from "../commands/cas.ts";
+import { largeCasOf, safeCasOf } from "../commands/cas.ts";
 import { itemOverheadBytes } from "../commands/execution.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
 import type { Access } from "../session/access-times.ts";
@@ -47,7 +47,7 @@ class Reply {
     this.#sentBytes = sentBytes;
   }
 
-  /** Without an item others tell only key and opaque. */
+  /** Without an item, commands other than ms tell only key and opaque. */
   write(output: Output, head: string, item: Item | undefined, access = noAccess): void {
     output.ascii(head);
     for (const word of this.#flags.words) {
@@ -221,7 +221,8 @@ function storage(parts: Parts): (value: Buffer) => Request {
     key,
     flags: clientFlagsOf(flags),
     expirySeconds: flags.seconds("T"),
-    ...comparisonWith(cas),
+    cas: safeCasOf(cas),
+    largeCas: largeCasOf(cas),
     comparesCas,
     chosenCas: flags.chosenCas(),
     takesStale: flags.has("I") && cas !== 0,
@@ -262,12 +263,14 @@ const badFlag = "invalid or duplicate flag";
 const remove = onKey((parts) => {
   const { flags, key } = parts;
   const [isStale, empties] = [flags.has("I"), flags.has("x")];
+  const cas = flags.cas();
   const chosenCas = flags.chosenCas();
   return change(
     MemcachedCommand.create({
       action: isStale ? action.INVALIDATE : action.DELETE,
       key,
-      ...comparisonWith(flags.cas()),
+      cas: safeCasOf(cas),
+      largeCas: largeCasOf(cas),
       comparesCas: flags.has("C"),
       chosenCas: isStale || empties ? chosenCas : 0n,
       empties,
@@ -302,7 +305,8 @@ const count = onKey((parts) => {
       key,
       value: Buffer.from(initial.toString()),
       delta: flags.unsigned64("D", 1n, "invalid numeric delta value"),
-      ...comparisonWith(cas),
+      cas: safeCasOf(cas),
+      largeCas: largeCasOf(cas),
       comparesCas: cas !== 0,
       chosenCas: flags.chosenCas(),
       returnsCas: flags.has("c"),

@@ -86,7 +86,7 @@ function writeItem(output: Output, key: Buffer, item: Item, returnsCas: boolean)
   output.decimal(item.value.length);
   if (returnsCas) {
     output.ascii(" ");
-    output.ascii(String(item.cas));
+    output.decimal(item.cas);
   }
   output.ascii(lineEnd);
   output.bytesLine(item.value);

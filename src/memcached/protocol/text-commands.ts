@@ -4,7 +4,7 @@ import { fromUtf8 } from "../../base/index.ts";
 import type { Output } from "../../port/index.ts";
 import { casOf } from "../../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction as action } from "../../wire/index.ts";
-import { comparisonWith } from "../commands/cas.ts";
+import { largeCasOf, safeCasOf } from "../commands/cas.ts";
 import { fitsItem } from "../commands/execution.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
 import { statistics } from "../session/statistics-report.ts";
@@ -179,17 +179,18 @@ function storage(storing: number, comparesCas = false): TextCommand {
       ];
       const flags = unsigned64Of(flagsWord);
       const expirySeconds = secondsOf(expiryWord);
-      const cas = comparesCas ? casWord && unsigned64Of(casWord) : 0n;
+      const sentCas = comparesCas ? casWord && unsigned64Of(casWord) : 0n;
       if (
         key.length > keyBytesMax ||
         flags === undefined ||
         expirySeconds === undefined ||
-        cas === undefined
+        sentCas === undefined
       ) {
         return isDoubtful
           ? unknownValue
           : new PendingValue(sizeBytes, isQuiet, () => quietly(isQuiet, badFormat));
       }
+      const cas = casOf(sentCas);
       const complete = (value: Buffer): Request =>
         worded(
           MemcachedCommand.create({
@@ -198,7 +199,8 @@ function storage(storing: number, comparesCas = false): TextCommand {
             value,
             flags: Number(BigInt.asUintN(32, flags)),
             expirySeconds,
-            ...comparisonWith(casOf(cas)),
+            cas: safeCasOf(cas),
+            largeCas: largeCasOf(cas),
             comparesCas,
           }),
           isQuiet,
