@@ -250,7 +250,7 @@ export class ScoredMembers {
     }
   }
 
-  /** The same, and it is to be deleted here. */
+  /** What `list` gives is to be deleted here, and added to another one. */
   expectMove(range: ScoreRange, limit: number): void {
     if (this.#collection.isWorthCounting(limit)) {
       const count = Math.min(limit, this.count(range));

@@ -5,8 +5,15 @@ import { batchMovesLevel, equalBytes, utf8 } from "../../base/index.ts";
 import { DoubleReply, ErrorReply, nullArray, type Reply } from "../reply.ts";
 import { floatOf, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext, Wait } from "./command.ts";
-import { isLeftEnd, lmpop, moveElement, popFrom } from "./lists.ts";
-import { moveElements, parseListBatch, parseListEnds } from "./lists-moves.ts";
+import { isLeftEnd, lmpop, popFrom } from "./lists.ts";
+import {
+  type ListEnds,
+  moveElement,
+  moveElements,
+  parseListBatch,
+  parseListEnds,
+  rightToLeft,
+} from "./lists-moves.ts";
 import { numberedKeysAt, parseNumberedKeys, parsePopCount } from "./numbered-keys.ts";
 import { moveFromEnd, parseMoveCount } from "./sorted-sets-moves.ts";
 import { isMaxEnd, popMembers, zmpop } from "./sorted-sets-sample.ts";
@@ -109,12 +116,8 @@ function popManyCommand(
   };
 }
 
-/** `endsOf` tells whether it is the left end of the source, and of the target. Throws ErrorReply. */
-function moveCommand(
-  name: string,
-  arity: number,
-  endsOf: (args: Args) => readonly [isFromLeft: boolean, isToLeft: boolean],
-): Command {
+/** `endsOf` throws ErrorReply. */
+function moveCommand(name: string, arity: number, endsOf: (args: Args) => ListEnds): Command {
   return {
     name,
     arity,
@@ -133,7 +136,7 @@ function moveCommand(
     execute(context, args) {
       const ends = endsOf(args);
       parseTimeout(args.at(-1));
-      return moveElement(context, args, ...ends);
+      return moveElement(context, args, ends);
     },
   };
 }
@@ -156,7 +159,7 @@ const listBatchCommand: Command = {
   execute(context, args) {
     const ends = parseListEnds(args);
     parseTimeout(args[4]);
-    return moveElements(context, args, ends, parseListBatch(args.slice(5)));
+    return moveElements(context, args, ends, parseListBatch(args.slice(5))) ?? nullArray;
   },
 };
 
@@ -192,8 +195,8 @@ export const blockingCommands: readonly Command[] = [
   popCommand("bzpopmax", "zset", popMember(true)),
   popManyCommand("blmpop", "list", lmpop, isLeftEnd),
   popManyCommand("bzmpop", "zset", zmpop, isMaxEnd),
-  moveCommand("blmove", 6, (args) => [isLeftEnd(args[2]), isLeftEnd(args[3])]),
-  moveCommand("brpoplpush", 4, () => [false, true]),
+  moveCommand("blmove", 6, parseListEnds),
+  moveCommand("brpoplpush", 4, () => rightToLeft),
   listBatchCommand,
   memberBatchCommand,
 ];

@@ -14,7 +14,7 @@ import { hyperLogLogCommands } from "./hyperloglog.ts";
 import { keyCommands } from "./keys.ts";
 import { lcsCommand } from "./lcs.ts";
 import { listCommands } from "./lists.ts";
-import { listMoveCommand } from "./lists-moves.ts";
+import { listMoveCommands } from "./lists-moves.ts";
 import { listInsertionCommand, listRemovalCommand } from "./lists-search.ts";
 import { publishingCommands } from "./publishing.ts";
 import { scriptCommands, storeScriptCommand } from "./scripts.ts";
@@ -43,7 +43,7 @@ const families: readonly (readonly Command[])[] = [
   keyCommands,
   [lcsCommand],
   listCommands,
-  [listMoveCommand],
+  listMoveCommands,
   scriptCommands,
   setCommands,
   setCountCommands,

@@ -1,7 +1,7 @@
-// LMOVEM: moves several elements from one list to another.
+// Moves from one list to another: LMOVE and RPOPLPUSH of one element, LMOVEM of several.
 
 import { batchMovesLevel } from "../../base/index.ts";
-import { ErrorReply, nullArray, type Reply } from "../reply.ts";
+import { ErrorReply, nullArray } from "../reply.ts";
 import { optionOf, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { isLeftEnd, listOf, notifyRemoval } from "./lists.ts";
@@ -22,6 +22,7 @@ export interface ListBatch {
   readonly isBulk: boolean;
 }
 
+export const rightToLeft: ListEnds = { isFromLeft: false, isToLeft: true };
 const oneElement: ListBatch = { count: 1, isExact: false, isBulk: true };
 
 /** `args` begin with the two keys. Throws ErrorReply. */
@@ -45,35 +46,59 @@ export function parseListBatch(options: Args): ListBatch {
   return { count, isExact: selector === "EXACTLY", isBulk: order === "BULK" };
 }
 
-/** Answers the elements as they stand in the target, from left to right. */
+/** Returns them as they stand in the target, from left to right; undefined if none was moved. */
 export function moveElements(
   context: CommandContext,
   keys: Args,
   { isFromLeft, isToLeft }: ListEnds,
   { count, isExact, isBulk }: ListBatch,
-): Reply {
+): readonly Uint8Array[] | undefined {
   const [sourceKey, targetKey] = keys as [Uint8Array, Uint8Array];
   const source = listOf(context, sourceKey);
   if (isExact ? source.size < count : source.isEmpty) {
-    return nullArray;
+    return undefined;
   }
   const target = listOf(context, targetKey);
   source.expectMove(count);
   const popped = source.pop(count, isFromLeft);
   const pushed = isBulk && isFromLeft === isToLeft ? popped.toReversed() : popped;
+  // Where both are the same key it keeps its deadline, even if all elements were popped.
   target.push(pushed, isToLeft);
   context.notify("l", isToLeft ? "lpush" : "rpush", targetKey);
   notifyRemoval(context, isFromLeft ? "lpop" : "rpop", sourceKey, source);
   return isToLeft ? pushed.toReversed() : pushed;
 }
 
-export const listMoveCommand: Command = {
-  name: "lmovem",
-  arity: -5,
-  group: "list",
-  flags: ["write", "denyoom"],
-  keys: [1, 2, 1],
-  featureLevel: batchMovesLevel,
-  execute: (context, args) =>
-    moveElements(context, args, parseListEnds(args), parseListBatch(args.slice(4))),
-};
+/** Returns the element, or null if there was none. */
+export function moveElement(
+  context: CommandContext,
+  keys: Args,
+  ends: ListEnds,
+): Uint8Array | null {
+  return moveElements(context, keys, ends, oneElement)?.[0] ?? null;
+}
+
+const common = { group: "list", flags: ["write", "denyoom"], keys: [1, 2, 1] } as const;
+
+export const listMoveCommands: readonly Command[] = [
+  {
+    name: "rpoplpush",
+    arity: 3,
+    ...common,
+    execute: (context, args) => moveElement(context, args, rightToLeft),
+  },
+  {
+    name: "lmove",
+    arity: 5,
+    ...common,
+    execute: (context, args) => moveElement(context, args, parseListEnds(args)),
+  },
+  {
+    name: "lmovem",
+    arity: -5,
+    ...common,
+    featureLevel: batchMovesLevel,
+    execute: (context, args) =>
+      moveElements(context, args, parseListEnds(args), parseListBatch(args.slice(4))) ?? nullArray,
+  },
+];

@@ -1,4 +1,4 @@
-// Lists: both ends, elements by index, and moves from one list to another.
+// Lists: both ends, and elements by index.
 
 import { ListElements } from "../../types/index.ts";
 import { BulkStrings, listedMax } from "../bulk-strings.ts";
@@ -138,27 +138,6 @@ export function isLeftEnd(arg: Uint8Array | undefined): boolean {
   return side === "LEFT";
 }
 
-/** Returns the element, or null if there was none. */
-export function moveElement(
-  context: CommandContext,
-  [from, to]: Args,
-  isFromLeft: boolean,
-  isToLeft: boolean,
-): Reply {
-  const [source, target] = [from as Uint8Array, to as Uint8Array];
-  const sourceList = listOf(context, source);
-  if (sourceList.isEmpty) {
-    return null;
-  }
-  const targetList = listOf(context, target);
-  const values = sourceList.pop(1, isFromLeft);
-  // Where both are the same key it keeps its deadline, even with one element.
-  targetList.push(values, isToLeft);
-  context.notify("l", isToLeft ? "lpush" : "rpush", target);
-  notifyRemoval(context, isFromLeft ? "lpop" : "rpop", source, sourceList);
-  return values[0] as Uint8Array;
-}
-
 export function lmpop(context: CommandContext, args: Args): Reply {
   const { keys, rest } = parseNumberedKeys(args, 0, syntaxError);
   const isLeft = isLeftEnd(rest[0]);
@@ -168,7 +147,6 @@ export function lmpop(context: CommandContext, args: Args): Reply {
 }
 
 const one = [1, 1, 1] as const;
-const two = [1, 2, 1] as const;
 const fastWrite = ["write", "denyoom", "fast"] as const;
 const growing = ["write", "denyoom"] as const;
 const group = "list";
@@ -193,22 +171,6 @@ export const listCommands: readonly Command[] = [
   { name: "lrange", arity: 4, group, flags: ["readonly"], keys: one, execute: lrange },
   { name: "lset", arity: 4, group, flags: growing, keys: one, execute: lset },
   { name: "ltrim", arity: 4, group, flags: ["write"], keys: one, execute: ltrim },
-  {
-    name: "rpoplpush",
-    arity: 3,
-    group,
-    flags: growing,
-    keys: two,
-    execute: (context, args) => moveElement(context, args, false, true),
-  },
-  {
-    name: "lmove",
-    arity: 5,
-    group,
-    flags: growing,
-    keys: two,
-    execute: (context, args) => moveElement(context, args, isLeftEnd(args[2]), isLeftEnd(args[3])),
-  },
   {
     name: "lmpop",
     arity: -4,

@@ -1,14 +1,19 @@
 // ZMOVE and ZMOVEMEMBER: members go from one sorted set to another, and keep their scores.
 
 import { batchMovesLevel, equalBytes } from "../../base/index.ts";
-import { allScores, type ScoredMember, type ScoredMembers } from "../../types/index.ts";
+import {
+  allScores,
+  type ScoredMember,
+  type ScoredMembers,
+  type ScoreRange,
+} from "../../types/index.ts";
 import { DoubleReply, ErrorReply, nullArray, type Reply } from "../reply.ts";
 import { optionOf, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { parsePopCount, parsePositiveCount } from "./numbered-keys.ts";
 import { bothExist, place } from "./sorted-sets.ts";
 import { notifyRemoval, scoredMembers } from "./sorted-sets-access.ts";
-import { type FindPart, parseRange } from "./sorted-sets-ranges.ts";
+import { parseScoreRange } from "./sorted-sets-ranges.ts";
 import { isMaxEnd } from "./sorted-sets-sample.ts";
 
 type Args = readonly Uint8Array[];
@@ -40,10 +45,9 @@ function move(context: CommandContext, keys: Args, event: string, take: Take): R
   return moved.map(({ member, score }) => [member, new DoubleReply(score)]);
 }
 
-/** The first members of a part, or the last ones beginning with the very last. */
-function takePart(find: FindPart, isReverse: boolean): Take {
+/** The first members of a range, or the last ones beginning with the very last. */
+function takeRange(range: ScoreRange, limit: number, isReverse: boolean): Take {
   return (source) => {
-    const { range, limit } = find(source);
     source.expectMove(range, limit);
     const members = source.list(range, 0, limit, isReverse);
     source.deleteListed(members);
@@ -58,12 +62,11 @@ export function moveFromEnd(
   isMax: boolean,
   options: Args,
 ): Reply {
-  const part = { range: allScores, offset: 0, limit: parseMoveCount(options) };
-  const take = takePart(() => part, isMax);
+  const take = takeRange(allScores, parseMoveCount(options), isMax);
   return move(context, keys, isMax ? "zpopmax" : "zpopmin", take);
 }
 
-/** Throws ErrorReply. */
+/** Unlike a pop, Redis tells of a word too many before it looks at the count. Throws ErrorReply. */
 export function parseMoveCount(options: Args): number {
   if (options.length > 2) {
     throw new ErrorReply(syntaxError);
@@ -79,10 +82,9 @@ function zmove(context: CommandContext, args: Args): Reply {
   if (min === undefined || max === undefined) {
     throw new ErrorReply("ERR wrong number of arguments for 'zmove' command");
   }
-  const find = parseRange("score", min, max);
+  const range = parseScoreRange(min, max);
   const limit = options.length === 0 ? Number.MAX_SAFE_INTEGER : parseMoveCount(options);
-  const take = takePart((members) => ({ ...find(members), limit }), false);
-  return move(context, args, "zrem", take);
+  return move(context, args, "zrem", takeRange(range, limit, false));
 }
 
 interface NamedMembers {

@@ -49,6 +49,11 @@ function scoreBound(arg: Uint8Array): ScoreBound {
   return { score, isExclusive };
 }
 
+/** Throws ErrorReply. */
+export function parseScoreRange(min: Uint8Array, max: Uint8Array): ScoreRange {
+  return scoreRange(scoreBound(min), scoreBound(max));
+}
+
 /** The least or the greatest of all names, or a name. */
 type NameLimit = "-" | "+" | NameBound;
 
@@ -143,7 +148,7 @@ export function parseRange(
   const partOf = (range: ScoreRange | undefined): Part =>
     range === undefined || offset < 0 ? nothing : { range, ...limits };
   if (kind === "score") {
-    const range = scoreRange(scoreBound(low), scoreBound(high));
+    const range = parseScoreRange(low, high);
     return () => partOf(range);
   }
   const [min, max] = [nameLimit(low), nameLimit(high)];

@@ -60,7 +60,9 @@ export class ReadBudget {
 
   /** As in Redis, the length of its list counts only for the streams behind it. */
   endStream(entryCount: number): void {
-    this.#bytesLeft -= lineBytes(entryCount);
+    if (this.isSized) {
+      this.#bytesLeft -= lineBytes(entryCount);
+    }
   }
 
   /** Takes note of entries whose size does not matter. */

@@ -28,7 +28,7 @@ import {
 import { ReadBudget } from "./streams-read-budget.ts";
 import { limitOf, parseStreamRead, type StreamRead } from "./streams-read-options.ts";
 import { ReadCounter } from "./streams-reads.ts";
-import { claimIdle, type DeliveryOrder } from "./streams-redelivery.ts";
+import { claimIdle, type DeliveryRequest } from "./streams-redelivery.ts";
 import { filledBy } from "./long-reads.ts";
 
 type Args = readonly Uint8Array[];
@@ -174,11 +174,11 @@ function xreadgroup(context: CommandContext, args: Args): Reply {
     const reader = seenConsumer(part.group, consumer, nowMs, () =>
       notify("t", "xgroup-createconsumer", key),
     );
-    const order = { consumer: reader, budget, limit: budget.beginStream(key), nowMs };
+    const request = { consumer: reader, budget, limit: budget.beginStream(key), nowMs };
     const found =
       historyFrom === undefined
-        ? claimAndDeliver(part, order, read)
-        : history(part, historyFrom, order);
+        ? claimAndDeliver(part, request, read)
+        : history(part, historyFrom, request);
     if (found.length > 0 || historyFrom !== undefined) {
       budget.endStream(found.length);
       items.push(key, found);
@@ -208,7 +208,7 @@ export function seenConsumer(
 function history(
   { entries, group }: GroupPart,
   from: StreamId,
-  { consumer, budget, limit, nowMs }: DeliveryOrder,
+  { consumer, budget, limit, nowMs }: DeliveryRequest,
 ): Reply[] {
   if (!budget.isSized) {
     new GroupCosts(group).expectHistory({ first: from, limit, consumer: consumer.number, nowMs });
@@ -233,22 +233,22 @@ function freshEntryReply({ id, fields }: StreamEntry): Reply {
   return [idReply(id), fields, 0, 0];
 }
 
-function claimAndDeliver(part: GroupPart, order: DeliveryOrder, read: StreamRead): Reply[] {
+function claimAndDeliver(part: GroupPart, request: DeliveryRequest, read: StreamRead): Reply[] {
   const { idleMsMin, isAcknowledged } = read;
   if (idleMsMin === undefined) {
-    return deliver(part, order, isAcknowledged, entryReply);
+    return deliver(part, request, isAcknowledged, entryReply);
   }
-  const claimed = claimIdle(part.entries, part.group, order, idleMsMin);
-  const limit = order.limit - claimed.length;
+  const claimed = claimIdle(part.entries, part.group, request, idleMsMin);
+  const limit = request.limit - claimed.length;
   return limit === 0
     ? claimed
-    : [...claimed, ...deliver(part, { ...order, limit }, isAcknowledged, freshEntryReply)];
+    : [...claimed, ...deliver(part, { ...request, limit }, isAcknowledged, freshEntryReply)];
 }
 
 /** Entries that no consumer of the group has got. */
 function deliver(
   { entries, group }: GroupPart,
-  { consumer, budget, limit, nowMs }: DeliveryOrder,
+  { consumer, budget, limit, nowMs }: DeliveryRequest,
   isAcknowledged: boolean,
   replyOf: (entry: StreamEntry) => Reply,
 ): Reply[] {

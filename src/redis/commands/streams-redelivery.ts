@@ -28,7 +28,7 @@ const pageEntriesMax = 256;
 const retryMsMin = { pending: 10, nonePending: 100 };
 
 /** What XREADGROUP asks of one stream. */
-export interface DeliveryOrder {
+export interface DeliveryRequest {
   readonly consumer: Consumer;
   readonly budget: ReadBudget;
   readonly limit: number;
@@ -42,7 +42,7 @@ export interface DeliveryOrder {
 export function claimIdle(
   entries: StreamEntries,
   group: StreamGroup,
-  { consumer, budget, limit, nowMs }: DeliveryOrder,
+  { consumer, budget, limit, nowMs }: DeliveryRequest,
   idleMsMin: number,
 ): Reply[] {
   if (!budget.isSized) {
