@@ -1,20 +1,24 @@
-// A cluster of the first release whose members are replaced by this version one by one, and back,
-// while clients write: every acknowledged write is there once, and all members hold the same.
+// Clusters of the releases whose members are replaced by this version one by one, and back, while
+// clients write: every acknowledged write is there once, and all members hold the same.
 
 import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
+import { newestFeatureLevel } from "../../src/base/index.ts";
 import { connect, keyBytes } from "../../src/client/index.ts";
 import { KvClient } from "../support/kv-client.ts";
 import { ClusterProcesses, type MemberProcess, serverCommand } from "../support/processes.ts";
-import { buildRelease } from "../support/released.ts";
+import { buildRelease, lastRelease } from "../support/released.ts";
+import { DataLoad } from "./data-load.ts";
 import { eventually } from "./growing-cluster.ts";
 import { WriteLoad } from "./write-load.ts";
 
 let releasedCommand: string;
+let lastCommand: string;
 
-// Some 15 s of work for one core, unless it was built before.
+// Each is some 15 s of work for one core, unless it was built before.
 beforeAll(async () => {
   releasedCommand = join(await buildRelease(), "bin/quorate");
+  lastCommand = join(await buildRelease(lastRelease), "bin/quorate");
 }, 300_000);
 
 /** The hash of each member's store at the oldest of their newest revisions. */
@@ -53,3 +57,42 @@ it("replaces members one by one under load, and takes the old version back", asy
   expect((await client.range({ key: keyBytes("leased") })).count).toBe(1);
   client.close();
 }, 120_000);
+
+async function levelOf({ endpoint }: MemberProcess): Promise<number> {
+  const metrics = await (await fetch(`http://${endpoint}/metrics`)).text();
+  return Number(/^quorate_feature_level (\d+)$/m.exec(metrics)?.[1]);
+}
+
+it("upgrades 0.2.0 under writes of Redis, Lua, ACL, Memcached and etcd's clients", async () => {
+  await using cluster = await ClusterProcesses.create(3);
+  const { members, endpoints } = cluster;
+  const [first, second, third] = members as [MemberProcess, MemberProcess, MemberProcess];
+  await Promise.all(members.map((member) => member.start({ command: lastCommand })));
+  const levels = (): Promise<number[]> => Promise.all(members.map(levelOf));
+  await expect.poll(levels).toEqual([31, 31, 31]);
+  const ports = members.map(({ options }) => options.clientPort);
+  const [keys, data] = [new WriteLoad(endpoints, 1), new DataLoad(ports)];
+  const replace = async (member: MemberProcess, command: string, signal: NodeJS.Signals) => {
+    await member.stop(signal);
+    await Promise.all([keys.progress(20, 20_000), data.progress(5)]);
+    await member.start({ command });
+    await Promise.all([keys.progress(20, 20_000), data.progress(10)]);
+  };
+  await replace(first, serverCommand, "SIGKILL");
+  await replace(second, serverCommand, "SIGTERM");
+  // Until the last one is upgraded, there is a way back.
+  await replace(first, lastCommand, "SIGKILL");
+  await replace(first, serverCommand, "SIGTERM");
+  expect(await levels()).toEqual([31, 31, 31]);
+  await replace(third, serverCommand, "SIGKILL");
+  await expect.poll(levels).toEqual(members.map(() => newestFeatureLevel));
+  await Promise.all([keys.stop(), data.stop()]);
+
+  const reader = new KvClient(first.endpoint);
+  expect(await keys.problems(reader)).toEqual([]);
+  reader.close();
+  expect(new Set(await hashesOf(members)).size).toBe(1);
+  const found = await Promise.all(ports.map((port) => data.inspect(port)));
+  expect(found.flatMap(({ problems }) => problems)).toEqual([]);
+  expect(new Set(found.map((each) => each.data)).size).toBe(1);
+}, 180_000);

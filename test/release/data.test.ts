@@ -5,12 +5,14 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { type Client, keyBytes, prefixRange } from "../../src/client/index.ts";
-import { checkData } from "../../src/server/snapshot-files.ts";
+import { checkData, restoreFile } from "../../src/server/snapshot-files.ts";
 import { type EmbeddedNode, startNode } from "../../src/server/index.ts";
 import { checksum } from "../../src/storage/checksum.ts";
 import { AlarmRequestAlarmAction, AlarmType, EventType } from "../../src/wire/index.ts";
+import { freePorts } from "../support/ports.ts";
 import {
   asUser,
   compactedAt,
@@ -22,9 +24,20 @@ import {
   rootUser,
   userOf,
 } from "./contents.ts";
+import { dataStoreUsers, readDataStore } from "./data-store-contents.ts";
 
 const archives = fileURLToPath(new URL("data", import.meta.url));
-const releases = (await readdir(archives)).map((name) => name.replace(".tar.gz", ""));
+const files = await readdir(archives);
+const releasesWith = (ending: string): string[] =>
+  files.filter((name) => name.endsWith(ending)).map((name) => name.replace(ending, ""));
+const releases = releasesWith(".tar.gz");
+const withDataStore = releasesWith(".txt");
+
+async function expectDataStoreOf(release: string, { clientUrl }: EmbeddedNode): Promise<void> {
+  expect(await readDataStore(Number(new URL(clientUrl).port))).toBe(
+    await readFile(join(archives, `${release}.txt`), "utf8"),
+  );
+}
 
 async function unpacked(release: string): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), "quorate-release-"));
@@ -76,6 +89,7 @@ async function readHistory(client: Client, part: Part, last: number): Promise<st
 describe.each(releases)("a data directory of %s", (release) => {
   let directory: string;
   let node: EmbeddedNode;
+  const hasDataStore = withDataStore.includes(release);
   const asRoot = <T>(work: (client: Client) => Promise<T>): Promise<T> =>
     asUser(node.clientUrl, rootUser, work);
 
@@ -146,7 +160,9 @@ describe.each(releases)("a data directory of %s", (release) => {
   it("has the users and roles, with their passwords and permissions", async () => {
     await asRoot(async (client) => {
       expect((await client.authStatus()).enabled).toBe(true);
-      expect((await client.userList()).users).toEqual(["log-user", "root", "state-user"]);
+      expect((await client.userList()).users).toEqual(
+        ["log-user", "root", "state-user", ...(hasDataStore ? dataStoreUsers : [])].sort(),
+      );
       expect((await client.roleList()).roles).toEqual(["log-user", "root", "state-user"]);
     });
     for (const part of parts) {
@@ -170,6 +186,12 @@ describe.each(releases)("a data directory of %s", (release) => {
     });
   });
 
+  if (hasDataStore) {
+    it("answers Redis and Memcached clients as the release did before it was killed", async () => {
+      await expectDataStoreOf(release, node);
+    });
+  }
+
   it("has it all when this version has written it again", async () => {
     await node.close();
     await open();
@@ -177,6 +199,33 @@ describe.each(releases)("a data directory of %s", (release) => {
       expect((await client.range(prefixRange(""))).count).toBe(11);
       expect(await readHistory(client, "state", 12)).toEqual(historyOf("state", 2));
     });
+    if (hasDataStore) {
+      await expectDataStoreOf(release, node);
+    }
+  });
+});
+
+it.each(releasesWith(".db.gz"))("restores a backup of %s whole", async (release) => {
+  const directory = await mkdtemp(join(tmpdir(), "quorate-release-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const [backup, dataDir] = [join(directory, "backup.db"), join(directory, "data")];
+  await writeFile(backup, gunzipSync(await readFile(join(archives, `${release}.db.gz`))));
+  const peerUrls = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+  await restoreFile(backup, {
+    dataDirectory: dataDir,
+    name: "first",
+    initialCluster: `first=${peerUrls}`,
+    advertisePeerUrls: peerUrls,
+    token: "etcd-cluster",
+    skipHashCheck: false,
+    bumpRevision: 0,
+    markCompacted: false,
+  });
+  await using node = await startNode({ name: "first", dataDir, peerUrls });
+  await expectDataStoreOf(release, node);
+  await asUser(node.clientUrl, rootUser, async (client) => {
+    expect(await readHistory(client, "log", 23)).toEqual(historyOf("log", 13));
+    expect((await client.leases()).leases).toHaveLength(2);
   });
 });
 

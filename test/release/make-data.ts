@@ -3,27 +3,33 @@
 //   node test/release/make-data.ts [COMMIT]
 //
 // Run it when a release stores something in a new form, and commit the archive beside the older
-// ones. The version of COMMIT is built from git and writes what contents.ts says.
+// ones. The version of COMMIT is built from git and writes what contents.ts and
+// data-store-contents.ts say. From 0.2.0 on, a backup and the release's own answers lie beside it.
 
 import { commands } from "../../src/apply/index.ts";
 import { decodeCommand } from "../support/decode-command.ts";
 import { execFileSync } from "node:child_process";
-import { cp, mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { checkData } from "../../src/node/index.ts";
+import { gzipSync } from "node:zlib";
+import { checkData } from "../../src/server/snapshot-files.ts";
 import { inspectDirectory } from "../../src/storage/index.ts";
 import { MemberProcess } from "../support/processes.ts";
-import { buildRelease, firstRelease } from "../support/released.ts";
+import { buildRelease, firstRelease, lastRelease } from "../support/released.ts";
 import { asUser, raiseAlarm, rootUser, writeKeys, writeRoot, writeUsers } from "./contents.ts";
+import { readDataStore, writeDataStore } from "./data-store-contents.ts";
 
-const commit = process.argv[2] ?? firstRelease;
-const archive = fileURLToPath(new URL(`data/${commit.slice(0, 7)}.tar.gz`, import.meta.url));
+const commit = process.argv[2] ?? lastRelease;
+const hasDataStore = !firstRelease.startsWith(commit);
+const stem = fileURLToPath(new URL(`data/${commit.slice(0, 7)}`, import.meta.url));
+const archive = `${stem}.tar.gz`;
 const directory = await mkdtemp(join(tmpdir(), "quorate-release-"));
 const data = join(directory, "data");
 const early = join(directory, "early");
-const command = join(await buildRelease(commit), "bin/quorate");
+const release = await buildRelease(commit);
+const command = join(release, "bin/quorate");
 const peerPort = 42_380;
 const memberAt = (clientPort: number): MemberProcess =>
   new MemberProcess({
@@ -53,12 +59,26 @@ async function requireAllCommands(): Promise<void> {
   await close();
   const entries = (log?.entries ?? []).filter(({ kind }) => kind === "command");
   const found = new Set(entries.map((entry) => decodeCommand(entry.data).kind));
-  // The first release does not know it, and etcd's protocol needs nothing that raises it.
-  const expected = Object.keys(commands).filter((kind) => kind !== "featureLevel");
+  const ofDataStore = ["dataMaintenance", "dataSettings", "aclChange", "aclDeletion"];
+  // The level has risen before the checkpoint.
+  const absent = ["featureLevel", ...(hasDataStore ? [] : ofDataStore)];
+  const expected = Object.keys(commands).filter((kind) => !absent.includes(kind));
   const missing = expected.filter((kind) => !found.has(kind as never));
   if (missing.length > 0) {
     throw new Error(`no command of these kinds is in the log: ${missing.join(", ")}`);
   }
+}
+
+async function saveBackupAndAnswers(): Promise<void> {
+  const backup = join(directory, "backup.db");
+  execFileSync(process.execPath, [
+    join(release, "dist/cli/quoratectl.js"),
+    `--endpoints=${member.endpoint}`,
+    `--user=${rootUser.username}:${rootUser.password}`,
+    ...["snapshot", "save", backup],
+  ]);
+  await writeFile(`${stem}.db.gz`, gzipSync(await readFile(backup), { level: 9 }));
+  await writeFile(`${stem}.txt`, await readDataStore(member.options.clientPort));
 }
 
 try {
@@ -71,12 +91,18 @@ try {
     await writeKeys(client, "state");
     await writeUsers(client, "state");
   });
+  if (hasDataStore) {
+    await writeDataStore(member.options.clientPort, "state");
+  }
   await member.stop();
   await cp(data, early, { recursive: true });
 
   // At another address, which it tells the cluster by a command.
   member = memberAt(42_381);
   await member.start({ command });
+  if (hasDataStore) {
+    await writeDataStore(member.options.clientPort, "log");
+  }
   await letLeasesAge();
   await asUser(member.endpoint, rootUser, async (client) => {
     await writeKeys(client, "log");
@@ -84,6 +110,9 @@ try {
     await client.authDisable();
     await client.authEnable();
   });
+  if (hasDataStore) {
+    await saveBackupAndAnswers();
+  }
   await asUser(member.endpoint, rootUser, async (client) => {
     const { header } = await client.status(member.endpoint);
     await raiseAlarm(client, header?.memberId ?? 0n);
@@ -95,7 +124,7 @@ try {
 
   await requireAllCommands();
   const onFinding = ({ what }: { readonly what: string }): void => console.log(what);
-  const checked = await checkData(data, { onFinding, onProgress: () => undefined, operations: [] });
+  const checked = await checkData(data, { onFinding, onProgress: () => undefined });
   console.log(checked.state);
   const owner = ["--owner=0", "--group=0", "--numeric-owner", "--sort=name", "--mtime=@0"];
   // Not who held it: that names a machine.

@@ -3,7 +3,7 @@
 
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, readFile, rename, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rename, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -11,8 +11,10 @@ import { promisify } from "node:util";
 const run = promisify(execFile);
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** The first released version: programs, data and clusters of it work with every later one. */
+/** 0.1.0, which has only etcd's protocol. */
 export const firstRelease = "bea85509574d94ec240dd2e696ad7673f4ea34f7";
+/** 0.2.0, from which members are upgraded one by one. */
+export const lastRelease = "cc4ed0bb20b83460d6b9488986494447fb1603b5";
 
 const built = ["bin", "proto", "scripts", "src", "package.json", "package-lock.json"] as const;
 const settings = ["tsconfig.json", "tsconfig.build.json"] as const;
@@ -34,7 +36,9 @@ export async function buildRelease(commit: string = firstRelease): Promise<strin
     await git("archive", `--output=${archive}`, commit, ...built, ...settings);
     await run("tar", ["-xf", archive, "-C", scratch]);
     await rm(archive);
-    if (!(await canShareModules(scratch))) {
+    if (await canShareModules(scratch)) {
+      await symlink(join(root, "node_modules"), join(scratch, "node_modules"));
+    } else {
       await run("npm", ["ci", "--no-fund", "--no-audit"], { cwd: scratch });
     }
     await run("npm", ["run", "--silent", "build"], { cwd: scratch });
@@ -65,21 +69,20 @@ function git(...args: readonly string[]): Promise<unknown> {
   return run("git", args, { cwd: root });
 }
 
-/**
- * A folder inside this checkout finds the checkout's own packages. They serve an earlier version as
- * long as both ask for the same ranges.
- */
+/** The checkout's own packages serve an earlier version as long as both ask for the same ranges. */
 async function canShareModules(folder: string): Promise<boolean> {
   const [theirs, ours] = await Promise.all([readPackage(folder), readPackage(root)]);
+  const ranges = { ...ours.dependencies, ...ours.optionalDependencies };
   return (
-    Object.entries(theirs.dependencies).every(
-      ([name, range]) => ours.dependencies[name] === range,
+    Object.entries({ ...theirs.dependencies, ...theirs.optionalDependencies }).every(
+      ([name, range]) => ranges[name] === range,
     ) && buildTools.every((name) => theirs.devDependencies[name] === ours.devDependencies[name])
   );
 }
 
 interface PackageFile {
   readonly dependencies: Readonly<Record<string, string>>;
+  readonly optionalDependencies?: Readonly<Record<string, string>>;
   readonly devDependencies: Readonly<Record<string, string>>;
 }
 
