@@ -111,8 +111,8 @@ describe("documents", () => {
 });
 
 describe("CHANGELOG.md", () => {
-  it("has versions, and in each the four sections at most once, in order", () => {
-    const allowed = ["Safety", "Features", "Performance", "Internals"];
+  it("has versions, and in each the known sections at most once, in order", () => {
+    const allowed = ["Upgrade steps", "Safety", "Features", "Performance", "Internals"];
     const versions = (pages.find(({ path }) => path === "CHANGELOG.md")?.text ?? "")
       .split(/^## /m)
       .slice(1);
