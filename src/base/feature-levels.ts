@@ -67,6 +67,7 @@
 //  31  LMOVEM, ZMOVE, ZMOVEMEMBER and their forms that wait (redis/commands/blocking.ts); MAXCOUNT
 //      and MAXSIZE (redis/commands/streams-read-budget.ts); SUNIONCARD and SDIFFCARD; the meta
 //      flags E, x, and N of ms (memcached/commands/execution.ts)
+//  32  all that release 0.3 executes otherwise than release 0.2, whose level is 31
 
 export const operationsLevel = 1;
 export const leaseReadsLevel = 1;
@@ -123,5 +124,7 @@ export const batchMovesLevel = 31;
 export const readBudgetLevel = 31;
 export const setCountsLevel = 31;
 export const laterMetaFlagsLevel = 31;
+/** Every change of replicated behaviour since release 0.2 shares this one. */
+export const release03Level = 32;
 /** The highest level that this version knows. */
-export const newestFeatureLevel = 31;
+export const newestFeatureLevel: number = release03Level;

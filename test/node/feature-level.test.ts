@@ -44,7 +44,7 @@ it("keeps the level down while a member runs an older version", async () => {
   expect(cluster.world.members.map(({ disk }) => disk.format)).toEqual([1, 1, 1]);
   // The virtual network introduces members with their first message: the leader has met them all.
   expect(await useOperation(cluster, cluster.leader)).toBe("operation");
-  expect(levelsOf(cluster)).toEqual([31, 31, 31]);
+  expect(levelsOf(cluster)).toEqual([32, 32, 32]);
   // Not even alone can the first release go on with this data.
   expect(cluster.world.members.map(({ disk }) => disk.format)).toEqual([4, 4, 4]);
 });
