@@ -163,6 +163,17 @@ export function parseCount(arg: Uint8Array, fault: string = notAnInteger): numbe
   return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, Number(value)));
 }
 
+/** The same for a count whose sign is a direction: it must have an opposite in 64 bits. */
+export function parseSignedCount(arg: Uint8Array): number {
+  const count = parseCount(arg);
+  if (count === Number.MIN_SAFE_INTEGER && integerOf(arg) === integerMin) {
+    throw new ErrorReply(
+      `ERR value is out of range, value must between ${-integerMax} and ${integerMax}`,
+    );
+  }
+  return count;
+}
+
 /** A number with or without a fraction, or an infinity; undefined for anything else. */
 export function floatOf(bytes: Uint8Array, bytesMax: number = numberBytesMax): number | undefined {
   const short = shortIntegerOf(bytes);

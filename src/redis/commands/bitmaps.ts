@@ -63,55 +63,71 @@ function setbit({ database, notify, featureLevel }: CommandContext, args: Args):
   return before;
 }
 
-/** START END [BYTE | BIT]; without an end the range goes to that of the string. */
-function parseRange(args: Args, lengthBytes: number): BitRange {
-  const [first, last, unitArg] = args as [Uint8Array, Uint8Array?, Uint8Array?];
-  const from = parseCount(first);
-  const to = last === undefined ? -1 : parseCount(last);
-  const unitOption = unitArg === undefined ? "BYTE" : optionOf(unitArg);
-  if (args.length > 3 || (unitOption !== "BYTE" && unitOption !== "BIT")) {
+/** Both ends belong to it; negative ones count from the end of the string. */
+interface GivenRange {
+  readonly from: number;
+  readonly to: number;
+  readonly unitBits: number;
+}
+
+const wholeString: GivenRange = { from: 0, to: -1, unitBits: 8 };
+
+function parseUnitBits(arg: Uint8Array | undefined): number {
+  const unit = arg === undefined ? "BYTE" : optionOf(arg);
+  if (unit !== "BYTE" && unit !== "BIT") {
     throw new ErrorReply(syntaxError);
   }
-  const unit = unitOption === "BIT" ? 1 : 8;
-  const length = (lengthBytes * 8) / unit;
+  return unit === "BIT" ? 1 : 8;
+}
+
+function bitRangeOf({ from, to, unitBits }: GivenRange, lengthBytes: number): BitRange {
+  const length = (lengthBytes * 8) / unitBits;
   const start = Math.max(0, from < 0 ? length + from : from);
   const end = Math.min(length - 1, Math.max(0, to < 0 ? length + to : to)) + 1;
-  return { start: start * unit, end: end * unit };
+  return { start: start * unitBits, end: end * unitBits };
 }
 
 function bitcount(context: CommandContext, args: Args): Reply {
-  const [key] = args as [Uint8Array];
-  const lengthBytes = context.database.stringLength(key);
-  if (lengthBytes === undefined) {
-    return 0;
-  }
-  if (args.length === 1) {
-    return countOnes(context, key, { start: 0, end: lengthBytes * 8 });
-  }
+  const [key, first, last, unit] = args as [Uint8Array, Uint8Array?, Uint8Array?, Uint8Array?];
   if (args.length === 2 || args.length > 4) {
     throw new ErrorReply(syntaxError);
   }
-  const [from, to] = args.slice(1, 3).map((arg) => parseCount(arg)) as [number, number];
+  const given =
+    first === undefined || last === undefined
+      ? wholeString
+      : { from: parseCount(first), to: parseCount(last), unitBits: parseUnitBits(unit) };
+  const lengthBytes = context.database.stringLength(key);
   // Also where both lie before the string, and would be brought to its first byte.
-  if (from < 0 && to < 0 && from > to) {
+  if (lengthBytes === undefined || (given.from < 0 && given.from > given.to)) {
     return 0;
   }
-  return countOnes(context, key, parseRange(args.slice(1), lengthBytes));
+  return countOnes(context, key, bitRangeOf(given, lengthBytes));
 }
 
-function bitpos(context: CommandContext, args: Args): Reply {
-  const { database } = context;
-  const [key, value] = args as [Uint8Array, Uint8Array];
-  const bit = parseCount(value);
+/** What BITPOS looks for. Throws ErrorReply. */
+export function parseBit(arg: Uint8Array): 0 | 1 {
+  const bit = parseCount(arg);
   if (bit !== 0 && bit !== 1) {
     throw new ErrorReply("ERR The bit argument must be 1 or 0.");
   }
-  const lengthBytes = database.stringLength(key);
+  return bit;
+}
+
+function bitpos(context: CommandContext, args: Args): Reply {
+  const [key, value, first, last, unit] = args as [Uint8Array, Uint8Array, ...Args];
+  const bit = parseBit(value);
+  if (args.length > 5) {
+    throw new ErrorReply(syntaxError);
+  }
+  const from = first === undefined ? 0 : parseCount(first);
+  const unitBits = parseUnitBits(unit);
+  const to = last === undefined ? -1 : parseCount(last);
+  const lengthBytes = context.database.stringLength(key);
   if (lengthBytes === undefined) {
     return bit === 1 ? -1 : 0;
   }
   const end = lengthBytes * 8;
-  const range = args.length === 2 ? { start: 0, end } : parseRange(args.slice(2), lengthBytes);
+  const range = bitRangeOf({ from, to, unitBits }, lengthBytes);
   if (range.start >= range.end) {
     return -1;
   }

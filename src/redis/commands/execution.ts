@@ -18,7 +18,7 @@ import type { RedisMessage, RedisTransaction } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { CalledCommands } from "./called-commands.ts";
 import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
-import { commandAt, loggedCommands } from "./index.ts";
+import { commandAt, loggedCommandAt } from "./index.ts";
 import { KeyUses, type UseKind } from "./key-uses.ts";
 import { readStepsMax, readTransactionStepsMax, stepsMax, tooLarge } from "./limits.ts";
 import type { Deferring, LongRead } from "./long-reads.ts";
@@ -270,7 +270,7 @@ export class Execution implements ScriptSurroundings, Deferring {
    * transaction it throws TooMuchWork, since what it has written must be taken back.
    */
   run(databaseIndex: number, name: string, args: readonly Uint8Array[]): Reply {
-    const command = loggedCommands.get(name);
+    const command = loggedCommandAt(this.work.featureLevel, name);
     if (command === undefined) {
       this.#commandCount++;
       return new ErrorReply(`ERR unknown command '${name}'`);

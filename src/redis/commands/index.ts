@@ -1,5 +1,6 @@
 // All commands on data, by name.
 
+import { release03Level } from "../../base/index.ts";
 import { bitfieldCommands } from "./bitfield.ts";
 import { bitmapCommands } from "./bitmaps.ts";
 import { blockingCommands } from "./blocking.ts";
@@ -17,6 +18,7 @@ import { listCommands } from "./lists.ts";
 import { listMoveCommands } from "./lists-moves.ts";
 import { listInsertionCommand, listRemovalCommand } from "./lists-search.ts";
 import { publishingCommands } from "./publishing.ts";
+import { release02CommandsOf } from "./release-0-2/index.ts";
 import { scriptCommands, storeScriptCommand } from "./scripts.ts";
 import { setCommands } from "./sets.ts";
 import { setCountCommands } from "./sets-counts.ts";
@@ -60,12 +62,6 @@ export const commands: ReadonlyMap<string, Command> = new Map(
   families.flat().map((command) => [command.name, command]),
 );
 
-/** What scripts find: only what all members know. */
-export function commandAt(level: number, name: string): Command | undefined {
-  const command = commands.get(name);
-  return level >= (command?.featureLevel ?? 0) ? command : undefined;
-}
-
 /** With those that only members send, or that are not on data but stand among these in the log. */
 export const loggedCommands: ReadonlyMap<string, Command> = new Map(
   [
@@ -82,3 +78,17 @@ export const loggedCommands: ReadonlyMap<string, Command> = new Map(
     dropDraftCommand,
   ].map((command) => [command.name, command]),
 );
+
+const release02Commands = release02CommandsOf(loggedCommands);
+
+/** What an entry of the log executes at a feature level. */
+export function loggedCommandAt(level: number, name: string): Command | undefined {
+  const earlier = level < release03Level ? release02Commands.get(name) : undefined;
+  return earlier ?? loggedCommands.get(name);
+}
+
+/** What scripts find: only what all members know. */
+export function commandAt(level: number, name: string): Command | undefined {
+  const command = commands.has(name) ? loggedCommandAt(level, name) : undefined;
+  return level >= (command?.featureLevel ?? 0) ? command : undefined;
+}

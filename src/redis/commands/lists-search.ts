@@ -2,7 +2,7 @@
 
 import { type ElementSearch, ListElements, type Matches } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
-import { optionOf, parseCount, syntaxError } from "./arguments.ts";
+import { optionOf, parseCount, parseSignedCount, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import type { LongRead } from "./long-reads.ts";
 
@@ -31,7 +31,7 @@ function parseSearchOptions(args: Args): SearchOptions {
       throw new ErrorReply(syntaxError);
     }
     if (option === "RANK") {
-      options.rank = parseCount(value);
+      options.rank = parseSignedCount(value);
       if (options.rank === 0) {
         throw new ErrorReply(rankIsZero);
       }
@@ -127,7 +127,7 @@ function restOf(search: Search, key: Uint8Array, stepRows: number): LongRead {
 
 function lrem(context: CommandContext, args: Args): Reply {
   const [key, limit, wanted] = args as [Uint8Array, Uint8Array, Uint8Array];
-  const count = parseCount(limit);
+  const count = parseSignedCount(limit);
   const list = new ListElements(context.database.collection(key, "list"));
   return remove(context, key, list, list.positionsOf(wanted, Math.abs(count) || all, count < 0));
 }

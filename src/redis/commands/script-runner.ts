@@ -187,24 +187,18 @@ interface Callee {
   readonly addsData: boolean;
 }
 
-/** Those that were called, by their names. */
-const callees = new Map<string, Callee>();
+/** Those that were called, by their names. Each feature level has its own definitions. */
+const calleesByLevel: Map<string, Callee>[] = [];
 
-/** `name` is the text that callers have: it is found without being compared. */
-function calleeOf(name: string, command: Command): Callee {
+function calleeOf(command: Command): Callee {
   const { flags } = command;
-  const callee = {
+  return {
     command,
     isAllowed: !flags.includes("noscript"),
     writes: flags.includes("write"),
     onlyReads: flags.includes("readonly"),
     addsData: flags.includes("denyoom"),
   };
-  // Whether such a one is known depends on the feature level.
-  if (command.featureLevel === undefined) {
-    callees.set(name, callee);
-  }
-  return callee;
 }
 
 /** What one script calls. */
@@ -217,12 +211,14 @@ class ScriptCalls implements ScriptHost {
   #mayAdd: boolean;
   /** What MEMORY USAGE calls for its answer needs no rule. */
   #isInOwnCommand = false;
+  readonly #callees: Map<string, Callee>;
 
   constructor(surroundings: ScriptSurroundings, databaseIndex: number, mode: ScriptMode) {
     this.surroundings = surroundings;
     this.databaseIndex = databaseIndex;
     this.isReadOnly = mode.isReadOnly;
     this.#mayAdd = mode.ignoresQuota || !surroundings.isFull;
+    this.#callees = calleesByLevel[surroundings.work.featureLevel] ??= new Map();
   }
 
   get random(): () => number {
@@ -250,7 +246,7 @@ class ScriptCalls implements ScriptHost {
 
   call(name: string, args: readonly Uint8Array[], usesReply = true): Reply {
     this.work.read(args.length, totalLength(args));
-    const callee = callees.get(name) ?? this.#firstCallee(name);
+    const callee = this.#callees.get(name) ?? this.#firstCallee(name);
     if (callee === undefined) {
       return this.#callOwn(name, args, usesReply);
     }
@@ -323,9 +319,10 @@ class ScriptCalls implements ScriptHost {
     return refusal;
   }
 
+  /** `name` is the text that callers have: it is found without being compared. */
   #firstCallee(name: string): Callee | undefined {
     const command = this.surroundings.commandOf(name);
-    return command && calleeOf(name, command);
+    return command && this.#callees.getOrInsert(name, calleeOf(command));
   }
 
   #callOwn(name: string, args: readonly Uint8Array[], usesReply: boolean): Reply {

@@ -2,6 +2,7 @@
 
 import type { Answer } from "./answers.ts";
 import type { CommandLine } from "./connection.ts";
+import { isRedis70 } from "./redis-server.ts";
 
 /** Makes answers the same that mean the same. */
 type Normalize = (answer: Answer, line: CommandLine) => Answer;
@@ -175,6 +176,14 @@ const wrongCall = /^-ERR (?:Unknown Redis command called|Wrong number of args ca
 const wrongSubcommand =
   /^-ERR (?:unknown subcommand|wrong number of .*\||.* not allowed from script)/;
 
+/** Errors that 7.4 makes where 7.0 answers otherwise. */
+const laterRefusals: Readonly<Record<string, RegExp>> = {
+  bitcount: /^-ERR (?:syntax error|value is not an integer)/,
+  bitpos: /^-ERR (?:syntax error|value is not an integer)/,
+  lpos: /^-ERR value is out of range, value must/,
+  lrem: /^-ERR value is out of range, value must/,
+};
+
 function isKnown(name: string, expected: Answer, actual: Answer): boolean {
   const [there, here] = [expected, actual].map((answer) => Number(String(answer).slice(1)));
   return (
@@ -214,6 +223,9 @@ export function judge(line: CommandLine, expected: Answer, actual: Answer): Verd
     isKnown(name, expected, actual)
   ) {
     return "same";
+  }
+  if (isRedis70 && laterRefusals[name]?.test(String(actual)) === true) {
+    return "apart";
   }
   return diverging[name] !== undefined && areSame(diverging[name]) ? "apart" : "different";
 }

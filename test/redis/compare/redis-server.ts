@@ -18,6 +18,11 @@ export function isRedisInstalled(): boolean {
   return isInstalled;
 }
 
+/** Debian's is 7.0. With 7.4 first on the PATH, comparisons allow for fewer differences. */
+export const isRedis70: boolean = / v=7\.0\./.test(
+  String(spawnSync("redis-server", ["--version"]).stdout),
+);
+
 export class RedisServer {
   readonly port: number;
   readonly #child: ChildProcess;
