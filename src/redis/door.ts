@@ -1,9 +1,10 @@
 // Redis' protocol as a door of the client port. On a shared address it takes connections that begin
-// with an array, as every client library sends; on an address of its own everything, so that lines
-// typed by hand work too.
+// with an array, as every client library sends, or with the plain line of a health check. On an
+// address of its own it takes everything.
 
 import type { Socket } from "node:net";
 import type { ProtocolDoor, UnreadWatch } from "../port/index.ts";
+import { latin1 } from "./commands/arguments.ts";
 import { Connection } from "./connection.ts";
 import { sessionCommands } from "./session/commands.ts";
 import { idleQuestion } from "./session/key-use.ts";
@@ -12,6 +13,25 @@ import { clientQuestions } from "./session/other-clients.ts";
 import { answererOf } from "./session/other-members.ts";
 
 const star = 0x2a;
+
+/** How health checks begin, in any case. None is a command of Memcached but its `quit`. */
+const checkCommands = ["PING", "AUTH", "INFO", "ROLE", "QUIT"];
+const checkLineBytesMax = 4_096;
+
+/** Undefined while more bytes are needed to tell. */
+function isHealthCheck(head: Uint8Array): boolean | undefined {
+  const start = latin1(head.subarray(0, 5)).replace(/[\r\n]/, " ");
+  const isCheck = checkCommands.some((name) => `${name} `.startsWith(start.toUpperCase()));
+  if (!isCheck || start.startsWith("q")) {
+    return false;
+  }
+  const end = head.subarray(0, checkLineBytesMax).indexOf(0x0a);
+  if (end < 0) {
+    return head.length < checkLineBytesMax ? undefined : false;
+  }
+  // A page may choose any method for a request to its own origin.
+  return !/ HTTP\/\d\.\d\r?$/.test(latin1(head.subarray(0, end)));
+}
 
 export class RedisDoor implements ProtocolDoor {
   readonly hasSilentClients = true;
@@ -26,8 +46,8 @@ export class RedisDoor implements ProtocolDoor {
     parts.requests.handle.data.peers.answerer = answererOf(this.#member, questions);
   }
 
-  speaks([first]: Uint8Array): boolean {
-    return first === star;
+  speaks(head: Uint8Array): boolean | undefined {
+    return head[0] === star || isHealthCheck(head);
   }
 
   accept(socket: Socket, unread: UnreadWatch): void {
