@@ -12,8 +12,9 @@ import {
   rowsOfScoredMember,
 } from "../types/index.ts";
 import { BulkStrings } from "./bulk-strings.ts";
-import { doubleBytes, parseDouble } from "./commands/arguments.ts";
+import { doubleBytes } from "./commands/arguments.ts";
 import type { StoredResult } from "./commands/command.ts";
+import { parseDouble } from "./commands/floats.ts";
 import { DoubleReply, PairsReply, type Reply, SetReply } from "./reply.ts";
 
 const partRowsMax = 4_000;

@@ -4,7 +4,7 @@ import { beforeAll, expect, it } from "vitest";
 import { isCategorized } from "../../src/redis/commands/categories.ts";
 import type { Answer } from "./compare/answers.ts";
 import { Connection } from "./compare/connection.ts";
-import { isRedisInstalled, RedisServer } from "./compare/redis-server.ts";
+import { isRedis70, isRedisInstalled, RedisServer } from "./compare/redis-server.ts";
 import { DoorWorld } from "./door-world.ts";
 
 interface Metadata {
@@ -79,8 +79,9 @@ it("keeps clients from caching the time that a key or field has left", () => {
 it.skipIf(!isRedisInstalled())("tells what redis-server tells", async () => {
   await using server = await RedisServer.start();
   const there = await metadataOf(server.port);
-  // PFCOUNT only reads here.
-  const names = [...here.keys()].filter((name) => there.has(name) && name !== "pfcount");
+  // PFCOUNT only reads here. Redis 7.0 has other flags for SINTERSTORE; 7.4 lets HTTL be cached.
+  const differing = isRedis70 ? ["pfcount", "sinterstore"] : ["pfcount", "httl", "hpttl"];
+  const names = [...here.keys()].filter((name) => there.has(name) && !differing.includes(name));
   expect(names.length).toBeGreaterThan(300);
   for (const name of names) {
     expect.soft(here.get(name), name).toEqual(there.get(name));

@@ -1,4 +1,4 @@
-// The plain lines by which load balancers check a Redis server, on the port that all protocols share.
+// The plain lines by which load balancers check a Redis server, on the port of all protocols.
 
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startTestNode } from "../../src/testing/index.ts";

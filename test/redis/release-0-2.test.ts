@@ -5,6 +5,7 @@ import { release03Level } from "../../src/base/index.ts";
 import { Replica } from "./replicas/replica.ts";
 
 const notAnInteger = "-ERR value is not an integer or out of range";
+const notAFloat = "-ERR value is not a valid float";
 const syntaxError = "-ERR syntax error";
 const least = "-9223372036854775808";
 const hasNoOpposite =
@@ -21,6 +22,22 @@ const changes: readonly (readonly [commands: string, before: string, today: stri
   ["BITPOS string 1 0 a x", notAnInteger, syntaxError],
   [`LPOS list c RANK ${least}`, "_", hasNoOpposite],
   [`LREM list ${least} a`, ":1", hasNoOpposite],
+  ["ZADD z 1e400 m", ":1", notAFloat],
+  ["ZADD z 1e-400 m", ":1", notAFloat],
+  ["ZINCRBY z -0x1.8p1 m", notAFloat, ",-3"],
+  [`ZINCRBY z 1.${"0".repeat(400)} m`, notAFloat, ",1"],
+  ["ZUNIONSTORE z 1 none WEIGHTS 1e400", ":0", "-ERR weight value is not a float"],
+  ["ZADD z 2 m; ZCOUNT z \t0x1 1e400", "-ERR min or max is not a float", ":1"],
+  ["GEOADD g 0x10 0 m", notAFloat, ":1"],
+  ["RPUSH n 1e400; SORT n STORE o", ":1", "-ERR One or more scores can't be converted into double"],
+  ["SET n 0x10; INCRBYFLOAT n 0x.8", notAFloat, "$4\r\n16.5"],
+  ["HINCRBYFLOAT h f 1e-5000", "$1\r\n0", notAFloat],
+  ["BLPOP none 1e300", "_", "-ERR timeout is out of range"],
+  [
+    "XREAD STREAMS a b 0",
+    "-ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.",
+    "-ERR Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified.",
+  ],
 ];
 
 function lastReplyAt(level: number, lines: readonly (readonly string[])[]): string | undefined {

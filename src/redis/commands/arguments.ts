@@ -174,7 +174,7 @@ export function parseSignedCount(arg: Uint8Array): number {
   return count;
 }
 
-/** A number with or without a fraction, or an infinity; undefined for anything else. */
+/** A decimal number with or without a fraction, or an infinity; undefined for anything else. */
 export function floatOf(bytes: Uint8Array, bytesMax: number = numberBytesMax): number | undefined {
   const short = shortIntegerOf(bytes);
   if (short !== undefined) {
@@ -189,15 +189,6 @@ export function floatOf(bytes: Uint8Array, bytesMax: number = numberBytesMax): n
   }
   const infinity = /^([+-]?)inf(?:inity)?$/i.exec(text);
   return infinity === null ? undefined : Number(`${infinity[1]}Infinity`);
-}
-
-/** Throws ErrorReply with `fault`. */
-export function parseDouble(arg: Uint8Array, fault: string = notAFloat): number {
-  const value = floatOf(arg);
-  if (value === undefined) {
-    throw new ErrorReply(fault);
-  }
-  return value;
 }
 
 /**

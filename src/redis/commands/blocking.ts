@@ -2,9 +2,10 @@
 // what is there now, as in a transaction or a script. The waiting is done in ../blocking.
 
 import { batchMovesLevel, equalBytes, utf8 } from "../../base/index.ts";
-import { DoubleReply, ErrorReply, nullArray, type Reply } from "../reply.ts";
-import { floatOf, syntaxError } from "./arguments.ts";
+import { DoubleReply, nullArray, type Reply } from "../reply.ts";
+import { syntaxError } from "./arguments.ts";
 import type { Command, CommandContext, Wait } from "./command.ts";
+import { floatSyntax } from "./floats.ts";
 import { isLeftEnd, lmpop, popFrom } from "./lists.ts";
 import {
   type ListEnds,
@@ -22,14 +23,7 @@ type Args = readonly Uint8Array[];
 
 /** Seconds with a fraction, 0 for no limit; as milliseconds. Throws ErrorReply. */
 function parseTimeout(arg: Uint8Array | undefined): number {
-  const seconds = floatOf(arg ?? new Uint8Array(0));
-  if (seconds === undefined || !Number.isFinite(seconds)) {
-    throw new ErrorReply("ERR timeout is not a float or out of range");
-  }
-  const timeoutMs = Math.ceil(seconds * 1_000);
-  if (timeoutMs < 0) {
-    throw new ErrorReply("ERR timeout is negative");
-  }
+  const timeoutMs = floatSyntax().timeoutMs(arg ?? new Uint8Array(0));
   return timeoutMs === 0 ? Number.POSITIVE_INFINITY : timeoutMs;
 }
 

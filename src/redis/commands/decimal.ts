@@ -2,10 +2,11 @@
 // exponent, with 17 decimals at most. Their range is that of Redis' long double on x86-64, or that
 // of a double below `longDoublesLevel`.
 
-import { longDoublesLevel, utf8 } from "../../base/index.ts";
+import { emptyBytes, longDoublesLevel, utf8 } from "../../base/index.ts";
 import type { Work } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
 import { floatOf, latin1 } from "./arguments.ts";
+import { floatSyntax } from "./floats.ts";
 
 const decimalsMax = 17;
 /** As in Redis. The largest sum is shorter. */
@@ -32,7 +33,8 @@ export interface Summand {
 export const zeroSummand: Summand = { exact: { digits: 0n, decimals: 0 }, double: 0 };
 
 /** Throws ErrorReply with `fault`. */
-export function parseSummand(bytes: Uint8Array, fault: string, work: Work): Summand {
+export function parseSummand(given: Uint8Array, fault: string, work: Work): Summand {
+  const bytes = (given.length <= textBytesMax && floatSyntax().decimal(given)) || emptyBytes;
   const isLong = work.featureLevel >= longDoublesLevel;
   const double = isLong ? floatOf(bytes, textBytesMax) : floatOf(bytes);
   if (double === undefined) {

@@ -2,7 +2,8 @@
 
 import type { ScoredMembers } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
-import { optionOf, parseCount, parseDouble, syntaxError } from "./arguments.ts";
+import { optionOf, parseCount, syntaxError } from "./arguments.ts";
+import { parseDouble } from "./floats.ts";
 import { latitudeMax, longitudeMax, type Position, positionOf } from "./geo-hash.ts";
 import type { Shape } from "./geo-search.ts";
 

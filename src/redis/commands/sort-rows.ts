@@ -3,12 +3,11 @@
 import { compareBytes, emptyBytes, finish, type Steps } from "../../base/index.ts";
 import { ByteRun, NumberList } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
-import { floatOf } from "./arguments.ts";
+import { floatSyntax } from "./floats.ts";
 import { orderOf } from "./ordering.ts";
 import type { SortOptions } from "./sort-options.ts";
 
 const notNumbers = "ERR One or more scores can't be converted into double";
-const space = 0x20;
 /** Where no more rows are wanted, the others are dropped on the way. */
 const prunedMax = 2_048;
 /** That begins with so many more than are wanted. */
@@ -87,13 +86,8 @@ function compareTexts(a: Uint8Array | undefined, b: Uint8Array | undefined): num
     : compareBytes(a, b);
 }
 
-/** As C reads it: nothing is 0, and blanks may stand in front. */
 function numberOf(text: Uint8Array = emptyBytes): number {
-  let start = 0;
-  while (text[start] === space) {
-    start++;
-  }
-  const value = start === text.length ? 0 : floatOf(start === 0 ? text : text.subarray(start));
+  const value = floatSyntax().sortWeight(text);
   if (value === undefined) {
     throw new ErrorReply(notNumbers);
   }

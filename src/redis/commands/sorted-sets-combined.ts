@@ -4,7 +4,7 @@
 import { compareBytes, countingAggregateLevel, earlyRefusalsLevel } from "../../base/index.ts";
 import type { Algebra, ScoredMember } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
-import { optionOf, parseCount, parseDouble, syntaxError } from "./arguments.ts";
+import { optionOf, parseCount, syntaxError } from "./arguments.ts";
 import { countLarge } from "./combined-count.ts";
 import { inPlaceOf, noteStored } from "./combined-in-place.ts";
 import { combinedInSteps } from "./combined-long.ts";
@@ -20,6 +20,7 @@ import {
   withWeights,
 } from "./combined-sources.ts";
 import type { Command, CommandContext, LaterOptions } from "./command.ts";
+import { parseDouble } from "./floats.ts";
 import { FoundMembers } from "./found-members.ts";
 import { numberedKeysAt } from "./numbered-keys.ts";
 import { membersReply, membersResult, scoredMembers, storeMembers } from "./sorted-sets-access.ts";

@@ -12,7 +12,8 @@ import {
   scoreRange,
 } from "../../types/index.ts";
 import { ErrorReply } from "../reply.ts";
-import { floatOf, optionOf, parseCount, syntaxError } from "./arguments.ts";
+import { optionOf, parseCount, syntaxError } from "./arguments.ts";
+import { floatSyntax } from "./floats.ts";
 
 type Args = readonly Uint8Array[];
 export type RangeKind = "rank" | "score" | "name";
@@ -41,8 +42,7 @@ const nothing: Part = { range: allScores, offset: 0, limit: 0 };
 function scoreBound(arg: Uint8Array): ScoreBound {
   const isExclusive = arg[0] === parenthesis;
   const text = isExclusive ? arg.subarray(1) : arg;
-  // Redis takes nothing for 0 here.
-  const score = text.length === 0 ? 0 : floatOf(text);
+  const score = floatSyntax().bound(text);
   if (score === undefined) {
     throw new ErrorReply(notAScore);
   }

@@ -2,8 +2,9 @@
 
 import type { ScoredMember, ScoredMembers } from "../../types/index.ts";
 import { DoubleReply, ErrorReply, nullArray, type Reply } from "../reply.ts";
-import { mayBeOption, optionOf, parseDouble, syntaxError } from "./arguments.ts";
+import { mayBeOption, optionOf, syntaxError } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { parseDouble } from "./floats.ts";
 import { notifyRemoval, scoredMembers } from "./sorted-sets-access.ts";
 import { rangeCommands } from "./sorted-sets-by-range.ts";
 import { combiningCommands } from "./sorted-sets-combined.ts";

@@ -6,8 +6,10 @@ import { optionOf, parseCount, syntaxError } from "./arguments.ts";
 
 type Args = readonly Uint8Array[];
 
-const unbalanced =
-  "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.";
+function unbalanced(isGroupRead: boolean): string {
+  const [name, sign] = isGroupRead ? ["xreadgroup", ">"] : ["xread", "$"];
+  return `ERR Unbalanced '${name}' list of streams: for each stream key an ID or '${sign}' must be specified.`;
+}
 
 export interface StreamRead {
   readonly keys: Args;
@@ -59,10 +61,14 @@ function refuseForRead(option: string, isGroupRead: boolean): void {
 }
 
 /** The arguments from `first` on. */
-function parseStreams(args: Args, first: number): Pick<StreamRead, "keys" | "ids"> {
+function parseStreams(
+  args: Args,
+  first: number,
+  isGroupRead: boolean,
+): Pick<StreamRead, "keys" | "ids"> {
   const size = (args.length - first) / 2;
   if (!Number.isInteger(size)) {
-    throw new ErrorReply(unbalanced);
+    throw new ErrorReply(unbalanced(isGroupRead));
   }
   return { keys: args.slice(first, -size), ids: args.slice(-size) };
 }
@@ -111,7 +117,7 @@ export function parseStreamRead(
       totalBytesMax = parseBound(option, one);
       at++;
     } else if (option === "STREAMS" && one !== undefined) {
-      const { keys, ids } = parseStreams(args, at + 1);
+      const { keys, ids } = parseStreams(args, at + 1, isGroupRead);
       return checked(
         {
           keys,

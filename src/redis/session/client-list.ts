@@ -57,6 +57,7 @@ export function describeClient(session: Session): string {
     ["psub", session.patterns.size],
     ["ssub", session.shardChannels.size],
     ["multi", transaction?.commands.length ?? -1],
+    ["watch", session.watched.size],
     ["qbuf", link.readBytes],
     ["qbuf-free", 0],
     ["argv-mem", 0],
@@ -74,7 +75,6 @@ export function describeClient(session: Session): string {
     ["resp", link.protocolVersion],
     ["lib-name", session.libraryName],
     ["lib-ver", session.libraryVersion],
-    ["watch", session.watched.size],
   ];
   return fields.map(([name, value]) => `${name}=${value}`).join(" ");
 }

@@ -2,7 +2,7 @@
 // /metrics.
 
 import { afterAtLeast, fromUtf8, ownValue, utf8 } from "../../base/index.ts";
-import { parseDouble } from "../commands/arguments.ts";
+import { parseDouble } from "../commands/floats.ts";
 import { parseSamples } from "../commands/memory-usage.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../reply.ts";
 import { type Answer, container, type SessionCommand, type Subcommand } from "./command.ts";

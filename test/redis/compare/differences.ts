@@ -59,6 +59,10 @@ const objectFacts: Normalize = (answer) =>
 /** Times of now, and what Redis 7.0 does not tell or counts in another way than 7.2. */
 const newerFacts = /^\$(radix-tree-keys|radix-tree-nodes|seen-time|active-time|idle|inactive|lag)$/;
 
+function isComparedFact(name: string): boolean {
+  return !newerFacts.test(name) && !(isRedis70 && name === "$entries-read");
+}
+
 /**
  * Since 7.2 a consumer is there once it has asked for something, before only when it got something:
  * those that have nothing are left out.
@@ -74,7 +78,7 @@ const streamFacts: Normalize = (answer) => {
   const facts: Record<string, Answer> = {};
   for (let at = 0; at < items.length; at += 2) {
     const [name, value] = [String(items[at]), items[at + 1] as Answer];
-    if (!newerFacts.test(name) && !(name === "$consumers" && typeof value === "string")) {
+    if (isComparedFact(name) && !(name === "$consumers" && typeof value === "string")) {
       facts[name] = streamFacts(value, []);
     }
   }
@@ -182,6 +186,8 @@ const laterRefusals: Readonly<Record<string, RegExp>> = {
   bitpos: /^-ERR (?:syntax error|value is not an integer)/,
   lpos: /^-ERR value is out of range, value must/,
   lrem: /^-ERR value is out of range, value must/,
+  xread: /^-ERR Unbalanced/,
+  xreadgroup: /^-ERR Unbalanced/,
 };
 
 function isKnown(name: string, expected: Answer, actual: Answer): boolean {

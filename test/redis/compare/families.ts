@@ -28,6 +28,12 @@ function keyOf(prefix: string): Draw {
   };
 }
 
+function mostly(usual: Draw, rare: Draw): Draw {
+  return (rng) => (rng.below(10) === 0 ? rare : usual)(rng);
+}
+
+const oddFloat = oneOf("1e400", "1e-400", "0e-400", "0x10", "0x.8p2", "0x", " 1", "1 ", "1.", "");
+
 const keyOfAll = oneOf(...keyNames);
 
 const words = [
@@ -130,8 +136,11 @@ export const values: Readonly<Record<string, Draw>> = {
     const first = rng.below(200);
     return Array.from({ length: 140 }, (_, at) => [String(at % 50), `m${first + at}`]).flat();
   },
-  score: oneOf("0", "1", "2", "3", "-1", "1.5", "0.1", "1e10", "inf", "-inf", "nan", "x", "1e-5"),
-  bound: oneOf("0", "1", "(1", "2", "(2", "3", "-inf", "+inf", "(1.5", "(", "x"),
+  score: mostly(
+    oneOf("0", "1", "2", "3", "-1", "1.5", "0.1", "1e10", "inf", "-inf", "nan", "x", "1e-5"),
+    oddFloat,
+  ),
+  bound: mostly(oneOf("0", "1", "(1", "2", "(2", "3", "-inf", "+inf", "(1.5", "(", "x"), oddFloat),
   lex: oneOf("-", "+", "[a", "(a", "[b", "(c", "[1", "[m20", "(m7", "x"),
   longitude: oneOf("13.361389", "15.087269", "-122.27", "0", "179.9", "-180", "0.5", "200", "x"),
   latitude: oneOf("38.115556", "37.502669", "0", "85", "-85", "-0.5", "90"),

@@ -13,7 +13,7 @@ type Args = readonly Uint8Array[];
 /** Where the current command refuses its arguments, `instead` answers or throws. */
 function onRefusal(
   current: Command,
-  instead: (context: CommandContext, args: Args) => Reply,
+  instead: (context: CommandContext, args: Args, refusal: ErrorReply) => Reply,
 ): Partial<Command> {
   return {
     execute(context, args) {
@@ -21,7 +21,7 @@ function onRefusal(
         return current.execute(context, args);
       } catch (error) {
         if (error instanceof ErrorReply) {
-          return instead(context, args);
+          return instead(context, args, error);
         }
         throw error;
       }
@@ -51,6 +51,14 @@ function refusedBitpos({ database }: CommandContext, args: Args): Reply {
   throw new ErrorReply(syntaxError);
 }
 
+function refusedStreamRead(_context: CommandContext, _args: Args, refusal: ErrorReply): Reply {
+  throw refusal.message.startsWith("ERR Unbalanced")
+    ? new ErrorReply(
+        "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.",
+      )
+    : refusal;
+}
+
 const [leastInteger, nextInteger] = [utf8(String(integerMin)), utf8(String(integerMin + 1n))];
 
 /** Arguments at these places may be the least integer, which does what the next one does. */
@@ -65,4 +73,6 @@ export const argumentChecks: Overrides = {
   bitpos: (current) => onRefusal(current, refusedBitpos),
   lpos: (current) => withLeastInteger(current, (at) => at > 1),
   lrem: (current) => withLeastInteger(current, (at) => at === 1),
+  xread: (current) => onRefusal(current, refusedStreamRead),
+  xreadgroup: (current) => onRefusal(current, refusedStreamRead),
 };
