@@ -1,4 +1,4 @@
-// What Redis and Memcached clients have stored in the data directories of releases from 0.2.0 on, in
+// What Redis and Memcached clients have stored in the data directories of releases since 0.2.0, in
 // the same two parts as contents.ts. What the release answered to `readDataStore` lies beside its
 // archive, and later versions must answer the same.
 
