@@ -27,7 +27,11 @@ export function makePeerExchange(parts: ServiceParts, services: PeerServices): P
   return new PeerExchange(
     {
       step: (message) => core.step(message),
-      arriving: (from) => core.driver.keepAlive.onArriving(from),
+      arriving: (from) => core.driver.keepAlive.onSignOfLife(from),
+      busy: (from) => {
+        core.driver.keepAlive.onSignOfLife(from);
+        core.driver.availableTime.onOtherBusy();
+      },
       unreachable: (to) => {
         core.driver.reportUnreachable(to);
         services.leadership.unreachable(to);

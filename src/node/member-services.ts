@@ -133,6 +133,7 @@ export function makeLeases(parts: ServiceParts, read: LeaseServiceNode["read"]):
       deadlineMs: () => core.deadlineMs(),
       isOver: () => parts.isOver(),
       linearize: () => core.linearize(),
+      availableMs: core.driver.availableTime.nowMs,
       read,
       propose: (kind, encoded) => parts.propose(kind, encoded),
     },

@@ -67,6 +67,8 @@ export interface PeerHandlers {
   onFrame(from: MemberId, frame: IncomingFrame): void;
   /** More of a large frame has come, but not all. */
   onPartOfFrame(from: MemberId): void;
+  /** `from` is alive, but its main thread is busy. Said once a tick, see `PeerNetwork.tick`. */
+  onBusy(from: MemberId): void;
   /** Answers `request`; a rejection reaches the caller as a PeerError with the error's message. */
   onRequest(from: MemberId, kind: number, body: Uint8Array): Promise<Uint8Array>;
   /**
@@ -123,6 +125,8 @@ export interface PeerNetwork {
   send(to: MemberId, frame: OutgoingFrame): void;
   /** For a turn that takes long: what was sent so far leaves now, as far as the system takes it. */
   flush(): void;
+  /** To be called every `tickMs`. While this member is too busy for that, `listeners` are told. */
+  tick(listeners: readonly MemberId[], tickMs: number): void;
   /**
    * Calls a peer; `kind` is 0 to 254. Rejects with PeerError: unreachable, timed out, or failed on the other
    * side. Not retried.

@@ -7,6 +7,8 @@
 // On a connection for messages, the first frame is a request in which the caller introduces itself.
 // The answer contains a verdict as above and the introduction of the other member. Members of the
 // first release do not know introductions: they answer with an error and send none.
+//
+// A connection for busy signals has no frames: each byte behind the hello is a signal.
 
 import { DecodeError, concatBytes, emptyBytes, readU32 } from "../base/index.ts";
 import type { ClusterId, MemberId } from "../base/index.ts";
@@ -50,7 +52,7 @@ export const frameKinds = {
 
 export type FrameKind = (typeof frameKinds)[keyof typeof frameKinds];
 
-const purposes = ["messages", "snapshot"] as const;
+const purposes = ["messages", "snapshot", "busySignals"] as const;
 export type LinkPurpose = (typeof purposes)[number];
 
 export interface Hello {

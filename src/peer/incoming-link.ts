@@ -1,5 +1,6 @@
 // The connection on which another member sends us messages and calls.
 
+import type { Socket } from "node:net";
 import { DecodeError, idToHex, readU32, utf8, writeU32 } from "../base/index.ts";
 import type { MemberId, Timer } from "../base/index.ts";
 import type { IntroductionJudge, OutgoingFrame, RefusalReason } from "./contract.ts";
@@ -36,6 +37,7 @@ export class IncomingLink {
   readonly #silence = new Silence(silenceMsMax, silenceCheckMs);
   #unaskedPongAtMs = Number.NEGATIVE_INFINITY;
   #silenceTimer: Timer | undefined;
+  #busySignals: Socket | undefined;
 
   constructor(from: MemberId, open: OpenSocket, context: LinkContext, onClosed: () => void) {
     this.#context = context;
@@ -53,6 +55,7 @@ export class IncomingLink {
       onDropped: (frames) => context.metrics.sendFailed(from, frames),
       onClosed: (error) => {
         this.#silenceTimer?.cancel();
+        this.#busySignals?.destroy();
         if (error instanceof DecodeError) {
           context.metrics.receiveFailed(from);
           context.logger.warn(
@@ -73,6 +76,20 @@ export class IncomingLink {
   /** Sends back on the caller's own link: the way to a member that has no link of ours. */
   send(frame: OutgoingFrame): void {
     this.#frames.send(messageHead(frame.type), frame.parts, frame.droppable);
+  }
+
+  /** Takes the peer's connection for busy signals. They count as long as this link does. */
+  hearBusySignals(socket: Socket, onBusy: () => void): void {
+    this.#busySignals?.destroy();
+    this.#busySignals = socket;
+    socket.on("error", () => socket.destroy());
+    socket.on("data", () => {
+      if (this.#isIntroduced) {
+        this.#silence.heard();
+        onBusy();
+      }
+    });
+    socket.resume();
   }
 
   close(): void {

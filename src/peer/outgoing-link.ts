@@ -4,6 +4,7 @@
 
 import { DecodeError, idToHex, readU32, writeU32 } from "../base/index.ts";
 import type { MemberId, Timer } from "../base/index.ts";
+import type { AcceptedLink } from "./busy-signals.ts";
 import type { IntroductionJudge, OutgoingFrame, PeerAddress, PeerLinkStatus } from "./contract.ts";
 import { FrameSocket } from "./frame-socket.ts";
 import {
@@ -46,6 +47,7 @@ type LinkState =
       readonly judge: IntroductionJudge;
       /** The peer has introduced itself, or is of the first release, which cannot. */
       isIntroduced: boolean;
+      readonly route: AcceptedLink["route"];
     }
   | { readonly kind: "pausing"; readonly timer: Timer }
   | { readonly kind: "closed" };
@@ -89,6 +91,15 @@ export class OutgoingLink {
     if (this.#state.kind === "connected") {
       this.#state.frames.flush();
     }
+  }
+
+  get accepted(): AcceptedLink | undefined {
+    return this.#state.kind === "connected" && this.#state.isIntroduced ? this.#state : undefined;
+  }
+
+  /** The peer cannot answer pings for now. */
+  onBusy(): void {
+    this.#silence.heard();
   }
 
   request(kind: number, body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
@@ -189,7 +200,7 @@ export class OutgoingLink {
     dialed.then(
       (open) => {
         if (this.#state === state) {
-          this.#connected(open, state.early);
+          this.#connected(open, url as string, state.early);
         } else {
           open.socket.destroy();
         }
@@ -203,8 +214,8 @@ export class OutgoingLink {
     return state;
   }
 
-  #connected(open: OpenSocket, early: readonly EarlyFrame[]): void {
-    const { metrics, logger } = this.#context;
+  #connected(open: OpenSocket, url: string, early: readonly EarlyFrame[]): void {
+    const { metrics, logger, transport } = this.#context;
     const frames = new FrameSocket(open.socket, open.received, {
       onFrame: (kind, body) => this.#onFrame(kind, body),
       onReceived: (bytes) => {
@@ -223,7 +234,10 @@ export class OutgoingLink {
       },
     });
     const judge = this.#context.handlers.expectIntroduction(this.#to);
-    this.#state = { kind: "connected", frames, judge, isIntroduced: false };
+    const { remoteAddress } = open.socket;
+    const route: AcceptedLink["route"] = () =>
+      remoteAddress === undefined ? undefined : transport.routeTo?.(url, remoteAddress);
+    this.#state = { kind: "connected", frames, judge, isIntroduced: false, route };
     this.#pauseMs = pauseMsMin;
     this.#toldFailure = "";
     this.#silence.heard();

@@ -1,10 +1,11 @@
 // PeerNetwork (contract.ts) on sockets. Two members share two connections, one for each direction,
-// and one more for each state transfer.
+// one more for each state transfer, and two for busy signals if one of them leads.
 
 import type { Server as HttpServer } from "node:http";
 import type { Socket } from "node:net";
 import { assert, compareIds, fromUtf8, idToHex } from "../base/index.ts";
 import type { Clock, ClusterId, Logger, MemberId, Rng } from "../base/index.ts";
+import { type AcceptedLink, BusySignals } from "./busy-signals.ts";
 import type {
   OutgoingFrame,
   PeerAddress,
@@ -65,6 +66,7 @@ export class TcpPeerNetwork implements PeerNetwork {
   readonly #heardAtMs = new Map<MemberId, number>();
   #listeners: PeerListener[] = [];
   #context: LinkContext | undefined;
+  #busySignals: BusySignals | undefined;
   #isClosed = false;
 
   constructor(config: TcpPeerNetworkConfig) {
@@ -86,6 +88,7 @@ export class TcpPeerNetwork implements PeerNetwork {
       handlers,
       heardFrom: (from) => this.#heardAtMs.set(from, clock.monotonicMs()),
     };
+    this.#busySignals = new BusySignals(this.#context);
     try {
       for (const url of this.#config.listenUrls) {
         this.#listeners.push(await transport.listen(url, (socket) => this.#onSocket(socket)));
@@ -144,6 +147,17 @@ export class TcpPeerNetwork implements PeerNetwork {
     }
   }
 
+  tick(listeners: readonly MemberId[], tickMs: number): void {
+    const accepted = new Map<MemberId, AcceptedLink>();
+    for (const id of listeners) {
+      const link = this.#links.get(id)?.accepted;
+      if (link !== undefined) {
+        accepted.set(id, link);
+      }
+    }
+    this.#busySignals?.tick(accepted, tickMs);
+  }
+
   request(to: MemberId, kind: number, body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     const link = this.#links.get(to);
     return link === undefined
@@ -195,7 +209,7 @@ export class TcpPeerNetwork implements PeerNetwork {
       socket.destroy();
     }
     this.#config.http?.close();
-    await Promise.all(closing);
+    await Promise.all([...closing, this.#busySignals?.close()]);
   }
 
   #connectPeers(): void {
@@ -304,11 +318,26 @@ export class TcpPeerNetwork implements PeerNetwork {
       const make = (end: () => void): IncomingLink => new IncomingLink(from, open, context, end);
       replace(this.#messageLinks, from, make);
       this.#links.get(from)?.retryNow();
-    } else {
+    } else if (purpose === "snapshot") {
       const make = (end: () => void): IncomingTransfer =>
         new IncomingTransfer(from, open, context, end);
       replace(this.#transfers, from, make);
+    } else {
+      this.#hearBusySignals(from, open.socket, context);
     }
+  }
+
+  #hearBusySignals(from: MemberId, socket: Socket, context: LinkContext): void {
+    const link = this.#messageLinks.get(from);
+    if (link === undefined) {
+      socket.destroy();
+      return;
+    }
+    link.hearBusySignals(socket, () => {
+      this.#links.get(from)?.onBusy();
+      context.heardFrom(from);
+      context.handlers.onBusy(from);
+    });
   }
 }
 

@@ -20,6 +20,8 @@ export interface PeerTls {
   serverOptions(): TlsOptions;
   /** For connecting to `host`; says itself what is wrong with a server, when it is. */
   clientOptions(host: string): ConnectionOptions;
+  /** The same as plain data, without the check of the server's names. */
+  plainClientOptions(host: string): ConnectionOptions;
   /** Why the member at the other end of an accepted socket is refused; undefined to let it in. */
   refusal(socket: TLSSocket): Promise<string | undefined>;
   /** A socket was refused, or its handshake failed. */
@@ -48,6 +50,12 @@ export function tlsTransport(tls: PeerTls): PeerTransport {
       return url.startsWith("https:")
         ? new TlsListener(tls, onSocket).listen(url)
         : tcpTransport.listen(url, onSocket);
+    },
+    routeTo(url, address) {
+      const { host, port } = hostAndPort(url);
+      return url.startsWith("https:")
+        ? { host: address, port, tls: tls.plainClientOptions(host) }
+        : { host: address, port };
     },
   };
 }

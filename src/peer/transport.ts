@@ -2,6 +2,7 @@
 
 import { connect, createServer, Socket } from "node:net";
 import type { Server } from "node:net";
+import type { ConnectionOptions } from "node:tls";
 import { lookUpPeer } from "./stale-lookups.ts";
 
 export interface PeerListener {
@@ -11,6 +12,13 @@ export interface PeerListener {
   close(): Promise<void>;
 }
 
+/** How to reach a member, as plain data that can be sent to another thread. */
+export interface Route {
+  readonly host: string;
+  readonly port: number;
+  readonly tls?: ConnectionOptions;
+}
+
 export interface PeerTransport {
   /**
    * A socket that is connecting: `onConnected` is called once bytes may be written, or the socket
@@ -18,6 +26,8 @@ export interface PeerTransport {
    */
   connect(url: string, onConnected: () => void): Socket;
   listen(url: string, onSocket: (socket: Socket) => void): Promise<PeerListener>;
+  /** To where `connect(url)` has led, which is `address`. Absent where no thread may connect. */
+  routeTo?(url: string, address: string): Route;
 }
 
 /** Host and port of `http://host:port` or `https://host:port`. Throws TypeError for nonsense. */
@@ -39,6 +49,7 @@ export const tcpTransport: PeerTransport = {
     const server = createServer({ noDelay: true, keepAlive: true }, onSocket);
     return listenOn(server, url);
   },
+  routeTo: (url, address) => ({ host: address, port: hostAndPort(url).port }),
 };
 
 export async function listenOn(server: Server, url: string): Promise<PeerListener> {

@@ -65,7 +65,7 @@ export async function holdPeerPort(
       initialCluster,
     },
     transport: {
-      connect: (to, onConnected) => transport.connect(to, onConnected),
+      ...transport,
       listen: (to, onSocket) => {
         if (to !== boundUrl || held === undefined) {
           return transport.listen(to, onSocket);

@@ -143,6 +143,7 @@ export function peerTransport(
   return tlsTransport({
     serverOptions: () => credentials.serverOptions(),
     clientOptions: (host) => credentials.clientOptions(host),
+    plainClientOptions: (host) => credentials.plainClientOptions(host),
     refusal: async (socket) => {
       const certificate = socket.getPeerX509Certificate();
       return certificate === undefined || skipAddressCheck

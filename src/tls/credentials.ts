@@ -58,15 +58,27 @@ export class TlsCredentials {
 
   /** For connecting to `host`. */
   clientOptions(host: string): ConnectionOptions {
-    this.#refresh();
-    const { auto, serverName } = this.#settings;
-    const name = serverName === "" ? host : serverName;
+    const name = this.#serverNameOf(host);
     return {
-      secureContext: this.#material.client,
-      rejectUnauthorized: !auto,
-      ...(isIP(name) === 0 ? { servername: name } : {}),
+      ...this.plainClientOptions(host),
+      secureContext: this.#material.clientContext,
       checkServerIdentity: (_host, certificate) => this.#serverRefusal(name, certificate),
     };
+  }
+
+  /** The same as data for another thread, without the check of the server's names. */
+  plainClientOptions(host: string): ConnectionOptions {
+    this.#refresh();
+    const name = this.#serverNameOf(host);
+    return {
+      ...this.#material.client,
+      rejectUnauthorized: !this.#settings.auto,
+      ...(isIP(name) === 0 ? { servername: name } : {}),
+    };
+  }
+
+  #serverNameOf(host: string): string {
+    return this.#settings.serverName === "" ? host : this.#settings.serverName;
   }
 
   /** Why the client at the other end of an accepted socket is refused; undefined to let it in. */

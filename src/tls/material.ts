@@ -12,8 +12,9 @@ import { type TlsSettings, tlsFlag } from "./settings.ts";
 export interface TlsMaterial {
   /** Certificate, key and authorities for accepting. */
   readonly server: SecureContextOptions;
-  /** The same for connecting, ready made. */
-  readonly client: SecureContext;
+  /** The same for connecting, and ready made. */
+  readonly client: SecureContextOptions;
+  readonly clientContext: SecureContext;
   readonly revoked: RevokedSerials;
   /** The end of the certificates' validity, or of that of their issuers; the earliest. */
   readonly notAfter: Date;
@@ -52,13 +53,15 @@ export function loadMaterial(settings: TlsSettings): TlsMaterial {
     ...(authorities === undefined ? {} : { ca: authorities }),
   };
   const server = { ...common, cert: pair.cert, key: pair.key, honorCipherOrder: true };
+  const client = { ...common, cert: own.cert, key: own.key };
   const keys = [...new Set([settings.keyFile, clientKeyFile])].filter((path) => path !== "");
   try {
     // Made once for its errors: a listener makes its own from the options.
     createSecureContext(server);
     return {
       server,
-      client: createSecureContext({ ...common, cert: own.cert, key: own.key }),
+      client,
+      clientContext: createSecureContext(client),
       revoked: crlFile === "" ? new Set() : readRevoked(settings),
       notAfter: new Date(Math.min(endOfPair(pair, authorities), endOfPair(own, authorities))),
       exposedKeys: keys.filter((path) => (statSync(path).mode & 0o077) !== 0),

@@ -49,6 +49,7 @@ async function start(): Promise<{ readonly network: TcpPeerNetwork; readonly por
       }
     },
     onPartOfFrame: () => undefined,
+    onBusy: () => undefined,
     onUnreachable: () => undefined,
     onRefused: () => undefined,
     isRemoved: () => false,

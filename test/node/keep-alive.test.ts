@@ -82,7 +82,7 @@ function steppedFor(status: KeptStatus, events: readonly (MemberId | undefined)[
   const step = (message: Message) => stepped.push(message);
   const member = { status: () => status, sendAtOnce: () => undefined, step };
   const keepAlive = new KeepAlive(member, { monotonicMs: () => 0 }, 100);
-  events.forEach((from) => (from === undefined ? keepAlive.tick() : keepAlive.onArriving(from)));
+  events.forEach((from) => (from === undefined ? keepAlive.tick() : keepAlive.onSignOfLife(from)));
   return stepped;
 }
 

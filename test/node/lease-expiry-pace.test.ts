@@ -25,6 +25,7 @@ class Leader {
       isOver: () => false,
       leader: () => 1n,
       term: () => 1,
+      availableMs: () => this.#nowMs,
       linearize: () => Promise.resolve(),
       propose: async (kind: string, encoded: Uint8Array) => {
         await new Promise<void>((resolve) => this.#log.push(resolve));

@@ -35,6 +35,7 @@ class DrivenMember {
     const clock = { ...realClock, monotonicMs: () => this.nowMs };
     this.driver = new RaftDriver(this.raft, wal, clock, 100, {
       send: (message) => this.outbox.push(message),
+      onAlive: () => undefined,
       flush: () => this.work.push(...this.outbox.map(({ kind }) => kind)),
       onCommitted: (entries) => {
         this.work.push("apply");

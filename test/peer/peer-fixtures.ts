@@ -89,6 +89,7 @@ export async function startMember(
     expectIntroduction: () => () => Promise.resolve(undefined),
     onFrame: (from, { type, bytes }) => frames.push(`${from}:${type}:${fromUtf8(bytes)}`),
     onPartOfFrame: () => undefined,
+    onBusy: () => undefined,
     onRequest: (from, kind, body) => Promise.resolve(utf8(`${from}:${kind}:${fromUtf8(body)}`)),
     onSnapshot: () => Promise.reject(new Error("no snapshots here")),
     onUnreachable: (to) => unreachable.push(to),

@@ -2,8 +2,7 @@
 // each pair with faults of its own. Between two healthy members frames keep their order, as on a
 // connection; a fault may lose, double, delay and reorder them, which is more than TCP would do.
 
-import type { MemberId, Rng } from "../../src/base/index.ts";
-import { DecodeError } from "../../src/base/index.ts";
+import { DecodeError, type MemberId, type Rng } from "../../src/base/index.ts";
 import type {
   IntroductionJudge,
   OutgoingFrame,
@@ -308,8 +307,9 @@ class AttachedNetwork implements PeerNetwork {
     return Promise.resolve();
   }
 
-  /** Frames are on their way when they are sent. */
+  /** Frames are on their way when they are sent, and work takes no time. */
   flush(): void {}
+  tick(): void {}
 
   /** Introduces this member to whoever has not met it. */
   #greet(afterMs: number): void {

@@ -25,6 +25,9 @@ export class SimProcess {
   #alive = true;
   #held: (() => void)[] | undefined;
   #awakeSinceMs: number;
+  #pausedSinceMs: number | undefined;
+  /** Of all pauses that have ended. */
+  pausedMs = 0;
   /** Set by each event in this process; whoever checks it puts it back. */
   ran = false;
 
@@ -99,6 +102,7 @@ export class SimProcess {
   /** With its machine, if that sleeps: then its monotonic clock stands still. */
   pause(isAsleep = false): void {
     this.#held ??= [];
+    this.#pausedSinceMs ??= this.#scheduler.nowMs;
     if (isAsleep) {
       this.#asleepSinceMs ??= this.#scheduler.nowMs;
     }
@@ -109,6 +113,8 @@ export class SimProcess {
     const held = this.#held ?? [];
     this.#held = undefined;
     this.#awakeSinceMs = this.#scheduler.nowMs;
+    this.pausedMs += this.#awakeSinceMs - (this.#pausedSinceMs ?? this.#awakeSinceMs);
+    this.#pausedSinceMs = undefined;
     this.#sleptMs += this.#asleepMs;
     this.#asleepSinceMs = undefined;
     for (const callback of held) {

@@ -358,9 +358,11 @@ export class Life {
         new Set(told).size === 1,
         () => `hashes differ: ${[...hashes].map(([name, hash]) => `${name} ${hash}`).join("; ")}`,
       );
+      // Leases do not run out while their leader stands still.
+      const pausedMs = Math.max(0, ...asked.map(({ process }) => process?.pausedMs ?? 0));
       const overdue = this.#leases.overdue(
         world.scheduler.nowMs,
-        5_000 + 4 * this.#options.electionTimeoutMs,
+        5_000 + 4 * this.#options.electionTimeoutMs + pausedMs,
       );
       demand(overdue.length === 0, () => `leases ${overdue.join(" ")} ought to have expired`);
     });

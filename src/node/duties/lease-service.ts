@@ -35,6 +35,8 @@ const handOverMs = 500;
 export interface LeaseServiceNode extends LeaderCallsNode {
   state(): ReplicatedState;
   term(): Term;
+  /** The time by which leases run out (../loop/available-time.ts). */
+  availableMs(): number;
   /** Resolves when this member has shown that it leads, or at least that its state is current. */
   linearize(): Promise<void>;
   read<T>(linearizable: boolean, read: (state: StateReader) => T): T | Promise<T>;
@@ -47,6 +49,8 @@ export class LeaseService {
   readonly #clock: Clock;
   readonly #electionTimeoutMs: number;
   readonly #metrics: LeaseMetrics;
+  /** Renewals that wait to be confirmed, which may take longer than their lease has. */
+  readonly #renewals = new Set<{ readonly id: LeaseId }>();
   #leadingTerm: Term | undefined;
   /** Whether the lessor was promoted for `leadingTerm`. */
   #measuring = false;
@@ -96,7 +100,7 @@ export class LeaseService {
       () => {
         this.#promoting = false;
         if (this.#leadingTerm === term) {
-          const nowMs = this.#clock.monotonicMs();
+          const nowMs = this.#node.availableMs();
           this.#node.state().lessor.promote(nowMs, this.#electionTimeoutMs);
           this.#measuring = true;
         }
@@ -120,6 +124,7 @@ export class LeaseService {
       return;
     }
     if (this.#measuring) {
+      this.#renewals.forEach(({ id }) => this.#hold(id));
       this.#expire(this.#leadingTerm);
       this.#checkpoint(this.#leadingTerm);
     } else {
@@ -133,7 +138,7 @@ export class LeaseService {
     if (term === undefined || !this.#measuring) {
       return;
     }
-    const ahead = this.#node.state().lessor.checkpointsAhead(this.#clock.monotonicMs());
+    const ahead = this.#node.state().lessor.checkpointsAhead(this.#node.availableMs());
     const proposals: Promise<unknown>[] = [];
     for (let at = 0; at < Math.min(ahead.length, handedOverMax); at += checkpointsPerCommand) {
       const batch = ahead.slice(at, at + checkpointsPerCommand);
@@ -181,13 +186,23 @@ export class LeaseService {
     return encodeTimeToLive(await this.#remaining(id, wantKeys));
   }
 
-  async #renew(id: LeaseId): Promise<number> {
-    this.#node.state().lessor.hold(id, this.#clock.monotonicMs());
+  #hold(id: LeaseId): void {
+    this.#node.state().lessor.hold(id, this.#node.availableMs());
+  }
+
+  #renew(id: LeaseId): Promise<number> {
+    const renewal = { id };
+    this.#hold(id);
+    this.#renewals.add(renewal);
+    return this.#confirmRenewal(id).finally(() => this.#renewals.delete(renewal));
+  }
+
+  async #confirmRenewal(id: LeaseId): Promise<number> {
     await this.#node.linearize();
     if (!this.#node.isLeader()) {
       throw new QuorateError("leaderChanged");
     }
-    const outcome = this.#node.state().lessor.renew(id, this.#clock.monotonicMs());
+    const outcome = this.#node.state().lessor.renew(id, this.#node.availableMs());
     if (outcome.kind === "notLeader") {
       throw new QuorateError("leaderChanged");
     }
@@ -200,7 +215,7 @@ export class LeaseService {
         "leaseCheckpoint",
         encodeCheckpoints(this.#node.term(), [{ id, remainingTtlSeconds: 0 }]),
       );
-      const again = this.#node.state().lessor.renew(id, this.#clock.monotonicMs());
+      const again = this.#node.state().lessor.renew(id, this.#node.availableMs());
       if (again.kind === "notFound") {
         return 0;
       }
@@ -227,7 +242,7 @@ export class LeaseService {
       return {
         ttlSeconds: Math.max(
           0,
-          Math.floor(lessor.remainingMs(id, this.#clock.monotonicMs()) / 1000),
+          Math.floor(lessor.remainingMs(id, this.#node.availableMs()) / 1000),
         ),
         grantedTtlSeconds: lease.grantedTtlSeconds,
         keys: wantKeys ? reader.store.leaseKeys(id) : [],
@@ -244,7 +259,7 @@ export class LeaseService {
       return;
     }
     const { lessor } = this.#node.state();
-    const ids = lessor.expired(this.#clock.monotonicMs(), max);
+    const ids = lessor.expired(this.#node.availableMs(), max);
     if (ids.length === 0) {
       return;
     }
@@ -270,7 +285,7 @@ export class LeaseService {
     if (this.#checkpointing) {
       return;
     }
-    const due = this.#node.state().lessor.checkpointsDue(this.#clock.monotonicMs());
+    const due = this.#node.state().lessor.checkpointsDue(this.#node.availableMs());
     if (due.length === 0) {
       return;
     }

@@ -1,10 +1,9 @@
-// Keeps the leadership in place while a long command is applied, or a large one is sent.
+// Keeps the leadership in place while a member is busy, or a large command is sent.
 //
-// The loop stands still while it applies, so no heartbeat is sent or answered. An election would
-// help nobody: every member has to apply the same command. So the command calls `onWork` now and
-// then, and the member says from there that it is alive. A leader's heartbeat also tells what is
-// committed, so that the followers apply the command at the same time, and not after it.
-// Long reads do not call it: another leader would serve the clients of the other members sooner.
+// A busy member sends and answers no heartbeats. Its busy signals (peer/busy-signals.ts) stand for
+// them. A command of the log also calls `onWork` now and then, from where a leader tells what is
+// committed, so that the followers apply the command at the same time, and not after it. Members
+// below feature level 32 have only that.
 //
 // On a slow link heartbeats and their answers wait behind a large message. Its bytes stand for them
 // as they arrive.
@@ -47,8 +46,8 @@ export class KeepAlive {
     this.#heard.clear();
   }
 
-  /** A further part of a large message has come. */
-  onArriving(from: MemberId): void {
+  /** A busy signal has come, or a further part of a large message. */
+  onSignOfLife(from: MemberId): void {
     if (!this.#heard.has(from)) {
       this.#heard.add(from);
       const sign = signOfLifeFrom(from, this.#member.status());
@@ -65,6 +64,11 @@ export class KeepAlive {
       this.#member.sendAtOnce(signsOfLife(this.#member.status()));
     }
   };
+}
+
+/** Who would miss the heartbeats of this member, or its answers to them. */
+export function listenersOf(status: KeptStatus): MemberId[] {
+  return signsOfLife(status).map(({ to }) => to);
 }
 
 /** They name no round of reads, so they confirm no read and extend no lease. */

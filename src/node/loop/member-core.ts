@@ -7,6 +7,7 @@ import {
   idToHex,
   noMember,
   QuorateError,
+  release03Level,
   system,
 } from "../../base/index.ts";
 import type { Caller, Entry, LogIndex, MemberId, SnapshotMeta } from "../../base/index.ts";
@@ -135,7 +136,7 @@ export class MemberCore {
       },
       onFatal: (error) => hooks.onFatal(error),
     });
-    this.#readers = new StateReaders(opened.state, () => this.#devices.clock.monotonicMs());
+    this.#readers = new StateReaders(opened.state, this.driver.availableTime.nowMs);
     this.checkpointer = this.#makeCheckpointer();
     const { rest, step } = compactionWork(this, config.quotaBytes, clock, hooks.metrics.work);
     this.compaction = this.steppedWork(rest, step);
@@ -330,6 +331,10 @@ export class MemberCore {
     return new RaftDriver(raft, disk.wal, clock, this.#config.heartbeatIntervalMs, {
       send: (message) => this.#hooks.peers().send(message),
       flush: () => network.flush(),
+      onAlive: (listeners) => {
+        const areKnown = this.machine.state.features.value >= release03Level;
+        network.tick(areKnown ? listeners : [], this.#config.heartbeatIntervalMs);
+      },
       onCommitted: (entries) => this.machine.enqueue(entries),
       onReads: (reads) => {
         for (const read of reads) {
@@ -399,6 +404,7 @@ export class MemberCore {
     this.#status = now;
     this.#former.follow(now.term, (this.proposer.first ?? this.proposals.next) - 1);
     if (before.leader !== now.leader || before.term !== now.term || before.role !== now.role) {
+      this.driver.updateListeners();
       this.#hooks.onRaftChange(before, now);
       // What waited for a leader waits for the next pump.
       this.driver.schedule();
@@ -475,7 +481,7 @@ export class MemberCore {
     opened.state.hub.onCatchUp(() => this.#catchUp.wake());
     this.proposer.stateReplaced();
     this.machine.replace(opened.state, engine, opened.applied);
-    this.#readers = new StateReaders(opened.state, () => this.#devices.clock.monotonicMs());
+    this.#readers = new StateReaders(opened.state, this.driver.availableTime.nowMs);
     opened.state.hub.adopt(hub);
     this.checkpointer.resume(engine, meta);
     this.followMembership();

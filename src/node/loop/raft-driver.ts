@@ -28,7 +28,8 @@ import type {
 } from "../../raft/index.ts";
 import type { Wal } from "../../storage/wal-contract.ts";
 import { AppendPacer } from "./append-pacer.ts";
-import { KeepAlive } from "./keep-alive.ts";
+import { AvailableTime } from "./available-time.ts";
+import { KeepAlive, listenersOf } from "./keep-alive.ts";
 
 /** More turns gain nothing. */
 export const gatherTurnsMax = 3;
@@ -39,6 +40,8 @@ export interface RaftDriverHooks {
   send(message: Message): void;
   /** What was sent leaves now, and not at the end of the turn. */
   flush(): void;
+  /** The loop runs. These members are to be told when it is busy. */
+  onAlive(listeners: readonly MemberId[]): void;
   /** Committed and durable here, in order. */
   onCommitted(entries: readonly Entry[]): void;
   onReads(reads: readonly ReadReady[]): void;
@@ -57,6 +60,7 @@ export interface RaftDriverHooks {
 
 export class RaftDriver {
   readonly keepAlive: KeepAlive;
+  readonly availableTime: AvailableTime;
   readonly #raft: RaftCore;
   readonly #wal: Wal;
   readonly #clock: Clock;
@@ -90,6 +94,7 @@ export class RaftDriver {
     };
     const step = (message: Message): void => this.step(message);
     this.keepAlive = new KeepAlive({ status: member.status, sendAtOnce, step }, clock, tickMs);
+    this.availableTime = new AvailableTime(clock, tickMs);
   }
 
   /** For reading only (status); changes go through this class. */
@@ -105,7 +110,14 @@ export class RaftDriver {
   tick(): void {
     this.#raft.tick();
     this.keepAlive.tick();
+    this.availableTime.tick();
+    this.updateListeners();
     this.schedule();
+  }
+
+  /** Also when the leader has changed: commands that have waited for one begin at once. */
+  updateListeners(): void {
+    this.#hooks.onAlive(listenersOf(this.#raft.status()));
   }
 
   step(message: Message): void {

@@ -37,6 +37,7 @@ export interface PeerExchangeNode {
   step(message: Message): void;
   /** A part of a large message has come. */
   arriving(from: MemberId): void;
+  busy(from: MemberId): void;
   unreachable(to: MemberId): void;
   /** Whether so many bytes of forwarded proposals would be taken. */
   hasRoomFor(bytes: number): boolean;
@@ -154,6 +155,10 @@ export class PeerExchange implements PeerHandlers {
 
   onPartOfFrame(from: MemberId): void {
     this.#node.arriving(from);
+  }
+
+  onBusy(from: MemberId): void {
+    this.#node.busy(from);
   }
 
   onRequest(_from: MemberId, kind: number, body: Uint8Array): Promise<Uint8Array> {

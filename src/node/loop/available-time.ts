@@ -1,0 +1,62 @@
+// The time by which leases run out: it passes only while their renewals can get through.
+//
+// It stands still with this member, whatever holds that up: a long command, the collector, or a
+// machine that has no time for it. While another member says that it is busy, it passes slowly,
+// since renewals of that one's clients wait there.
+//
+// It never stops for good, so a lease that nobody renews ends under any load: each turn of the
+// event loop is a chance to renew, and counts.
+
+import type { Clock } from "../../base/index.ts";
+
+/** A tick that is later than this has waited for a stall. Turns under load are shorter. */
+const lateMsMax = 100;
+/** One member may be busy all the time. */
+const rateWhileOtherIsBusy = 0.1;
+
+export class AvailableTime {
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  /** The most that passes between two readings. */
+  readonly #gapMsMax: number;
+  #nowMs: number;
+  #readAtMs: number;
+  #otherBusyUntilMs = Number.NEGATIVE_INFINITY;
+  /** What counts of the stalls since the last tick, and of those before it. */
+  #newStallsMs = 0;
+  #oldStallsMs = 0;
+
+  constructor(clock: Pick<Clock, "monotonicMs">, tickMs: number) {
+    this.#clock = clock;
+    this.#gapMsMax = tickMs + lateMsMax;
+    this.#readAtMs = clock.monotonicMs();
+    this.#nowMs = this.#readAtMs;
+  }
+
+  /** Never faster than the member's clock. */
+  readonly nowMs = (): number => {
+    const sinceMs = this.#readAtMs;
+    this.#readAtMs = this.#clock.monotonicMs();
+    const gapMs = this.#readAtMs - sinceMs;
+    if (gapMs > this.#gapMsMax) {
+      this.#newStallsMs += this.#gapMsMax;
+    } else {
+      const slowMs = Math.min(gapMs, Math.max(0, this.#otherBusyUntilMs - sinceMs));
+      this.#nowMs += gapMs - slowMs * (1 - rateWhileOtherIsBusy);
+    }
+    return this.#nowMs;
+  };
+
+  /** A stall counts a tick later: timers run first, while what has come meanwhile is unread. */
+  tick(): void {
+    this.nowMs();
+    this.#nowMs += this.#oldStallsMs;
+    this.#oldStallsMs = this.#newStallsMs;
+    this.#newStallsMs = 0;
+  }
+
+  /** Another member has said that it is busy. It does so once a tick. */
+  onOtherBusy(): void {
+    this.nowMs();
+    this.#otherBusyUntilMs = this.#readAtMs + this.#gapMsMax;
+  }
+}
