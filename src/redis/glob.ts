@@ -85,6 +85,20 @@ export class Glob {
       open < 0 && stars.size === 0 ? Uint8Array.from(this.#places as number[]) : undefined;
   }
 
+  /** The runs of plain bytes, each of which stands in every text that matches. */
+  literals(): Uint8Array[] {
+    const runs: number[][] = [[]];
+    this.#places.forEach((place, at) => {
+      if (typeof place !== "number" || hasBit(this.#stars, at)) {
+        runs.push([]);
+      }
+      if (typeof place === "number") {
+        runs.at(-1)?.push(place);
+      }
+    });
+    return runs.filter((run) => run.length > 0).map((run) => Uint8Array.from(run));
+  }
+
   matches(text: Uint8Array, work: Work | undefined = this.#work): boolean {
     return this.matchesPart(text, 0, text.length, work);
   }

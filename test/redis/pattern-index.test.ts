@@ -5,7 +5,7 @@ import { Glob } from "../../src/redis/glob.ts";
 import { PatternIndex } from "../../src/redis/pubsub/pattern-index.ts";
 import { chosenSeed } from "../support/seed.ts";
 
-it("finds what trying every pattern finds, in the same order", () => {
+it.each(["#", "*#*"])("finds what trying every pattern %s finds, in the same order", (form) => {
   const rng = new SeededRng(chosenSeed());
   const pieces = [..."a a a b b * * ? [ ] ^ - \\ \xff".split(" "), "a".repeat(127)];
   const randomText = (): string =>
@@ -14,7 +14,7 @@ it("finds what trying every pattern finds, in the same order", () => {
   const globs = new Map<string, Glob>();
   let matchCount = 0;
   for (let round = 0; round < 10_000; round++) {
-    const added = randomText();
+    const added = form.replace("#", randomText());
     index.add(added);
     globs.set(added, new Glob(latin1Bytes(added)));
     const deleted = [...globs.keys()][rng.below(300)] ?? randomText();
@@ -32,13 +32,17 @@ it.each([
   ["user:#:*", "user:7:news"],
   ["*:user:#", "news:user:7"],
   ["__keyspace@*__:job:#", "__keyspace@0__:job:7"],
-])("tries one of a thousand patterns like %s", (form, channel) => {
+  ["*:u#:*", "app:u7:events"],
+  ["__keyspace@0__:*:u#:*", "__keyspace@0__:app:u7:cart"],
+  ["*[a-z]:u#:*:notifications:*", "app:u7:mail:notifications:new"],
+])("tries few of a thousand patterns like %s", (form, channel) => {
   const index = new PatternIndex();
   for (let at = 0; at < 1_000; at++) {
     index.add(form.replace("#", String(at)));
   }
+  // One of them may have been grouped by a text that all have.
   const tried = vi.spyOn(Glob.prototype, "matches");
   onTestFinished(() => tried.mockRestore());
   expect(index.matching(utf8(channel))).toEqual([form.replace("#", "7")]);
-  expect(tried).toHaveBeenCalledTimes(1);
+  expect(tried.mock.calls.length).toBeLessThanOrEqual(2);
 });

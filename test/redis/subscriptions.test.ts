@@ -2,10 +2,12 @@ import { expect, it, vi } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
 import { realClock } from "../../src/node/index.ts";
 import type { DataAccess, Happened } from "../../src/redis/data-access.ts";
+import { waitingBytesMax } from "../../src/redis/pubsub/delivery-queue.ts";
 import { Subscriptions } from "../../src/redis/pubsub/subscriptions.ts";
 import type { Session } from "../../src/redis/session/session.ts";
 import { memberId } from "../api/fake-node.ts";
 import { noDataOf } from "../api/no-data.ts";
+import { ManualLoop } from "../support/manual-loop.ts";
 
 it("looks at no pattern for a write unless it is one for changes of keys", () => {
   const compared = vi.spyOn(Object.getPrototypeOf(Uint8Array.prototype), "every");
@@ -52,4 +54,70 @@ it("looks at no pattern for a write unless it is one for changes of keys", () =>
   expect(send).toHaveBeenCalledTimes(1);
   compared.mockRestore();
   subscriptions.stop();
+});
+
+/** With one subscriber of `news`, for whom each message takes a millisecond to be found. */
+function slowDeliveries() {
+  const loop = new ManualLoop();
+  let tell: (happened: Happened) => void = () => undefined;
+  const follow = (listener: typeof tell) => {
+    tell = listener;
+    return () => undefined;
+  };
+  const clock = {
+    monotonicMs: () => loop.nowMs++,
+    soon: (callback: () => void) => loop.soon(callback),
+    after: () => ({ cancel: () => undefined }),
+  };
+  const subscriptions = new Subscriptions(
+    { follow } as Partial<DataAccess> as DataAccess,
+    { auth: { enabled: false, revision: 0 } as never, data: noDataOf(memberId) },
+    { eventClasses: undefined },
+    clock,
+  );
+  const heard: number[] = [];
+  const send = (bytes: Uint8Array) =>
+    heard.push(Number(/#(\d+)/.exec(Buffer.from(bytes).toString("latin1", 0, 60))?.[1]));
+  const session = { channels: new Set(), link: { protocolVersion: 2, send } };
+  subscriptions.add(session as unknown as Session, "channels", utf8("news"));
+  let published = 0;
+  const publish = (count: number, sizeBytes = 0): void => {
+    const messages = Array.from({ length: count }, () => ({
+      channel: utf8("news"),
+      text: utf8(`#${published++}`.padEnd(sizeBytes)),
+      isSharded: false,
+    }));
+    tell({ events: [], messages });
+  };
+  return { loop, subscriptions, heard, publish };
+}
+
+it("delivers what takes long in several turns, and in its order", async () => {
+  const { loop, subscriptions, heard, publish } = slowDeliveries();
+  publish(5);
+  expect([heard.length, subscriptions.delivered()]).toEqual([5, undefined]);
+  publish(995);
+  expect(heard.length).toBeLessThan(100);
+  let heardAtChange = 0;
+  void subscriptions.delivered()?.then(() => (heardAtChange = heard.length));
+  publish(1_000);
+  while (!loop.isIdle) {
+    const before = heard.length;
+    loop.endTurn();
+    expect(heard.length - before).toBeLessThan(20);
+    await Promise.resolve();
+  }
+  expect(heard).toEqual(Array.from({ length: 2_000 }, (_, at) => at));
+  expect(heardAtChange).toBeGreaterThanOrEqual(1_000);
+  expect(heardAtChange).toBeLessThan(1_020);
+});
+
+it("lets only so much wait to be delivered, and leaves nothing out", () => {
+  const { heard, publish } = slowDeliveries();
+  const sizeBytes = 16 * 1024;
+  for (let published = 1_000; published <= 8_000; published += 1_000) {
+    publish(1_000, sizeBytes);
+    expect((published - heard.length) * sizeBytes).toBeLessThan(waitingBytesMax);
+  }
+  expect(heard).toEqual([...heard.keys()]);
 });

@@ -4,7 +4,7 @@
 // the others.
 
 import { NameMap } from "../name-map.ts";
-import { type Clock, utf8 } from "../../base/index.ts";
+import { type Clock, type Steps, utf8 } from "../../base/index.ts";
 import type { NodeHandle } from "../../node/handle.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { KeyEvent } from "../commands/execution.ts";
@@ -13,6 +13,7 @@ import type { DataAccess, Happened, Message } from "../data-access.ts";
 import { Glob } from "../glob.ts";
 import type { Session } from "../session/session.ts";
 import { invalidationChannel } from "../tracking/invalidation.ts";
+import { DeliveryQueue } from "./delivery-queue.ts";
 import { FanOut } from "./fan-out.ts";
 import { isKeyspaceChannel, type KeyspaceEvents, keyspaceMessages } from "./keyspace-events.ts";
 import { PatternIndex } from "./pattern-index.ts";
@@ -34,6 +35,17 @@ function audienceBytes(kind: SubscriptionKind, nameBytes: number): number {
   return kind === "patterns" ? 3_000 + 48 * nameBytes : 600 + nameBytes;
 }
 
+/** About what the objects of an event or a message take. */
+const itemOverheadBytes = 250;
+
+function sizeOf(events: Happened["events"], messages: Happened["messages"]): number {
+  return (
+    (events.length + messages.length) * itemOverheadBytes +
+    events.reduce((sum, { key }) => sum + key.length, 0) +
+    messages.reduce((sum, { channel, text }) => sum + channel.length + text.length, 0)
+  );
+}
+
 export class Subscriptions {
   /** Those of the other members. */
   readonly remote: RemoteSubscribers;
@@ -52,6 +64,7 @@ export class Subscriptions {
   readonly #patterns = new PatternIndex();
   readonly #askerPatterns = new PatternIndex();
   readonly #fanOut = new FanOut();
+  readonly #deliveries: DeliveryQueue;
   #memoryBytes = 0;
   #stopFollowing: (() => void) | undefined;
   /** Of users and roles, when subscribers were last checked; 0 while there are none. */
@@ -61,11 +74,19 @@ export class Subscriptions {
     data: DataAccess,
     handle: Pick<NodeHandle, "auth" | "data">,
     keyspaceEvents: KeyspaceEvents,
-    clock: Pick<Clock, "after" | "soon">,
+    clock: Pick<Clock, "after" | "monotonicMs" | "soon">,
   ) {
     this.#data = data;
     this.#handle = handle;
     this.#keyspaceEvents = keyspaceEvents;
+    this.#deliveries = new DeliveryQueue(clock, {
+      begin: () => this.checkRights(),
+      end: () => this.#fanOut.flush(),
+      onFault: (error) => {
+        handle.data.noteFault("deliver", error);
+        this.disconnectAll();
+      },
+    });
     this.remote = new RemoteSubscribers(clock);
     this.#news = new SubscriberNews(this.#audiences, handle.data.peers, clock);
     handle.data.peers.listener = (news) => this.remote.hear(news);
@@ -123,6 +144,14 @@ export class Subscriptions {
       }
     }
     this.#restIfIdle();
+  }
+
+  /**
+   * What a change of subscriptions must wait for, if anything: a message reaches those who had
+   * subscribed when it was published.
+   */
+  delivered(): Promise<void> | undefined {
+    return this.#deliveries.delivered();
   }
 
   /** Those that have subscribers on any member, and match `pattern` if there is one. */
@@ -262,36 +291,42 @@ export class Subscriptions {
   }
 
   #deliver({ events, messages, isGap }: Happened): void {
+    const { eventClasses } = this.#keyspaceEvents;
+    const isTold = eventClasses === undefined ? this.#askers.size > 0 : eventClasses !== "";
+    const told = isTold ? events : [];
     if (isGap === true) {
+      // What still waits is not made up for: they learn that they have missed something.
       this.disconnectAll();
-      return;
+    } else if (told.length + messages.length === 0) {
+      this.checkRights();
+    } else {
+      this.#deliveries.add(this.#stepsOf(told, messages, eventClasses), sizeOf(told, messages));
     }
-    this.checkRights();
-    let told = 0;
-    for (const message of messages) {
-      const before = Math.max(told, message.eventCount ?? events.length);
-      this.#notify(events, told, before);
-      told = before;
-      this.#publish(message, false);
-    }
-    this.#notify(events, told, events.length);
-    this.#fanOut.flush();
   }
 
-  #notify(events: Happened["events"], from: number, to: number): void {
-    const { eventClasses } = this.#keyspaceEvents;
-    if (eventClasses === undefined ? this.#askers.size > 0 : eventClasses !== "") {
-      for (const event of events.slice(from, to)) {
-        for (const message of keyspaceMessages(event, eventClasses ?? "AKE")) {
-          this.#publish(message, eventClasses === undefined);
+  /** One for each message. Those of events stand where the commands have caused them. */
+  *#stepsOf(
+    events: Happened["events"],
+    messages: Happened["messages"],
+    eventClasses: string | undefined,
+  ): Steps<void> {
+    let told = 0;
+    for (const message of [...messages, undefined]) {
+      for (; told < Math.min(message?.eventCount ?? events.length, events.length); told++) {
+        for (const each of keyspaceMessages(events[told] as KeyEvent, eventClasses ?? "AKE")) {
+          this.#publish(each, eventClasses === undefined);
+          yield;
         }
+      }
+      if (message !== undefined) {
+        this.#publish(message, false);
+        yield;
       }
     }
   }
 
   /** `isForAskers`: not to patterns that fit its channel by chance. */
   #publish({ channel, text, isSharded }: Message, isForAskers: boolean): void {
-    this.#handle.data.keepAlive();
     const kind = isSharded ? "shardChannels" : "channels";
     const audience = this.#audiences[kind].get(latin1(channel));
     if (audience !== undefined) {

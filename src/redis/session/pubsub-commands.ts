@@ -34,6 +34,14 @@ function pastOldMessages({ member }: Session): Promise<void> | undefined {
   });
 }
 
+/** Changes subscriptions when the messages that were published before have been delivered. */
+function inOrder(session: Session, change: () => Answer): Answer | Promise<Answer> {
+  const delivered = session.member.subscriptions.delivered();
+  return delivered === undefined
+    ? change()
+    : delivered.then(() => (session.link.isEnding ? undefined : change()));
+}
+
 function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
   const add = (session: Session, names: readonly Uint8Array[]): Answer => {
     if (!names.every((each) => session.mayHear(kind, each))) {
@@ -60,15 +68,16 @@ function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
       }
       const isUrgent = session.isSubscriber || names.some(isFailoverChannel);
       const past = isUrgent ? undefined : pastOldMessages(session);
+      const addInOrder = () => inOrder(session, () => add(session, names));
       return past === undefined
-        ? add(session, names)
-        : past.then(() => (session.link.isEnding ? undefined : add(session, names)));
+        ? addInOrder()
+        : past.then(() => (session.link.isEnding ? undefined : addInOrder()));
     },
   };
 }
 
 function unsubscribe(name: string, kind: SubscriptionKind): SessionCommand {
-  const execute = (session: Session, given: readonly Uint8Array[]): Answer => {
+  const remove = (session: Session, given: readonly Uint8Array[]): Answer => {
     const names =
       given.length === 0 ? [...session[kind]].map((text) => Buffer.from(text, "latin1")) : given;
     if (names.length === 0) {
@@ -86,7 +95,7 @@ function unsubscribe(name: string, kind: SubscriptionKind): SessionCommand {
     arity: -1,
     group: "pubsub",
     flags: ["pubsub", "noscript", "loading", "stale"],
-    execute,
+    execute: (session, given) => inOrder(session, () => remove(session, given)),
   };
 }
 

@@ -1,0 +1,92 @@
+// What subscribers are to hear, in the order of the log. It is delivered at once as a rule. But one
+// entry may have a hundred thousand messages, each for thousands of patterns: what takes long goes
+// on in later turns of the event loop, and what follows waits behind it.
+
+import { type Clock, Fifo, type Steps } from "../../base/index.ts";
+
+/** For each new delivery, so that publishers cannot easily run ahead; and for each further turn. */
+const atOnceMs = 50;
+const sliceMs = 10;
+/** Beyond this the member delivers without a break: no message may be left out. */
+export const waitingBytesMax: number = 64 * 1024 * 1024;
+
+interface Delivery {
+  readonly steps: Steps<void>;
+  readonly sizeBytes: number;
+  /** Made when somebody waits for its end. */
+  end?: PromiseWithResolvers<void>;
+}
+
+export interface DeliveryHooks {
+  /** Around each run of steps. */
+  begin(): void;
+  end(): void;
+  /** A step has thrown, and the rest of its delivery is lost. */
+  onFault(error: unknown): void;
+}
+
+export class DeliveryQueue {
+  readonly #clock: Pick<Clock, "monotonicMs" | "soon">;
+  readonly #hooks: DeliveryHooks;
+  readonly #waiting = new Fifo<Delivery>();
+  #last: Delivery | undefined;
+  #waitingBytes = 0;
+  #isScheduled = false;
+
+  constructor(clock: Pick<Clock, "monotonicMs" | "soon">, hooks: DeliveryHooks) {
+    this.#clock = clock;
+    this.#hooks = hooks;
+  }
+
+  /** `sizeBytes` is what stays in memory until its last step. */
+  add(steps: Steps<void>, sizeBytes: number): void {
+    this.#last = { steps, sizeBytes };
+    this.#waiting.push(this.#last);
+    this.#waitingBytes += sizeBytes;
+    this.#run(atOnceMs);
+  }
+
+  /** Resolves when all that was added so far is delivered; undefined if it is. */
+  delivered(): Promise<void> | undefined {
+    return this.#last && (this.#last.end ??= Promise.withResolvers()).promise;
+  }
+
+  #run(forMs: number): void {
+    const endMs = this.#clock.monotonicMs() + forMs;
+    this.#hooks.begin();
+    do {
+      this.#step(this.#waiting.peek() as Delivery);
+    } while (this.#waiting.length > 0 && (this.#isFull || this.#clock.monotonicMs() < endMs));
+    this.#hooks.end();
+    if (this.#waiting.length > 0 && !this.#isScheduled) {
+      this.#isScheduled = true;
+      this.#clock.soon(this.#goOn);
+    }
+  }
+
+  /** One delivery is in memory anyway, however large. */
+  get #isFull(): boolean {
+    return this.#waitingBytes > waitingBytesMax && this.#waiting.length > 1;
+  }
+
+  readonly #goOn = (): void => {
+    this.#isScheduled = false;
+    if (this.#waiting.length > 0) {
+      this.#run(sliceMs);
+    }
+  };
+
+  #step(delivery: Delivery): void {
+    try {
+      if (delivery.steps.next().done !== true) {
+        return;
+      }
+    } catch (error) {
+      this.#hooks.onFault(error);
+    }
+    this.#waiting.shift();
+    this.#waitingBytes -= delivery.sizeBytes;
+    this.#last = this.#waiting.length === 0 ? undefined : this.#last;
+    delivery.end?.resolve();
+  }
+}
