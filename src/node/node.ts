@@ -148,7 +148,7 @@ export class QuorateNode implements NodeHandle {
     this.#hasher = new Hasher(
       this.#core.machine,
       (restMs, step) => this.#core.steppedWork(restMs, step),
-      () => this.#core.engineView(),
+      async () => (await this.#core.viewAtPoint()).view,
       () => devices.disk.createScratchFile?.(),
       devices.clock,
       this.#metrics.work,

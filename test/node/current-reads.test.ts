@@ -58,6 +58,7 @@ it("does so once the last member was upgraded to a version that knows of leases"
 function readsOf(applied: () => number, loop = new ManualLoop()): CurrentReads {
   const node: CurrentReadsNode = {
     raft: { readAtOnce: () => 5 as LogIndex },
+    cooldown: { run: (read) => read() },
     features: () => ({ value: leaseReadsLevel }) as FeatureLevel,
     applied: () => applied() as LogIndex,
     linearize: () => Promise.resolve(),

@@ -137,3 +137,21 @@ test("the age of a backlog is that of its oldest entry", () => {
   const agesMs = [9, 10, 19, 20].map((applied) => backlog.ageMs(toLogIndex(applied)));
   expect(agesMs).toEqual([50, 20, 20, 0]);
 });
+
+test("after a long command one operation goes at a time, and more as they turn out short", async () => {
+  const clients = new Clients();
+  const cooldown = Promise.withResolvers<void>();
+  clients.window.restart(cooldown.promise);
+  clients.send(20);
+  expect(clients.proposed).toEqual([]);
+  cooldown.resolve();
+  await cooldown.promise;
+  expect(clients.proposed).toEqual([0]);
+  await clients.answer(1, ({ resolve }) => {
+    clients.window.restart(new Promise((over) => setImmediate(over)));
+    resolve();
+  });
+  await expect.poll(() => clients.proposed).toEqual([0, 1]);
+  await clients.answer(2);
+  expect(clients.bytesInLog).toBe(4 * operationBytes);
+});

@@ -105,6 +105,11 @@ export class CommandProposer {
     this.#window.pause(until);
   }
 
+  /** The same after a long command. They begin slowly then, since the next ones may be as long. */
+  restartOperations(at: Promise<void>): void {
+    this.#window.restart(at);
+  }
+
   /**
    * Pauses operations until this member is current again. The others would execute them while their
    * clients here get timeouts, and each pop would lose an element.

@@ -15,9 +15,11 @@ import {
   TimeSlices,
 } from "../../base/index.ts";
 import type { ClockReading, RaftCore } from "../../raft/index.ts";
+import type { Cooldown } from "./cooldown.ts";
 
 export interface CurrentReadsNode {
   readonly raft: Pick<RaftCore, "readAtOnce">;
+  readonly cooldown: Pick<Cooldown, "run">;
   features(): FeatureLevel;
   applied(): LogIndex;
   /** Resolves when the state applied here includes everything acknowledged before this call. */
@@ -60,7 +62,15 @@ export class CurrentReads {
 
   /** Runs `read` on a state that includes everything acknowledged before this call. */
   read<T>(store: StoreName, read: () => T | Promise<T>): T | Promise<T> {
-    return this.begin() ? read() : this.#afterRound(this.#slices[store], read);
+    const run = store === "data" ? () => this.#node.cooldown.run(() => this.#run(read)) : read;
+    return this.begin() ? run() : this.#afterRound(this.#slices[store], run);
+  }
+
+  #run<T>(read: () => T): T {
+    if (this.#isStopped) {
+      throw new QuorateError("stopped");
+    }
+    return read();
   }
 
   #afterRound<T>(slices: TimeSlices, read: () => T | Promise<T>): Promise<T> {
@@ -70,12 +80,7 @@ export class CurrentReads {
   }
 
   #later<T>(slices: TimeSlices, read: () => T | Promise<T>): Promise<T> {
-    const readUnlessStopped = async (): Promise<T> => {
-      if (this.#isStopped) {
-        throw new QuorateError("stopped");
-      }
-      return read();
-    };
+    const readUnlessStopped = async (): Promise<T> => this.#run(read);
     return new Promise((resolve) => slices.enqueue(() => resolve(readUnlessStopped())));
   }
 

@@ -20,6 +20,7 @@ import { decodeConfChange, toRaftChange } from "../members/conf-change.ts";
 import type { NodeConfig, NodeDevices } from "../devices.ts";
 import { CommandProposer } from "./command-proposer.ts";
 import { compactionWork } from "./compaction-work.ts";
+import { Cooldown } from "./cooldown.ts";
 import { CurrentReads } from "./current-reads.ts";
 import { FormerLeadership } from "./former-leadership.ts";
 import type { CommandKind, DataResult, StateReader } from "../handle.ts";
@@ -77,6 +78,7 @@ export class MemberCore {
   readonly #hooks: MemberCoreHooks;
   readonly #raft: RaftNode;
   readonly #former: FormerLeadership;
+  readonly #cooldown: Cooldown;
   readonly #standstills = new Standstills();
   readonly #catchUp: SteppedWork;
   #opened: OpenedState;
@@ -98,8 +100,10 @@ export class MemberCore {
     const raft = makeRaft(config, devices, opened);
     this.#raft = raft;
     const node = { features: () => this.machine.state.features, linearize: () => this.linearize() };
+    this.#cooldown = new Cooldown(clock, (over) => this.proposer.restartOperations(over));
     const current = {
       ...node,
+      cooldown: this.#cooldown,
       raft,
       applied: () => this.machine.applied,
       onRoundSaved: () => hooks.metrics.agreements.readsWithoutRound.inc(),
@@ -289,12 +293,7 @@ export class MemberCore {
     }));
   }
 
-  /** The engine with everything applied so far in it. */
-  async engineView(): Promise<EngineView> {
-    return (await this.viewAtPoint()).view;
-  }
-
-  /** That, and where it stands in the log. */
+  /** The engine with everything applied so far in it, and where that stands in the log. */
   viewAtPoint(): Promise<{ readonly meta: SnapshotMeta; readonly view: EngineView }> {
     return this.checkpointer.atPoint({ sync: false }, (meta, engine) => ({
       meta,
@@ -422,6 +421,7 @@ export class MemberCore {
       this.compaction.wake();
     } else if (isOfDataStore(result)) {
       this.#hooks.onDataResult(result, isLate);
+      this.#cooldown.noteCommand(nowMs - elapsedMs);
     }
   }
 

@@ -7,6 +7,9 @@
 // applied soon after their commit, and shrinks otherwise. The time up to the commit counts only
 // when it is long: distant members need a large window, but on a saturated link everything else
 // queues behind it.
+//
+// Bytes say nothing of how long a script takes. So after a long operation the window begins anew
+// with one at a time, and has room for one more with each that ends and was short.
 
 import { type Clock, type ErrorCode, Fifo, QuorateError } from "../../base/index.ts";
 
@@ -35,6 +38,8 @@ export class OperationWindow {
   readonly #waiting = new Fifo<Waiting>();
   #windowBytes = windowBytesMin;
   #usedBytes = 0;
+  #countMax = Number.POSITIVE_INFINITY;
+  #count = 0;
   #pauses = 0;
 
   /** `backlogMs`: for how long the oldest committed entry has waited to be applied. */
@@ -79,6 +84,12 @@ export class OperationWindow {
     });
   }
 
+  /** A command was long. Nothing is proposed until then, and little at first. */
+  restart(at: Promise<void>): void {
+    this.#countMax = 1;
+    this.pause(at);
+  }
+
   /** Gives up on those that still wait at their deadline. Returns how many. */
   expire(nowMs: number, code: ErrorCode): number {
     const before = this.#waiting.length;
@@ -92,6 +103,7 @@ export class OperationWindow {
     const sinceMs = this.#clock.monotonicMs();
     const end = (): void => this.#end(bytes, sinceMs);
     this.#usedBytes += bytes;
+    this.#count++;
     answer.then(end, end);
     return answer;
   }
@@ -104,11 +116,15 @@ export class OperationWindow {
     const windowBytes = this.#windowBytes + (grows ? bytes : -bytes) * stepShare;
     this.#windowBytes = Math.min(windowBytesMax, Math.max(windowBytesMin, windowBytes));
     this.#usedBytes -= bytes;
+    this.#count--;
+    this.#countMax += this.#pauses === 0 ? 1 : 0;
     this.#beginWaiting();
   }
 
   get #isOpen(): boolean {
-    return this.#pauses === 0 && this.#usedBytes < this.#windowBytes;
+    return (
+      this.#pauses === 0 && this.#usedBytes < this.#windowBytes && this.#count < this.#countMax
+    );
   }
 
   #beginWaiting(): void {
