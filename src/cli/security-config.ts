@@ -15,6 +15,7 @@ import type { Notice } from "./settings.ts";
 /** Throws ConfigError. */
 export function readSecurity(read: SettingReader): SecurityConfig {
   return {
+    protectedMode: read.bool("protected-mode"),
     clientTls: readTls(read, "client"),
     peerTls: readTls(read, "peer"),
     selfSignedValidityYears: read.positive("self-signed-cert-validity"),

@@ -17,7 +17,6 @@ import {
   type Holder,
   mediumRequestBytesMin,
   Output,
-  peerOf,
   PipelinedSocket,
   type Sender,
   type WatchedSocket,
@@ -82,13 +81,12 @@ export class Connection implements Holder, Sender {
   #isLeaving = false;
 
   constructor(socket: Socket, member: MemcachedMember, watched: WatchedSocket) {
-    const { address, certificateCommonName: certificateName } = peerOf(socket);
     this.#socket = socket;
     this.#watched = watched;
     this.#pipeline = new PipelinedSocket(socket, watched, member.input, this.#onRoom);
     this.#member = member;
     this.share = new BufferedShare(watched.share.total);
-    this.#session = new Session(member, { address, certificateName }, () => this.end());
+    this.#session = new Session(member, socket, () => this.end());
     member.sessions.add(this.#session);
     member.statistics.counts.total_connections++;
     this.share.total.join(this);

@@ -58,7 +58,7 @@ export {
 export { ListenError } from "./listen.ts";
 export { connectionFilesMax, filesLeftFree, leavesFilesFree, openFilesMax } from "./open-files.ts";
 export { Output } from "./output.ts";
-export { type PeerInfo, peerOf } from "./peer.ts";
+export { isLocalOrCertified, isLoopback, type PeerInfo, peerOf } from "./peer.ts";
 export { PipelinedSocket, readAheadBytesMin } from "./pipelined-socket.ts";
 export { isStalled, ReadingPace } from "./reading-pace.ts";
 export { ReceiveBudget } from "./receive-budget.ts";

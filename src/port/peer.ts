@@ -11,6 +11,20 @@ export interface PeerInfo {
   readonly isEncrypted?: boolean | undefined;
 }
 
+/** Whether it comes over loopback or a unix socket, or has shown a trusted certificate. */
+export function isLocalOrCertified(socket: Socket): boolean {
+  const { remoteAddress, localAddress } = socket;
+  // A TCP connection that was reset has no remote address either, but keeps its local one.
+  const isLocal =
+    remoteAddress === undefined ? localAddress === undefined : isLoopback(remoteAddress);
+  return isLocal || (socket instanceof TLSSocket && socket.authorized);
+}
+
+/** For an IP address as the system writes it. */
+export function isLoopback(address: string): boolean {
+  return address === "::1" || /^(?:::ffff:)?127\./.test(address);
+}
+
 export function peerOf(socket: Socket): PeerInfo {
   const address = `${socket.remoteAddress ?? ""}:${socket.remotePort ?? 0}`;
   const isEncrypted = socket instanceof TLSSocket;

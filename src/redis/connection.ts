@@ -9,6 +9,7 @@ import {
   BufferedShare,
   countedBytesMin,
   type Holder,
+  isLocalOrCertified,
   peerOf,
   PipelinedSocket,
   type WatchedSocket,
@@ -40,6 +41,7 @@ export class Connection implements Link, Holder {
   readonly address: string;
   readonly localAddress: string;
   readonly isEncrypted: boolean;
+  readonly isLocalOrCertified: boolean;
   readonly certificateName: string | undefined;
   readonly share: BufferedShare;
   /** When the client last sent or took something. */
@@ -71,6 +73,7 @@ export class Connection implements Link, Holder {
     this.address = address;
     this.localAddress = `${socket.localAddress ?? ""}:${socket.localPort ?? 0}`;
     this.isEncrypted = isEncrypted;
+    this.isLocalOrCertified = isLocalOrCertified(socket);
     this.certificateName = certificateCommonName;
     this.share = new BufferedShare(watched.share.total);
     this.#socket = socket;
@@ -83,9 +86,7 @@ export class Connection implements Link, Holder {
     this.#outgoing = new OutgoingReplies(this.#pipeline, member);
     this.#member = member;
     this.#session = new Session(member.nextId(), member, this);
-    const end = (): void => {
-      this.#isEnding = true;
-    };
+    const end = (): void => void (this.#isEnding = true);
     this.#requests = new IncomingRequests(this.#session, end, goOn);
     member.sessions.set(this.#session.id, this.#session);
     member.statistics.connections++;

@@ -11,6 +11,7 @@ import {
   mediumRequestBytesMin,
   readAheadBytesMin,
 } from "../port/index.ts";
+import { protectedModeText } from "../requests/index.ts";
 import { batchCommandsMax } from "./batch.ts";
 import { changesData } from "./command-kinds.ts";
 import type { DataCommand } from "./data-access.ts";
@@ -126,6 +127,9 @@ export class IncomingRequests {
   /** What is to be done next; undefined when more bytes must come first. */
   next(): DataCommand | Turn | undefined {
     const session = this.#session;
+    if (session.isDenied) {
+      return this.#lastTurn(new ErrorReply(`DENIED ${protectedModeText}`));
+    }
     const early = this.#early;
     if (early !== undefined) {
       this.#early = undefined;

@@ -39,6 +39,6 @@ export type { PasswordLogin } from "./password-login.ts";
 export { leaseCostBytes, pairOverheadBytes, type QuotaGate } from "./quota.ts";
 export { RenewedWrites } from "./renewed-writes.ts";
 export { type RequestKind, type RequestMetricNames, RequestMetrics } from "./request-metrics.ts";
-export { Requests, type RequestsOptions } from "./requests.ts";
+export { protectedModeText, Requests, type RequestsOptions } from "./requests.ts";
 export type { SlowRequests } from "./slow-requests.ts";
 export { expectKind, succeeded } from "./results.ts";

@@ -10,6 +10,14 @@ import { QuotaGate } from "./quota.ts";
 import { RequestRates } from "./request-rates.ts";
 import { SlowRequests } from "./slow-requests.ts";
 
+/** What a client that protected mode refuses is told, behind its protocol's word for an error. */
+export const protectedModeText: string =
+  "Quorate is running in protected mode: without users it serves only clients on loopback or a " +
+  "unix socket. To connect from elsewhere, do one of these: 1) add users and run 'quoratectl auth " +
+  "enable'; 2) require client certificates with --client-cert-auth and --trusted-ca-file; 3) if " +
+  "everybody who reaches this address may read and change all keys, restart the member with " +
+  "--protected-mode=false (protectedMode: false for startNode).";
+
 export interface RequestsOptions {
   /** A started node: its ids no longer change. */
   readonly handle: NodeHandle;
@@ -25,6 +33,8 @@ export interface RequestsOptions {
   readonly jwt?: JwtTokens | undefined;
   /** Whether the name in a client's certificate is its user (--client-cert-auth). */
   readonly certificateUsers?: boolean | undefined;
+  /** As --protected-mode; on unless told. */
+  readonly protectedMode?: boolean | undefined;
   /** Of new passwords (--bcrypt-cost). */
   readonly bcryptCost?: number | undefined;
   /** Another hasher than bcrypt in a thread. */
@@ -35,6 +45,7 @@ export class Requests {
   readonly handle: NodeHandle;
   /** What a request may be large, bytes; the node refuses commands beyond it. */
   readonly requestBytesMax: number;
+  readonly protectedMode: boolean;
   readonly callers: Callers;
   readonly logins: Logins;
   readonly passwords: PasswordHasher;
@@ -48,6 +59,7 @@ export class Requests {
     const { bcryptCost = bcryptCostDefault } = options;
     this.handle = handle;
     this.requestBytesMax = options.requestBytesMax;
+    this.protectedMode = options.protectedMode ?? true;
     this.callers = new Callers(handle, jwt, options.certificateUsers ?? false);
     this.passwords = options.passwords ?? new BcryptHasher(bcryptCost);
     const { passwords } = this;
@@ -56,6 +68,11 @@ export class Requests {
     this.rates =
       requestsPerSecondMax === 0 ? undefined : new RequestRates(requestsPerSecondMax, this.callers);
     this.slow = new SlowRequests(clock, logger, options.slowRequestMs);
+  }
+
+  /** Whether Redis and Memcached clients must be local or have a trusted certificate now. */
+  get isProtected(): boolean {
+    return this.protectedMode && !this.handle.auth.enabled;
   }
 
   /** Makes the first login as quick as the next ones; free where users need no login. */

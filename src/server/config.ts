@@ -27,8 +27,10 @@ export interface AuthConfig {
   readonly bcryptCost: number;
 }
 
-/** TLS, and who may call over HTTP. */
+/** TLS, and who may connect. */
 export interface SecurityConfig {
+  /** Without users, Redis and Memcached clients must be local or have a trusted certificate. */
+  readonly protectedMode: boolean;
   /** Of the ports of clients; undefined when no certificate was asked for. */
   readonly clientTls: TlsSettings | undefined;
   /** Of the ports between members. */

@@ -3,6 +3,7 @@
 // both.
 
 import type { Logger } from "../base/index.ts";
+import { isLoopback } from "../port/index.ts";
 import type { ServerConfig } from "./config.ts";
 import { isUnixSocket, type ServerUrl } from "./urls.ts";
 
@@ -27,7 +28,7 @@ export function warnOfExposure(config: ExposedConfig, logger: Logger): void {
     ...listenRedisUrls,
     ...listenMemcachedUrls,
   ].filter((url) => !isUnixSocket(url) && !asksForCertificate(url, config));
-  const reachable = open.filter(({ host }) => !isLoopback(host));
+  const reachable = open.filter(({ host }) => host !== "localhost" && !isLoopback(host));
   if (reachable.length > 0) {
     logger.warn(
       {
@@ -55,8 +56,4 @@ function asksForCertificate({ scheme }: ServerUrl, { clientTls }: ExposedConfig)
     clientTls !== undefined &&
     (clientTls.clientCertAuth || clientTls.trustedCaFile !== "")
   );
-}
-
-function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || host.startsWith("127.");
 }

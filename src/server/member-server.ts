@@ -342,6 +342,7 @@ export class MemberServer {
       requestsPerSecondMax: config.requestsPerSecondMax,
       jwt: security.jwt,
       certificateUsers: config.clientTls?.clientCertAuth ?? false,
+      protectedMode: config.protectedMode,
       bcryptCost: config.bcryptCost,
     });
   }

@@ -62,6 +62,11 @@ export interface NodeOptions {
   readonly tls?:
     | { readonly client?: TlsFiles | undefined; readonly peer?: TlsFiles | undefined }
     | undefined;
+  /**
+   * True by default: without users, Redis and Memcached clients are served only on loopback or with
+   * a trusted certificate.
+   */
+  readonly protectedMode?: boolean | undefined;
   /** Origins of web pages that may call the JSON gateway; `["*"]`, any page, by default. */
   readonly corsOrigins?: readonly string[] | undefined;
   /**
@@ -101,6 +106,7 @@ const known: ReadonlySet<string> = new Set<keyof NodeOptions>([
   "advertisePeerUrls",
   "cluster",
   "tls",
+  "protectedMode",
   "corsOrigins",
   "quotaBytes",
   "quotaCompactionRetentionMs",
@@ -146,6 +152,7 @@ export function configOf(options: NodeOptions): ServerConfig {
     memoryBudgetBytes: budgetOf(options.memoryBudgetBytes),
     autoCompaction: compactionOf(options.autoCompaction),
     ...fixed,
+    protectedMode: options.protectedMode !== false,
     corsOrigins: originsOf(options.corsOrigins ?? ["*"]),
   };
 }

@@ -58,6 +58,7 @@ describe("defaults", () => {
       clientTls: undefined,
       peerTls: undefined,
       selfSignedValidityYears: 1,
+      protectedMode: true,
       corsOrigins: ["*"],
       hostNamesAllowed: ["*"],
       jsonGateway: true,

@@ -28,6 +28,13 @@ export const ownFlags: readonly Flag[] = [
     "The leader reads without asking the others, as long as clocks run evenly; see operations.md.",
   ),
   row(
+    "protected-mode",
+    "bool",
+    "true",
+    "works",
+    "Without users, refuse Redis and Memcached clients that are not local and have no certificate.",
+  ),
+  row(
     "max-connections",
     "uint",
     "16384",

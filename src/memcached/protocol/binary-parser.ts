@@ -1,13 +1,14 @@
 // Reads requests of the binary protocol: a header of 24 bytes, then extras, key and value.
 
-import { readU32 } from "../../base/index.ts";
+import { readU32, utf8 } from "../../base/index.ts";
 import type { Output } from "../../port/index.ts";
+import { protectedModeText } from "../../requests/index.ts";
 import { type Cas, readCas } from "../../types/index.ts";
 import { fitsItem } from "../commands/execution.ts";
 import type { Refusal } from "../commands/result.ts";
 import { outOfMemory, statuses } from "../refusals.ts";
 import type { Session } from "../session/session.ts";
-import { headerBytes, writeError, writeRefusal } from "./binary-answer.ts";
+import { headerBytes, writeAnswer, writeError, writeRefusal } from "./binary-answer.ts";
 import { binaryCommands, type BinaryRequest, loginOpcodes } from "./binary-commands.ts";
 import type { Input } from "./input.ts";
 import { answerOnly, dropOutdated, type Parser, type Request, Turn } from "./request.ts";
@@ -46,6 +47,13 @@ function refuseAndEnd(header: Header, status: number): Turn {
   });
 }
 
+function deny(header: Header): Turn {
+  return new Turn((session, output) => {
+    writeAnswer(output, header, statuses.authenticationFailed, { value: utf8(protectedModeText) });
+    session.end();
+  });
+}
+
 export class BinaryParser implements Parser {
   readonly #input: Input;
   /** Of a request whose body is still to come. */
@@ -72,6 +80,9 @@ export class BinaryParser implements Parser {
       this.#header = header;
     }
     const header = this.#header;
+    if (session.isDenied) {
+      return deny(header);
+    }
     if (!fits(header)) {
       return this.#refuseLarge(header);
     }

@@ -1,6 +1,7 @@
 // Reads requests of the text protocol, with those of the meta commands among them: a line, and for
 // some commands a value of as many bytes as the line says.
 
+import { protectedModeText } from "../../requests/index.ts";
 import type { Session } from "../session/session.ts";
 import type { Input } from "./input.ts";
 import { metaCommands } from "./meta-commands.ts";
@@ -19,6 +20,11 @@ const lineEndBytes = 2;
 const unknownCommand = answerOnly((output) => output.ascii("ERROR\r\n"));
 const endConnection = new Turn((session) => session.end());
 
+const denial = new Turn((session, output) => {
+  output.ascii(`CLIENT_ERROR ${protectedModeText}\r\n`);
+  session.end();
+});
+
 const commands: ReadonlyMap<string, TextCommand> = new Map([...textCommands, ...metaCommands]);
 
 export class TextParser implements Parser {
@@ -32,6 +38,9 @@ export class TextParser implements Parser {
   }
 
   next(session: Session): Request | Turn | undefined {
+    if (session.isDenied) {
+      return denial;
+    }
     if (this.#pending === undefined) {
       const line = this.#input.line();
       if (line === undefined) {

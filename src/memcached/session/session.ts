@@ -1,6 +1,8 @@
 // What a connection remembers between its requests.
 
+import type { Socket } from "node:net";
 import { type Caller, QuorateError } from "../../base/index.ts";
+import { isLocalOrCertified, peerOf } from "../../port/index.ts";
 import type { Client } from "../../requests/index.ts";
 import type { MemcachedMember } from "./member.ts";
 
@@ -8,11 +10,14 @@ export class Session {
   readonly member: MemcachedMember;
   /** Ends the connection after the answer that is due. */
   readonly end: () => void;
+  readonly #isLocalOrCertified: boolean;
   #client: Client;
 
-  constructor(member: MemcachedMember, client: Client, end: () => void) {
+  constructor(member: MemcachedMember, socket: Socket, end: () => void) {
+    const { address, certificateCommonName: certificateName } = peerOf(socket);
     this.member = member;
-    this.#client = client;
+    this.#client = { address, certificateName };
+    this.#isLocalOrCertified = isLocalOrCertified(socket);
     this.end = end;
   }
 
@@ -24,6 +29,11 @@ export class Session {
   /** Whether it has given a right password, be that void by now. */
   get hasGivenPassword(): boolean {
     return this.#client.login !== undefined;
+  }
+
+  /** By protected mode. */
+  get isDenied(): boolean {
+    return !this.#isLocalOrCertified && this.member.requests.isProtected;
   }
 
   /** Always while authentication is off. */

@@ -138,7 +138,12 @@ export class RedisMember {
     this.#lastId = clientIdBaseOf(requests.handle.status().memberId);
     this.slowLog = new SlowLog(clock);
     this.settings = new Settings(requests.handle.data.limits);
-    this.settings.remember(new Map([["maxclients", String(connections.max)]]));
+    this.settings.remember(
+      new Map([
+        ["maxclients", String(connections.max)],
+        ["protected-mode", requests.protectedMode ? "yes" : "no"],
+      ]),
+    );
     this.metrics = new CommandMetrics(registry, requests.slow);
     this.commands = new CommandTable(commands.values(), sessionCommands);
     this.sinceMs = clock.monotonicMs();

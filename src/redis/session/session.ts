@@ -19,6 +19,7 @@ export interface Link extends Requester {
   readonly address: string;
   readonly localAddress: string;
   readonly isEncrypted: boolean;
+  readonly isLocalOrCertified: boolean;
   readonly certificateName: string | undefined;
   protocolVersion: ProtocolVersion;
   /** Bytes that wait to be read by the client. */
@@ -132,6 +133,11 @@ export class Session {
       return denial;
     };
     return Object.assign(sent, { recheck });
+  }
+
+  /** By protected mode. */
+  get isDenied(): boolean {
+    return !this.link.isLocalOrCertified && this.member.requests.isProtected;
   }
 
   /** Nobody needs to while authentication is off. */

@@ -76,6 +76,7 @@ const rows: readonly (readonly [names: string, defaultText: string, kind: Settin
   ["min-replicas-to-write min-slaves-to-write", "0", count],
   ["notify-keyspace-events", "", eventClasses],
   ["port", "0", noPort],
+  ["protected-mode", "yes", elsewhere("it is set by the flag --protected-mode")],
   ["proto-max-bulk-len", String(requestBytesMax), kept(String(requestBytesMax))],
   ["rdbchecksum", "yes", fixed],
   ["rdbcompression", "yes", yesNo],
