@@ -5,8 +5,8 @@
 // no token. Signed tokens contain the revision.
 //
 // Against guessing, a member compares one password at a time, also for names that do not exist, and
-// after five failures in ten seconds an address must wait. A correct password is remembered for
-// some minutes, as a keyed digest that is valid only for the same hash. So frequent logins do not
+// limits the failures of an address (failed-logins.ts). A correct password is remembered for some
+// minutes, as a keyed digest that is valid only for the same hash. So frequent logins do not
 // compute bcrypt each time, and clients with the right password need not wait for others at their
 // address. That ends for an address that tries five different passwords for the user, or it could
 // go on guessing against the digest. Logins with the same name and password share a comparison:
@@ -17,15 +17,19 @@ import { type Clock, fromUtf8, type Logger, nobody, QuorateError, utf8 } from ".
 import type { NodeHandle } from "../node/handle.ts";
 import { type AclUser, TokenIssue } from "../wire/index.ts";
 import { AclLogin } from "./acl-login.ts";
+import {
+  dropOldest,
+  FailedLogins,
+  failuresMax,
+  failuresWindowMs,
+  hostsMax,
+} from "./failed-logins.ts";
 import type { JwtTokens } from "./jwt.ts";
 import { type PasswordHasher, passwordBytesMax } from "./password-hasher.ts";
 import { PasswordLogin } from "./password-login.ts";
 import { expectKind } from "./results.ts";
 import { digestOf, randomLetters } from "./simple-token.ts";
 
-const failuresMax = 5;
-const failuresWindowMs = 10_000;
-const hostsMax = 10_000;
 const rememberedMax = 1_000;
 const rememberedMs = 300_000;
 /** Users may change while a password is compared; not this often. */
@@ -43,6 +47,9 @@ interface Guess {
 }
 
 interface Comparison {
+  /** Of the login that asked for it first. */
+  readonly host: string;
+  readonly name: string;
   /** For each login, whether it still needs the result. */
   readonly waiters: (() => boolean)[];
   readonly isRight: Promise<boolean>;
@@ -84,13 +91,13 @@ export class Logins {
   readonly #key = randomBytes(32);
   readonly #remembered = new Map<string, Remembered>();
   readonly #comparisons = new Map<string, Comparison>();
-  /** By host, the times of its last failures. */
-  readonly #failures = new Map<string, number[]>();
+  readonly #failures: FailedLogins;
   /** By host and user, the different passwords that were not the remembered one. */
   readonly #guesses = new Map<string, readonly Guess[]>();
 
   constructor(parts: LoginParts) {
     this.#parts = parts;
+    this.#failures = new FailedLogins(parts.clock);
     const cost = String(parts.bcryptCost).padStart(2, "0");
     this.#strangersHash = `$2b$${cost}$${"q".repeat(21)}u${"q".repeat(31)}`;
   }
@@ -161,8 +168,8 @@ export class Logins {
     }
     const isRight = await this.#compare(attempt, hash ?? this.#strangersHash, host);
     if (!isRight || hash === undefined) {
-      this.#checkFailures(host);
-      this.#fail(host);
+      this.#checkFailures(host, name);
+      this.#failures.add(host, name);
       this.#parts.logger.warn({ user: name, address: host }, "a login failed");
       throw new QuorateError("authFailed");
     }
@@ -176,21 +183,22 @@ export class Logins {
     hash: string,
     host: string,
   ): Promise<boolean> {
-    this.#checkFailures(host);
+    this.#checkFailures(host, name);
     let mustWait = false;
     const isStillWanted = (): boolean => {
-      mustWait = this.#recentFailures(host).length >= failuresMax;
+      mustWait = this.#failures.mustWait(host, name);
       return !mustWait && isWanted();
     };
     const isPossible = password !== "" && utf8(password).length <= passwordBytesMax;
     try {
-      return (await this.#compareShared(name, password, hash, isStillWanted)) && isPossible;
+      return (await this.#compareShared(host, name, password, hash, isStillWanted)) && isPossible;
     } catch (error) {
       throw mustWait ? new QuorateError("tooManyRequests") : error;
     }
   }
 
   #compareShared(
+    host: string,
     name: string,
     password: string,
     hash: string,
@@ -203,16 +211,21 @@ export class Logins {
       shared.waiters.push(isWanted);
       return shared.isRight;
     }
+    // Or the guesses at one name could take all places in the line.
+    const pending = [...this.#comparisons.values()].filter(
+      (other) => other.host === host && other.name === name,
+    );
+    this.#checkFailures(host, name, pending.length);
     const waiters = [isWanted];
     const isRight = this.#parts.passwords
       .compare(password, hash, () => waiters.some((waits) => waits()))
       .finally(() => this.#comparisons.delete(key));
-    this.#comparisons.set(key, { waiters, isRight });
+    this.#comparisons.set(key, { host, name, waiters, isRight });
     return isRight;
   }
 
-  #checkFailures(host: string): void {
-    if (this.#recentFailures(host).length >= failuresMax) {
+  #checkFailures(host: string, name: string, pending = 0): void {
+    if (this.#failures.mustWait(host, name, pending)) {
       throw new QuorateError("tooManyRequests");
     }
   }
@@ -273,29 +286,6 @@ export class Logins {
     dropOldest(this.#remembered, rememberedMax);
     const untilMs = this.#parts.clock.monotonicMs() + rememberedMs;
     this.#remembered.set(name, { hash, digest: this.#digest(password), untilMs });
-  }
-
-  #recentFailures(host: string): number[] {
-    const sinceMs = this.#parts.clock.monotonicMs() - failuresWindowMs;
-    const recent = (this.#failures.get(host) ?? []).filter((time) => time > sinceMs);
-    if (recent.length === 0) {
-      this.#failures.delete(host);
-    }
-    return recent;
-  }
-
-  #fail(host: string): void {
-    const recent = this.#recentFailures(host).slice(1 - failuresMax);
-    dropOldest(this.#failures, hostsMax);
-    this.#failures.set(host, [...recent, this.#parts.clock.monotonicMs()]);
-  }
-}
-
-/** Makes room for one more. */
-function dropOldest(map: Map<string, unknown>, sizeMax: number): void {
-  if (map.size >= sizeMax) {
-    const [oldest = ""] = map.keys();
-    map.delete(oldest);
   }
 }
 

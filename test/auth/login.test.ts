@@ -137,8 +137,17 @@ describe("a login", () => {
     expect(asked).toBeLessThan(20);
   });
 
-  it("is refused to an address that has failed too often, for a while", async () => {
-    await logIn("root", "r");
+  it("is refused to an address that fails with many names, for a while", async () => {
+    for (let i = 0; i < 40; i++) {
+      const code = i < 25 ? "authFailed" : "tooManyRequests";
+      await expect(logIn(`name ${i}`, "guess")).rejects.toMatchObject({ code });
+    }
+    expect(hasher.compared).toHaveLength(25);
+    world.clock.advance(10_000);
+    await logIn("user", "right");
+  });
+
+  it("is refused for a while to a user that has failed too often, and to no other", async () => {
     for (let i = 0; i < 5; i++) {
       await expect(logIn("user", "wrong")).rejects.toMatchObject({ code: "authFailed" });
       world.clock.advance(1_000);
@@ -182,8 +191,11 @@ describe("a remembered password", () => {
   it("is not used behind guesses that still wait for their comparison", async () => {
     const guesses = Array.from({ length: 20 }, (_, i) => `guess ${i}`);
     hasher.compared = [];
-    await Promise.all([...guesses, "right"].map((guess) => outcome("user", guess)));
-    expect(hasher.compared).toHaveLength(21);
+    const outcomes = await Promise.all(
+      [...guesses, "right"].map((guess) => outcome("user", guess)),
+    );
+    expect(outcomes.at(-1)).toBe("tooManyRequests");
+    expect(hasher.compared).toHaveLength(5);
   });
 
   it("lets clients in whose neighbours keep trying an outdated one", async () => {
@@ -222,6 +234,12 @@ describe("many logins at once", () => {
       ["another", "guess"],
     ]);
     expect(hasher.compared).toHaveLength(2);
+  });
+
+  it("of one name leave room in the line for those of another", async () => {
+    const guesses = Array.from({ length: 200 }, (_, i) => ["user", `guess ${i}`] as const);
+    expect((await outcomes([...guesses, ["root", "r"]])).at(-1)).toBe("ok");
+    expect(hasher.compared).toHaveLength(6);
   });
 
   it("count each for the failures of their address", async () => {

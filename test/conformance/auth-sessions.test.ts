@@ -204,8 +204,9 @@ describe("simple tokens", () => {
       unknown,
       "auth: authentication failed, password was given for no password user",
     );
-    await expectRefused(guess("user", "x"), invalidArgument, wrong);
-    await expectRefused(guess("user", "x"), unknown, "etcdserver: too many requests");
+    for (let i = 0; i < 5; i++) {
+      await expectRefused(guess("stranger", "x"), invalidArgument, wrong);
+    }
     await expectRefused(guess("stranger", "x"), unknown, "etcdserver: too many requests");
     await logIn(third, "user");
   });
