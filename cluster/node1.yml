@@ -5,8 +5,6 @@ data-dir: cluster/data/node1
 
 listen-client-urls: http://127.0.0.1:2379
 advertise-client-urls: http://127.0.0.1:2379
-# Web pages of other origins cannot call this member through a browser.
-cors: http://127.0.0.1:2379
 listen-peer-urls: http://127.0.0.1:2380
 initial-advertise-peer-urls: http://127.0.0.1:2380
 

@@ -5,8 +5,6 @@ data-dir: cluster/data/node2
 
 listen-client-urls: http://127.0.0.1:22379
 advertise-client-urls: http://127.0.0.1:22379
-# Web pages of other origins cannot call this member through a browser.
-cors: http://127.0.0.1:22379
 listen-peer-urls: http://127.0.0.1:22380
 initial-advertise-peer-urls: http://127.0.0.1:22380
 

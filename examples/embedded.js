@@ -4,8 +4,8 @@
 import { Quorate } from "quorate";
 import { startNode } from "quorate/server";
 
-// Or { dataDir: "data" }. Without corsOrigins any web page could call it through a local browser.
-const node = await startNode({ memory: true, corsOrigins: [] });
+// Or { dataDir: "data" }.
+const node = await startNode({ memory: true });
 void node.failed.then((error) => console.error("the node has stopped by itself", error));
 
 const store = new Quorate({ endpoints: [node.clientUrl] });

@@ -1,10 +1,10 @@
-// Decides which web pages may call over HTTP (CORS) and under which host names, as etcd's access
-// controller does (server/embed/serve.go).
+// Decides which web pages may call over HTTP (CORS) and under which host names. The lists are those
+// of etcd's access controller (server/embed/serve.go), but no foreign page is served unless listed.
 //
-// A web page can point its own host name at a server that only the browser can reach, and so make
-// the browser send requests there (DNS rebinding). Such requests carry the page's host name. So
-// plain HTTP is answered only for the host names on the list. TLS needs no such list, since the
-// certificate would not fit the page's name.
+// A page can point its own host name at a server that only the browser can reach (DNS rebinding).
+// Its requests then look like those of the server's own page. So in plain HTTP a browser is served
+// only under an address or a name that the operator has given, while programs may use any name.
+// With TLS the certificate would not fit the page's name.
 
 import { isIP } from "node:net";
 import type { HttpReply } from "../grpc/contract.ts";
@@ -15,6 +15,8 @@ export interface AccessLists {
   readonly corsOrigins: readonly string[];
   /** Host names that requests may be for; `*` for all. */
   readonly hostNames: readonly string[];
+  /** The member's advertised client URLs, under whose names browsers may call. */
+  readonly ownUrls: readonly string[];
 }
 
 type Headers = HttpReply["headers"];
@@ -22,8 +24,15 @@ type Headers = HttpReply["headers"];
 export class AccessRules {
   readonly #origins: ReadonlySet<string>;
   readonly #hosts: ReadonlySet<string>;
+  readonly #ownNames: ReadonlySet<string>;
 
-  constructor({ corsOrigins, hostNames }: AccessLists) {
+  constructor({ corsOrigins, hostNames, ownUrls }: AccessLists) {
+    const advertised = ownUrls.flatMap((url) => URL.parse(url)?.hostname ?? []);
+    this.#ownNames = new Set([
+      "localhost",
+      ...advertised,
+      ...hostNames.filter((name) => name !== "*"),
+    ]);
     this.#origins = new Set(corsOrigins);
     this.#hosts = new Set(hostNames);
   }
@@ -37,30 +46,44 @@ export class AccessRules {
     return errorReply(421, unknownHostText(host));
   }
 
-  /** Whether the page that sent the request may call. Programs send no origin and may. */
-  allowsOrigin(request: DoorRequest): boolean {
-    const origin = request.header("origin");
-    return (
+  /** The answer to a request of a page that may not call. */
+  pageRefusal(request: DoorRequest): HttpReply | undefined {
+    const origin = request.header("origin") ?? this.#doubtfulOrigin(request);
+    const isAllowed =
       origin === undefined ||
       this.#origins.has("*") ||
       this.#origins.has(origin) ||
-      this.#isOwnPage(origin, request)
-    );
+      this.#isOwnPage(origin, request);
+    return isAllowed
+      ? undefined
+      : errorReply(403, `Forbidden: the origin ${JSON.stringify(origin)} is not in --cors`);
   }
 
   /**
-   * Whether the page came from this server, as the dashboard does. A name in plain HTTP proves that
-   * only if it is on the list, since any page can point its own name here.
+   * A browser names no origin when a page reads from its own. It sends Sec-Fetch-Site only to https
+   * and loopback addresses, so never under a rebound name, and a page cannot set that header.
    */
-  #isOwnPage(origin: string, { authority, peer }: DoorRequest): boolean {
+  #doubtfulOrigin(request: DoorRequest): string | undefined {
+    const isSafe =
+      request.peer.isEncrypted === true || request.header("sec-fetch-site") !== undefined;
+    return isBrowser(request.header("user-agent")) && !isSafe
+      ? `http://${request.authority}`
+      : undefined;
+  }
+
+  /** Whether the page came from this server, as the dashboard does, maybe through a proxy. */
+  #isOwnPage(origin: string, request: DoorRequest): boolean {
+    const { authority, peer } = request;
+    if (request.header("sec-fetch-site") === "same-origin") {
+      return true;
+    }
+    // WebSockets and older browsers do not send that.
     const host = hostOf(authority);
-    return (
-      origin.replace(/^https?:\/\//, "") === authority &&
-      (isIP(host) !== 0 ||
-        host === "localhost" ||
-        peer.isEncrypted === true ||
-        this.#hosts.has(host))
-    );
+    const isNamed = isIP(host) !== 0 || this.#ownNames.has(host);
+    const isSecure = peer.isEncrypted === true || request.header("x-forwarded-proto") === "https";
+    return origin === `https://${authority}`
+      ? isNamed || isSecure
+      : origin === `http://${authority}` && isNamed;
   }
 
   /** Headers that tell a browser that its page may see the answer; none if it may not. */
@@ -76,6 +99,11 @@ export class AccessRules {
       ...(origin === "*" ? [] : ([["vary", "origin"]] as const)),
     ];
   }
+}
+
+/** Every browser says "Gecko" or "like Gecko"; some programs say "Mozilla" too. */
+export function isBrowser(userAgent: string | undefined): boolean {
+  return userAgent?.includes("Gecko") === true;
 }
 
 /** "host", "host:port" or "[address]:port" without port and brackets. */

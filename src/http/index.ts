@@ -13,7 +13,7 @@
 // - Only the gateway changes anything, and only through the services, whose checks and errors are
 //   those of gRPC.
 // - access.ts decides first which web pages may call, and under which host names.
-// - Addresses for monitoring serve only health and /metrics, without these rules.
+// - Addresses for monitoring serve only health and /metrics, under any host name.
 //
 // Limits: bodies are read completely, within the request limit. WebSockets (gateway/websocket.ts)
 // work only over HTTP/1.1.
@@ -70,7 +70,7 @@ export interface HttpOptions {
   readonly requestWaits?: WaitMeter | undefined;
   /** Bounds of a connection other than the defaults. */
   readonly limits?: Partial<UnreadLimits> | undefined;
-  /** Everybody unless told. */
+  /** Unless told: no foreign page, and any host name. */
   readonly access?: AccessLists | undefined;
 }
 
@@ -116,10 +116,13 @@ export function createHttpDoor(options: HttpOptions): HttpDoor {
   ]);
   const dashboard =
     options.gateway && options.dashboard && new DashboardData(options.dashboard, options.metrics);
+  const access = new AccessRules(
+    options.access ?? { corsOrigins: [], hostNames: ["*"], ownUrls: [] },
+  );
   const monitor = (request: DoorRequest): DoorReply | Promise<DoorReply> =>
-    monitoring.get(pathOf(request))?.(request) ?? notFound();
+    access.pageRefusal(request) ?? monitoring.get(pathOf(request))?.(request) ?? notFound();
   return {
-    ...entrance(clientHandlers(routes, options, dashboard), options),
+    ...entrance(clientHandlers(routes, access, options, dashboard), options),
     monitoring: entrance({ handle: monitor }, options),
     close: () => {
       stopSampling();
@@ -145,15 +148,13 @@ function entrance(
   };
 }
 
-const originRefused = "Forbidden: the origin of this page is not in --cors";
-
 /** Everything, by the rules of access. */
 function clientHandlers(
   routes: ReadonlyMap<string, HttpHandler>,
+  access: AccessRules,
   options: HttpOptions,
   dashboard: DashboardData | undefined,
 ): DoorHandlers {
-  const access = new AccessRules(options.access ?? { corsOrigins: ["*"], hostNames: ["*"] });
   const gateway = options.gateway && new Gateway(options.gateway, options.logger);
   return {
     handle: async (request) => {
@@ -162,13 +163,14 @@ function clientHandlers(
         options.logger.warn({ host: request.authority }, "refused an HTTP request for that host");
         return refusal;
       }
+      // A foreign page would not see the answer, but a write would be done.
+      const pageRefusal = access.pageRefusal(request);
+      if (pageRefusal !== undefined) {
+        return pageRefusal;
+      }
       const cors = access.corsHeaders(request);
       if (request.method === "OPTIONS") {
         return { status: 200, headers: cors, body: new Uint8Array(0) };
-      }
-      if (request.method !== "GET" && !access.allowsOrigin(request)) {
-        // The page would not see the answer, but a write would be done.
-        return errorReply(403, originRefused);
       }
       const path = pathOf(request);
       const answer =
@@ -178,16 +180,13 @@ function clientHandlers(
       return withHeaders(cors, await (answer ?? notFound()));
     },
     openWebSocket: (request, connection) => {
-      const refusal = access.hostRefusal(request);
+      const refusal = access.hostRefusal(request) ?? access.pageRefusal(request);
       if (refusal !== undefined) {
         return refusal;
       }
       const target = gateway?.find(pathOf(request));
       if (gateway === undefined || target === undefined) {
         return notFound();
-      }
-      if (!access.allowsOrigin(request)) {
-        return errorReply(403, originRefused);
       }
       openGatewaySocket(gateway, target, request, connection, {
         messageBytesMax: options.bodyBytesMax,

@@ -4,6 +4,7 @@
 import { createServer, type Server } from "node:http";
 import type { Member, NodeHandle } from "../node/handle.ts";
 import { idToHex, system } from "../base/index.ts";
+import { isBrowser } from "./access.ts";
 import type { HttpVersions } from "./versions.ts";
 
 const timeoutMs = 5_000;
@@ -20,7 +21,9 @@ export function createPeerHttpServer(handle: () => NodeHandle, versions: HttpVer
       });
       response.end(body);
     };
-    if (request.method !== "GET") {
+    if (isBrowser(request.headers["user-agent"])) {
+      answer(403, "Forbidden: this port is for members\n");
+    } else if (request.method !== "GET") {
       answer(405, "Method Not Allowed\n");
     } else if (request.url === "/members") {
       // A node that stops throws where it is asked.

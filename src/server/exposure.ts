@@ -1,6 +1,5 @@
 // Warns at the start of a store without users about who can read and change everything: whoever is
-// on the network, and web pages through somebody's browser. The defaults, which are etcd's, allow
-// both.
+// on the network, through etcd's API, and with --cors=* any web page, through somebody's browser.
 
 import type { Logger } from "../base/index.ts";
 import { isLoopback } from "../port/index.ts";
@@ -16,7 +15,6 @@ export type ExposedConfig = Pick<
   | "clientTls"
   | "jsonGateway"
   | "corsOrigins"
-  | "advertiseClientUrls"
 >;
 
 /** Logs a warning for each way in, with the flags that close it. */
@@ -43,7 +41,7 @@ export function warnOfExposure(config: ExposedConfig, logger: Logger): void {
   const isServed = open.some((url) => httpUrls.includes(url));
   if (isServed && config.jsonGateway && config.corsOrigins.includes("*")) {
     logger.warn(
-      { "close-with": `--cors=${config.advertiseClientUrls.join(",")}` },
+      { "close-with": "--cors=ORIGIN in place of *" },
       "there are no users: any web page can read and change every key through a browser that " +
         "reaches this member",
     );

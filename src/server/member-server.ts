@@ -206,7 +206,11 @@ export class MemberServer {
         ? { services: this.#api.services, onCallEnd: this.#api.onCallEnd, buffered, largeReplies }
         : undefined,
       dashboard: dashboardOptions(config, this.#node, this.#requests, this.#clock, rng),
-      access: { corsOrigins: config.corsOrigins, hostNames: config.hostNamesAllowed },
+      access: {
+        corsOrigins: config.corsOrigins,
+        hostNames: config.hostNamesAllowed,
+        ownUrls: config.advertiseClientUrls,
+      },
     });
     const grpcOptions = { ...this.#grpcOptions(), buffered, largeReplies, requestWaits };
     this.#grpc = createGrpcServer(config.grpcServer, grpcOptions);
@@ -259,7 +263,7 @@ export class MemberServer {
       "ready to serve client requests",
     );
     if (!this.#node.auth.enabled) {
-      warnOfExposure({ ...this.#config, advertiseClientUrls: this.#clientUrls }, this.#logger);
+      warnOfExposure(this.#config, this.#logger);
     }
   }
 

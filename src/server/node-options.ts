@@ -67,7 +67,7 @@ export interface NodeOptions {
    * a trusted certificate.
    */
   readonly protectedMode?: boolean | undefined;
-  /** Origins of web pages that may call the JSON gateway; `["*"]`, any page, by default. */
+  /** Origins of foreign web pages that may call over HTTP; none by default, `["*"]` for all. */
   readonly corsOrigins?: readonly string[] | undefined;
   /**
    * Size of the data beyond which writes are refused (NOSPACE), bytes; 2 GiB by default, Infinity
@@ -153,7 +153,7 @@ export function configOf(options: NodeOptions): ServerConfig {
     autoCompaction: compactionOf(options.autoCompaction),
     ...fixed,
     protectedMode: options.protectedMode !== false,
-    corsOrigins: originsOf(options.corsOrigins ?? ["*"]),
+    corsOrigins: originsOf(options.corsOrigins ?? []),
   };
 }
 

@@ -59,7 +59,7 @@ describe("defaults", () => {
       peerTls: undefined,
       selfSignedValidityYears: 1,
       protectedMode: true,
-      corsOrigins: ["*"],
+      corsOrigins: [],
       hostNamesAllowed: ["*"],
       jsonGateway: true,
       dashboard: "on",

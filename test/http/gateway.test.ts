@@ -206,7 +206,6 @@ describe("streams", () => {
       { result: { header: { ...header, revision: "1" }, ID: "77" } },
       { result: { header: { ...header, revision: "1" }, ID: "78" } },
     ]);
-    expect(response.headers.get("access-control-allow-origin")).toBe("*");
     expect(ended).toEqual([["/etcdserverpb.Lease/LeaseKeepAlive", 0]]);
   });
 

@@ -159,11 +159,6 @@ describe("everything else", () => {
     expect(refused.headers.get("allow")).toBe("GET");
   });
 
-  it("lets browsers ask across origins, as etcd does", async () => {
-    const asked = await fetch(`${base}/version`, { method: "OPTIONS" });
-    expect([asked.status, asked.headers.get("access-control-allow-origin")]).toEqual([200, "*"]);
-  });
-
   it("has a body limit", async () => {
     const body = "x".repeat(1_001);
     const response = await fetch(`${base}/metrics`, { method: "POST", body });

@@ -47,7 +47,7 @@ beforeEach(async () => {
       services: world.api.services,
       onCallEnd: (path, status) => ended.push([path, status]),
     },
-    access: { corsOrigins: ["https://console.example"], hostNames: ["127.0.0.1"] },
+    access: { corsOrigins: ["https://console.example"], hostNames: ["127.0.0.1"], ownUrls: [] },
   });
   door.server.emit("listening");
   port = createServer((socket) => door.server.emit("connection", socket));

@@ -65,7 +65,7 @@ export const securityFlags: readonly Flag[] = [
   tls("cipher-suites", "Cipher suites for TLS 1.2, by Go's names, separated by commas.", "list"),
   tls("tls-min-version", "TLS1.2 or TLS1.3.", "string", "TLS1.2"),
   tls("tls-max-version", "TLS1.2 or TLS1.3; empty for the newest."),
-  tls("cors", "Origins of the web pages that may call over HTTP; * for all.", "list", "*"),
+  tls("cors", "Origins of the foreign web pages that may call over HTTP; * for all.", "list"),
   tls("host-whitelist", "Host names under which plain HTTP is answered; * for all.", "list", "*"),
   auth(
     "auth-token",
