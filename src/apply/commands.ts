@@ -30,6 +30,7 @@ import {
   MemberAttributes,
   PasswordChange,
   PutRequest,
+  RevisionBump,
   TokenIssue,
   TxnRequest,
   UserCreation,
@@ -41,6 +42,7 @@ import { changeSettings } from "./data-settings.ts";
 import type { CommandDefinition } from "./definition.ts";
 import { compact, executeDeleteRange } from "./key-commands.ts";
 import { checkpointLeases, expireLeases, grantLease, revokeLease } from "./lease-commands.ts";
+import { bumpRevision } from "./revision-bumps.ts";
 import { touchDeleteRange, touchLease, touchPut, touchTxn } from "./touch.ts";
 import { executePut, executeTxn, txnPuts } from "./txn.ts";
 
@@ -195,6 +197,15 @@ export const commands: Definitions = {
       features.raise(level);
       return { kind: "done", revision: store.revision };
     },
+  },
+  revisionBump: {
+    field: 36,
+    name: "RevisionBump",
+    message: RevisionBump,
+    stoppedBy: byNoAlarm,
+    rights: onlyRoot,
+    touch: touchNothing,
+    execute: bumpRevision,
   },
   /** Time passes in the data store, and what has expired there is removed. */
   dataMaintenance: {

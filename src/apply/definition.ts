@@ -9,6 +9,7 @@ import type { Alarms } from "./alarms.ts";
 import type { CallerRights } from "./caller-rights.ts";
 import type { AlarmKind, CommandResult, CommitSink } from "./command.ts";
 import type { FeatureLevel } from "./feature-level.ts";
+import type { RevisionBumps } from "./revision-bumps.ts";
 
 /** The replicated state, in parts. */
 export interface ReplicatedParts {
@@ -21,6 +22,7 @@ export interface ReplicatedParts {
   readonly alarms: Alarms;
   readonly auth: AuthStore;
   readonly features: FeatureLevel;
+  readonly bumps: RevisionBumps;
 }
 
 /** Where in the log a command stands, when it was taken, and from whom. */

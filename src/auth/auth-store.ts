@@ -399,6 +399,13 @@ export class AuthStore implements AuthReader {
     this.#changed();
   }
 
+  /** Goes on at a later revision, at which no token that was signed before is valid. */
+  skipTo(revision: number): void {
+    this.#revision = revision - 1;
+    this.#changed();
+    this.#users.forEach(({ name }) => this.#loginRevisions.set(name, revision));
+  }
+
   #changed(): void {
     this.#revision++;
     this.#dirty = true;

@@ -377,6 +377,8 @@ export interface Store extends StoreReader {
    * space.
    */
   compact(revision: Revision): void;
+  /** Goes on at a later revision, compacted there. May throw MissingRecords, changing nothing. */
+  skipTo(revision: Revision): Commit;
   /**
    * One bounded piece of background compaction; false when nothing can be done now: all is done,
    * or (`compactionPending`) the next checkpoint must be written first. May throw MissingRecords.

@@ -15,7 +15,8 @@ const slotsMin = 16;
 const slotBytes = 8 + 4;
 const bitsInSlot = 32;
 const subsMax = 2 ** 13;
-const revisionMax = 2 ** 40;
+/** From here on the names of all but the first events of transactions would not be exact. */
+const revisionMax = 2 ** 44;
 /** Of the memory for all caches, what the set may take. */
 const budgetShare = 1 / 16;
 
@@ -73,7 +74,7 @@ export class PositionSet {
   }
 
   static canHold(revision: number, sub: number): boolean {
-    return sub < subsMax && revision < revisionMax;
+    return sub === 0 || (sub < subsMax && revision < revisionMax);
   }
 
   /** False if it was not taken in. */

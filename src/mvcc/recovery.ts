@@ -17,7 +17,8 @@
 // each part of the page groups. They then end with writing what `finishPart()` returns. After each
 // of these batches the store is whole, with some groups newer than others, as after a checkpoint.
 //
-// This piece of history is never compacted, so a gap in it is a loss of data and refused.
+// This piece of history is never compacted, so a gap in it is a loss of data and refused, unless
+// the mark of `skipTo` follows.
 
 import { assert, CorruptionError } from "../base/index.ts";
 import type { BatchOperation, Row } from "../storage/engine.ts";
@@ -224,7 +225,7 @@ export class Recovery {
       pager.throwIfMissing();
     }
     // Nothing below can fail for want of a record.
-    this.#checkOrder(head.revision, head.sub);
+    this.#checkOrder(head.revision, head.sub, key.length === 0);
     pager.revision = head.revision - 1;
     if (toKeys) {
       this.#redoEntry(key, block.sizeAt(index));
@@ -257,10 +258,10 @@ export class Recovery {
     keys.set(slot, key, this.#image, head.revision);
   }
 
-  #checkOrder(revision: number, sub: number): void {
+  #checkOrder(revision: number, sub: number, isMark: boolean): void {
     const follows =
       (revision === this.#revision && sub === this.#sub + 1) ||
-      (revision === this.#revision + 1 && sub === 0);
+      ((isMark ? revision > this.#revision : revision === this.#revision + 1) && sub === 0);
     if (!follows || revision > this.#meta.revision) {
       throw new CorruptionError(
         `history has a gap: event ${revision}.${sub} follows ${this.#revision}.${this.#sub}`,

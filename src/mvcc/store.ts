@@ -1,6 +1,6 @@
 // The store: implements the operations of contract.ts on a StoreState.
 
-import { assert } from "../base/index.ts";
+import { assert, must } from "../base/index.ts";
 import type { Revision, Steps } from "../base/index.ts";
 import { CacheShare, unreadBytesMax } from "./cache-share.ts";
 import { CheckpointBuilder } from "./checkpoint.ts";
@@ -116,6 +116,13 @@ export class MvccStore extends Reader implements ValueStore {
 
   compact(revision: Revision): void {
     this.#compactor.begin(revision);
+  }
+
+  skipTo(revision: Revision): Commit {
+    assert(revision > this.revision, "revisions do not go back");
+    const { commit } = this.transact(() => this.#writer.markAt(revision));
+    this.compact(revision);
+    return must(commit, "the mark is an event");
   }
 
   compactStep(): boolean {

@@ -179,6 +179,13 @@ export class Writer {
     return { deleted: 1, previous };
   }
 
+  /** Skips to `revision`, where a deletion of the empty key ends history, as after an import. */
+  markAt(revision: number): void {
+    const slot = this.#state.keys.locate(noBytes);
+    this.#state.revision = revision - 1;
+    this.#deleteAt(slot, noBytes);
+  }
+
   *deleteLeaseKeys(lease: LeaseId): Steps<void> {
     const { keys, pager } = this.#state;
     this.settle();
@@ -382,7 +389,11 @@ export class Writer {
   /** Deletes the key that was located at the slot. */
   #deleteAt(slot: number, key: Uint8Array): void {
     const { keys, entry } = this.#state;
-    entry.read(keys.page, slot);
+    if (slot >= 0) {
+      entry.read(keys.page, slot);
+    } else {
+      entry.clear();
+    }
     const previousLease = entry.lease;
     const draft = this.#draft;
     draft.deleted = true;

@@ -117,11 +117,15 @@ export class WatchHub {
     return new HubStream(this.#registry, sink);
   }
 
-  /** Gives a commit to the synced watchers that it concerns. Revisions come without gaps. */
+  /** Gives a commit to the synced watchers that it concerns. Only a bump skips revisions. */
   publish(commit: Commit): void {
     const registry = this.#registry;
     if (commit.revision !== registry.revision + 1) {
-      assert(false, `published revision ${commit.revision} after ${registry.revision}`);
+      const isBump = commit.revision === registry.store.compactedRevision;
+      assert(isBump, `published revision ${commit.revision} after ${registry.revision}`);
+      // Every watcher falls behind, and is then told of the compaction.
+      registry.replaceStore(registry.store);
+      return;
     }
     registry.revision = commit.revision;
     if (registry.index.size === 0) {

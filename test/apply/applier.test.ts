@@ -14,7 +14,14 @@ import {
   utf8,
 } from "../../src/base/index.ts";
 import { encodeCommand } from "../../src/apply/index.ts";
-import { Alarms, alarmsKey, Applier, FeatureLevel, readTxn } from "../../src/apply/index.ts";
+import {
+  Alarms,
+  alarmsKey,
+  Applier,
+  FeatureLevel,
+  RevisionBumps,
+  readTxn,
+} from "../../src/apply/index.ts";
 import { AuthStore } from "../../src/auth/index.ts";
 import { Lessor } from "../../src/lease/index.ts";
 import { Membership } from "../../src/membership/index.ts";
@@ -47,6 +54,7 @@ function world(): { readonly store: ModelStore; readonly applier: Applier } {
     alarms,
     auth,
     features,
+    bumps: new RevisionBumps(),
   };
   return { store, applier: new Applier(parts) };
 }

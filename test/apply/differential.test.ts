@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { bytesToHex, SeededRng, toClusterId, toLogIndex, toTerm } from "../../src/base/index.ts";
 import type { LeaseId } from "../../src/base/index.ts";
 import { encodeCommand } from "../../src/apply/index.ts";
-import { Alarms, Applier, FeatureLevel } from "../../src/apply/index.ts";
+import { Alarms, Applier, FeatureLevel, RevisionBumps } from "../../src/apply/index.ts";
 import { AuthStore } from "../../src/auth/index.ts";
 import type { ApplyOutcome } from "../../src/apply/index.ts";
 import { Lessor } from "../../src/lease/index.ts";
@@ -33,6 +33,7 @@ class World {
       membership: Membership.bootstrap(toClusterId(1n), []),
       alarms: new Alarms(),
       features: new FeatureLevel(),
+      bumps: new RevisionBumps(),
       auth: new AuthStore(),
     });
   }

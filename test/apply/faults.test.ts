@@ -10,6 +10,7 @@ import {
   encodeCommand,
   encodeOperation,
   FeatureLevel,
+  RevisionBumps,
   type OperationResult,
 } from "../../src/apply/index.ts";
 import type { CommandKind } from "../../src/apply/command.ts";
@@ -80,6 +81,7 @@ class World {
       alarms: new Alarms(),
       auth: new AuthStore(),
       features: new FeatureLevel(),
+      bumps: new RevisionBumps(),
     };
     this.#applier = new Applier(parts, [this.#operation]);
   }

@@ -219,6 +219,10 @@ export class ModelStore implements Store {
     }
   }
 
+  skipTo(): Commit {
+    throw new Error("not part of this model");
+  }
+
   expectPuts(): void {}
 
   compactStep(): boolean {

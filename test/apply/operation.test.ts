@@ -7,6 +7,7 @@ import {
   encodeCommand,
   encodeOperation,
   FeatureLevel,
+  RevisionBumps,
 } from "../../src/apply/index.ts";
 import type { CommandResult, Operation } from "../../src/apply/index.ts";
 import { AuthStore } from "../../src/auth/index.ts";
@@ -60,6 +61,7 @@ class World {
       alarms,
       auth,
       features,
+      bumps: new RevisionBumps(),
     };
     this.applier = new Applier(parts, operations);
   }

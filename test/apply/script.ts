@@ -26,7 +26,7 @@ import {
   utf8,
 } from "../../src/base/index.ts";
 import { encodeCommand } from "../../src/apply/index.ts";
-import { Alarms, Applier, FeatureLevel, readTxn } from "../../src/apply/index.ts";
+import { Alarms, Applier, FeatureLevel, RevisionBumps, readTxn } from "../../src/apply/index.ts";
 import { AuthStore } from "../../src/auth/index.ts";
 import type { CommandKind, CommandResult, TxnOpResult } from "../../src/apply/index.ts";
 import { Lessor } from "../../src/lease/index.ts";
@@ -275,6 +275,7 @@ class ScriptRun {
     alarms: this.#alarms,
     auth: this.#auth,
     features: new FeatureLevel(),
+    bumps: new RevisionBumps(),
   });
   #term = 1;
   #index = 0;

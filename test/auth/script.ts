@@ -25,7 +25,14 @@ import {
 } from "../../src/base/index.ts";
 import type { Caller } from "../../src/base/index.ts";
 import { encodeCommand } from "../../src/apply/index.ts";
-import { Alarms, Applier, CallerRights, FeatureLevel, readTxn } from "../../src/apply/index.ts";
+import {
+  Alarms,
+  Applier,
+  CallerRights,
+  FeatureLevel,
+  RevisionBumps,
+  readTxn,
+} from "../../src/apply/index.ts";
 import type { CommandKind, CommandResult } from "../../src/apply/index.ts";
 import { AuthStore } from "../../src/auth/index.ts";
 import { Lessor } from "../../src/lease/index.ts";
@@ -165,6 +172,7 @@ class ScriptRun {
     membership: Membership.bootstrap(toClusterId(1n), []),
     alarms: new Alarms(),
     features: new FeatureLevel(),
+    bumps: new RevisionBumps(),
     auth: this.#auth,
   });
   #index = 0;

@@ -14,7 +14,7 @@ describe(`dead events (SEED=${seed})`, () => {
     const rng = new SeededRng(seed);
     const dead = new PositionSet(4 * 1024 * 1024);
     const expected = new Set<string>();
-    const highest = rng.below(2) === 0 ? 300 : 2 ** 39;
+    const highest = rng.below(2) === 0 ? 300 : 2 ** 44 - 1;
     const revision = (): number => highest - rng.below(300);
     const mistaken: string[] = [];
     const check = (at: number, sub: number): void => {

@@ -3,6 +3,7 @@
 
 import { expect, it } from "vitest";
 import { alarmsKey } from "../../src/apply/alarms.ts";
+import { revisionBumpKey } from "../../src/apply/revision-bumps.ts";
 import { authKey, roleRange, userRange } from "../../src/auth/auth-records.ts";
 import { compareBytes } from "../../src/base/index.ts";
 import { leaseRange } from "../../src/lease/lease-records.ts";
@@ -13,6 +14,7 @@ import { reservedFrom } from "../../src/storage/engine-records.ts";
 it("keeps what is rewritten between the newest events of both histories", () => {
   const rewritten = [
     alarmsKey,
+    revisionBumpKey,
     authKey,
     roleRange.from,
     userRange.from,

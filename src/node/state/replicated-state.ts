@@ -4,7 +4,15 @@
 
 import { CorruptionError, readU64, toLogIndex, toTerm, writeU64 } from "../../base/index.ts";
 import type { ConfState, LogIndex, Rng, SnapshotMeta, Term } from "../../base/index.ts";
-import { Alarms, alarmsKey, Applier, FeatureLevel, featureLevelKey } from "../../apply/index.ts";
+import {
+  Alarms,
+  alarmsKey,
+  Applier,
+  FeatureLevel,
+  featureLevelKey,
+  revisionBumpKey,
+  RevisionBumps,
+} from "../../apply/index.ts";
 import type { AnyOperation, BegunEntry, ReplicatedParts } from "../../apply/index.ts";
 import { authKey, AuthStore, roleRange, userRange } from "../../auth/index.ts";
 import { Lessor, leaseRange } from "../../lease/index.ts";
@@ -65,8 +73,8 @@ export interface StateOptions {
 
 /** Opens the state that `engine` holds, up to its applied index. */
 export async function openState(engine: Engine, options: StateOptions): Promise<OpenedState> {
-  const [applied, members, alarmRecord, authRecord, levelRecord] = await engine.getMany(
-    [appliedKey, membershipKey, alarmsKey, authKey, featureLevelKey],
+  const [applied, members, alarmRecord, authRecord, levelRecord, bumpRecord] = await engine.getMany(
+    [appliedKey, membershipKey, alarmsKey, authKey, featureLevelKey, revisionBumpKey],
     { isExact: true },
   );
   if (applied === undefined || members === undefined || applied.length < appliedBytes) {
@@ -97,7 +105,8 @@ export async function openState(engine: Engine, options: StateOptions): Promise<
     { ...storeOptions, ...dataRedo, ...dataCaching, records: dataRecords },
     budgetBeside(store, storeOptions.memoryBudgetBytes),
   );
-  const parts = { store, data, lessor, membership, alarms, auth, features };
+  const bumps = new RevisionBumps(bumpRecord);
+  const parts = { store, data, lessor, membership, alarms, auth, features, bumps };
   const hub = new WatchHub(store, {
     rng: options.rng,
     progressIntervalMs: options.progressNotifyIntervalMs,
@@ -169,6 +178,7 @@ export function takeCheckpoint(
     ...state.alarms.collectDirty(),
     ...state.auth.collectDirty(),
     ...state.features.collectDirty(),
+    ...state.bumps.collectDirty(),
     appliedRecord(index, term, state.applier.begun?.part),
   ];
   return { operations, meta: { index, term, conf: state.membership.confState } };

@@ -855,6 +855,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 33, name: "data_settings", jsonName: "dataSettings", property: "dataSettings", type: "quoratepb.DataSettings", repeated: false, oneof: "body" },
       { number: 34, name: "acl_change", jsonName: "aclChange", property: "aclChange", type: "quoratepb.AclChange", repeated: false, oneof: "body" },
       { number: 35, name: "acl_deletion", jsonName: "aclDeletion", property: "aclDeletion", type: "quoratepb.AclDeletion", repeated: false, oneof: "body" },
+      { number: 36, name: "revision_bump", jsonName: "revisionBump", property: "revisionBump", type: "quoratepb.RevisionBump", repeated: false, oneof: "body" },
     ],
   },
   "quoratepb.DataMaintenance": {
@@ -1049,6 +1050,23 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
     module: "storage",
     fields: [
       { number: 1, name: "level", jsonName: "level", property: "level", type: "uint32", repeated: false },
+    ],
+  },
+  "quoratepb.RevisionBump": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "requested_index", jsonName: "requestedIndex", property: "requestedIndex", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "keeps_revision", jsonName: "keepsRevision", property: "keepsRevision", type: "bool", repeated: false },
+      { number: 3, name: "wall_clock_ms", jsonName: "wallClockMs", property: "wallClockMs", type: "uint64", repeated: false, asNumber: true },
+    ],
+  },
+  "quoratepb.RevisionBumpRecord": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "requested_index", jsonName: "requestedIndex", property: "requestedIndex", type: "uint64", repeated: false, asNumber: true },
+      { number: 2, name: "keeps_revision", jsonName: "keepsRevision", property: "keepsRevision", type: "bool", repeated: false },
+      { number: 3, name: "done_index", jsonName: "doneIndex", property: "doneIndex", type: "uint64", repeated: false, asNumber: true },
+      { number: 4, name: "cas_offset", jsonName: "casOffset", property: "casOffset", type: "uint64", repeated: false, asNumber: true },
     ],
   },
   "quoratepb.OperationCall": {

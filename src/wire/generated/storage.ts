@@ -42,6 +42,7 @@ export interface Command {
     | { readonly kind: "dataSettings"; readonly value: DataSettings }
     | { readonly kind: "aclChange"; readonly value: AclChange }
     | { readonly kind: "aclDeletion"; readonly value: AclDeletion }
+    | { readonly kind: "revisionBump"; readonly value: RevisionBump }
     | undefined;
 }
 
@@ -82,6 +83,7 @@ const commandFields: KnownFields = {
     33: "DataSettings",
     34: "AclChange",
     35: "AclDeletion",
+    36: "RevisionBump",
   },
 };
 
@@ -103,6 +105,12 @@ export const Command = {
     return sharedWriter.finish();
   },
   encodeTo(message: Command, writer: Writer): void {
+    if (message.body?.kind === "revisionBump") {
+      const mark = writer.mark();
+      RevisionBump.encodeTo(message.body.value, writer);
+      writer.lengthSince(mark);
+      writer.tag(290);
+    }
     if (message.body?.kind === "aclDeletion") {
       const mark = writer.mark();
       AclDeletion.encodeTo(message.body.value, writer);
@@ -494,6 +502,12 @@ export const Command = {
         case 282: {
           const outer = reader.enter();
           body = { kind: "aclDeletion", value: AclDeletion.decodeFrom(reader) };
+          reader.leave(outer);
+          break;
+        }
+        case 290: {
+          const outer = reader.enter();
+          body = { kind: "revisionBump", value: RevisionBump.decodeFrom(reader) };
           reader.leave(outer);
           break;
         }
@@ -2397,6 +2411,159 @@ export const FeatureLevelRecord = {
       }
     }
     return { level };
+  },
+};
+
+/** quoratepb.RevisionBump */
+export interface RevisionBump {
+  readonly requestedIndex: number;
+  readonly keepsRevision: boolean;
+  readonly wallClockMs: number;
+}
+
+const revisionBumpFields: KnownFields = {
+  message: "RevisionBump",
+  names: {
+    1: "RequestedIndex",
+    2: "KeepsRevision",
+    3: "WallClockMs",
+  },
+};
+
+export const RevisionBump = {
+  create(partial: Partial<RevisionBump> = {}): RevisionBump {
+    return {
+      requestedIndex: partial.requestedIndex ?? 0,
+      keepsRevision: partial.keepsRevision ?? false,
+      wallClockMs: partial.wallClockMs ?? 0,
+    };
+  },
+  encode(message: RevisionBump): Uint8Array {
+    sharedWriter.begin();
+    RevisionBump.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: RevisionBump, writer: Writer): void {
+    if (message.wallClockMs !== 0) {
+      writer.uint64(message.wallClockMs);
+      writer.tag(24);
+    }
+    if (message.keepsRevision) {
+      writer.bool(message.keepsRevision);
+      writer.tag(16);
+    }
+    if (message.requestedIndex !== 0) {
+      writer.uint64(message.requestedIndex);
+      writer.tag(8);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): RevisionBump {
+    return RevisionBump.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): RevisionBump {
+    let requestedIndex: RevisionBump["requestedIndex"] = 0;
+    let keepsRevision: RevisionBump["keepsRevision"] = false;
+    let wallClockMs: RevisionBump["wallClockMs"] = 0;
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 8:
+          requestedIndex = reader.uint64();
+          break;
+        case 16:
+          keepsRevision = reader.bool();
+          break;
+        case 24:
+          wallClockMs = reader.uint64();
+          break;
+        default:
+          reader.unknown(tag, revisionBumpFields);
+      }
+    }
+    return { requestedIndex, keepsRevision, wallClockMs };
+  },
+};
+
+/** quoratepb.RevisionBumpRecord */
+export interface RevisionBumpRecord {
+  readonly requestedIndex: number;
+  readonly keepsRevision: boolean;
+  readonly doneIndex: number;
+  readonly casOffset: number;
+}
+
+const revisionBumpRecordFields: KnownFields = {
+  message: "RevisionBumpRecord",
+  names: {
+    1: "RequestedIndex",
+    2: "KeepsRevision",
+    3: "DoneIndex",
+    4: "CasOffset",
+  },
+};
+
+export const RevisionBumpRecord = {
+  create(partial: Partial<RevisionBumpRecord> = {}): RevisionBumpRecord {
+    return {
+      requestedIndex: partial.requestedIndex ?? 0,
+      keepsRevision: partial.keepsRevision ?? false,
+      doneIndex: partial.doneIndex ?? 0,
+      casOffset: partial.casOffset ?? 0,
+    };
+  },
+  encode(message: RevisionBumpRecord): Uint8Array {
+    sharedWriter.begin();
+    RevisionBumpRecord.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: RevisionBumpRecord, writer: Writer): void {
+    if (message.casOffset !== 0) {
+      writer.uint64(message.casOffset);
+      writer.tag(32);
+    }
+    if (message.doneIndex !== 0) {
+      writer.uint64(message.doneIndex);
+      writer.tag(24);
+    }
+    if (message.keepsRevision) {
+      writer.bool(message.keepsRevision);
+      writer.tag(16);
+    }
+    if (message.requestedIndex !== 0) {
+      writer.uint64(message.requestedIndex);
+      writer.tag(8);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): RevisionBumpRecord {
+    return RevisionBumpRecord.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): RevisionBumpRecord {
+    let requestedIndex: RevisionBumpRecord["requestedIndex"] = 0;
+    let keepsRevision: RevisionBumpRecord["keepsRevision"] = false;
+    let doneIndex: RevisionBumpRecord["doneIndex"] = 0;
+    let casOffset: RevisionBumpRecord["casOffset"] = 0;
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 8:
+          requestedIndex = reader.uint64();
+          break;
+        case 16:
+          keepsRevision = reader.bool();
+          break;
+        case 24:
+          doneIndex = reader.uint64();
+          break;
+        case 32:
+          casOffset = reader.uint64();
+          break;
+        default:
+          reader.unknown(tag, revisionBumpRecordFields);
+      }
+    }
+    return { requestedIndex, keepsRevision, doneIndex, casOffset };
   },
 };
 
