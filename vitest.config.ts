@@ -12,7 +12,7 @@ const system = [
   "test/{package,recipes,terminal}/**/*.test.ts",
   "test/cli/{check-data,offline}.test.ts",
   "test/client/{security,users}.test.ts",
-  "test/ctl/{backup,cluster,etcdctl-beside,redis-import*,secure,terminal,tls,users,waiting}.test.ts",
+  "test/ctl/{backup*,cluster,etcdctl-beside,redis-import*,secure,terminal,tls,users,waiting}.test.ts",
   "test/grpc/{fuzz,interop,soak}.test.ts",
   "test/mvcc/{altered-records,bounds,corruption,model}.test.ts",
   "test/{apply/differential,node/fault-matrix,sdk/faults,sim/checkers,watch/model}.test.ts",

@@ -1,4 +1,4 @@
-// quoratectl backup: what is kept, checked and removed, in a directory and in S3's protocol.
+// quoratectl backup: what is kept, checked and removed, and which member gives it.
 
 import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -9,11 +9,12 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { Client } from "../../src/client/index.ts";
 import { Quorate } from "../../src/sdk/index.ts";
+import { AlarmRequestAlarmAction, AlarmType } from "../../src/wire/index.ts";
 import { control, printed, RunningControl } from "../support/control.ts";
-import { ClusterProcesses } from "../support/processes.ts";
+import { ClusterProcesses, type MemberProcess } from "../support/processes.ts";
 import { commandOf } from "./running.ts";
-import { S3Server } from "./s3-server.ts";
 
 let directory: string;
 let cluster: ClusterProcesses;
@@ -26,7 +27,7 @@ beforeAll(async () => {
   at = `--endpoints=127.0.0.1:1,${cluster.endpoints[0]}`;
   const store = new Quorate({ endpoints: cluster.endpoints });
   await store.put("kept", "safe");
-  // More than one part of an upload.
+  // Far more than an empty cluster has.
   for (let i = 0; i < 10; i++) {
     await store.put(`large/${i}`, randomBytes(500_000).toString("hex"));
   }
@@ -83,7 +84,7 @@ test("a schedule keeps the newest backups in a directory, and leaves other files
   expect([2, 3]).toContain(listed.length);
 }, 120_000);
 
-test("a clock that was ahead neither ends the schedule nor removes new backups", async () => {
+test("a clock that was ahead neither ends the schedule nor makes an old backup the newest", async () => {
   const place = join(directory, "ahead");
   const later = "quorate-2999-01-01T00-00-00Z.db";
   await mkdir(place);
@@ -94,8 +95,10 @@ test("a clock that was ahead neither ends the schedule nor removes new backups",
     .toBeGreaterThanOrEqual(2);
   running.kill("SIGTERM");
   await running.end();
-  const newest = running.out.match(/(?<=^Saved )\S+/gm)?.at(-1);
-  expect((await readdir(place)).sort()).toEqual([newest, later]);
+  const newest = running.out.match(/(?<=^Saved )\S+/gm)?.slice(-2);
+  expect((await readdir(place)).sort()).toEqual(newest);
+  const fetched = await printed(["backup", "fetch", place, join(directory, "ahead.db")]);
+  expect(fetched).toContain(`Fetched ${newest?.[1]} `);
 }, 120_000);
 
 test("backups of an emptied cluster do not push out the last one with its data", async () => {
@@ -104,7 +107,6 @@ test("backups of an emptied cluster do not push out the last one with its data",
   const save = async (endpoints: string, day: number): Promise<string> => {
     const { exit, out, err } = await control([endpoints, "backup", "save", place, "--keep=2"]);
     expect(exit).toBe(0);
-    // Those of one second would have the same name.
     await rename(join(place, out.split(" ")[1] ?? ""), join(place, names[day] ?? ""));
     return err;
   };
@@ -124,57 +126,6 @@ test("backups of an emptied cluster do not push out the last one with its data",
   await save(at, 4);
   expect((await readdir(place)).sort()).toEqual(names.slice(3));
 }, 120_000);
-
-test("a backup in S3 is read back, listed by pages, fetched and restored", async () => {
-  await using server = await S3Server.start();
-  const env = server.environment;
-  const place = "s3://backups/the cluster+1/nightly";
-  const old = ["01", "02", "03"].map((day) => `quorate-2026-01-${day}T00-00-00Z.db`);
-  for (const name of [...old, "others"]) {
-    server.objects.set(`the cluster+1/nightly/${name}`, Buffer.from("old"));
-  }
-  const out = await printed([at, "backup", "save", place, "--keep=2"], { env });
-  expect(out).toContain(`Removed ${old[0]}\nRemoved ${old[1]}\n`);
-  expect(server.calls.filter((call) => call === "PUT part").length).toBeGreaterThan(1);
-  const listed = (await printed(["backup", "list", place], { env })).trim().split("\n");
-  expect(listed).toHaveLength(2);
-  expect(listed[0]).toContain(old[2]);
-  expect(server.objects.has("the cluster+1/nightly/others")).toBe(true);
-  const file = join(directory, "fetched.db");
-  expect(await printed(["backup", "fetch", place, file], { env })).toContain("revision");
-  await expectRestorable(file);
-  // What was altered since is refused.
-  const [newest = ""] = [...server.objects.keys()]
-    .filter((key) => /nightly.quorate-(?!2026-01)/.test(key))
-    .sort();
-  const altered = server.objects.get(newest) ?? Buffer.alloc(0);
-  altered[altered.length / 2 - 16] = 255 - (altered[altered.length / 2 - 16] ?? 0);
-  const refused = await control(["backup", "fetch", place, join(directory, "bad.db")], { env });
-  expect(refused).toMatchObject({ exit: 6 });
-}, 120_000);
-
-test("a backup that was not stored as sent is no backup, and removes none", async () => {
-  await using server = await S3Server.start();
-  server.damages = true;
-  const key = "quorate-2026-01-01T00-00-00Z.db";
-  server.objects.set(key, Buffer.from("old"));
-  const save = [at, "backup", "save", "s3://backups", "--keep=1"];
-  const { exit, err } = await control(save, { env: server.environment });
-  expect([exit, err]).toEqual([6, expect.stringContaining("was not stored as it was sent")]);
-  expect([...server.objects.keys()]).toEqual([key]);
-  server.damages = false;
-  server.isUnreadable = true;
-  const unread = await control(save, { env: server.environment });
-  expect(unread).toMatchObject({ exit: 6, err: expect.stringContaining("AccessDenied") });
-  expect([...server.objects.keys()]).toEqual([key]);
-  const wrong = { ...server.environment, AWS_SECRET_ACCESS_KEY: "wrong" };
-  const denied = await control(["backup", "list", "s3://backups"], { env: wrong });
-  expect(denied).toMatchObject({ exit: 6, out: "" });
-  expect(denied.err).toContain("SignatureDoesNotMatch");
-  const nobody = { ...server.environment, AWS_ACCESS_KEY_ID: "" };
-  const unnamed = await control(["backup", "list", "s3://backups"], { env: nobody });
-  expect(unnamed.err).toContain("AWS_ACCESS_KEY_ID");
-});
 
 test("without a member there is no backup, and nothing is left behind", async () => {
   const place = join(directory, "none");
@@ -198,7 +149,7 @@ test("an interrupt ends the wait for a snapshot that is still being made", async
   await once(silent, "listening");
   const { port } = silent.address() as AddressInfo;
   const place = await mkdtemp(join(directory, "interrupted-"));
-  const save = ["snapshot", "save", join(place, "backup.db")];
+  const save = ["snapshot", "save", "--without-quorum", join(place, "backup.db")];
   using running = new RunningControl([`--endpoints=127.0.0.1:${port}`, ...save]);
   await once(silent, "stream");
   running.kill("SIGINT");
@@ -208,32 +159,50 @@ test("an interrupt ends the wait for a snapshot that is still being made", async
   expect(await readdir(place)).toEqual([]);
 });
 
-test("a member that is cut off gives the backup last, and then none is removed", async () => {
-  await using two = await ClusterProcesses.start(2);
-  await two.members[1]?.stop("SIGKILL");
-  const [alone = "", well = ""] = [two.endpoints[0], cluster.endpoints[0]];
-  // Until its lease on reading has ended.
+test("after a majority has died, the survivor's older state is saved only if a flag asks", async () => {
+  await using three = await ClusterProcesses.start(3);
+  const [lagging, ...others] = three.members as [MemberProcess, ...MemberProcess[]];
+  const place = join(directory, "majority");
+  const all = `--endpoints=${three.endpoints.join()}`;
+  const save = [all, "backup", "save", place, "--keep=1"];
+  await lagging.stop();
+  await printed([`--endpoints=${others[0]?.endpoint}`, "put", "latest", "write"]);
+  expect(await printed(save)).toContain("revision 2,");
+  const kept = await readdir(place);
+  await Promise.all(others.map((member) => member.stop("SIGKILL")));
+  void lagging.start().catch(() => undefined);
+  const alone = `--endpoints=${lagging.endpoint}`;
   await expect
-    .poll(
-      async () =>
-        (await control([`--endpoints=${alone}`, "--command-timeout=1s", "get", "a"])).exit,
-      { timeout: 20_000 },
-    )
-    .not.toBe(0);
-  const place = join(directory, "cut-off");
+    .poll(async () => (await control([alone, "endpoint", "status"])).exit, { timeout: 60_000 })
+    .toBe(0);
+  const refusal = expect.stringMatching(/not in touch with a majority.*--without-quorum/s);
+  expect(await control([...save, "--command-timeout=2s"])).toMatchObject({ exit: 1, err: refusal });
+  expect(await readdir(place)).toEqual(kept);
+  const file = join(directory, "rescued.db");
+  expect(await printed(["backup", "fetch", place, file])).toContain("revision 2\n");
+  const rescue = [alone, "--command-timeout=2s", "snapshot", "save", file];
+  expect(await control(rescue)).toMatchObject({ exit: 1, err: refusal });
+  expect(await printed(["snapshot", "status", file, "-w=json"])).toContain('"revision":2,');
+  await printed([...rescue, "--without-quorum"]);
+  expect(await printed(["snapshot", "status", file, "-w=json"])).toContain('"revision":0,');
+}, 120_000);
+
+test("neither a member with a CORRUPT alarm nor endpoints of two clusters give a backup", async () => {
+  await using other = await ClusterProcesses.start(1);
+  const place = join(directory, "unfit");
   const save = (...endpoints: string[]): ReturnType<typeof control> =>
-    control([
-      `--endpoints=${endpoints.join()}`,
-      "--command-timeout=2s",
-      "backup",
-      "save",
-      place,
-      "--keep=1",
-    ]);
-  expect((await save(alone, well)).out).toContain("revision 12,");
-  const stale = await save(alone);
-  expect(stale).toMatchObject({ exit: 0, err: expect.stringContaining("may lack the latest") });
-  expect(await readdir(place)).toHaveLength(2);
+    control([`--endpoints=${endpoints.join()}`, "backup", "save", place]);
+  expect((await save(...other.endpoints, ...cluster.endpoints)).err).toContain(
+    "different clusters",
+  );
+  const [endpoint = ""] = other.endpoints;
+  const client = new Client({ endpoints: [endpoint] });
+  onTestFinished(() => client.close());
+  const { header } = await client.status(endpoint);
+  const action = AlarmRequestAlarmAction.ACTIVATE;
+  await client.alarm({ action, alarm: AlarmType.CORRUPT, memberId: header?.memberId ?? 0n });
+  expect((await save(endpoint)).err).toContain("has a CORRUPT alarm");
+  expect(await readdir(place)).toEqual([]);
 }, 60_000);
 
 test("a file that cannot be written to its end is a failure, and an altered one too", async () => {

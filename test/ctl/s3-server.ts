@@ -1,9 +1,10 @@
 // A small S3 server in memory, on loopback. It checks requests as S3 does: the signature (version
-// 4), the time, the digest of the body, the sizes and the list of an upload's parts.
+// 4), the time, the digest and checksum of the body, the sizes and the list of an upload's parts.
 
 import { createHash, createHmac } from "node:crypto";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
+import { crc32 } from "node:zlib";
 
 export const accessKey = "AKIDEXAMPLE";
 export const secretKey = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY";
@@ -34,23 +35,36 @@ interface Reply {
   readonly status?: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array;
+  readonly isCut?: true;
 }
+
+/** A status, a download that breaks off or has a wrong bit, or an answer that is not S3's. */
+export type Fault = 403 | 503 | "cut" | "flip" | "garbage";
 
 export class S3Server implements AsyncDisposable {
   readonly objects = new Map<string, Buffer>();
-  /** "PUT", or "PUT part" for a part of an upload, in the order in which they came. */
+  /** "LIST", a method, or a method and " part" within an upload, in the order of arrival. */
   readonly calls: string[] = [];
   /** Changes what is stored from now on, as a faulty disk would. */
   damages = false;
-  /** Refuses to read objects from now on. */
-  isUnreadable = false;
+  /** What goes wrong with a call; `count` is its number among those of its kind, from 1. */
+  fault: (call: string, count: number) => Fault | undefined = () => undefined;
+  /** Of all parts that have arrived. */
+  readonly partSizes: number[] = [];
+  /** The session tokens that were given out for a role, and those that requests had. */
+  readonly tokens = { issued: 0, used: new Set<string>() };
   readonly #uploads = new Map<string, Map<number, Buffer>>();
   readonly #server: Server;
 
   private constructor() {
     this.#server = createServer((request, response) => {
-      void this.#answer(request).then(({ status = 200, headers = {}, body = "" }) => {
-        response.writeHead(status, headers).end(request.method === "HEAD" ? "" : body);
+      void this.#answer(request).then(({ status = 200, headers = {}, body = "", isCut }) => {
+        response.writeHead(status, { "content-length": Buffer.byteLength(body), ...headers });
+        if (isCut) {
+          response.write(body.slice(0, 100), () => response.destroy());
+        } else {
+          response.end(body);
+        }
       });
     });
   }
@@ -65,8 +79,17 @@ export class S3Server implements AsyncDisposable {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
+  /**
+   * For a process of its own, since the SDK reads `process.env`. It takes back whatever AWS's
+   * variables say on this machine, so that the SDK reaches nothing but this server.
+   */
   get environment(): Record<string, string> {
+    const inherited = Object.keys(process.env).filter((name) => name.startsWith("AWS_"));
     return {
+      ...Object.fromEntries(inherited.map((name) => [name, ""])),
+      AWS_EC2_METADATA_DISABLED: "true",
+      AWS_CONFIG_FILE: "/dev/null",
+      AWS_SHARED_CREDENTIALS_FILE: "/dev/null",
       AWS_ACCESS_KEY_ID: accessKey,
       AWS_SECRET_ACCESS_KEY: secretKey,
       AWS_REGION: region,
@@ -87,13 +110,53 @@ export class S3Server implements AsyncDisposable {
     try {
       const body = Buffer.concat(chunks);
       const url = new URL(request.url ?? "", this.url);
+      if (url.pathname === "/role") {
+        return { body: this.#issueToken() };
+      }
       checkSignature(request, url, body);
-      return this.#serve(request.method ?? "", url, body);
+      checkChecksum(request, body);
+      this.tokens.used.add(String(request.headers["x-amz-security-token"]));
+      return this.#serveWithFaults(request.method ?? "", url, body);
     } catch (error) {
       const { status, code } = error instanceof Refusal ? error : new Refusal(500, String(error));
       const text = `<Error><Code>${code}</Code><Message>refused: ${code}</Message></Error>`;
       return { status, body: text };
     }
+  }
+
+  /** As the agent of a container does. The SDK renews what expires within five minutes. */
+  #issueToken(): string {
+    return JSON.stringify({
+      AccessKeyId: accessKey,
+      SecretAccessKey: secretKey,
+      Token: `token-${++this.tokens.issued}`,
+      Expiration: new Date(Date.now() + 60_000),
+    });
+  }
+
+  #serveWithFaults(method: string, url: URL, body: Buffer): Reply {
+    const query = url.searchParams;
+    const call = query.has("list-type")
+      ? "LIST"
+      : query.has("uploadId")
+        ? `${method} part`
+        : method;
+    this.calls.push(call);
+    if (call === "PUT part") {
+      this.partSizes.push(body.length);
+    }
+    const fault = this.fault(call, this.calls.filter((each) => each === call).length);
+    if (typeof fault === "number") {
+      throw new Refusal(fault, fault === 403 ? "AccessDenied" : "SlowDown");
+    }
+    if (fault === "garbage") {
+      return { body: "<html><p>Please sign in" };
+    }
+    const reply = this.#serve(method, url, body);
+    if (fault === "flip") {
+      return { body: flipped(reply.body as Buffer, this.calls.length) };
+    }
+    return fault === "cut" ? { ...reply, isCut: true } : reply;
   }
 
   #serve(method: string, url: URL, body: Buffer): Reply {
@@ -104,7 +167,6 @@ export class S3Server implements AsyncDisposable {
     const key = rest.join("/");
     const query = url.searchParams;
     const uploadId = query.get("uploadId");
-    this.calls.push(uploadId === null ? method : `${method} part`);
     if (method === "GET" && key === "") {
       return { body: this.#list(query) };
     }
@@ -119,6 +181,9 @@ export class S3Server implements AsyncDisposable {
       const parts = this.#uploads.get(uploadId);
       if (parts === undefined) {
         throw new Refusal(404, "NoSuchUpload");
+      }
+      if (method === "DELETE") {
+        return { status: 204 };
       }
       if (method === "PUT") {
         parts.set(Number(query.get("partNumber")), body);
@@ -137,9 +202,6 @@ export class S3Server implements AsyncDisposable {
       this.objects.delete(key);
       return { status: 204 };
     }
-    if (this.isUnreadable) {
-      throw new Refusal(403, "AccessDenied");
-    }
     if (found === undefined) {
       throw new Refusal(404, "NoSuchKey");
     }
@@ -147,11 +209,7 @@ export class S3Server implements AsyncDisposable {
   }
 
   #store(key: string, body: Buffer): string {
-    const stored = Buffer.from(body);
-    if (this.damages) {
-      stored[100] = (stored[100] ?? 0) ^ 1;
-    }
-    this.objects.set(key, stored);
+    this.objects.set(key, this.damages ? flipped(body, 100) : body);
     return etagOf(body);
   }
 
@@ -176,15 +234,29 @@ export class S3Server implements AsyncDisposable {
   }
 }
 
+function flipped(bytes: Buffer, at: number): Buffer {
+  const copy = Buffer.from(bytes);
+  copy[at] = (copy[at] ?? 0) ^ 1;
+  return copy;
+}
+
+/** A bucket with Object Lock takes no data without one. */
+function checkChecksum({ method, headers }: IncomingMessage, body: Buffer): void {
+  const given = Buffer.from(String(headers["x-amz-checksum-crc32"] ?? ""), "base64");
+  if (method === "PUT" && (given.length !== 4 || given.readUInt32BE() !== crc32(body))) {
+    throw new Refusal(400, "InvalidRequest");
+  }
+}
+
 function etagOf(body: Uint8Array): string {
   return `"${createHash("md5").update(body).digest("hex")}"`;
 }
 
 /** The parts that the request names, in its order, as S3 joins them. */
 function joined(parts: ReadonlyMap<number, Buffer>, request: string): Buffer {
-  const named = [
-    ...request.matchAll(/<PartNumber>(\d+)<\/PartNumber>\s*<ETag>([^<]+)<\/ETag>/g),
-  ].map(([, number, etag]) => {
+  const named = [...request.matchAll(/<Part>(.*?)<\/Part>/gs)].map(([, fields = ""]) => {
+    const number = /<PartNumber>(\d+)</.exec(fields)?.[1];
+    const etag = /<ETag>([^<]+)</.exec(fields)?.[1]?.replaceAll("&quot;", "");
     const part = parts.get(Number(number));
     if (part === undefined || !etagOf(part).includes(etag?.replaceAll('"', "") ?? "none")) {
       throw new Refusal(400, "InvalidPart");

@@ -81,7 +81,7 @@ test("restore makes a directory that a server starts on", async () => {
     `--initial-cluster=${name}=${url}`,
     `--initial-advertise-peer-urls=${url}`,
   );
-  expect(printed).toMatch(/^Restored .* at revision \d+\n$/);
+  expect(printed).toMatch(/^Restored .* at revision \d+; the cluster bumps it when it starts\n$/);
   await member.start();
   const get = (endpoint: string | undefined): Promise<string> =>
     quoratectl(`--endpoints=${endpoint}`, "get", "key/", "key0");

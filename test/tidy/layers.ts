@@ -73,7 +73,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   ctl: {
     level: 8,
     folders: ["base", "wire", "client", "tls", "redis", "server"],
-    packages: ["node", "yargs"],
+    packages: ["node", "yargs", "@aws-sdk/client-s3", "@aws-sdk/lib-storage"],
   },
   testing: { level: 8, folders: ["base", "peer", "storage", "server"], packages: ["node"] },
   cli: {

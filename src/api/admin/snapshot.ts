@@ -5,6 +5,7 @@
 // made at a time, and a backup whose client has disconnected is abandoned.
 
 import { createHash } from "node:crypto";
+import { noMember, QuorateError, system } from "../../base/index.ts";
 import type { StreamCall } from "../../grpc/index.ts";
 import type { Backup } from "../../node/handle.ts";
 import { SnapshotRequest, SnapshotResponse } from "../../wire/index.ts";
@@ -35,6 +36,7 @@ export function snapshot(api: ApiContext, turns: Turns, call: StreamCall): Promi
 async function send(api: ApiContext, call: StreamCall, bytes: Uint8Array): Promise<void> {
   SnapshotRequest.decode(bytes);
   const startedMs = api.clock.monotonicMs();
+  await catchUp(api);
   const backup = await api.handle.backup(
     api.callerOf(call),
     api.options.storageVersion,
@@ -48,6 +50,23 @@ async function send(api: ApiContext, call: StreamCall, bytes: Uint8Array): Promi
   const elapsedMs = Math.round(api.clock.monotonicMs() - startedMs);
   const fields = { sizeBytes: backup.sizeBytes, elapsedMs };
   api.logger.info(fields, call.cancelled ? "sending of a snapshot broke off" : "sent a snapshot");
+}
+
+/**
+ * A member that lags first applies what was acknowledged. One that is cut off gives what it has, as
+ * in etcd: that is how data is rescued after a majority has died.
+ */
+async function catchUp({ handle, logger }: ApiContext): Promise<void> {
+  try {
+    if (handle.standing.leader !== noMember) {
+      return await handle.read(system, true, () => {});
+    }
+  } catch (error) {
+    if (!(error instanceof QuorateError)) {
+      throw error;
+    }
+  }
+  logger.warn({}, "a snapshot is requested without a quorum, and may lack the latest writes");
 }
 
 async function sendFile(api: ApiContext, call: StreamCall, backup: Backup): Promise<void> {

@@ -15,6 +15,8 @@ export class DirectoryStore implements BackupStore {
     this.#directory = directory;
   }
 
+  [Symbol.dispose](): void {}
+
   async list(): Promise<readonly StoredBackup[]> {
     const names = await readdir(this.#directory).catch((error: NodeJS.ErrnoException) => {
       if (error.code === "ENOENT") {

@@ -1,142 +1,191 @@
-// Backups in a bucket of an S3-compatible storage, by a package that is loaded on demand
-// (docs/decisions/s3-client.md). Credentials come from the variables that AWS' own tools read.
+// Backups in a bucket of an S3-compatible storage, by AWS's SDK (docs/decisions/s3-client.md). The
+// SDK is an optional dependency, so only a dynamic import may name this file.
 
 import { createHash } from "node:crypto";
+import { addAbortListener } from "node:events";
 import { createReadStream, createWriteStream } from "node:fs";
-import { mkdtemp, rm, stat } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { Readable } from "node:stream";
-import type { ReadableStream } from "node:stream/web";
+import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import type { Environment } from "../command-line/context.ts";
-import { CommandError, exitCodes } from "../command-line/failure.ts";
-import { type BackupStore, backupTimeMs, byName, type StoredBackup } from "./backup-store.ts";
+import {
+  DeleteObjectCommand,
+  GetObjectCommand,
+  paginateListObjectsV2,
+  S3Client,
+  S3ServiceException,
+} from "@aws-sdk/client-s3";
+import { Upload } from "@aws-sdk/lib-storage";
+import { CommandError, exitCodes, systemText } from "../command-line/failure.ts";
+import {
+  type BackupStore,
+  backupTimeMs,
+  byName,
+  FailureAfterSave,
+  type StoredBackup,
+} from "./backup-store.ts";
 
-/** Not a literal type, so that everything compiles where the package was left out. */
-const packageName: string = "@bradenmacdonald/s3-lite-client";
-/** Four parts are in memory at a time. Files of more than 10,000 parts get larger ones. */
-const partBytes = 8 * 1024 * 1024;
-
-/** What is used of the package's client. */
-interface S3Client {
-  listObjects(options: { prefix: string }): AsyncIterable<{ key: string; size: number }>;
-  putObject(
-    key: string,
-    body: ReadableStream,
-    options: { size: number; partSize: number },
-  ): Promise<unknown>;
-  getObject(key: string): Promise<Response>;
-  deleteObject(key: string): Promise<void>;
-}
-
-interface S3Package {
-  readonly S3Client: new (options: Readonly<Record<string, string>>) => S3Client;
-}
+/** By default the SDK waits for ever, and a storage that hangs would end the schedule. */
+const timeouts = { connectionTimeout: 10_000, socketTimeout: 120_000 };
+/** The SDK repeats a request, but not the download of a body that breaks off. */
+const downloadAttempts = 3;
 
 export interface S3Place {
-  /** s3://bucket/prefix */
-  readonly url: string;
-  /** Empty for what the environment says, and AWS otherwise. */
+  readonly bucket: string;
+  /** Empty, or with a slash at its end. */
+  readonly prefix: string;
+  /** Empty for what AWS's configuration says; so is `region`. */
   readonly endpoint: string;
   readonly region: string;
 }
 
 export class S3Store implements BackupStore {
   readonly #client: S3Client;
-  /** Empty, or with a slash at its end. */
-  readonly #prefix: string;
+  readonly #place: S3Place;
+  readonly #stop: AbortSignal;
 
-  private constructor(client: S3Client, prefix: string) {
-    this.#client = client;
-    this.#prefix = prefix;
+  constructor(place: S3Place, stop: AbortSignal) {
+    const { endpoint, region } = place;
+    let found: Promise<string> | undefined;
+    this.#client = new S3Client({
+      ...(endpoint === "" ? {} : { endpoint }),
+      region: region || (() => (found ??= configuredRegion())),
+      // Every S3-compatible storage knows it, and needs no name in the DNS for a bucket.
+      forcePathStyle: true,
+      requestHandler: timeouts,
+    });
+    this.#place = place;
+    this.#stop = stop;
   }
 
-  static async open(place: S3Place, environment: Environment): Promise<S3Store> {
-    const [, bucket, path = ""] = /^s3:\/\/([^/]+)(?:\/(.*))?$/.exec(place.url) ?? [];
-    if (bucket === undefined) {
-      throw new CommandError(exitCodes.badArguments, `${place.url} names no bucket`);
-    }
-    const accessKey = environment["AWS_ACCESS_KEY_ID"] ?? "";
-    const secretKey = environment["AWS_SECRET_ACCESS_KEY"] ?? "";
-    if (accessKey === "" || secretKey === "") {
-      throw new CommandError(
-        exitCodes.badArguments,
-        "backups to S3 need AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment",
+  [Symbol.dispose](): void {
+    this.#client.destroy();
+  }
+
+  list(): Promise<readonly StoredBackup[]> {
+    const { bucket, prefix } = this.#place;
+    return this.#attempt("list", "", async () => {
+      const found: StoredBackup[] = [];
+      const pages = paginateListObjectsV2(
+        { client: this.#client },
+        { Bucket: bucket, Prefix: prefix },
+        { abortSignal: this.#stop },
       );
-    }
-    const region = place.region || environment["AWS_REGION"] || "us-east-1";
-    const endPoint =
-      place.endpoint ||
-      environment["AWS_ENDPOINT_URL_S3"] ||
-      environment["AWS_ENDPOINT_URL"] ||
-      `https://s3.${region}.amazonaws.com`;
-    const sessionToken = environment["AWS_SESSION_TOKEN"];
-    const { S3Client: PackageClient } = await loadPackage();
-    try {
-      const client = new PackageClient({
-        ...{ endPoint, region, bucket, accessKey, secretKey },
-        ...(sessionToken === undefined ? {} : { sessionToken }),
-      });
-      const folder = path.replace(/\/+$/, "");
-      return new S3Store(client, folder === "" ? "" : `${folder}/`);
-    } catch (error) {
-      throw new CommandError(exitCodes.badArguments, (error as Error).message);
-    }
-  }
-
-  async list(): Promise<readonly StoredBackup[]> {
-    const found: StoredBackup[] = [];
-    for await (const { key, size } of this.#client.listObjects({ prefix: this.#prefix })) {
-      const name = key.slice(this.#prefix.length);
-      if (backupTimeMs(name) !== undefined) {
-        found.push({ name, sizeBytes: size });
+      for await (const { Contents = [] } of pages) {
+        for (const { Key = "", Size = 0 } of Contents) {
+          found.push({ name: Key.slice(prefix.length), sizeBytes: Size });
+        }
       }
-    }
-    return found.sort(byName);
+      return found.filter(({ name }) => backupTimeMs(name) !== undefined).sort(byName);
+    });
   }
 
   async prepare(name: string): Promise<string> {
     return join(await mkdtemp(join(tmpdir(), "quorate-backup-")), name);
   }
 
-  /** The object is read back: what cannot be read is no backup. */
+  /** The object is read back, and removed only if it is proven to differ. */
   async keep(name: string, path: string): Promise<void> {
-    const { size } = await stat(path);
-    const key = this.#prefix + name;
-    const body = Readable.toWeb(createReadStream(path));
-    await this.#client.putObject(key, body, { size, partSize: partBytes });
-    try {
-      const [sent, stored] = await Promise.all([
-        digestOf(createReadStream(path)),
-        this.#read(name).then(digestOf),
-      ]);
-      if (sent !== stored) {
-        throw new CommandError(exitCodes.io, `${key} was not stored as it was sent`);
+    await this.#attempt("upload", name, () => this.#upload(name, path));
+    const isDamaged = await this.#attempt("read back", name, async () => {
+      const sent = await digestOf(createReadStream(path));
+      const stored = await this.#download(name, digestOf);
+      // The damage may have happened on the way back.
+      const again = stored === sent ? sent : await this.#download(name, digestOf);
+      if (again !== sent && again !== stored) {
+        throw new Error("two downloads differ from it, and from each other");
       }
-    } catch (error) {
-      await this.remove(name).catch(() => undefined);
-      throw error;
+      return again !== sent;
+    }).catch((error: CommandError) => {
+      throw new FailureAfterSave(`${error.message}. It is kept, and no older backup is removed`);
+    });
+    if (isDamaged) {
+      const left = await this.remove(name).then(
+        () => "",
+        (error: CommandError) => `; ${error.message}`,
+      );
+      throw new CommandError(
+        exitCodes.io,
+        `${this.#url(name)} was not stored as it was sent${left}`,
+      );
     }
-    await this.discard(path);
   }
 
   discard(path: string): Promise<void> {
     return rm(dirname(path), { recursive: true, force: true });
   }
 
-  async fetch(name: string, path: string): Promise<void> {
-    await pipeline(await this.#read(name), createWriteStream(path, { mode: 0o600 }));
+  fetch(name: string, path: string): Promise<void> {
+    const write = (body: Readable): Promise<void> =>
+      pipeline(body, createWriteStream(path, { mode: 0o600 }));
+    return this.#attempt("download", name, () => this.#download(name, write));
   }
 
-  remove(name: string): Promise<void> {
-    return this.#client.deleteObject(this.#prefix + name);
+  async remove(name: string): Promise<void> {
+    const command = new DeleteObjectCommand(this.#object(name));
+    await this.#attempt("remove", name, () =>
+      this.#client.send(command, { abortSignal: this.#stop }),
+    );
   }
 
-  async #read(name: string): Promise<Readable> {
-    const { body } = await this.#client.getObject(this.#prefix + name);
-    return body === null ? Readable.from([]) : Readable.fromWeb(body as ReadableStream);
+  /** The SDK chooses the size of the parts by that of the file, and holds four at a time. */
+  async #upload(name: string, path: string): Promise<void> {
+    this.#stop.throwIfAborted();
+    const file = createReadStream(path);
+    const upload = new Upload({
+      client: this.#client,
+      params: { ...this.#object(name), Body: file },
+    });
+    using _listener = addAbortListener(this.#stop, () => void upload.abort());
+    await upload.done().finally(() => file.destroy());
   }
+
+  async #download<T>(name: string, consume: (body: Readable) => Promise<T>): Promise<T> {
+    for (let attempt = 1; ; attempt++) {
+      const command = new GetObjectCommand(this.#object(name));
+      const { Body } = await this.#client.send(command, { abortSignal: this.#stop });
+      try {
+        return await consume(Body as Readable);
+      } catch (error) {
+        if (attempt === downloadAttempts) {
+          throw error;
+        }
+      }
+    }
+  }
+
+  /** Whatever the SDK makes of a storage's answer, it is a failure of the storage. */
+  async #attempt<T>(action: string, name: string, work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      const reason =
+        error instanceof S3ServiceException
+          ? `${error.name} (${error.$metadata.httpStatusCode}): ${error.message}`
+          : systemText(error instanceof AggregateError ? error.errors[0] : error);
+      const advice =
+        (error as Error).name === "CredentialsProviderError"
+          ? "; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give this machine a role"
+          : "";
+      const [firstLine] = reason.split("\n");
+      const message = `could not ${action} ${this.#url(name)}: ${firstLine}${advice}`;
+      throw new CommandError(exitCodes.io, message);
+    }
+  }
+
+  #object(name: string): { Bucket: string; Key: string } {
+    return { Bucket: this.#place.bucket, Key: this.#place.prefix + name };
+  }
+
+  #url(name: string): string {
+    return `s3://${this.#place.bucket}/${this.#place.prefix}${name}`;
+  }
+}
+
+/** The SDK has no default, and most S3-compatible storages expect this one. */
+function configuredRegion(): Promise<string> {
+  return new S3Client().config.region().catch(() => "us-east-1");
 }
 
 async function digestOf(stream: Readable): Promise<string> {
@@ -145,19 +194,4 @@ async function digestOf(stream: Readable): Promise<string> {
     hash.update(bytes as Uint8Array);
   }
   return hash.digest("hex");
-}
-
-async function loadPackage(): Promise<S3Package> {
-  try {
-    return (await import(packageName)) as S3Package;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ERR_MODULE_NOT_FOUND") {
-      throw new CommandError(
-        exitCodes.error,
-        `backups to S3 need the package ${packageName}`,
-        `npm install ${packageName}, beside quorate`,
-      );
-    }
-    throw error;
-  }
 }

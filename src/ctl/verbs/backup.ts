@@ -1,8 +1,8 @@
 // backup save, list and fetch: backups by a schedule, in a directory or an S3-compatible storage.
 //
 // A backup is kept under its name only after all of it was read and checked. Old ones are removed
-// after that, so a cluster that cannot be backed up keeps the backups that it has. Nor are they
-// removed for the backup of a member that may be cut off, whose data may be older than theirs.
+// after that, so a cluster that cannot be backed up keeps the backups that it has. Only a member
+// with every acknowledged write gives one, so the newest backup has the newest state.
 
 import { rename, rm } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,10 +10,12 @@ import { durationMs } from "../../base/index.ts";
 import {
   backupName,
   type BackupStore,
-  backupTimeMs,
+  FailureAfterSave,
+  newestTimeMs,
   type StoredBackup,
 } from "../backup/backup-store.ts";
-import { DirectoryStore } from "../backup/directory-store.ts";
+import { type Attempt, fitEndpoints, noBackup } from "../backup/current-member.ts";
+import { type OpenStore, storeAt } from "../backup/open-store.ts";
 import { beforeShrinking } from "../backup/retention.ts";
 import {
   type Arguments,
@@ -25,7 +27,6 @@ import {
 import { CommandError, exitCodes, systemText } from "../command-line/failure.ts";
 import { durationFlag, numberFlag, type Verb, valueFlag } from "../command-line/verb.ts";
 import { sizeText } from "../output/go-text.ts";
-import { healthOf } from "./cluster.ts";
 import { checkedSnapshot, saveSnapshot } from "./snapshot.ts";
 
 /** A backup that has failed is tried again after this, or sooner if one is due, milliseconds. */
@@ -42,21 +43,6 @@ function argumentsOf(argv: Arguments, verb: string, most: number): string[] {
   return given;
 }
 
-async function storeOf(context: Context, argv: Arguments, place: string): Promise<BackupStore> {
-  if (!place.startsWith("s3://")) {
-    if (/^\w+:\/\//.test(place)) {
-      throw new CommandError(
-        exitCodes.badArguments,
-        `${place} is no place for backups: give a directory, or s3://bucket/prefix`,
-      );
-    }
-    return new DirectoryStore(place);
-  }
-  const { S3Store } = await import("../backup/s3-store.ts");
-  const options = { endpoint: textFlag(argv, "s3-endpoint"), region: textFlag(argv, "s3-region") };
-  return S3Store.open({ url: place, ...options }, context.environment);
-}
-
 async function save(context: Context, argv: Arguments): Promise<void> {
   const [place = ""] = argumentsOf(argv, "save", 1);
   const keepMax = wholeFlag(argv, "keep");
@@ -68,14 +54,37 @@ async function save(context: Context, argv: Arguments): Promise<void> {
       "--keep must not be negative, and --every must be at least 1s",
     );
   }
-  const store = await storeOf(context, argv, place);
-  if (everyMs === 0) {
+  const open = await storeAt(context, argv, place);
+  const round = async (): Promise<void> => {
+    // Anew each time: after a long outage a client of S3 has used up its retries.
+    using store = open(context.io.interruption());
     await told(backUp(context, store, place, keepMax));
-    return;
-  }
+  };
+  await (everyMs === 0
+    ? round()
+    : schedule(context, round, await dueAt(context, open, everyMs), everyMs));
+}
+
+/** What is there counts, so that a restart makes no further backup. */
+async function dueAt(context: Context, open: OpenStore, everyMs: number): Promise<number> {
+  using store = open(context.io.interruption());
+  return newestTimeMs(await listed(store)) + everyMs;
+}
+
+/** For what can do without the list. If the store is down, the backup will tell. */
+function listed(store: BackupStore): Promise<readonly StoredBackup[]> {
+  return store.list().catch(() => []);
+}
+
+/** Until it is interrupted, whatever fails. */
+async function schedule(
+  context: Context,
+  round: () => Promise<void>,
+  firstDueMs: number,
+  everyMs: number,
+): Promise<void> {
   const stop = context.io.interruption();
-  // What is there counts, so that a restart makes no further backup.
-  let dueMs = await told(store.list()).then((kept) => dueAfter(kept, everyMs));
+  let dueMs = firstDueMs;
   while (!stop.aborted) {
     // The time in a name may be that of a clock which was ahead.
     dueMs = Math.min(dueMs, Date.now() + everyMs);
@@ -84,25 +93,19 @@ async function save(context: Context, argv: Arguments): Promise<void> {
       await sleep(Math.min(restMs, lookMs), undefined, { signal: stop }).catch(() => undefined);
       continue;
     }
-    const beganMs = Date.now();
-    try {
-      await told(backUp(context, store, place, keepMax));
-      dueMs = beganMs + everyMs;
-    } catch (error) {
+    dueMs = Date.now() + everyMs;
+    await round().catch((error: unknown) => {
       if (!(error instanceof CommandError)) {
         throw error;
       }
       if (!stop.aborted) {
         context.io.errorLine(`Error: ${error.message}`);
       }
-      dueMs = Date.now() + Math.min(everyMs, retryMs);
-    }
+      if (!(error instanceof FailureAfterSave)) {
+        dueMs = Date.now() + Math.min(everyMs, retryMs);
+      }
+    });
   }
-}
-
-function dueAfter(kept: readonly StoredBackup[], everyMs: number): number {
-  const newest = kept.at(-1);
-  return newest === undefined ? 0 : (backupTimeMs(newest.name) ?? 0) + everyMs;
 }
 
 async function backUp(
@@ -111,11 +114,10 @@ async function backUp(
   place: string,
   keepMax: number,
 ): Promise<void> {
-  const name = backupName(new Date());
+  const name = backupName(Date.now(), await listed(store));
   const path = await store.prepare(name);
-  let isCurrent: boolean;
   try {
-    isCurrent = await saveFromAny(context, path);
+    await saveFromAny(context, path);
     const { revision, totalKeys, sizeBytes } = await checkedSnapshot(path);
     await store.keep(name, path);
     const contents = `revision ${revision}, ${totalKeys} records, ${sizeText(sizeBytes)}`;
@@ -123,14 +125,10 @@ async function backUp(
   } finally {
     await store.discard(path);
   }
-  if (!isCurrent) {
-    context.io.errorLine(
-      `Warning: ${name} may lack the latest writes, since its member is not in touch with a ` +
-        "majority. No older backup is removed.",
-    );
-  }
-  if (keepMax > 0 && isCurrent) {
-    await removeOld(context, store, name, keepMax);
+  if (keepMax > 0) {
+    await told(removeOld(context, store, name, keepMax)).catch((error: unknown) => {
+      throw error instanceof CommandError ? new FailureAfterSave(error.message) : error;
+    });
   }
 }
 
@@ -140,7 +138,7 @@ async function removeOld(
   newest: string,
   keepMax: number,
 ): Promise<void> {
-  // That one stays, even if the clock is behind those of others.
+  // That one stays, even if it was named without the list and by a clock that is behind.
   const kept = (await store.list()).toSorted(
     (a, b) => Number(a.name === newest) - Number(b.name === newest),
   );
@@ -162,52 +160,41 @@ function shrinkWarning({ name, sizeBytes }: StoredBackup): string {
   );
 }
 
-/**
- * From the first member that can give one, those first that have all acknowledged writes. Resolves
- * with whether it was one of them.
- */
-async function saveFromAny(context: Context, path: string): Promise<boolean> {
-  // Whoever answers a linearizable read has them.
-  const members = await Promise.all(context.endpoints.map((each) => healthOf(context, each)));
-  members.sort((a, b) => Number(b.health) - Number(a.health));
-  const failures: string[] = [];
+/** From the first member that can give one with all acknowledged writes. */
+async function saveFromAny(context: Context, path: string): Promise<void> {
+  const attempts: Attempt[] = [];
+  const endpoints = await fitEndpoints(context);
   // Not inside the loop: the bundler would throw the first error again in each further round.
   using progress = context.progress(path);
-  for (const { endpoint, health } of members) {
+  for (const endpoint of endpoints) {
     try {
-      await saveSnapshot(context, endpoint, path, progress);
-      return health;
-    } catch (error) {
+      return await saveSnapshot(context, endpoint, path, progress, { needsQuorum: true });
+    } catch (failure) {
       if (context.io.interruption().aborted) {
-        throw error;
+        throw failure;
       }
-      failures.push(`${endpoint}: ${systemText(error)}`);
+      attempts.push({ endpoint, failure });
     }
   }
-  throw new CommandError(exitCodes.error, `no member gave a backup (${failures.join("; ")})`);
+  throw noBackup(attempts);
 }
 
-/** What a disk, a storage or a file is to blame for is told in one line. */
+/** What a disk or a file is to blame for is told in one line. A TypeError is a defect. */
 async function told<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
-    // fetch() fails with a TypeError that has a cause; others are defects.
-    const isDefect = error instanceof TypeError && error.cause === undefined;
-    if (error instanceof CommandError || !(error instanceof Error) || isDefect) {
+    if (error instanceof CommandError || !(error instanceof Error) || error instanceof TypeError) {
       throw error;
     }
-    const { cause } = error;
-    const reason = cause instanceof Error ? ` (${cause.message})` : "";
-    throw new CommandError(exitCodes.io, `${systemText(error)}${reason}`, undefined, {
-      cause: error,
-    });
+    throw new CommandError(exitCodes.io, systemText(error), undefined, { cause: error });
   }
 }
 
 async function list(context: Context, argv: Arguments): Promise<void> {
   const [place = ""] = argumentsOf(argv, "list", 1);
-  const kept = await told((await storeOf(context, argv, place)).list());
+  using store = (await storeAt(context, argv, place))();
+  const kept = await told(store.list());
   if (kept.length === 0) {
     // Else a mistyped place would print nothing at all.
     context.io.errorLine(`${place} has no backup`);
@@ -221,7 +208,7 @@ async function list(context: Context, argv: Arguments): Promise<void> {
 
 async function fetchBackup(context: Context, argv: Arguments): Promise<void> {
   const [place = "", file] = argumentsOf(argv, "fetch", 2);
-  const store = await storeOf(context, argv, place);
+  using store = (await storeAt(context, argv, place))();
   const wanted = textFlag(argv, "name");
   const kept = await told(store.list());
   const found = wanted === "" ? kept.at(-1) : kept.find(({ name }) => name === wanted);
@@ -245,7 +232,7 @@ async function fetchBackup(context: Context, argv: Arguments): Promise<void> {
 
 const storageFlags = [
   valueFlag("s3-endpoint", "URL of a storage other than AWS' [AWS_ENDPOINT_URL]"),
-  valueFlag("s3-region", "Region of the bucket [AWS_REGION, or us-east-1]"),
+  valueFlag("s3-region", "Region of the bucket [AWS_REGION, the profile's, or us-east-1]"),
 ];
 
 export const backupVerbs: readonly Verb[] = [

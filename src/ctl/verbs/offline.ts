@@ -57,7 +57,7 @@ async function migrate(context: Context, argv: Arguments): Promise<void> {
       exitCodes.error,
       `${path} is a data directory of etcd`,
       `stop that etcd, then: quoratectl snapshot restore ${path}/member/snap/db --skip-hash-check ` +
-        "--data-dir=NEW",
+        "--keep-revisions --data-dir=NEW",
     );
   }
   if (!names.includes("wal")) {

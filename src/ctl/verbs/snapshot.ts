@@ -5,6 +5,7 @@ import { open, rename, rm, stat } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { ConfigError, DecodeError, equalBytes, StorageError } from "../../base/index.ts";
 import { type Client, ClientError } from "../../client/index.ts";
+import { confirmCurrent } from "../backup/current-member.ts";
 import { endpointsOf } from "./cluster.ts";
 import {
   type Arguments,
@@ -49,7 +50,9 @@ async function save(context: Context, argv: Arguments): Promise<void> {
   const partial = `${path}.part`;
   using progress = context.progress(path);
   try {
-    await saveSnapshot(context, endpoint, partial, progress);
+    await saveSnapshot(context, endpoint, partial, progress, {
+      needsQuorum: !isSet(argv, "without-quorum"),
+    });
     await rename(partial, path);
   } catch (error) {
     await rm(partial, { force: true });
@@ -65,6 +68,7 @@ export async function saveSnapshot(
   endpoint: string,
   path: string,
   progress: Progress,
+  { needsQuorum }: { readonly needsQuorum: boolean },
 ): Promise<void> {
   const file = await open(path, "w", 0o600);
   // Of this member alone: the others may not answer.
@@ -75,6 +79,9 @@ export async function saveSnapshot(
   stop.addEventListener("abort", giveUp);
   try {
     checkStop(stop);
+    if (needsQuorum) {
+      await confirmCurrent(client, endpoint);
+    }
     await download(client.snapshot(endpoint), file, progress);
     await file.sync();
   } catch (error) {
@@ -152,14 +159,7 @@ async function restore(context: Context, argv: Arguments): Promise<void> {
   const path = fileArgument(argv, "restore");
   const flag = (name: string, absent: string): string => textFlag(argv, name) || absent;
   const name = flag("name", "default");
-  const bumpRevision = wholeFlag(argv, "bump-revision");
-  const markCompacted = isSet(argv, "mark-compacted");
-  if (bumpRevision < 0 || bumpRevision > 0 !== markCompacted) {
-    throw new CommandError(
-      exitCodes.badArguments,
-      "--mark-compacted required if --bump-revision > 0, and disallowed otherwise",
-    );
-  }
+  const bump = bumpOf(argv);
   const dataDirectory = flag("data-dir", `${name}.etcd`);
   using progress = context.progress(dataDirectory);
   const { restoreFile } = await import("../../server/snapshot-files.ts");
@@ -171,14 +171,36 @@ async function restore(context: Context, argv: Arguments): Promise<void> {
       initialCluster: flag("initial-cluster", "default=http://localhost:2380"),
       advertisePeerUrls: flag("initial-advertise-peer-urls", "http://localhost:2380"),
       skipHashCheck: isSet(argv, "skip-hash-check"),
-      bumpRevision,
-      markCompacted,
+      ...bump,
       ...(textFlag(argv, "wal-dir") === "" ? {} : { walDirectory: textFlag(argv, "wal-dir") }),
       onProgress: (done, all) => progress.bytes(done, all),
     }),
   );
   progress.end();
-  context.io.line(`Restored ${path} into ${dataDirectory} at revision ${restored.revision}`);
+  const later = bump.bumpRevision === "atStart" ? "; the cluster bumps it when it starts" : "";
+  context.io.line(
+    `Restored ${path} into ${dataDirectory} at revision ${restored.revision}${later}`,
+  );
+}
+
+function bumpOf(argv: Arguments): { bumpRevision: number | "atStart"; markCompacted: boolean } {
+  const bumpRevision = wholeFlag(argv, "bump-revision");
+  const markCompacted = isSet(argv, "mark-compacted");
+  const keepsRevisions = isSet(argv, "keep-revisions");
+  if (keepsRevisions && (bumpRevision > 0 || markCompacted)) {
+    throw new CommandError(
+      exitCodes.badArguments,
+      "--keep-revisions excludes --bump-revision and --mark-compacted",
+    );
+  }
+  if (bumpRevision < 0 || bumpRevision > 0 !== markCompacted) {
+    throw new CommandError(
+      exitCodes.badArguments,
+      "--mark-compacted required if --bump-revision > 0, and disallowed otherwise",
+    );
+  }
+  const isChosen = keepsRevisions || textFlag(argv, "bump-revision") !== "";
+  return { bumpRevision: isChosen ? bumpRevision : "atStart", markCompacted };
 }
 
 /** What goes wrong with a file is told in one line. */
@@ -234,7 +256,12 @@ export const snapshotVerbs: readonly Verb[] = [
     usage: "<file>",
     doc: "Save a backup of one member",
     examples: ["snapshot save backup.db --endpoints=10.0.0.1:2379"],
-    flags: [],
+    flags: [
+      boolFlag(
+        "without-quorum",
+        "Also from a member that is cut off, and may lack the latest writes",
+      ),
+    ],
     run: save,
   },
   {
@@ -259,9 +286,13 @@ export const snapshotVerbs: readonly Verb[] = [
       valueFlag("initial-cluster-token", "Token of the new cluster [etcd-cluster]"),
       valueFlag("initial-advertise-peer-urls", "This member's peer URLs [http://localhost:2380]"),
       boolFlag("skip-hash-check", "Accept a copied database file, which has no hash at its end"),
-      valueFlag("bump-revision", "Add this much to the newest revision; with --mark-compacted"),
+      boolFlag(
+        "keep-revisions",
+        "No bump, and history stays; if nothing was written after the backup",
+      ),
+      valueFlag("bump-revision", "Add just this much to the revision; with --mark-compacted"),
       valueFlag("initial-memory-map-size", "Accepted, without effect: no memory is mapped"),
-      boolFlag("mark-compacted", "Compact at the newest revision; with --bump-revision"),
+      boolFlag("mark-compacted", "Compact at the bumped revision; with --bump-revision"),
     ],
     isOffline: true,
     run: restore,

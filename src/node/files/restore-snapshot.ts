@@ -1,7 +1,8 @@
 // Creates a member's data directory from an etcd snapshot, made by etcd or Quorate.
 //
-// History is replayed into a new store with its original revisions, so that readers and watchers
-// can continue. Leases, users, roles and permissions are restored too. The members are those of a
+// History is replayed into a new store with its original revisions, and a revision bump is
+// requested (apply/revision-bumps.ts).
+// Leases, users, roles and permissions are restored too. The members are those of a
 // new cluster, and each of them is restored from the same file. Alarms are dropped, since their
 // causes are checked again.
 
@@ -13,11 +14,12 @@ import {
   equalBytes,
   fromUtf8Exactly,
   toLeaseId,
+  toLogIndex,
   utf8,
   writeU32,
 } from "../../base/index.ts";
 import type { LeaseId, Rng } from "../../base/index.ts";
-import { featureLevelKey } from "../../apply/index.ts";
+import { featureLevelKey, bumpedRevisionMax, RevisionBumps } from "../../apply/index.ts";
 import { authKey, roleRange, userRange } from "../../auth/index.ts";
 import { countingReads, EtcdSnapshot } from "../../etcd-snapshot/index.ts";
 import type { SnapshotEvent, SnapshotLease } from "../../etcd-snapshot/index.ts";
@@ -37,6 +39,7 @@ import {
 import { foundingState } from "./open-member.ts";
 import { OriginHash } from "./origin-hash.ts";
 import { restoreData } from "./restore-data.ts";
+import { foundingIndex } from "../peers/introductions.ts";
 import { loading } from "../state/loading.ts";
 import { foundingRecords } from "../state/replicated-state.ts";
 
@@ -55,8 +58,8 @@ export interface RestoreOptions {
   readonly token: string;
   /** For a copied database, which has no hash behind it. */
   readonly skipHashCheck: boolean;
-  /** Added to the newest revision, so that no revision that a client has seen comes again. */
-  readonly bumpRevision: number;
+  /** Added to the newest revision. With "atStart" the cluster chooses, and compacts there. */
+  readonly bumpRevision: number | "atStart";
   /** Compacts at the newest revision, so that every watcher finds out. */
   readonly markCompacted: boolean;
   readonly rng: Rng;
@@ -116,6 +119,10 @@ async function fill(
   const leases = await restoreLeases(engine, snapshot, hash);
   await restoreAuth(engine, snapshot, hash);
   await restoreData(engine, snapshot, hash);
+  // Also where revisions are kept: a backup does not have those that cas tokens are made of.
+  const bumps = new RevisionBumps();
+  bumps.request(toLogIndex(foundingIndex), { keepsRevision: options.bumpRevision !== "atStart" });
+  await engine.write(bumps.collectDirty(), { sync: false });
   return new HistoryRestore(engine, leases, options).run(snapshot, hash);
 }
 
@@ -158,9 +165,11 @@ class HistoryRestore {
     }
     const { scheduled, finished } = await snapshot.compaction();
     const { bumpRevision, markCompacted } = this.#options;
-    const revision = Math.max(this.#revision, scheduled) + bumpRevision;
+    const added = bumpRevision === "atStart" ? 0 : bumpRevision;
+    const revision = checkedRevision(Math.max(this.#revision, scheduled) + added);
     const compactedRevision = markCompacted ? revision : scheduled;
-    hash.addNumbers(revision, compactedRevision);
+    // Members that would propose different bumps must not meet.
+    hash.addNumbers(revision, compactedRevision, ...(bumpRevision === "atStart" ? [1] : []));
     const point = { revision, compactedRevision, freedTo: finished };
     await this.#loading(() => this.#import.finish(point));
     do {
@@ -178,7 +187,7 @@ class HistoryRestore {
     }
     const lease = toLeaseId(BigInt.asUintN(64, pair.lease));
     const imported = {
-      revision,
+      revision: checkedRevision(revision),
       sub,
       isTombstone: isTombstone || isMark,
       key: pair.key,
@@ -205,6 +214,18 @@ class HistoryRestore {
 
 /** What a page of the index can hold. The first release took keys beyond `storedKeyBytesMax`. */
 const restoredKeyBytesMax = 2 ** 24 - 64 * 1024;
+
+/** Writes after a bump to the maximum have gone beyond it, and their backups must be taken. */
+const restoredRevisionMax = bumpedRevisionMax + 2 ** 43;
+
+function checkedRevision(revision: number): number {
+  if (revision > restoredRevisionMax) {
+    throw new DecodeError(
+      `snapshot: revision ${revision} is beyond ${restoredRevisionMax}, the highest that can be restored`,
+    );
+  }
+  return revision;
+}
 
 function checkEvent({ revision, sub, isTombstone, pair }: SnapshotEvent): void {
   if (pair.key.length > restoredKeyBytesMax) {

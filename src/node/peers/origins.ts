@@ -16,7 +16,7 @@ export interface OriginsNode {
 }
 
 const advice =
-  "Restore every member from the same backup, with the same --bump-revision. If the others have " +
+  "Restore every member from the same backup, with the same flags for revisions. If the others have " +
   "the right data, move this member's data directory away and restore their backup, or remove the " +
   "member and add it anew.";
 

@@ -1,0 +1,83 @@
+// Which members may give a backup: those that have every acknowledged write, and no damage.
+
+import { grpcStatus, utf8 } from "../../base/index.ts";
+import { type Client, ClientError } from "../../client/index.ts";
+import { AlarmRequestAlarmAction, AlarmType, type ResponseHeader } from "../../wire/index.ts";
+import type { Context } from "../command-line/context.ts";
+import { CommandError, exitCodes, isUnanswered, systemText } from "../command-line/failure.ts";
+
+const rescue = "`snapshot save --without-quorum` saves what a member has, which may be older";
+
+/**
+ * Resolves once the member has applied all that was acknowledged before, which a linearizable read
+ * shows. `client` knows no other endpoint.
+ */
+export async function confirmCurrent(
+  client: Client,
+  endpoint: string,
+): Promise<ResponseHeader | undefined> {
+  // First, so that a member that is down is not taken for one without a quorum.
+  const { header } = await client.status(endpoint);
+  try {
+    await client.range({ key: utf8("health"), countOnly: true });
+  } catch (error) {
+    const isCutOff =
+      error instanceof ClientError &&
+      (isUnanswered(error) || error.status === grpcStatus.unavailable);
+    throw isCutOff
+      ? new CommandError(exitCodes.error, "the member is not in touch with a majority", rescue)
+      : error;
+  }
+  return header;
+}
+
+/** The endpoints that may give a backup, in their order. Throws if there is none. */
+export async function fitEndpoints(context: Context): Promise<readonly string[]> {
+  const probes = await Promise.all(context.endpoints.map((each) => probe(context, each)));
+  const fit = probes.filter((each) => each.failure === undefined);
+  if (fit.length === 0) {
+    throw noBackup(probes);
+  }
+  // A member that has lost its disk may have begun an empty cluster of its own.
+  if (new Set(fit.map(({ clusterId }) => clusterId)).size > 1) {
+    const named = fit.map(({ endpoint, clusterId }) => `${endpoint}: ${clusterId}`);
+    throw new CommandError(
+      exitCodes.error,
+      `the endpoints belong to different clusters (${named.join("; ")})`,
+      "name the members of one cluster; `doctor` tells more",
+    );
+  }
+  return fit.map(({ endpoint }) => endpoint);
+}
+
+export interface Attempt {
+  readonly endpoint: string;
+  readonly failure?: unknown;
+}
+
+export function noBackup(attempts: readonly Attempt[]): CommandError {
+  const reasons = attempts.map(({ endpoint, failure }) => `${endpoint}: ${systemText(failure)}`);
+  const hint = attempts.map(({ failure }) => (failure as CommandError).hint).find(Boolean);
+  return new CommandError(exitCodes.error, `no member gave a backup (${reasons.join("; ")})`, hint);
+}
+
+async function probe(
+  context: Context,
+  endpoint: string,
+): Promise<Attempt & { clusterId?: string }> {
+  const client = context.connectTo([endpoint]);
+  try {
+    const header = await confirmCurrent(client, endpoint);
+    const { alarms } = await client.alarm({ action: AlarmRequestAlarmAction.GET });
+    const isCorrupt = alarms.some(
+      ({ alarm, memberId }) => alarm === AlarmType.CORRUPT && memberId === header?.memberId,
+    );
+    return isCorrupt
+      ? { endpoint, failure: new Error("the member has a CORRUPT alarm") }
+      : { endpoint, clusterId: (header?.clusterId ?? 0n).toString(16) };
+  } catch (failure) {
+    return { endpoint, failure };
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,60 @@
+// Finds the store that a command line names.
+
+import { type Arguments, type Context, textFlag } from "../command-line/context.ts";
+import { CommandError, exitCodes } from "../command-line/failure.ts";
+import type { BackupStore } from "./backup-store.ts";
+import { DirectoryStore } from "./directory-store.ts";
+
+/** Makes a store, without any request yet. */
+export type OpenStore = (stop?: AbortSignal) => BackupStore;
+
+/** Throws for what no later attempt can mend: a wrong argument, or a package that is missing. */
+export async function storeAt(
+  context: Context,
+  argv: Arguments,
+  place: string,
+): Promise<OpenStore> {
+  if (!/^\w+:\/\//.test(place)) {
+    return () => new DirectoryStore(place);
+  }
+  if (!place.startsWith("s3://")) {
+    throw new CommandError(
+      exitCodes.badArguments,
+      `${place} is no place for backups: give a directory, or s3://bucket/prefix`,
+    );
+  }
+  const [, bucket, folder = ""] = /^s3:\/\/([^/]+)(?:\/(.*?))?\/*$/.exec(place) ?? [];
+  if (bucket === undefined) {
+    throw new CommandError(exitCodes.badArguments, `${place} names no bucket`);
+  }
+  const s3Place = {
+    bucket,
+    prefix: folder === "" ? "" : `${folder}/`,
+    endpoint: endpointOf(context, argv),
+    region: textFlag(argv, "s3-region"),
+  };
+  const { S3Store } = await import("./s3-store.ts").catch((error: NodeJS.ErrnoException) => {
+    const packages = "@aws-sdk/client-s3 @aws-sdk/lib-storage";
+    throw error.code === "ERR_MODULE_NOT_FOUND"
+      ? new CommandError(
+          exitCodes.error,
+          "backups to S3 need AWS's SDK, which is not installed",
+          `npm install ${packages}, beside quorate`,
+        )
+      : error;
+  });
+  return (stop = new AbortController().signal) => new S3Store(s3Place, stop);
+}
+
+function endpointOf({ environment }: Context, argv: Arguments): string {
+  const given =
+    textFlag(argv, "s3-endpoint") ||
+    environment["AWS_ENDPOINT_URL_S3"] ||
+    environment["AWS_ENDPOINT_URL"] ||
+    "";
+  const url = given === "" || given.includes("://") ? given : `https://${given}`;
+  if (url !== "" && !/^https?:$/.test(URL.parse(url)?.protocol ?? "")) {
+    throw new CommandError(exitCodes.badArguments, `the S3 endpoint ${given} is no HTTP(S) URL`);
+  }
+  return url;
+}
