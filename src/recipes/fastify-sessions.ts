@@ -5,11 +5,11 @@
 //   await app.register(fastifySession, { store: sessionStore, secret });
 //
 // @fastify/session saves a session after each request that changed it (with `rolling`, after every
-// request), and saving restarts its time to live. A session lives as long as the longest age that
-// its cookie has had. If the cookie has no age, the time to live of Sessions applies.
+// request), and saving restarts its time to live. A session lives as long as the cookie that it was
+// saved with. If the cookie has no end, the time to live of Sessions applies.
 // A request that began before a logout or a `regenerate` cannot bring the old session back.
 
-import { answer, ttlSecondsOf } from "./express-sessions.ts";
+import { answer } from "./express-sessions.ts";
 import type { Sessions } from "./sessions.ts";
 
 /** What @fastify/session asks of a store. */
@@ -32,7 +32,7 @@ export function fastifySessionStore(sessions: Sessions): FastifySessionStore {
       answer(sessions.get(id), (error, data) => callback(error, (data ?? null) as never));
     },
     set(id, session, callback) {
-      answer(sessions.setAndExtend(id, dataOf(session), ttlSecondsOf(session)), callback);
+      answer(sessions.set(id, dataOf(session), ttlSecondsOf(session, sessions)), callback);
     },
     compareAndSet(id, expectedGeneration, session, callback) {
       answer(replaceGeneration(sessions, id, expectedGeneration, session), callback);
@@ -54,20 +54,26 @@ async function replaceGeneration(
 ): Promise<void> {
   const data = dataOf(session);
   let wasExpected = false;
-  const isReplaced = await sessions.replace(id, data, (stored) => {
+  const isExpected = (stored: Record<string, unknown>): boolean => {
     const generation = generationOf(id, stored);
     // Nobody else knows a new generation yet: it is there by a write whose answer was lost.
     const isOwn = wasExpected && generation === generationOf(id, data);
     wasExpected ||= generation === expectedGeneration;
     return generation === expectedGeneration || isOwn;
-  });
-  if (!isReplaced) {
+  };
+  if (!(await sessions.replace(id, data, isExpected, ttlSecondsOf(session, sessions)))) {
     throw Object.assign(new Error("the session has ended or was regenerated"), { code: "ENOENT" });
   }
-  const ttlSeconds = ttlSecondsOf(session);
-  if (ttlSeconds !== undefined) {
-    await sessions.extend(id, ttlSeconds);
-  }
+}
+
+/** @fastify/session itself takes a session for ended once its stored cookie has expired. */
+function ttlSecondsOf(
+  { cookie }: { readonly cookie?: { readonly expires?: unknown } },
+  sessions: Sessions,
+): number {
+  return cookie?.expires instanceof Date
+    ? Math.max(1, (cookie.expires.getTime() - Date.now()) / 1000)
+    : sessions.ttlSeconds;
 }
 
 /** As JSON has it: a session object's methods are not data. */

@@ -90,7 +90,7 @@ export {
   type RateLimiterOptions,
   type TakeUnitsOptions,
 } from "./rate-limiter.ts";
-export { Sessions, type SessionsOptions } from "./sessions.ts";
+export { Sessions, type SessionsOptions, type SetSessionOptions } from "./sessions.ts";
 export {
   type Message,
   type PublishOptions,

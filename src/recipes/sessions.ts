@@ -8,17 +8,16 @@
 // express-sessions.ts and fastify-sessions.ts make session stores for those frameworks.
 //
 // Guarantees:
-// - A session never ends before its time to live has passed since it was last set or touched. A
-//   change of the leader may extend it by one time to live.
+// - A session never ends before its time to live has passed since it was last set or touched.
 // - An expired session disappears from every member within a second, while there is a leader.
 // - Reads are linearizable: what one server has set, the next one sees.
 //
 // Costs: a new session is a read, a lease and a write. A changed one is a read, a write and a
 // renewal. A touched one is a read and a renewal, which is not a write. Every session has a
-// lease of its own, which takes some hundred bytes in the store. A longer time to live needs a new
+// lease of its own, which takes some hundred bytes in the store. Another time to live needs a new
 // lease and a write.
 
-import { bytes, type Codec, type Entry, json, type Operation, type Quorate } from "../sdk/index.ts";
+import { bytes, type Codec, type Entry, json, type Quorate } from "../sdk/index.ts";
 import {
   type CallOptions,
   CallAbortedError,
@@ -51,8 +50,10 @@ const checkOptions = optionCheck<SessionsOptions<never>>("Sessions", {
   patienceMs: true,
 });
 
-/** A session with its data as it is stored. */
-type Stored = Entry<Uint8Array>;
+export interface SetSessionOptions {
+  /** Stores nothing if the session has ended. */
+  readonly onlyExisting?: boolean | undefined;
+}
 
 const ttlSecondsDefault = 86_400;
 const patienceMsDefault = 10_000;
@@ -60,10 +61,11 @@ const attemptsMax = 20;
 
 /** All calls reject with ClientError, or with InvalidValueError if the codec refuses the data. */
 export class Sessions<D = Record<string, unknown>> {
+  /** The time to live of sessions that are given none, seconds. */
+  readonly ttlSeconds: number;
   readonly #store: Quorate<D>;
   /** A session that the codec refuses, as after a change of its schema, can still be ended. */
   readonly #undecoded: Quorate<Uint8Array>;
-  readonly #ttlSeconds: number;
   readonly #patienceMs: number;
 
   constructor(store: AnyStore, options: SessionsOptions<D> = {}) {
@@ -74,7 +76,7 @@ export class Sessions<D = Record<string, unknown>> {
     }
     this.#store = store.namespace(prefix).withCodec(codec);
     this.#undecoded = this.#store.withCodec(bytes);
-    this.#ttlSeconds = ttlSeconds;
+    this.ttlSeconds = ttlSeconds;
     this.#patienceMs = options.patienceMs ?? patienceMsDefault;
   }
 
@@ -84,78 +86,65 @@ export class Sessions<D = Record<string, unknown>> {
   }
 
   /**
-   * Stores the data of a session and restarts its time to live. `ttlSeconds` applies only to a new
-   * session.
+   * Stores the data of a session and restarts its time to live, which becomes `ttlSeconds` if that
+   * is given.
    */
-  async set(id: string, data: D, ttlSeconds = this.#ttlSeconds): Promise<void> {
-    await this.#untilSettled(this.#undecoded, id, async (entry) =>
-      // Renewed first: once others can see the data, it must not be written again.
-      entry !== undefined && (await this.#renew(entry)) > 0
-        ? this.#replace(entry, data)
-        : this.#putLeased(id, entry?.modRevision ?? 0, ttlSeconds, (lease) =>
-            this.#store.op.put(id, data, { lease }),
-          ),
+  async set(
+    id: string,
+    data: D,
+    ttlSeconds?: number,
+    { onlyExisting = false }: SetSessionOptions = {},
+  ): Promise<void> {
+    if (onlyExisting) {
+      await this.#change(this.#undecoded, id, () => data, ttlSeconds);
+      return;
+    }
+    await this.#untilSettled(this.#undecoded, id, async (entry) => {
+      const grantedSeconds = entry === undefined ? 0 : await this.#renew(entry);
+      return entry !== undefined && grantedSeconds > 0
+        ? this.#overwrite(entry, data, grantedSeconds, ttlSeconds)
+        : this.#putLeased(id, entry?.modRevision ?? 0, data, ttlSeconds ?? this.ttlSeconds);
+    });
+  }
+
+  /**
+   * As `set`, with the data that `change` makes of the stored data. False if the session has ended
+   * or `change` returns undefined. `change` is called again after a change by others, or a write
+   * whose answer was lost.
+   */
+  update(id: string, change: (stored: D) => D | undefined, ttlSeconds?: number): Promise<boolean> {
+    return this.#change(this.#store, id, change, ttlSeconds);
+  }
+
+  /** As `update`, with fixed data, if `isExpected` accepts the stored data. */
+  replace(
+    id: string,
+    data: D,
+    isExpected: (stored: D) => boolean,
+    ttlSeconds?: number,
+  ): Promise<boolean> {
+    return this.update(id, (stored) => (isExpected(stored) ? data : undefined), ttlSeconds);
+  }
+
+  /** As `set`, but a time to live that is longer than `ttlSeconds` stays. */
+  async setAndExtend(id: string, data: D, ttlSeconds: number | undefined): Promise<void> {
+    await this.set(id, data, (await this.extend(id, ttlSeconds)) ? undefined : ttlSeconds);
+  }
+
+  /** As `touch`, and a shorter time to live becomes `ttlSeconds`. */
+  async extend(id: string, ttlSeconds: number | undefined): Promise<boolean> {
+    return await this.#whileAlive(
+      this.#store,
+      id,
+      async (entry, grantedSeconds) =>
+        grantedSeconds >= (ttlSeconds ?? 0) ||
+        this.#overwrite(entry, entry.value, grantedSeconds, ttlSeconds),
     );
   }
 
-  /** `set`, and then `extend` if there is a `ttlSeconds`. */
-  async setAndExtend(id: string, data: D, ttlSeconds: number | undefined): Promise<void> {
-    await this.set(id, data, ttlSeconds);
-    if (ttlSeconds !== undefined) {
-      await this.extend(id, ttlSeconds);
-    }
-  }
-
-  /**
-   * As `set`, but only while the session exists and `isExpected` accepts its data; false otherwise.
-   * `isExpected` is asked again after a change by others, or a write whose answer was lost.
-   */
-  async replace(id: string, data: D, isExpected: (stored: D) => boolean): Promise<boolean> {
-    let isReplaced = false;
-    let endedLeaseId: bigint | undefined;
-    await this.#untilSettled(this.#store, id, async (entry) => {
-      if (entry === undefined || (entry.leaseId ?? 0n) === endedLeaseId) {
-        return true;
-      }
-      if (!isExpected(entry.value)) {
-        return true;
-      }
-      if ((await this.#renew(entry)) <= 0) {
-        endedLeaseId = entry.leaseId;
-        return false;
-      }
-      isReplaced = await this.#replace(entry, data);
-      return isReplaced;
-    });
-    return isReplaced;
-  }
-
   /** Restarts the time to live of a session. False if there is none. */
-  touch(id: string): Promise<boolean> {
-    return this.extend(id, undefined);
-  }
-
-  /**
-   * As `touch`, and a shorter time to live becomes `ttlSeconds`. A longer one stays: a request that
-   * began before a login must not undo it.
-   */
-  async extend(id: string, ttlSeconds: number | undefined): Promise<boolean> {
-    let exists = false;
-    let endedLeaseId: bigint | undefined;
-    await this.#untilSettled(this.#undecoded, id, async (entry) => {
-      if (entry === undefined || (entry.leaseId ?? 0n) === endedLeaseId) {
-        return true;
-      }
-      const grantedSeconds = await this.#renew(entry);
-      if (grantedSeconds <= 0) {
-        // The session may have got another lease meanwhile.
-        endedLeaseId = entry.leaseId;
-        return false;
-      }
-      exists = grantedSeconds >= (ttlSeconds ?? 0) || (await this.#move(entry, ttlSeconds ?? 0));
-      return exists;
-    });
-    return exists;
+  async touch(id: string): Promise<boolean> {
+    return await this.#whileAlive(this.#undecoded, id, () => Promise.resolve(true));
   }
 
   /** Deletes a session. False if there was none. */
@@ -181,6 +170,47 @@ export class Sessions<D = Record<string, unknown>> {
     return this.#patiently((call) => this.#store.count({ prefix: "" }, call));
   }
 
+  async #change<V>(
+    store: Quorate<V>,
+    id: string,
+    change: (stored: V) => D | undefined,
+    ttlSeconds: number | undefined,
+  ): Promise<boolean> {
+    let data: D | undefined;
+    const exists = await this.#whileAlive(store, id, async (entry, grantedSeconds) => {
+      data = change(entry.value);
+      return data === undefined || this.#overwrite(entry, data, grantedSeconds, ttlSeconds);
+    });
+    return exists && data !== undefined;
+  }
+
+  /**
+   * As `#untilSettled`, for a session that is renewed first: once others can see new data, it must
+   * not be written again. False if the session has ended.
+   */
+  async #whileAlive<V>(
+    store: Quorate<V>,
+    id: string,
+    step: (entry: Entry<V>, grantedSeconds: number) => Promise<boolean>,
+  ): Promise<boolean> {
+    let isDone = false;
+    let endedLeaseId: bigint | undefined;
+    await this.#untilSettled(store, id, async (entry) => {
+      if (entry === undefined || (entry.leaseId ?? 0n) === endedLeaseId) {
+        return true;
+      }
+      const grantedSeconds = await this.#renew(entry);
+      if (grantedSeconds <= 0) {
+        // The session may have got another lease meanwhile.
+        endedLeaseId = entry.leaseId;
+        return false;
+      }
+      isDone = await step(entry, grantedSeconds);
+      return isDone;
+    });
+    return isDone;
+  }
+
   /** Gives `step` the session as it is now, until that resolves with true. */
   async #untilSettled<V>(
     store: Quorate<V>,
@@ -199,7 +229,19 @@ export class Sessions<D = Record<string, unknown>> {
    * False if the session was changed or deleted meanwhile. The write requires the previous data, so
    * a delayed request cannot restore old data.
    */
-  async #replace({ key, modRevision }: Entry<unknown>, data: D): Promise<boolean> {
+  async #overwrite(
+    { key, modRevision, leaseId }: Entry<unknown>,
+    data: D,
+    grantedSeconds: number,
+    ttlSeconds = grantedSeconds,
+  ): Promise<boolean> {
+    if (Math.ceil(ttlSeconds) !== grantedSeconds) {
+      const isMoved = await this.#putLeased(key, modRevision, data, ttlSeconds);
+      if (isMoved && leaseId !== undefined) {
+        await this.#revoke(leaseId, {}).catch(() => undefined);
+      }
+      return isMoved;
+    }
     const done = await this.#patiently((call) =>
       this.#store
         .txn()
@@ -211,12 +253,7 @@ export class Sessions<D = Record<string, unknown>> {
   }
 
   /** With a new lease. False if the session is not at `modRevision` any more; 0 is for none. */
-  async #putLeased(
-    id: string,
-    modRevision: number,
-    ttlSeconds: number,
-    put: (leaseId: bigint) => Operation<unknown>,
-  ): Promise<boolean> {
+  async #putLeased(id: string, modRevision: number, data: D, ttlSeconds: number): Promise<boolean> {
     const lease = await this.#patiently((call) =>
       this.#store.client.leaseGrant({ ttl: Math.ceil(ttlSeconds) }, call),
     );
@@ -225,7 +262,7 @@ export class Sessions<D = Record<string, unknown>> {
       this.#store
         .txn()
         .if(this.#store.when(id).modRevision("=", modRevision))
-        .do(put(lease.id))
+        .do(this.#store.op.put(id, data, { lease: lease.id }))
         .else(this.#undecoded.op.get(id))
         .commit(call)
         .catch((error: unknown) => {
@@ -263,17 +300,6 @@ export class Sessions<D = Record<string, unknown>> {
       this.#store.client.leaseKeepAliveOnce(leaseId, call),
     );
     return reply.ttl;
-  }
-
-  /** To a new lease. False if the session was changed or deleted meanwhile. */
-  async #move({ key, value, modRevision, leaseId }: Stored, ttlSeconds: number): Promise<boolean> {
-    const isMoved = await this.#putLeased(key, modRevision, ttlSeconds, (lease) =>
-      this.#undecoded.op.put(key, value, { lease }),
-    );
-    if (isMoved && leaseId !== undefined) {
-      await this.#revoke(leaseId, {}).catch(() => undefined);
-    }
-    return isMoved;
   }
 
   async #revoke(leaseId: bigint, call: CallOptions): Promise<void> {

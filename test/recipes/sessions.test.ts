@@ -13,7 +13,6 @@ import Fastify from "fastify";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { DeadlineExceededError } from "../../src/client/index.ts";
-import { ttlSecondsOf } from "../../src/recipes/express-sessions.ts";
 import { expressSessionStore, fastifySessionStore, Sessions } from "../../src/recipes/index.ts";
 import { Quorate, schema } from "../../src/sdk/index.ts";
 import type { TestCluster } from "../../src/testing/index.ts";
@@ -83,20 +82,29 @@ describe("sessions", () => {
     }
   });
 
-  it("get a longer time to live where that is asked for, and never a shorter one", async () => {
+  it("get the time to live that is asked for, and else keep theirs", async () => {
     const sessions = new Sessions<string>(store, { prefix: "moved/" });
     const leaseOf = async (): Promise<bigint> => (await store.get("moved/s"))?.leaseId ?? 0n;
     const granted = async (id?: bigint): Promise<number> =>
       (await store.client.leaseTimeToLive({ id: id ?? (await leaseOf()) })).grantedTtl;
     await sessions.set("s", "guest", 60);
-    await sessions.set("s", "guest", 600);
+    await sessions.set("s", "guest");
     const first = await leaseOf();
     expect(await granted()).toBe(60);
-    await sessions.setAndExtend("s", "ada", 3_600);
+    await sessions.set("s", "ada", 3_600);
     expect([await granted(), await granted(first)]).toEqual([3_600, 0]);
-    expect([await sessions.extend("s", 120), await granted()]).toEqual([true, 3_600]);
+    expect([await sessions.update("s", (name) => `${name}!`, 120), await granted()]).toEqual([
+      true,
+      120,
+    ]);
+    expect([await sessions.update("s", () => undefined, 7_200), await granted()]).toEqual([
+      false,
+      120,
+    ]);
+    expect(await sessions.get("s")).toBe("ada!");
+    await sessions.setAndExtend("s", "bob", 60);
+    expect([await sessions.get("s"), await granted()]).toEqual(["bob", 120]);
     expect([await sessions.extend("s", 7_200), await granted()]).toEqual([true, 7_200]);
-    expect(await sessions.get("s")).toBe("ada");
   });
 
   it("stay destroyed, whichever of that and a longer time to live comes between", async () => {
@@ -106,16 +114,16 @@ describe("sessions", () => {
     onTestFinished(() => void vi.restoreAllMocks());
     await sessions.set("s", "guest", 60);
     vi.spyOn(client, "leaseRevoke").mockImplementationOnce(async (id, call) => {
-      await sessions.extend("s", 600);
+      await sessions.set("s", "guest", 600);
       return revoke(id, call);
     });
     expect([await sessions.destroy("s"), await sessions.get("s")]).toEqual([true, undefined]);
     await sessions.set("s", "guest", 60);
     vi.spyOn(client, "leaseGrant").mockImplementationOnce(async (request, call) => {
-      expect([await sessions.get("s"), await sessions.destroy("s")]).toEqual(["ada", true]);
+      expect([await sessions.get("s"), await sessions.destroy("s")]).toEqual(["guest", true]);
       return grant(request, call);
     });
-    await sessions.setAndExtend("s", "ada", 600);
+    await sessions.set("s", "ada", 600, { onlyExisting: true });
     expect(await sessions.get("s")).toBeUndefined();
   });
 
@@ -139,15 +147,15 @@ describe("sessions", () => {
       ["set", 120_000],
       ["touch", 180_000],
       ["touch", 60_000],
+      ["set", 30_000],
+      ["touch", null],
     ] as const) {
       const data = { cookie: { originalMaxAge } };
       await new Promise((resolve) => kept[method]("s", data, resolve));
       const id = (await store.get("aged/s"))?.leaseId ?? 0n;
       granted.push((await store.client.leaseTimeToLive({ id })).grantedTtl);
     }
-    expect(granted).toEqual([60, 120, 180, 180]);
-    const expires = new Date(Date.now() + 3_600_000);
-    expect(ttlSecondsOf({ cookie: { originalMaxAge: null, expires } })).toBeCloseTo(3_600, -2);
+    expect(granted).toEqual([60, 120, 180, 60, 30, 86_400]);
   });
 
   it("refuse data that does not fit their schema", async () => {
