@@ -10,6 +10,10 @@
 // lost, the call fails and its hits may have been counted. `passOnStoreError` lets such requests
 // pass.
 //
+// Without a prefix each limiter counts for itself, and with the same limiter of other processes. It
+// is known by its `identifier`, `limit` and `windowMs`; several that agree in these, by the order in
+// which the process creates them.
+//
 // Costs: a read and a write for all hits of a client that a process counts at the same time.
 //
 // Limits: a window ends by the clocks of the processes, which have to agree.
@@ -18,7 +22,10 @@ import { json, type Quorate } from "../sdk/index.ts";
 import { type AdapterStore, type StoreOrOptions, storeOf } from "./store-of.ts";
 
 export interface RateLimitStoreOptions {
-  /** A prefix for the keys of clients; "rate-limit/" by default. Each limit needs its own. */
+  /**
+   * A prefix for the keys of clients; limiters with the same one count together. By default each
+   * limiter has its own below "rate-limit/".
+   */
   readonly prefix?: string | undefined;
 }
 
@@ -41,29 +48,57 @@ interface Batch {
   readonly window: Promise<HitWindow>;
 }
 
+/** The options of express-rate-limit that tell limiters apart. The last two may be functions. */
+export interface LimiterOptions {
+  readonly windowMs: number;
+  readonly limit?: unknown;
+  readonly identifier?: unknown;
+}
+
 const windowMsDefault = 60_000;
+const prefixDefault = "rate-limit/";
+
+/** The default prefixes that limiters of this process have. */
+const prefixesInUse = new Set<string>();
+
+function claimPrefix({ windowMs, limit, identifier }: LimiterOptions): string {
+  const name = typeof identifier === "string" ? `${encodeURIComponent(identifier)}-` : "";
+  const policy = `${name}${typeof limit === "number" ? limit : "n"}-in-${windowMs}ms`;
+  for (let ordinal = 1; ; ordinal++) {
+    const prefix = `${prefixDefault}${policy}-${ordinal}/`;
+    if (!prefixesInUse.has(prefix)) {
+      prefixesInUse.add(prefix);
+      return prefix;
+    }
+  }
+}
 
 /** Calls reject with ClientError. */
 export class RateLimitStore {
-  readonly prefix: string;
   /** Other processes count the same clients. */
   readonly localKeys = false;
   readonly #adapter: AdapterStore;
-  readonly #windows: Quorate<HitWindow>;
+  readonly #givenPrefix: string | undefined;
   readonly #writing = new Map<string, Promise<unknown>>();
   readonly #waiting = new Map<string, Batch>();
+  #claimedPrefix: string | undefined;
   #windowMs = windowMsDefault;
 
   constructor(store: StoreOrOptions, options: RateLimitStoreOptions = {}) {
-    const { prefix = "rate-limit/" } = options;
-    this.prefix = prefix;
+    this.#givenPrefix = options.prefix;
     this.#adapter = storeOf(store);
-    this.#windows = this.#adapter.store.namespace(prefix).withCodec(json<HitWindow>());
   }
 
   /** Called by express-rate-limit with its options. */
-  init({ windowMs }: { readonly windowMs: number }): void {
-    this.#windowMs = windowMs;
+  init(options: LimiterOptions): void {
+    this.#windowMs = options.windowMs;
+    if (this.#givenPrefix === undefined) {
+      this.#claimedPrefix ??= claimPrefix(options);
+    }
+  }
+
+  get prefix(): string {
+    return this.#givenPrefix ?? this.#claimedPrefix ?? prefixDefault;
   }
 
   async get(key: string): Promise<ClientHits | undefined> {
@@ -93,9 +128,17 @@ export class RateLimitStore {
     await this.#windows.delete({ prefix: "" });
   }
 
-  /** Closes the store if it was opened here. */
+  /** Closes the store if it was opened here. The next such limiter continues this one's counts. */
   shutdown(): void {
+    if (this.#claimedPrefix !== undefined) {
+      prefixesInUse.delete(this.#claimedPrefix);
+      this.#claimedPrefix = undefined;
+    }
     this.#adapter.close();
+  }
+
+  get #windows(): Quorate<HitWindow> {
+    return this.#adapter.store.namespace(this.prefix).withCodec(json<HitWindow>());
   }
 
   /** The hits of a client that the next write will count. */

@@ -10,6 +10,7 @@
 //   holds for any number of processes, through changes of the leader, and if answers are lost.
 // - A window begins with its first unit. It is a lease, so the store decides when it ends, and
 //   the clocks of the processes do not matter.
+// - Limiters count together if their name, limit and window are the same, and apart otherwise.
 //
 // Costs: one write for all requests that a process makes for a key at the same time, repeated if
 // another process was faster. A lease for each window, and one read when the window is used up.
@@ -84,7 +85,6 @@ export class RateLimiter implements AsyncDisposable {
   readonly #meters = new Map<string, Meter>();
   #nextWriter = 0;
 
-  /** All processes must use the same options for the same name. */
   constructor(store: AnyStore, name: string, options: RateLimiterOptions) {
     checkOptions(options);
     const { limit, windowSeconds } = options;
@@ -93,7 +93,7 @@ export class RateLimiter implements AsyncDisposable {
         throw new RangeError(`${what} must be a whole number of 1 or more (not ${value})`);
       }
     }
-    this.#store = store.namespace(`${name}/`).withCodec(text);
+    this.#store = store.namespace(`${name}/${limit}-in-${windowSeconds}s/`).withCodec(text);
     this.limit = limit;
     this.windowSeconds = windowSeconds;
     for (let writer = 0; writer < writersMax; writer++) {

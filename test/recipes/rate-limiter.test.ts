@@ -42,7 +42,7 @@ describe("a rate limiter", () => {
       .poll(async () => (await two.take("ada")).allowed, { timeout: 30_000, interval: 200 })
       .toBe(true);
     expect((await one.take("ada")).remaining).toBe(23);
-    await expect.poll(() => store.count({ prefix: "two/keys/" }), patient).toBe(0);
+    await expect.poll(() => store.count({ prefix: "two/25-in-5s/keys/" }), patient).toBe(0);
   });
 
   it("gives several units or none, and refuses what cannot be", async () => {
