@@ -83,7 +83,8 @@ export async function tryLock(
 }
 
 /**
- * Runs `work` while it holds the lock. The signal that `work` gets aborts when the lock is lost.
+ * Runs `work` while it holds the lock. If the lock is lost meanwhile, `lock.signal` aborts, and the
+ * call rejects with HoldLostError when `work` has ended.
  */
 export async function withLock<T>(
   store: AnyStore,
@@ -92,5 +93,10 @@ export async function withLock<T>(
   options: LockOptions = {},
 ): Promise<T> {
   await using lock = await acquireLock(store, name, options);
-  return await work(lock);
+  const result = await work(lock);
+  const end = lock.held ? undefined : await lock.lost;
+  if (end?.released === false) {
+    throw end;
+  }
+  return result;
 }

@@ -6,7 +6,8 @@
 //   const storage = createStorage({ driver: quorateDriver({ endpoints: ["127.0.0.1:2379"] }) });
 //   await storage.setItem("page:home", "text", { ttl: 60 });   // seconds
 //
-// `storage.watch` hears of changes that any process has made.
+// `storage.watch` hears of changes that any process has made. It keeps all keys in memory, to tell
+// which were removed if it was cut off until their history was compacted.
 
 import { ClientClosedError } from "../client/index.ts";
 import { type EventOf, Quorate, type QuorateOptions, text, type Watch } from "../sdk/index.ts";
@@ -56,6 +57,8 @@ export default function quorateDriver(given: QuorateDriverOptions | AnyStore): Q
   const { store, close } = storeOf("store" in rest ? rest.store : rest);
   const keys: Quorate = store.namespace(prefix).withCodec(text);
   const items = store.cache({ prefix, codec: text });
+  const getKeys = (base = ""): Promise<string[]> =>
+    Array.fromAsync(keys.range({ prefix: base }).keys());
   return {
     name: "quorate",
     options,
@@ -72,20 +75,19 @@ export default function quorateDriver(given: QuorateDriverOptions | AnyStore): Q
     removeItem: async (key) => {
       await items.delete(key);
     },
-    getKeys: async (base = "") => {
-      const found: string[] = [];
-      for await (const key of keys.range({ prefix: base }).keys()) {
-        found.push(key);
-      }
-      return found;
-    },
+    getKeys,
     clear: async (base = "") => {
       await keys.delete({ prefix: base });
     },
     watch: async (listener) => {
       const watch = keys.watch({ prefix: "" }, { resync: true });
-      void follow(watch, listener);
-      await watch.opened();
+      try {
+        await watch.opened();
+        void follow(watch, new Set(await getKeys()), listener);
+      } catch (error) {
+        watch.close();
+        throw error;
+      }
       return () => watch.close();
     },
     dispose: close,
@@ -95,15 +97,21 @@ export default function quorateDriver(given: QuorateDriverOptions | AnyStore): Q
 /** Never rejects. */
 async function follow(
   watch: Watch<string, EventOf<string, { resync: true }>>,
+  known: Set<string>,
   listener: ChangeListener,
 ): Promise<void> {
+  const tell: ChangeListener = (change, key) => {
+    known[change === "update" ? "add" : "delete"](key);
+    tellAll([listener], change, key);
+  };
   try {
     for await (const event of watch) {
       if (event.kind === "resync") {
-        process.emitWarning("a storage may have missed removals: their history was compacted");
-        event.entries.forEach(({ key }) => tellAll([listener], "update", key));
+        const present = new Set(event.entries.map(({ key }) => key));
+        known.difference(present).forEach((key) => tell("remove", key));
+        present.forEach((key) => tell("update", key));
       } else {
-        tellAll([listener], event.kind === "put" ? "update" : "remove", event.key);
+        tell(event.kind === "put" ? "update" : "remove", event.key);
       }
     }
   } catch (error) {

@@ -111,18 +111,24 @@ describe("after a compaction", () => {
   });
 });
 
-it("a storage warns of a compaction, and not of a store that is closed", async () => {
+it("a storage tells what was removed before a compaction, and warns of no store that is closed", async () => {
   const warned = warnings();
   const own = ownStore();
   const watches = vi.spyOn(Watch.prototype, "close");
   onTestFinished(() => watches.mockRestore());
-  compactBeforeWatch(own, () => other.put("unstorage/a", "1"));
+  await other.put("unstorage/gone", "1");
+  const watching = Promise.withResolvers<void>();
+  compactBeforeWatch(own, async () => {
+    await watching.promise;
+    await Promise.all([other.delete("unstorage/gone"), other.put("unstorage/a", "1")]);
+  });
   const heard: string[] = [];
   await quorateDriver(own).watch((event, key) => heard.push(`${event} ${key}`));
-  await expect.poll(() => heard).toEqual(["update a"]);
+  watching.resolve();
+  await expect.poll(() => heard).toEqual(["remove gone", "update a"]);
   own.close();
   await expect.poll(() => watches.mock.calls.length).toBe(1);
-  expect(warned()).toEqual([expect.stringContaining("may have missed removals")]);
+  expect(warned()).toEqual([]);
 });
 
 describe("a contender", () => {

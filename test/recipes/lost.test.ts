@@ -2,7 +2,7 @@
 // gave it up: a program that exits on a loss must not do so on success.
 
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { acquireLock, Election, enterTogether, Queue } from "../../src/recipes/index.ts";
+import { acquireLock, Election, enterTogether, Queue, withLock } from "../../src/recipes/index.ts";
 import { Quorate } from "../../src/sdk/index.ts";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
 
@@ -84,4 +84,13 @@ it("what is lost is told once, also to who asks later, and not to who has left",
     await held[Symbol.asyncDispose]();
   }
   expect([losses.length, left.length]).toEqual([all.length, 0]);
+});
+
+it("withLock rejects if the lock was lost during the work, and not if that released it", async () => {
+  const losing = withLock(other, "work", async (lock) => {
+    await other.delete(lock.key);
+    await lock.lost;
+  });
+  await expect(losing).rejects.toMatchObject({ name: "HoldLostError", why: "deleted" });
+  await expect(withLock(other, "work", (lock) => lock.release())).resolves.toBeUndefined();
 });
