@@ -58,6 +58,20 @@ export function contenderId(lease: bigint): string {
   return BigInt.asIntN(64, lease).toString(16);
 }
 
+/**
+ * Whether a key below `prefix`, which is "<name>/", contends for that name and not for one like
+ * "<name>/other".
+ */
+export function isContenderKey(key: Uint8Array, prefix: Uint8Array): boolean {
+  return !key.includes(0x2f, prefix.length);
+}
+
+/**
+ * The limits of the reads by which a contender is sought, one after the other. The first is enough
+ * unless keys of nested names are in the way; 0 is no limit.
+ */
+export const contenderSearchLimits = [1, 64, 0] as const;
+
 /** Orders bigint ids ascending; for Array.prototype.sort. */
 export function compareIds(a: bigint, b: bigint): number {
   return a < b ? -1 : a > b ? 1 : 0;

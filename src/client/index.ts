@@ -40,6 +40,7 @@ export {
   connect,
   type RangeCallOptions,
 } from "./client.ts";
+export { findContender, type FoundContender } from "./contenders.ts";
 export * from "./errors.ts";
 export { elapsedMs, type Moment, momentNow } from "./elapsed.ts";
 export type { Balancing } from "./endpoints.ts";

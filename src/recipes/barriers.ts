@@ -16,6 +16,7 @@
 // watch. `enterTogether` costs each participant a lease, three writes and a watch. Every
 // participant hears of every other one, so n participants cause n^2 messages.
 
+import type { CallOptions } from "../client/index.ts";
 import { type Lease, type LeaseLostError, type Quorate, text } from "../sdk/index.ts";
 import { type AnyStore, checkContendOptions, type ContendOptions } from "./contender.ts";
 import { HoldLostError } from "./hold-lost.ts";
@@ -135,7 +136,7 @@ export class Together implements AsyncDisposable {
           there.delete(event.key);
         }
       }
-      if (there.size === 0) {
+      if (!there.values().some((key) => isParticipant(inside.prefix, key))) {
         await this.#sweep(signal);
         return;
       }
@@ -150,16 +151,36 @@ export class Together implements AsyncDisposable {
   /** Deletes the keys of the round, unless somebody has joined late. */
   async #sweep(signal: AbortSignal | undefined): Promise<void> {
     const store = this.#store;
-    await untilAnswered(
-      (call) =>
-        store
+    await untilAnswered(async (call) => {
+      for (let isOver = false; !isOver;) {
+        const { count, revision } = await countInside(store, this.#name, call);
+        const nobodyJoined = store
+          .when({ prefix: `${this.#name}/in/` })
+          .createRevision("<", revision + 1);
+        const sweep = store
           .txn()
-          .if(store.when({ prefix: `${this.#name}/in/` }).absent())
-          .do(store.op.delete(`${this.#name}/ready`))
-          .commit(call),
-      signal,
-    );
+          .if(nobodyJoined)
+          .do(store.op.delete(`${this.#name}/ready`));
+        isOver = count > 0 || (await sweep.commit(call)).succeeded;
+      }
+    }, signal);
   }
+}
+
+/** A round with a nested name, such as "<name>/in", has its keys below the same prefix. */
+function isParticipant(prefix: string, key: string): boolean {
+  return /^[0-9a-f]+$/.test(key.slice(prefix.length));
+}
+
+/** The participants of a round that have entered and not left. */
+async function countInside(
+  store: Quorate,
+  name: string,
+  call: CallOptions,
+): Promise<{ readonly count: number; readonly revision: number }> {
+  const prefix = `${name}/in/`;
+  const { entries, revision } = await store.range({ prefix }, call).list();
+  return { count: entries.filter(({ key }) => isParticipant(prefix, key)).length, revision };
 }
 
 /**
@@ -186,11 +207,8 @@ export async function enterTogether(
   try {
     await untilAnswered((call) => store.put(key, "", { lease, ...call }), either);
     // Whoever sees enough opens for all: it stays open though some may leave at once.
-    const inside = await untilAnswered(
-      (call) => store.count({ prefix: `${name}/in/` }, call),
-      either,
-    );
-    if (inside >= count) {
+    const inside = await untilAnswered((call) => countInside(store, name, call), either);
+    if (inside.count >= count) {
       await untilAnswered((call) => store.put(ready, "", call), either);
     }
     await using watch = store.watch(ready, { initial: true, resync: true, signal: either });

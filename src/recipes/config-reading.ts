@@ -5,6 +5,7 @@
 // way. If that does not fit either, the field keeps its previous value, if it has one, and all
 // others are read as usual.
 
+import { isDeepStrictEqual } from "node:util";
 import { pathText, type StandardIssue, type StandardSchema } from "../sdk/index.ts";
 import {
   isPlainObject,
@@ -90,6 +91,36 @@ export async function readLeaves<Out>(
       return { fits: false, input, issues: [...issues, ...found] };
     }
   }
+}
+
+/**
+ * Those of `keys` that the schema takes no notice of, such as the keys of a configuration below a
+ * nested prefix. Standard Schema does not list fields, so each is tried with a symbol.
+ */
+export async function ignoredKeys(
+  schema: StandardSchema,
+  leaves: Leaves,
+  keys: readonly string[],
+): Promise<string[]> {
+  const ignored: string[] = [];
+  const present = keys.filter((key) => leaves.has(key));
+  const reading = present.length === 0 ? undefined : await readLeaves(schema, leaves);
+  if (reading?.fits !== true) {
+    return ignored;
+  }
+  for (const key of present) {
+    const probe = structuredClone(reading.input);
+    try {
+      setAt(probe, pathOfKey(key), Symbol(key));
+      const result = await schema["~standard"].validate(probe);
+      if (result.issues === undefined && isDeepStrictEqual(result.value, reading.value)) {
+        ignored.push(key);
+      }
+    } catch {
+      // A schema that stumbles over the value has taken notice of it.
+    }
+  }
+  return ignored;
 }
 
 /** Puts something else in the place of a refused field; false when nothing is left to try. */

@@ -23,6 +23,8 @@
 //   it, and without such a listener it is a process warning.
 // - `update` and `rollback` write all their changes in one transaction. If the configuration was
 //   changed meanwhile, they compute their changes again.
+// - Keys that the schema ignores, as those of "config/shop/staging/", are no change for listeners,
+//   and stay as they are in a `rollback` or when `update` returns a new object.
 // - While the store cannot be reached the last value stays.
 //
 // Costs: one read and one watch (cache.ts). An update is one write, of the leaves that differ.
@@ -44,7 +46,7 @@ import {
   text,
 } from "../sdk/index.ts";
 import { Cache, type Freshness } from "./cache.ts";
-import { type ConfigIssue, InvalidConfigError, readLeaves } from "./config-reading.ts";
+import { type ConfigIssue, ignoredKeys, InvalidConfigError, readLeaves } from "./config-reading.ts";
 import { changedKeys, type Leaves, leavesOf } from "./config-tree.ts";
 import type { AnyStore } from "./contender.ts";
 import { pause, untilAnswered } from "./patience.ts";
@@ -235,14 +237,16 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
       const { input } = await readLeaves(this.#schema, leaves);
       const before = leavesOf(input);
       const draft = structuredClone(input) as In;
-      const after = leavesOf(change(draft) ?? draft);
+      const changed = change(draft) ?? draft;
       // What was not changed stays as somebody wrote it.
-      return new Map(
-        [...after].map(([key, leaf]) => [
+      const after = new Map(
+        [...leavesOf(changed)].map(([key, leaf]) => [
           key,
           before.get(key) === leaf ? (leaves.get(key) ?? leaf) : leaf,
         ]),
       );
+      const dropped = changed === draft ? [] : [...leaves.keys()].filter((key) => !after.has(key));
+      return withLeavesOf(after, leaves, await ignoredKeys(this.#schema, leaves, dropped));
     }, options);
   }
 
@@ -255,7 +259,10 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
     options: ChangeConfigOptions = {},
   ): Promise<{ readonly revision: number }> {
     const then = await this.#leavesAt(revision, options);
-    return await this.#replace(() => Promise.resolve(then), options);
+    return await this.#replace(
+      async ({ leaves }) => withLeavesOf(then, leaves, await this.#ignoredChanges(leaves, then)),
+      options,
+    );
   }
 
   /** The configuration at a revision. Rejects with CompactedError or InvalidConfigError. */
@@ -288,6 +295,16 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
     return reading.value;
   }
 
+  /** The keys that differ, and that the schema ignores on each side that has them. */
+  async #ignoredChanges(one: Leaves, other: Leaves): Promise<string[]> {
+    let keys = changedKeys(one, other);
+    for (const leaves of [one, other]) {
+      const ignored = new Set(await ignoredKeys(this.#schema, leaves, keys));
+      keys = keys.filter((key) => ignored.has(key) || !leaves.has(key));
+    }
+    return keys;
+  }
+
   /** Takes what the cache has now, after what it had before. */
   #follow(): void {
     const { leaves, revision } = storedIn(this.#cache);
@@ -299,7 +316,8 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
         if (reading.fits) {
           const { value, input, issues } = reading;
           const effective = withEarlier(leaves, before.leaves, issues);
-          this.#take({ value, input, leaves: effective, revision });
+          const ignored = await this.#ignoredChanges(before.leaves, effective);
+          this.#take({ value, input, leaves: effective, revision }, ignored);
         }
       } catch (error) {
         this.#report([{ path: "", key: "", message: String(error) }], revision);
@@ -322,10 +340,10 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
     }
   }
 
-  #take(next: Version<Out>): void {
+  #take(next: Version<Out>, ignored: readonly string[]): void {
     const before = this.#current;
-    const keys = changedKeys(before.leaves, next.leaves);
-    this.#current = keys.length === 0 ? { ...before, revision: next.revision } : next;
+    const keys = changedKeys(before.leaves, next.leaves).filter((key) => !ignored.includes(key));
+    this.#current = keys.length === 0 ? { ...next, value: before.value } : next;
     if (keys.length > 0) {
       const { value, revision } = next;
       tellAll(this.#listeners, { value, before: before.value, keys, revision });
@@ -418,6 +436,14 @@ function storedIn(cache: Cache<string>): Stored {
   const entries = new Map([...cache.entries()].map((entry) => [entry.key, entry]));
   const leaves = new Map([...entries].map(([key, { value }]) => [key, value]));
   return { entries, leaves, revision: cache.revision };
+}
+
+/** `leaves`, but with `keys` as `source` has or lacks them. */
+function withLeavesOf(leaves: Leaves, source: Leaves, keys: readonly string[]): Leaves {
+  return new Map([
+    ...[...leaves].filter(([key]) => !keys.includes(key)),
+    ...[...source].filter(([key]) => keys.includes(key)),
+  ]);
 }
 
 /** `leaves`, with what was there earlier in the place of fields that could not be read. */

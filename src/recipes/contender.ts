@@ -4,18 +4,18 @@
 // etcd's own tools, its Lock and Election services and its clients in other languages contend in
 // the same queue. The create revision of a contender's key is its fencing token: every later
 // holder has a larger one. A waiting contender watches only the key before its own, so each
-// departure wakes one contender.
+// departure wakes one contender. Keys of nested names, "<name>/other/<lease id>", are passed over.
 
 import { contenderId } from "../base/index.ts";
-import { type CallOptions, CompactedError, onAbort, optionCheck } from "../client/index.ts";
-import { type Condition, type Lease, type Quorate, text } from "../sdk/index.ts";
 import {
-  EventType,
-  RangeRequest,
-  RangeRequestSortOrder,
-  RangeRequestSortTarget,
-  type RequestOp,
-} from "../wire/index.ts";
+  type CallOptions,
+  CompactedError,
+  findContender,
+  onAbort,
+  optionCheck,
+} from "../client/index.ts";
+import { type Condition, type Lease, type Quorate, text } from "../sdk/index.ts";
+import { EventType, type RangeRequest, RangeResponse, type RequestOp } from "../wire/index.ts";
 import { HoldLostError, onHoldLost } from "./hold-lost.ts";
 import { anyOf, giveBack, giveBackSoon, untilAnswered, wasLeaseLost } from "./patience.ts";
 
@@ -246,25 +246,20 @@ export class Contender {
     call: CallOptions,
   ): Promise<{ readonly next: Uint8Array | undefined; readonly revision: number }> {
     const own = await this.condition().compare();
-    const { key, rangeEnd } = await this.#store.when({ prefix: this.#prefix }).exists().compare();
-    const value = RangeRequest.create({
-      key,
-      rangeEnd,
-      limit: 1,
-      keysOnly: true,
-      sortTarget: RangeRequestSortTarget.CREATE,
-      sortOrder: RangeRequestSortOrder.DESCEND,
-      maxCreateRevision: this.token - 1,
-    });
-    const range: RequestOp = { request: { kind: "requestRange", value } };
-    const reply = await this.#store.client.txn({ compare: [own], success: [range] }, call);
-    if (!reply.succeeded) {
-      this.#end(new HoldLostError(this.key, this.lease.alive ? "deleted" : "lease"));
-      this.throwIfLost();
-    }
-    const found = reply.responses[0]?.response;
-    const next = found?.kind === "responseRange" ? found.value.kvs[0]?.key : undefined;
-    return { next, revision: reply.header?.revision ?? 0 };
+    const { key: prefix } = await this.#store.when({ prefix: this.#prefix }).exists().compare();
+    const readWhileHeld = async (value: RangeRequest): Promise<RangeResponse> => {
+      const range: RequestOp = { request: { kind: "requestRange", value } };
+      const reply = await this.#store.client.txn({ compare: [own], success: [range] }, call);
+      if (!reply.succeeded) {
+        this.#end(new HoldLostError(this.key, this.lease.alive ? "deleted" : "lease"));
+        this.throwIfLost();
+      }
+      const found = reply.responses[0]?.response;
+      const response = found?.kind === "responseRange" ? found.value : {};
+      return RangeResponse.create({ ...response, header: reply.header });
+    };
+    const { contender, header } = await findContender(readWhileHeld, prefix, this.token);
+    return { next: contender?.key, revision: header?.revision ?? 0 };
   }
 
   /**

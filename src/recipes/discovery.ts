@@ -14,6 +14,7 @@
 // - If the store has no leader at that time, it takes as much longer, and one TTL more, because
 //   a new leader gives every lease its full time again.
 // - While the store cannot be reached, the list stays as it was.
+// - The list of "orders" has no instances of "orders/staging".
 // - An instance whose lease was lost registers again by itself.
 //
 // Keys and values are those of etcd's Go package naming/endpoints: "<service>/<id>" with the
@@ -29,6 +30,7 @@ import { ClientClosedError, optionCheck } from "../client/index.ts";
 import { type Codec, type Entry, json, type Lease, type Quorate } from "../sdk/index.ts";
 import { Cache, type CacheOptions, type Freshness } from "./cache.ts";
 import type { AnyStore } from "./contender.ts";
+import { isDirectlyBelow } from "./nested-names.ts";
 import { anyOf, giveBack, giveBackSoon, pause, untilAnswered, wasLeaseLost } from "./patience.ts";
 
 /** One instance of a service. */
@@ -274,15 +276,15 @@ export class Instances<M = unknown> implements AsyncDisposable {
   constructor(service: string, cache: Cache<Stored | undefined>) {
     this.service = service;
     this.#cache = cache;
-    warnOfUnreadable(cache.entries());
-    cache.onChange((changes) => warnOfUnreadable(changes.map(({ entry }) => entry)));
+    warnOfUnreadable(this.#own(cache.entries()));
+    cache.onChange((changes) => warnOfUnreadable(this.#own(changes).map(({ entry }) => entry)));
   }
 
   /** The instances ordered by id, without a round trip. */
   get instances(): readonly Instance<M>[] {
     const prefix = `${this.service}/`;
     const instances: Instance<M>[] = [];
-    for (const { key, value } of this.#cache.entries()) {
+    for (const { key, value } of this.#own(this.#cache.entries())) {
       if (value !== undefined) {
         const metadata = (value.Metadata ?? undefined) as M | undefined;
         instances.push({ id: key.slice(prefix.length), address: value.Addr, metadata });
@@ -306,7 +308,11 @@ export class Instances<M = unknown> implements AsyncDisposable {
    * listener.
    */
   onChange(listener: (instances: readonly Instance<M>[]) => void): () => void {
-    return this.#cache.onChange(() => listener(this.instances));
+    return this.#cache.onChange((changes) => {
+      if (this.#own(changes).length > 0) {
+        listener(this.instances);
+      }
+    });
   }
 
   close(): void {
@@ -316,6 +322,10 @@ export class Instances<M = unknown> implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     this.close();
     return Promise.resolve();
+  }
+
+  #own<T extends { readonly key: string }>(all: Iterable<T>): T[] {
+    return [...all].filter(({ key }) => isDirectlyBelow(`${this.service}/`, key));
   }
 }
 

@@ -16,6 +16,7 @@
 import type { Entry, Quorate } from "../sdk/index.ts";
 import { text } from "../sdk/index.ts";
 import { type AnyStore, Contender, type ContendOptions, Holding } from "./contender.ts";
+import { isDirectlyBelow } from "./nested-names.ts";
 import { untilAnswered } from "./patience.ts";
 
 /** The current leader, as observers see it. */
@@ -74,7 +75,7 @@ export class Election {
       (call) => this.#store.range({ prefix: `${this.name}/` }, call).list(),
       signal,
     );
-    return oldestOf(entries.map(leaderOf));
+    return this.#oldestOf(entries.map(leaderOf));
   }
 
   /**
@@ -105,7 +106,7 @@ export class Election {
         if (events[i + 1]?.revision === event.revision) {
           continue;
         }
-        const leader = oldestOf(standing.values());
+        const leader = this.#oldestOf(standing.values());
         if (isFirst || leader?.modRevision !== shown?.modRevision) {
           isFirst = false;
           shown = leader;
@@ -114,16 +115,17 @@ export class Election {
       }
     }
   }
+
+  #oldestOf(standing: Iterable<Leader>): Leader | undefined {
+    let oldest: Leader | undefined;
+    for (const leader of standing) {
+      const isOlder = oldest === undefined || leader.token < oldest.token;
+      oldest = isOlder && isDirectlyBelow(`${this.name}/`, leader.key) ? leader : oldest;
+    }
+    return oldest;
+  }
 }
 
 function leaderOf({ key, value, createRevision, modRevision }: Entry<string>): Leader {
   return { key, value, token: createRevision, modRevision };
-}
-
-function oldestOf(standing: Iterable<Leader>): Leader | undefined {
-  let oldest: Leader | undefined;
-  for (const leader of standing) {
-    oldest = oldest === undefined || leader.token < oldest.token ? leader : oldest;
-  }
-  return oldest;
 }

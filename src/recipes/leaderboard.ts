@@ -50,6 +50,9 @@ export interface RankedScore extends Score {
 /** Length of a score in the key, and the slash behind it. */
 const scoreLength = 16 + 1;
 
+/** Scores are hex digits, so this leaves out the keys of the leaderboard "<name>/order". */
+const orderRange = { from: "order/0", to: "order/g" };
+
 /** Calls reject with the signal's reason, or with ClientError if waiting cannot help. */
 export class Leaderboard implements AsyncDisposable {
   /** "members/<name>" contains the score, "order/<score>/<name>" the order. */
@@ -62,8 +65,12 @@ export class Leaderboard implements AsyncDisposable {
    */
   readonly #changing = new Map<string, Promise<unknown>>();
 
+  /** Throws RangeError for a name with "/order/", whose keys would count among another's scores. */
   constructor(store: AnyStore, name: string, options: LeaderboardOptions = {}) {
     checkOptions(options);
+    if (`${name}`.includes("/order/")) {
+      throw new RangeError(`a leaderboard's name must not contain "/order/" (${name})`);
+    }
     this.#store = store.namespace(`${name}/`).withCodec(text);
     this.#sign = options.order === "ascending" ? 1 : -1;
     this.#writer = new OnceWriter(this.#store, "writers/");
@@ -96,7 +103,7 @@ export class Leaderboard implements AsyncDisposable {
     }
     const limit = from - 1 + count;
     const { entries } = await untilAnswered(
-      (call) => this.#store.range({ prefix: "order/" }, { limit, ...call }).list(),
+      (call) => this.#store.range(orderRange, { limit, ...call }).list(),
       signal,
     );
     return entries
@@ -136,7 +143,7 @@ export class Leaderboard implements AsyncDisposable {
 
   /** The number of members. */
   size({ signal }: LeaderboardCall = {}): Promise<number> {
-    return untilAnswered((call) => this.#store.count({ prefix: "members/" }, call), signal);
+    return untilAnswered((call) => this.#store.count(orderRange, call), signal);
   }
 
   /** Resolves when all calls have ended. */
@@ -230,7 +237,7 @@ export class Leaderboard implements AsyncDisposable {
     }
     const score = Number(entry.value);
     const to = this.#orderKey({ member, score });
-    const before = await this.#store.count({ from: "order/", to }, { revision, ...call });
+    const before = await this.#store.count({ ...orderRange, to }, { revision, ...call });
     return { member, score, rank: before + 1 };
   }
 

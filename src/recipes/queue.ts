@@ -25,6 +25,7 @@ import { randomBytes } from "node:crypto";
 import { must, Semaphore } from "../base/index.ts";
 import {
   type CallOptions,
+  CompactedError,
   onAbort,
   optionCheck,
   takeTurn,
@@ -45,6 +46,15 @@ import type { AnyStore } from "./contender.ts";
 import { HoldLostError, onHoldLost } from "./hold-lost.ts";
 import { OnceWriter } from "./once-writer.ts";
 import { anyOf, giveBack, giveBackSoon, inTime, untilAnswered, wasLeaseLost } from "./patience.ts";
+import {
+  countItems,
+  findFreeItems,
+  type FreeItems,
+  idOf,
+  isClaimKey,
+  isItemKey,
+  spareItems,
+} from "./queue-keys.ts";
 import { padNumber } from "./sortable.ts";
 import { untilEvent } from "./until-event.ts";
 
@@ -70,20 +80,11 @@ const checkOptions = optionCheck<QueueOptions<never>>("Queue", { codec: true, tt
 const checkPushOptions = optionCheck<PushOptions>("push", { priority: true, signal: true });
 const checkTakeOptions = optionCheck<TakeOptions>("take", { signal: true });
 
-interface Found {
-  /** The ids of the first items that nobody has. */
-  readonly free: readonly string[];
-  /** The revision of the read. */
-  readonly revision: number;
-}
-
 const ttlSecondsDefault = 10;
 const priorityDigits = 5;
 const revisionDigits = 16;
 const priorityDefault = 100;
 const priorityMax = 65_535;
-/** Items that are read beyond those in work, since other workers may take the first ones. */
-const spareItems = 16;
 
 /** An item in work. `await using` returns it to the queue unless `done` was called. */
 export class QueueItem<V> implements AsyncDisposable {
@@ -252,9 +253,15 @@ export class Queue<V = unknown> implements AsyncDisposable {
   }
 
   /** The number of items, including those in work. */
-  size(options: TakeOptions = {}): Promise<number> {
-    const range = { prefix: "items/" };
-    return untilAnswered((call) => this.#store.count(range, call), options.signal);
+  async size(options: TakeOptions = {}): Promise<number> {
+    try {
+      return await untilAnswered((call) => countItems(this.#store, call), options.signal);
+    } catch (error) {
+      if (error instanceof CompactedError) {
+        return await this.size(options);
+      }
+      throw error;
+    }
   }
 
   /** Ends what `push` needs. Items that were taken stay with their workers. */
@@ -319,26 +326,10 @@ export class Queue<V = unknown> implements AsyncDisposable {
     }
   }
 
-  async #look(call: CallOptions): Promise<Found> {
-    for (;;) {
-      const limit = this.#takenCount + spareItems;
-      const done = await this.#store
-        .txn()
-        .do(
-          this.#store.op.keys({ prefix: "claims/" }),
-          this.#store.op.keys({ prefix: "items/" }, { limit }),
-        )
-        .commit(call);
-      const { revision } = done;
-      const [claims, items] = done.succeeded ? done.results : [];
-      const taken = new Set(claims?.map((key) => key.slice("claims/".length)));
-      const ids = items?.map((key) => key.slice("items/".length)) ?? [];
-      const free = ids.filter((id) => !taken.has(id)).slice(0, spareItems);
-      this.#takenCount = taken.size;
-      if (free.length > 0 || ids.length < limit) {
-        return { free, revision };
-      }
-    }
+  async #look(call: CallOptions): Promise<FreeItems> {
+    const found = await findFreeItems(this.#store, this.#takenCount, call);
+    this.#takenCount = found.takenCount;
+    return found;
   }
 
   /** Servers may allow fewer operations in a transaction than they do by default. */
@@ -375,13 +366,13 @@ export class Queue<V = unknown> implements AsyncDisposable {
       .else(store.op.list(claims));
     const done = await untilAnswered((call) => txn.commit(call), either);
     const itemOf = (entry: Entry<V> | undefined, token: number): QueueItem<V> | undefined =>
-      entry && new QueueItem(store, entry.key.slice("items/".length), entry.value, token, lease);
+      entry && new QueueItem(store, idOf(entry.key), entry.value, token, lease);
     if (done.succeeded) {
       return itemOf(done.results[0], done.revision);
     }
     // A claim with this lease is ours: only the answer was lost.
     const claim = must(done.results[0].entries.find(({ leaseId }) => leaseId === lease.id));
-    const key = `items/${claim.key.slice("claims/".length)}`;
+    const key = `items/${idOf(claim.key)}`;
     const entry = await untilAnswered((call) => this.#items.get(key, call), either);
     if (entry === undefined) {
       // Somebody has deleted the item. With its claim the lease could claim no other.
@@ -433,5 +424,5 @@ function receiptKey(lease: Lease): string {
 
 /** Whether an event may mean a free item: one was added, returned or lost. */
 function mayFree({ kind, key }: { readonly kind: string; readonly key: string }): boolean {
-  return key.startsWith(kind === "put" ? "items/" : "claims/");
+  return kind === "put" ? isItemKey(key) : isClaimKey(key);
 }

@@ -25,10 +25,12 @@ import {
   type Entry,
   json,
   type Listing,
+  orInvalid,
   type Quorate,
   text,
 } from "../sdk/index.ts";
 import type { AnyStore } from "./contender.ts";
+import { isDirectlyBelow } from "./nested-names.ts";
 import { OnceWriter } from "./once-writer.ts";
 import { inTime, untilAnswered } from "./patience.ts";
 import { padNumber } from "./sortable.ts";
@@ -80,6 +82,8 @@ interface Waiting {
 }
 
 const offsetDigits = 16;
+/** The character after the digits. */
+const offsetsEnd = ":";
 const messagesPerWriteMax = 50;
 /** Servers take requests of 1.5 MiB. */
 const writeBytesMax = 512 * 1024;
@@ -89,6 +93,7 @@ const lastKey = "last";
 /** Calls reject with InvalidValueError, or with ClientError if waiting cannot help. */
 export class Topic<V = unknown> implements AsyncDisposable {
   readonly #store: Quorate;
+  readonly #codec: Codec<V>;
   readonly #messages: Quorate<V>;
   readonly #encoded: Quorate<Uint8Array>;
   readonly #historyMax: number;
@@ -106,6 +111,7 @@ export class Topic<V = unknown> implements AsyncDisposable {
       throw new RangeError(`historyMax must be a whole number of 1 or more (not ${historyMax})`);
     }
     this.#store = store.namespace(`${name}/`).withCodec(text);
+    this.#codec = codec;
     this.#messages = this.#store.namespace("messages/").withCodec(codec);
     this.#encoded = this.#messages.withCodec(bytes);
     this.#historyMax = historyMax;
@@ -160,7 +166,7 @@ export class Topic<V = unknown> implements AsyncDisposable {
         let revision = 0;
         for await (const page of this.#pages(offset, signal)) {
           revision = page.revision;
-          for (const message of messagesOf(page.entries, offset)) {
+          for await (const message of this.#messagesOf(page.entries, offset)) {
             signal?.throwIfAborted();
             offset = message.offset;
             yield message;
@@ -186,12 +192,15 @@ export class Topic<V = unknown> implements AsyncDisposable {
   }
 
   /** The history after an offset, page by page; the last page's revision is the newest. */
-  async *#pages(after: number, signal: AbortSignal | undefined): AsyncGenerator<Listing<V>> {
-    for (let from = after + 1; ;) {
-      const range = { from: padNumber(from, offsetDigits) };
+  async *#pages(
+    after: number,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<Listing<Uint8Array>> {
+    for (let from = padNumber(after + 1, offsetDigits); ;) {
+      const range = { from, to: offsetsEnd };
       const { value } = await untilAnswered(
         (call) =>
-          this.#messages
+          this.#encoded
             .range(range, { pageSize, ...call })
             .batches()
             .next(),
@@ -203,7 +212,8 @@ export class Topic<V = unknown> implements AsyncDisposable {
       if (last === undefined) {
         return;
       }
-      from = Number(last.key) + 1;
+      // Behind the key, or behind all keys of a nested topic.
+      from = last.key.includes("/") ? last.key.replace(/\/.*/s, "0") : `${last.key}\0`;
     }
   }
 
@@ -213,13 +223,13 @@ export class Topic<V = unknown> implements AsyncDisposable {
     revision: number,
     signal: AbortSignal | undefined,
   ): AsyncGenerator<Message<V>> {
-    const range = { prefix: "" };
-    await using watch = this.#messages.watch(range, { fromRevision: revision + 1, signal });
+    const range = { from: "0", to: offsetsEnd };
+    await using watch = this.#encoded.watch(range, { fromRevision: revision + 1, signal });
     let offset = after;
     try {
       for await (const { events } of watch.batches()) {
         const puts = events.flatMap((event) => (event.kind === "put" ? [event.entry] : []));
-        for (const message of messagesOf(puts, offset)) {
+        for await (const message of this.#messagesOf(puts, offset)) {
           offset = message.offset;
           yield message;
         }
@@ -307,17 +317,21 @@ export class Topic<V = unknown> implements AsyncDisposable {
     const kept = Math.min(after - this.#historyMax, before);
     return kept < 1 ? [] : [this.#messages.op.delete({ from: key(0), to: key(kept + 1) })];
   }
-}
 
-/** In order, without those that were read before. */
-function* messagesOf<V>(entries: readonly Entry<V>[], after: number): Generator<Message<V>> {
-  let offset = after;
-  const sorted = entries.toSorted((a, b) => Number(a.key) - Number(b.key));
-  for (const { key, value } of sorted) {
-    const next = Number(key);
-    if (next > offset) {
-      yield { offset: next, value, missed: next - offset - 1 };
-      offset = next;
+  /** In order, without those that were read before, and those of topics "<name>/messages/...". */
+  async *#messagesOf(
+    entries: readonly Entry<Uint8Array>[],
+    after: number,
+  ): AsyncGenerator<Message<V>> {
+    let offset = after;
+    const own = entries.filter(({ key }) => isDirectlyBelow("", key));
+    for (const { key, value } of own.sort((a, b) => Number(a.key) - Number(b.key))) {
+      const next = Number(key);
+      if (next > offset) {
+        const decoded = await orInvalid(key, "read", () => this.#codec.decode(value));
+        yield { offset: next, value: decoded, missed: next - offset - 1 };
+        offset = next;
+      }
     }
   }
 }

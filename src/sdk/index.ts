@@ -30,6 +30,7 @@ export {
   type Codec,
   codecOf,
   json,
+  orInvalid,
   schema,
   text,
 } from "./codecs.ts";

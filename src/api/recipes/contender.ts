@@ -5,7 +5,13 @@
 // the client may hold the lock by now. So a call that takes over a key which has waited writes it
 // again, and each call withdraws only what it has written.
 
-import { emptyBytes, equalBytes, type Revision, toRevision } from "../../base/index.ts";
+import {
+  emptyBytes,
+  equalBytes,
+  isContenderKey,
+  type Revision,
+  toRevision,
+} from "../../base/index.ts";
 import { Compare, CompareTarget, type KeyValue } from "../../wire/index.ts";
 import {
   contenderKey,
@@ -50,7 +56,10 @@ export class Contender {
     const before = succeeded ? undefined : pairOf(responses[0]);
     this.createRevision = before?.createRevision ?? revision;
     this.#modRevision = revision;
-    const isOldest = pairOf(responses[1])?.createRevision === this.createRevision;
+    const first = pairOf(responses[1]);
+    const isNested = first !== undefined && !isContenderKey(first.key, this.#prefix);
+    const oldest = isNested ? (await this.#recipes.oldest(this.#prefix)).pair : first;
+    const isOldest = oldest?.createRevision === this.createRevision;
     if (before !== undefined) {
       await this.#takeOver(before, value ?? before.value, isOldest);
     }

@@ -2,7 +2,7 @@
 // under the name is the leader's. Its create revision identifies the leadership in every later
 // step.
 
-import { type Revision, toRevision } from "../../base/index.ts";
+import { isContenderKey, type Revision, toRevision } from "../../base/index.ts";
 import type { CallContext, ReplyBytes, Service, StreamCall } from "../../grpc/index.ts";
 import {
   CampaignRequest,
@@ -194,15 +194,17 @@ class Election {
     }
   }
 
-  /** The first pair put under a prefix after `revision`. */
+  /** The first contender put under a prefix after `revision`. */
   #nextLeader(
     prefix: Uint8Array,
     revision: Revision,
     signal: AbortSignal,
   ): Promise<Observed | undefined> {
     return this.#recipes.watch(prefixRange(prefix), revision, signal, (events) => {
-      const put = events.find(({ event }) => event.kind === "put");
-      const pair = put === undefined ? undefined : Event.decode(put.event.message).kv;
+      const pair = events
+        .filter(({ event }) => event.kind === "put")
+        .map(({ event }) => Event.decode(event.message).kv)
+        .find((kv) => kv !== undefined && isContenderKey(kv.key, prefix));
       return pair === undefined ? undefined : { pair, revision: toRevision(pair.modRevision) };
     });
   }

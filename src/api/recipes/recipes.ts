@@ -4,13 +4,15 @@
 //
 // Each contender puts "<name>/<its lease in hex>" once; the oldest key under the name holds the
 // lock. A waiting contender watches only its predecessor's key, so each release wakes one
-// contender.
+// contender. Unlike in etcd, keys of nested names, "<name>/other/<lease>", are passed over.
 
 import {
   type Caller,
   concatBytes,
   contenderId,
+  contenderSearchLimits,
   grpcStatus,
+  isContenderKey,
   QuorateError,
   type Revision,
   toRevision,
@@ -20,6 +22,7 @@ import { type CallContext, RpcError } from "../../grpc/index.ts";
 import type {
   CommandKind,
   CommandResult,
+  StateReader,
   TxnOpResult,
   TxnResult,
   WatchEvent,
@@ -143,9 +146,19 @@ export class Recipes {
     );
   }
 
-  /** The oldest key under a prefix: the holder's. */
+  /** The first contender of a range that begins at a name's prefix, linearizably. */
+  #firstContender(request: ContenderRange): Promise<Found> {
+    return this.#step((caller) =>
+      this.#api.handle.read(caller, true, ({ store }) => ({
+        pair: firstContender(store, request),
+        revision: store.revision,
+      })),
+    );
+  }
+
+  /** The oldest contender under a prefix: the holder. */
   oldest(prefix: Uint8Array): Promise<Found> {
-    return this.first(oldestOf(prefix));
+    return this.#firstContender(oldestOf(prefix));
   }
 
   /** Whether the key that was created at a revision never waited, as far as history goes back. */
@@ -154,22 +167,20 @@ export class Recipes {
     return await this.#step((caller) =>
       handle.read(caller, false, ({ store }) => {
         const revision = Math.max(createRevision, handle.status().compactedRevision);
-        const older = { ...prefixRange(prefix), maxCreateRevision: createRevision - 1, limit: 1 };
-        return (
-          store.range(rangeQuery(RangeRequest.create({ ...older, revision }))).kvs.length === 0
-        );
+        const older = { ...prefixRange(prefix), maxCreateRevision: createRevision - 1, revision };
+        return firstContender(store, older) === undefined;
       }),
     );
   }
 
-  /** Waits until no key under the prefix is as old as `createRevisionMax` or older. */
+  /** Waits until no contender under the prefix is as old as `createRevisionMax` or older. */
   async waitForOlder(
     prefix: Uint8Array,
     createRevisionMax: number,
     signal: AbortSignal,
   ): Promise<void> {
     for (;;) {
-      const { pair, revision } = await this.first({
+      const { pair, revision } = await this.#firstContender({
         ...prefixRange(prefix),
         sortTarget: SortTarget.CREATE,
         sortOrder: SortOrder.DESCEND,
@@ -234,6 +245,25 @@ export class Recipes {
   }
 }
 
+type ContenderRange = Partial<RangeRequest> & Pick<RangeRequest, "key">;
+
+function firstContender(
+  store: StateReader["store"],
+  request: ContenderRange,
+): KeyValue | undefined {
+  for (const limit of contenderSearchLimits) {
+    const { kvs, more } = store.range(rangeQuery(RangeRequest.create({ ...request, limit })));
+    const pair = kvs
+      .values()
+      .map(({ message }) => KeyValue.decode(message))
+      .find(({ key }) => isContenderKey(key, request.key));
+    if (pair !== undefined || !more) {
+      return pair;
+    }
+  }
+  return undefined;
+}
+
 function cancelled(): RpcError {
   return new RpcError(grpcStatus.cancelled, "context canceled");
 }
@@ -270,7 +300,7 @@ export function prefixRange(prefix: Uint8Array): { key: Uint8Array; rangeEnd: Ui
   return { key: prefix, rangeEnd };
 }
 
-export function oldestOf(prefix: Uint8Array): Partial<RangeRequest> {
+export function oldestOf(prefix: Uint8Array): ContenderRange {
   return {
     ...prefixRange(prefix),
     sortTarget: SortTarget.CREATE,
