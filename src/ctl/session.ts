@@ -1,55 +1,96 @@
 // A session is a lease that is kept alive. Locks and elections are queues of keys, as in etcd's
 // package concurrency: each participant puts a key below the queue's name that carries the id of
-// its lease. Its turn comes when no older key is left.
+// its lease. Its turn comes when no older participant is left.
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { contenderId } from "../base/index.ts";
-import { type Client, prefixRange } from "../client/index.ts";
 import {
-  Compare,
-  CompareTarget,
-  PutRequest,
-  RangeRequest,
-  RangeRequestSortOrder,
-  RangeRequestSortTarget,
-  RequestOp,
-} from "../wire/index.ts";
+  type Client,
+  CompactedError,
+  elapsedMs,
+  findContender,
+  type Moment,
+  momentNow,
+  timerMs,
+} from "../client/index.ts";
+import { Compare, CompareTarget, PutRequest, RangeRequest, RequestOp } from "../wire/index.ts";
 import { CommandError, exitCodes, orFail } from "./command-line/failure.ts";
 import { bytesOf } from "./terminal/raw-text.ts";
 
-/** Is over when its lease is gone; `close` gives the lease back. */
+/** Disposing of it gives the lease back. */
 export class Session implements AsyncDisposable {
   readonly lease: bigint;
-  /** Aborted when the lease is gone, whatever the reason. */
-  readonly over: AbortSignal;
+  /** The time to live that was granted. */
+  readonly ttlMs: number;
   readonly #client: Client;
-  readonly #stop = new AbortController();
+  readonly #over = new AbortController();
+  /** Before the last renewal was sent, so that the lease ends here before it does in the store. */
+  #renewedAt: Moment;
 
-  private constructor(client: Client, lease: bigint) {
+  private constructor(client: Client, lease: bigint, ttlMs: number, grantedAt: Moment) {
     this.#client = client;
     this.lease = lease;
-    const over = new AbortController();
-    this.over = over.signal;
-    void this.#keep().finally(() => over.abort());
+    this.ttlMs = ttlMs;
+    this.#renewedAt = grantedAt;
+    this.#endAfter(this.#keep());
   }
 
   static async open(client: Client, ttlSeconds: number): Promise<Session> {
-    const { id } = await client.leaseGrant({ ttl: ttlSeconds });
-    return new Session(client, id);
+    const grantedAt = momentNow();
+    const { id, ttl } = await client.leaseGrant({ ttl: ttlSeconds });
+    return new Session(client, id, ttl * 1000, grantedAt);
+  }
+
+  /** Aborts when the lease is gone or may be, or when the place of `endWith` is. */
+  get over(): AbortSignal {
+    return this.#over.signal;
+  }
+
+  /** How long the session certainly lasts without a renewal. */
+  get remainingMs(): number {
+    return this.over.aborted ? 0 : Math.max(0, this.ttlMs - elapsedMs(this.#renewedAt));
+  }
+
+  /** Ends the session when somebody deletes a place that was there at `revision`. */
+  endWith(place: Place, revision: number): void {
+    const watch = async (): Promise<void> => {
+      let seen: number | undefined = revision;
+      while (
+        seen !== undefined &&
+        (await awaitDelete(this.#client, place.key, seen + 1, this.over)) === "unknown"
+      ) {
+        seen = await revisionWith(this.#client, place, this.over);
+      }
+    };
+    this.#endAfter(watch());
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#stop.abort();
+    this.#over.abort();
     await this.#client.leaseRevoke(this.lease).catch(() => {});
   }
 
+  /** What cannot be renewed or watched is not known to be held. */
+  #endAfter(work: Promise<void>): void {
+    void work.catch(() => {}).finally(() => this.#over.abort());
+  }
+
   async #keep(): Promise<void> {
-    try {
-      const { signal } = this.#stop;
-      for await (const _ of this.#client.leaseKeepAlive(this.lease, { signal })) {
-        // Each renewal is as good as the next.
+    const signal = this.over;
+    for (;;) {
+      await sleep(timerMs(Math.max(0, this.ttlMs / 3 - elapsedMs(this.#renewedAt))), undefined, {
+        signal,
+      });
+      const sentAt = momentNow();
+      const timeoutMs = this.remainingMs;
+      if (timeoutMs === 0) {
+        return;
       }
-    } catch {
-      // A lease that cannot be renewed is lost.
+      const { ttl } = await this.#client.leaseKeepAliveOnce(this.lease, { signal, timeoutMs });
+      if (ttl <= 0) {
+        return;
+      }
+      this.#renewedAt = sentAt;
     }
   }
 }
@@ -91,7 +132,7 @@ export async function enter(
 }
 
 /**
- * Waits until every key under `name` that is older than `place` is gone; resolves with the revision
+ * Waits until every participant of `name` that is older than `place` is gone; resolves with the revision
  * at which that was so. Fails with CommandError on an interrupt, or when the place is gone.
  */
 export async function awaitTurn(
@@ -123,41 +164,52 @@ async function awaitOlder(
 ): Promise<number> {
   for (;;) {
     checkStop(stop);
-    const before = await client.range(
-      {
-        ...prefixRange(bytesOf(`${name}/`)),
-        sortOrder: RangeRequestSortOrder.DESCEND,
-        sortTarget: RangeRequestSortTarget.CREATE,
-        limit: 1,
-        maxCreateRevision: place.createRevision - 1,
-      },
-      { signal: stop },
+    const { contender, header } = await findContender(
+      (request) => client.range(request, { signal: stop }),
+      bytesOf(`${name}/`),
+      place.createRevision,
     );
-    const revision = before.header?.revision ?? 0;
-    const [last] = before.kvs;
-    if (last === undefined) {
-      const own = await client.range({ key: place.key }, { signal: stop });
-      if (own.kvs[0]?.createRevision !== place.createRevision) {
+    if (contender === undefined) {
+      const revision = await revisionWith(client, place, stop);
+      if (revision === undefined) {
         throw expired();
       }
-      return own.header?.revision ?? revision;
+      return revision;
     }
-    await awaitDelete(client, last.key, revision + 1, stop);
+    await awaitDelete(client, contender.key, (header?.revision ?? 0) + 1, stop);
   }
 }
 
+/** The store's revision, if it still has the place. */
+export async function revisionWith(
+  client: Client,
+  { key, createRevision }: Place,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const { kvs, header } = await client.range({ key }, { signal });
+  return kvs[0]?.createRevision === createRevision ? header?.revision : undefined;
+}
+
+/** "unknown" if history was compacted, or `stop` has aborted. */
 async function awaitDelete(
   client: Client,
   key: Uint8Array,
   startRevision: number,
   stop: AbortSignal,
-): Promise<void> {
+): Promise<"deleted" | "unknown"> {
   await using watcher = client.watch({ key, startRevision }, { signal: stop });
-  for await (const { events } of watcher) {
-    if (events.some(({ type }) => type === 1)) {
-      return;
+  try {
+    for await (const { events } of watcher) {
+      if (events.some(({ type }) => type === 1)) {
+        return "deleted";
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof CompactedError)) {
+      throw error;
     }
   }
+  return "unknown";
 }
 
 /** Fails when it is time to stop, as etcdctl does. */

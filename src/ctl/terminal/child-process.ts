@@ -25,11 +25,27 @@ const signalTexts: Readonly<Record<string, string>> = {
   SIGTERM: "terminated",
 };
 
+export interface ChildOptions {
+  /** Runs it in a session and process group of its own, and tells their id. */
+  readonly onSession?: (id: number) => void;
+}
+
 /** Runs `command` to its end; resolves also when it cannot be started. */
-export function runChild(command: readonly string[], environment: Environment): Promise<ChildEnd> {
+export function runChild(
+  command: readonly string[],
+  environment: Environment,
+  { onSession }: ChildOptions = {},
+): Promise<ChildEnd> {
   const [file = "", ...args] = command.map((word) => Buffer.from(bytesOf(word)).toString());
   return new Promise((resolve) => {
-    const child = spawn(file, args, { stdio: ["ignore", "inherit", "inherit"], env: environment });
+    const child = spawn(file, args, {
+      stdio: ["ignore", "inherit", "inherit"],
+      env: environment,
+      detached: onSession !== undefined,
+    });
+    if (child.pid !== undefined) {
+      onSession?.(child.pid);
+    }
     child.once("error", (error: NodeJS.ErrnoException) => {
       const missing = error.code === "ENOENT";
       const reason = missing

@@ -1,13 +1,8 @@
 // elect campaigns in an election and leads until it is interrupted, or observes the leader.
 
-import { type Client, prefixRange } from "../../client/index.ts";
-import {
-  type KeyValue,
-  RangeRequestSortOrder,
-  RangeRequestSortTarget,
-  RangeResponse,
-  type ResponseHeader,
-} from "../../wire/index.ts";
+import { isContenderKey } from "../../base/index.ts";
+import { type Client, findContender, prefixRange } from "../../client/index.ts";
+import { type KeyValue, RangeResponse, type ResponseHeader } from "../../wire/index.ts";
 import { type Arguments, type Context, isSet, positionals } from "../command-line/context.ts";
 import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
 import { bytesOf } from "../terminal/raw-text.ts";
@@ -42,7 +37,8 @@ async function campaign(context: Context, name: string, proposal: string): Promi
   const interruption = context.io.interruption();
   const place = await orFail(enter(client, session, name, bytesOf(proposal)));
   try {
-    await awaitTurn(client, name, place, session, interruption);
+    const revision = await awaitTurn(client, name, place, session, interruption);
+    session.endWith(place, revision);
     printer.get(await orFail(client.range({ key: place.key })));
     await firstOf(interruption, session.over);
     if (!interruption.aborted) {
@@ -78,25 +74,18 @@ async function followLeader(
   signal: AbortSignal,
   print: Print,
 ): Promise<void> {
-  const range = prefixRange(bytesOf(`${name}/`));
-  const first = await orFail(
-    client.range(
-      {
-        ...range,
-        sortOrder: RangeRequestSortOrder.ASCEND,
-        sortTarget: RangeRequestSortTarget.CREATE,
-        limit: 1,
-      },
-      { signal },
-    ),
-  );
+  const prefix = bytesOf(`${name}/`);
+  const range = prefixRange(prefix);
+  const first = await orFail(findContender((request) => client.range(request, { signal }), prefix));
   let revision = first.header?.revision ?? 0;
-  let [leader] = first.kvs;
+  let leader = first.contender;
   let header = first.header;
   if (leader === undefined) {
     await using arrivals = client.watch({ ...range, startRevision: revision + 1 }, { signal });
     for await (const reply of arrivals) {
-      leader = reply.events.find(({ type }) => type === 0)?.kv;
+      leader = reply.events.find(
+        ({ type, kv }) => type === 0 && kv !== undefined && isContenderKey(kv.key, prefix),
+      )?.kv;
       if (leader !== undefined) {
         header = reply.header;
         revision = leader.modRevision;

@@ -1,15 +1,15 @@
 // lock acquires a lock and holds it until it is interrupted, or while a command runs.
 
-import { runChild } from "../terminal/child-process.ts";
+import { runSupervised } from "../locked-command/run.ts";
 import { type Arguments, type Context, positionals, wholeFlag } from "../command-line/context.ts";
 import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
 import { emptyBytes } from "../../base/index.ts";
-import { onAbort } from "../../client/index.ts";
-import { awaitTurn, enter, firstOf, type Place, Session } from "../session.ts";
+import { awaitTurn, enter, firstOf, type Place, revisionWith, Session } from "../session.ts";
 import { textOfBytes } from "../terminal/raw-text.ts";
 import { numberFlag, type Verb } from "../command-line/verb.ts";
 
 const ttlSecondsDefault = 10;
+const lostMessage = "the lock was lost while the command ran";
 
 async function lock(context: Context, argv: Arguments): Promise<void> {
   const [name, ...command] = positionals(argv);
@@ -27,6 +27,7 @@ async function lock(context: Context, argv: Arguments): Promise<void> {
   const place = await orFail(enter(client, session, name, emptyBytes));
   try {
     const revision = await awaitTurn(client, name, place, session, interruption);
+    session.endWith(place, revision);
     if (command.length > 0) {
       return await runLocked(context, command, place, revision, session);
     }
@@ -44,28 +45,33 @@ async function lock(context: Context, argv: Arguments): Promise<void> {
   }
 }
 
-/** The command's exit code is this one's. It goes on when the lock is lost; this fails then. */
+/** The command's exit code is this one's, unless the lock was lost. */
 async function runLocked(
   context: Context,
   command: readonly string[],
-  { key }: Place,
+  place: Place,
   revision: number,
   session: Session,
 ): Promise<void> {
-  const warn = (): void => context.io.errorLine("Warning: the lock is lost; the command goes on");
-  const stopWarning = onAbort(session.over, warn);
-  const end = await runChild(command, {
-    ETCD_LOCK_KEY: textOfBytes(key),
-    ETCD_LOCK_REV: String(revision),
+  const environment = {
     ...context.environment,
-  }).finally(stopWarning);
+    ETCD_LOCK_KEY: textOfBytes(place.key),
+    ETCD_LOCK_REV: String(revision),
+  };
+  const end = await runSupervised(command, environment, session);
+  if (end.wasStopped) {
+    throw new CommandError(exitCodes.error, lostMessage);
+  }
   if (end.text !== "") {
     throw new CommandError(end.exitCode, end.text);
   }
-  // The next renewal, which would tell, may not be due yet.
-  const lease = await context.client.leaseTimeToLive({ id: session.lease }).catch(() => undefined);
-  if (lease === undefined ? session.over.aborted : lease.ttl < 0) {
-    throw new CommandError(exitCodes.error, "the lock was lost while the command ran");
+  // The news of a loss may still be on its way.
+  const isLost = await revisionWith(context.client, place, session.over).then(
+    (seen) => seen === undefined,
+    () => session.over.aborted,
+  );
+  if (isLost) {
+    throw new CommandError(exitCodes.error, lostMessage);
   }
 }
 
@@ -73,7 +79,7 @@ export const lockVerbs: readonly Verb[] = [
   {
     name: "lock",
     usage: "<name> [-- command [arguments]]",
-    doc: "Hold a lock until interrupted, or while a command runs",
+    doc: "Hold a lock until interrupted, or while a command runs; a loss ends the command",
     examples: ["lock deploy", "lock deploy -- ./deploy.sh"],
     flags: [
       numberFlag("ttl", "Seconds after which a holder that is gone loses the lock", {
