@@ -46,6 +46,8 @@ export interface CollectionStore {
   nextId(): number;
   /** Hears of a key that has expired, and whose record is now replaced or removed. */
   readonly onExpired?: ((head: Uint8Array) => void) | undefined;
+  /** As `KeySpace.discard`. */
+  readonly onDiscarded?: ((databaseIndex: number, hash: number) => void) | undefined;
 }
 
 /** What a type knows of its collection while a transaction lasts. */

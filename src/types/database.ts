@@ -9,6 +9,7 @@ import {
 } from "../base/index.ts";
 import type { RowVisitor } from "../mvcc/contract.ts";
 import type { Collection, CollectionStore } from "./collection.ts";
+import { copyElements } from "./collection-copy.ts";
 import type { DataReader } from "./data-store.ts";
 import { HashFields } from "./hash-fields.ts";
 import { type CollectionType, type DataType, KeyEntry, notPlain, plainText } from "./key-entry.ts";
@@ -43,9 +44,6 @@ export interface ScannedKeys {
   readonly cursor: number;
   readonly keys: readonly Uint8Array[];
 }
-
-/** Elements that are copied from one large collection to another in one go. */
-const copiedRows = 1000;
 
 /** Expired keys that a scan looks up, rather than reading each key that it finds. */
 const expiredMax = 1000;
@@ -282,6 +280,13 @@ export class Database {
 
   /** Returns whether there was such a key. Costs the same for a collection of any size. */
   delete(key: Uint8Array): boolean {
+    const existed = this.deleteEmptied(key);
+    this.#store.onDiscarded?.(this.#index, this.#lastHash);
+    return existed;
+  }
+
+  /** The same for a key whose elements were all taken. It is not discarded (reservations.ts). */
+  deleteEmptied(key: Uint8Array): boolean {
     const entry = this.#entry(key);
     const existed = entry.type !== undefined;
     if (existed) {
@@ -309,6 +314,8 @@ export class Database {
   /** The same with a key of another database. */
   move(from: Uint8Array, target: Database, to: Uint8Array): void {
     target.#entry(to).take(this.#entry(from));
+    this.#store.onDiscarded?.(this.#index, hashOf(from));
+    this.#store.onDiscarded?.(target.#index, hashOf(to));
   }
 
   /** Costs in proportion to the size. The key exists, and is not the same as the target. */
@@ -334,19 +341,7 @@ export class Database {
     } else {
       source.expectCopy();
     }
-    const isAbandoned = source.isAbandoned();
-    let rows = source.rows(copiedRows);
-    while (rows.length > 0) {
-      for (const { key, value } of rows) {
-        if (!isAbandoned(key)) {
-          copy.set(key, value);
-        }
-      }
-      const last = rows.at(-1)?.key as Uint8Array;
-      rows = rows.length < copiedRows ? [] : source.rows(copiedRows, successor(last));
-    }
-    copy.dueMs = source.dueMs;
-    copy.counter = source.counter;
+    copyElements(source, copy);
     target.setDeadline(to, deadlineMs);
   }
 

@@ -206,6 +206,7 @@ export function evict(
     const databaseIndex = keySpace.indexOf(spaceOfHead(head));
     if (changed !== undefined && changed <= revision && databaseIndex !== undefined) {
       removeKey(reader, writer, head);
+      keySpace.discard(databaseIndex, hashOfHead(head));
       evicted.push({ databaseIndex, key: nameOfHead(head) });
     }
   }

@@ -12,6 +12,7 @@ import {
   deadlineKey,
   emptiedKey,
   hashOf,
+  hashOfHead,
   headKey,
   nameOfHead,
   nextIdKey,
@@ -20,6 +21,7 @@ import {
   spaceOfHead,
   writeU48,
 } from "./records.ts";
+import { anyHash, discardOf, hasReservations, Reservations } from "./reservations.ts";
 import { readDeadline } from "./stored-deadline.ts";
 import { Work } from "./work.ts";
 
@@ -62,6 +64,10 @@ export class KeySpace implements StateClock {
   readonly work: Work;
   /** Hears of each expired key that the transaction removes or replaces, before it does. */
   onExpired: ((databaseIndex: number, key: Uint8Array) => void) | undefined;
+  /** What the transaction has discarded, in its order, as `discardOf` names it. */
+  discarded: number[] | undefined;
+  /** A bit for each database in use that may have reservations. */
+  #reservedBits = 0;
   readonly #writer: DataWriter;
   readonly #store: CollectionStore;
   readonly #databases: (Database | undefined)[] = [];
@@ -88,6 +94,7 @@ export class KeySpace implements StateClock {
       work: this.work,
       nextId: () => this.takeId(),
       onExpired: isReadOnly ? undefined : (head) => this.#tellExpired(head),
+      onDiscarded: isReadOnly ? undefined : (index, hash) => this.discard(index, hash),
     };
   }
 
@@ -95,7 +102,33 @@ export class KeySpace implements StateClock {
   #tellExpired(head: Uint8Array): void {
     const space = spaceOfHead(head);
     const index = this.#databases.findIndex((database) => database?.space === space);
+    this.discard(index, hashOfHead(head));
     this.onExpired?.(index, nameOfHead(head));
+  }
+
+  /** A key of a database in use is deleted or replaced as a whole, whether it exists or not. */
+  discard(index: number, hash: number): void {
+    if (index < 0 || index >= databasesMax) {
+      return;
+    }
+    this.discarded ??= [];
+    this.discarded.push(discardOf(index, hash));
+    if ((this.#reservedBits & (1 << index)) !== 0) {
+      this.reservationsOf(index).discard(hash);
+    }
+  }
+
+  /** `index` is below `databasesMax`. */
+  reservationsOf(index: number): Reservations {
+    return new Reservations(this.reader, this.#writer, index, this.database(index).space);
+  }
+
+  /** Returns the id of the reservation. */
+  reserve(index: number, key: Uint8Array): number {
+    const id = this.takeId();
+    this.reservationsOf(index).add(hashOf(key), id);
+    this.#reservedBits |= 1 << index;
+    return id;
   }
 
   get isReadOnly(): boolean {
@@ -117,6 +150,9 @@ export class KeySpace implements StateClock {
   #spaceOf(index: number): number {
     const record = this.reader.value(spaceKey(index));
     const space = record === undefined ? index : readU48(record, 0);
+    if (record !== undefined && hasReservations(record)) {
+      this.#reservedBits |= 1 << index;
+    }
     const clearedMs = record === undefined || record.length === 6 ? 0 : readDeadline(record, 6);
     const isCleared = clearedMs !== 0 && clearedMs + roundingMs <= this.clockMs;
     return isCleared ? this.#leave(index, space) : space;
@@ -135,13 +171,15 @@ export class KeySpace implements StateClock {
   /** Deletes all keys of a database, at a cost that does not depend on their number. */
   clear(index: number): void {
     const { space, keyCount } = this.database(index);
-    const isDueLater = (this.reader.value(spaceKey(index))?.length ?? 6) > 6;
+    // A time to clear it, or reservations.
+    const hasMore = (this.reader.value(spaceKey(index))?.length ?? 6) > 6;
     if (keyCount > 0) {
       this.#writer.put(emptiedKey(space), emptyBytes, noLease);
       this.#place(index, this.takeId());
-    } else if (isDueLater) {
+    } else if (hasMore) {
       this.#place(index, space);
     }
+    this.discard(index, anyHash);
   }
 
   /**
@@ -177,6 +215,8 @@ export class KeySpace implements StateClock {
       const { space } = this.database(first);
       this.#place(first, this.database(second).space);
       this.#place(second, space);
+      this.discard(first, anyHash);
+      this.discard(second, anyHash);
     }
   }
 
@@ -186,6 +226,7 @@ export class KeySpace implements StateClock {
     this.#writer.put(spaceKey(index), record, noLease);
     this.database(index).flush();
     this.#databases[index] = undefined;
+    this.#reservedBits &= ~(1 << index);
   }
 
   /** As that of `DataWriter`. */

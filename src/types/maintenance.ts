@@ -13,6 +13,7 @@ import {
   emptiedRange,
   fieldDeadlineRange,
   hashEnd,
+  hashOfHead,
   headBound,
   isHead,
   nameOfHead,
@@ -110,6 +111,7 @@ function removeExpiredKeys(
     const databaseIndex = keySpace.indexOf(spaceOfHead(head));
     if (databaseIndex !== undefined) {
       expired.push({ databaseIndex, key: nameOfHead(head), part: "key" });
+      keySpace.discard(databaseIndex, hashOfHead(head));
     }
     budget.bytesLeft -= removeKey(reader, writer, head);
   });

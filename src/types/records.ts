@@ -3,7 +3,7 @@
 //   0x00 0x00                              the clock, and the Unix time if that differs (clock.ts)
 //   0x00 0x01                              the next id
 //   0x00 0x02 database(2)                  the space of a database, where it is not its own number,
-//                                          and when it will be emptied, if it will
+//                                          when it will be emptied, and its reservations
 //   0x00 0x03                              the settings of the whole store (apply/data-settings.ts)
 //   0x01 space(6) hash(6) key              a key: its type, its deadline, and its value or an id
 //   0x02 id(8) element                     an element of a large collection, or a piece of a long

@@ -31,7 +31,7 @@ export function popMembers(
     return popped;
   }
   if (popped.length === members.size) {
-    context.database.delete(key);
+    context.database.deleteEmptied(key);
   } else {
     popped.forEach((member) => members.delete(member));
   }
