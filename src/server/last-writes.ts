@@ -1,6 +1,6 @@
 // The last writes of a server that stops.
 
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 
 /** The node itself gives up a write after about this time, milliseconds. */
 export const lastWritesMs = 7_000;
@@ -16,7 +16,12 @@ export async function lastWrites(pending: () => number, failed: Promise<unknown>
   void failed.then(() => {
     hasFailed = true;
   });
-  while (pending() > 0 && !hasFailed && performance.now() < endMs) {
+  while (!hasFailed && performance.now() < endMs) {
+    // A write that follows from another, as when a popped element goes back, is proposed in the end
+    // of the turn in which that one has ended.
+    if (pending() === 0 && (await nextTurn().then(pending)) === 0) {
+      return;
+    }
     await sleep(lookMs);
   }
 }
