@@ -136,7 +136,7 @@ it("gives new entries of a stream to every reader, and to one of a group", async
   const entries = '["s",[["2-0",["f","new"]]]]';
   expect(world.served.splice(0).sort()).toEqual([`a ${entries}`, `b ${entries}`, `c ${entries}`]);
   await world.run(leader, "DEL s");
-  expect(world.served.splice(0)).toEqual(['d "UNBLOCKED the stream key no longer exists"']);
+  expect(world.served.splice(0)).toEqual([expect.stringContaining('d "NOGROUP No such key')]);
   // The time is over before it is known what "$" means. The next wait is not touched by that.
   await world.wait(follower, "e", "XREAD BLOCK 1 STREAMS s $", "BLPOP k 0");
   await world.run(leader, "RPUSH k 1");

@@ -74,6 +74,14 @@ export class BlockedClients {
     return this.#lines.keyCount;
   }
 
+  /** For how many of these a consumer group is read, whose clients hear when the key is gone. */
+  get groupKeyCount(): number {
+    const ofGroups = [...this.#lines.all()].filter(
+      ({ foremost }) => foremost?.wait.consumerGroup !== undefined,
+    );
+    return new Set(ofGroups.map(({ name }) => name)).size;
+  }
+
   has(client: BlockedClient): boolean {
     return this.#waiters.get(client)?.isBlocked === true;
   }

@@ -129,6 +129,13 @@ interface GroupPart {
   readonly historyFrom: StreamId | undefined;
 }
 
+export function noGroupToRead(key: Uint8Array, groupName: Uint8Array): ErrorReply {
+  return new ErrorReply(
+    `NOGROUP No such key '${fromUtf8(key)}' or consumer group '${fromUtf8(groupName)}' ` +
+      "in XREADGROUP with GROUP option",
+  );
+}
+
 function groupPartOf(
   database: Database,
   key: Uint8Array,
@@ -138,10 +145,7 @@ function groupPartOf(
   const { entries, groups } = streamOf(database, key);
   const group = groups.get(groupName);
   if (group === undefined) {
-    throw new ErrorReply(
-      `NOGROUP No such key '${fromUtf8(key)}' or consumer group '${fromUtf8(groupName)}' ` +
-        "in XREADGROUP with GROUP option",
-    );
+    throw noGroupToRead(key, groupName);
   }
   const sign = signOf(id);
   if (sign === "$" || sign === "+") {

@@ -10,13 +10,9 @@ import type { Wait } from "./command.ts";
 import { type Execution, wrongType } from "./execution.ts";
 import { commands } from "./index.ts";
 import { groupOf } from "./streams-access.ts";
+import { noGroupToRead } from "./streams-read.ts";
 import { untilIdleMs } from "./streams-redelivery.ts";
 import { groupNameOf, type Line, type LineNews, purposeOf, WaitingLines } from "./waiting-lines.ts";
-
-const noStream = new ErrorReply("UNBLOCKED the stream key no longer exists");
-const noGroup = new ErrorReply(
-  "NOGROUP the consumer group this client was blocked on no longer exists",
-);
 
 /**
  * With the ticket by which the client waits on; 0 when it has its answer. After `retryMs` there may
@@ -186,11 +182,10 @@ function pop({ lines, own, ticket, wanted, run }: Try): Reply {
 /** From all streams. Where there is nothing yet, a group learns of its consumer. */
 function read({ lines, own, ticket, wanted, run }: Try): Reply {
   const contents = own.map((line) => lines.contentOf(line));
-  if (ticket !== 0 && contents.includes("otherType")) {
-    return noStream;
-  }
-  if (ticket !== 0 && contents.includes("noGroup")) {
-    return noGroup;
+  const gone = ticket === 0 ? -1 : contents.findIndex((content) => typeof content !== "number");
+  if (gone >= 0) {
+    const line = own[gone] as Line;
+    return contents[gone] === "otherType" ? wrongType : noGroupToRead(line.key, groupNameOf(line));
   }
   const open = own.filter((line, at) => {
     const content = contents[at];

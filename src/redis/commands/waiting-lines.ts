@@ -265,10 +265,10 @@ export class WaitingLines {
     const { databaseIndex, key, purpose } = line;
     const database = this.#keySpace.database(databaseIndex);
     const type = database.typeOf(key);
-    if (type === undefined && !isOfStream(line)) {
-      return 0;
+    if (type === undefined) {
+      return isOfStream(line) ? "noGroup" : 0;
     }
-    if (type === undefined || !purpose.startsWith(type)) {
+    if (!purpose.startsWith(type)) {
       return "otherType";
     }
     if (type === "list") {

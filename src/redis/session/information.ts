@@ -45,6 +45,7 @@ const clients: Section = ({ member }) => {
     ["watching_clients", watching.length],
     ["total_watched_keys", watching.reduce((sum, { watched }) => sum + watched.size, 0)],
     ["total_blocking_keys", member.blocked.keyCount],
+    ["total_blocking_keys_on_nokey", member.blocked.groupKeyCount],
   ];
 };
 
