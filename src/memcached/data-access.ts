@@ -1,7 +1,7 @@
 // What connections need of the member behind them.
 
 import type { Caller } from "../base/index.ts";
-import type { MemcachedCommand } from "../wire/index.ts";
+import type { ClientCommand } from "./commands/outdated.ts";
 import type { Answer, Item } from "./commands/result.ts";
 
 export interface StoredItem {
@@ -17,7 +17,7 @@ export interface DataAccess {
    */
   run(
     caller: Caller,
-    commands: readonly MemcachedCommand[],
+    commands: readonly ClientCommand[],
   ): readonly Answer[] | Promise<readonly Answer[]>;
   /**
    * About `limit` keys from a cursor on, 0 for the first, with the cursor of those after them, 0

@@ -7,8 +7,15 @@ import { GatheredWrites, RenewedWrites } from "../requests/index.ts";
 import { commonDatabase, type DataReader, hashOf, KeySpace, KnownPlaces } from "../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../wire/index.ts";
 import { makeCasSeparation } from "./cas-separation.ts";
-import { hasLaterFlags, isRead, needsWrite, read } from "./commands/execution.ts";
-import { type Answer, Item, type Refusal, type Result } from "./commands/result.ts";
+import {
+  hasLaterFlags,
+  isRead,
+  itemOverheadBytes,
+  needsWrite,
+  read,
+} from "./commands/execution.ts";
+import { type ClientCommand, deletionFor } from "./commands/outdated.ts";
+import { type Answer, Item, Refusal, type Result } from "./commands/result.ts";
 import { everything, rangeOf, refusalOf as missingRight } from "./commands/rights.ts";
 import { memcachedTransaction } from "./commands/transaction.ts";
 import type { DataAccess, StoredItem } from "./data-access.ts";
@@ -19,6 +26,7 @@ import {
   refusalOf,
   refusalOfCode,
   stillUpgrading,
+  tooLarge,
 } from "./refusals.ts";
 
 const { GET, SET, ADD, REPLACE, APPEND, PREPEND } = MemcachedCommandAction;
@@ -30,8 +38,9 @@ export class MemberData implements DataAccess {
   readonly #renewed: RenewedWrites;
   readonly #places = new KnownPlaces();
   readonly #large: LargeReplies | undefined;
+  readonly #requestBytesMax: number;
 
-  /** `requestBytesMax`: larger commands are refused by the node. Without `large` no read waits. */
+  /** `requestBytesMax`: larger commands are refused. Without `large` no read waits. */
   constructor(
     handle: NodeHandle,
     clock: Pick<Clock, "soon">,
@@ -39,6 +48,7 @@ export class MemberData implements DataAccess {
     large?: LargeReplies,
   ) {
     this.#large = large;
+    this.#requestBytesMax = requestBytesMax;
     this.#handle = handle;
     this.#renewed = new RenewedWrites(handle);
     this.#writes = new GatheredWrites(
@@ -87,7 +97,7 @@ export class MemberData implements DataAccess {
 
   run(
     caller: Caller,
-    commands: readonly MemcachedCommand[],
+    commands: readonly ClientCommand[],
   ): readonly Answer[] | Promise<readonly Answer[]> {
     const refusals = commands.map((command) => this.#refusalOf(caller, command));
     const wait = this.#waitFor(commands, refusals);
@@ -119,15 +129,26 @@ export class MemberData implements DataAccess {
     return data.roomFor(refused.map(({ key, value }) => key.length + value.length));
   }
 
-  /** What is refused has its error, and the rest is executed. */
+  /** What is refused has its error, and the rest is executed. Outdated values are deleted. */
   async #runPermitted(
     caller: Caller,
-    commands: readonly MemcachedCommand[],
+    commands: readonly ClientCommand[],
     refusals: readonly (Refusal | undefined)[],
   ): Promise<readonly Answer[]> {
-    const permitted = commands.filter((_, at) => refusals[at] === undefined);
+    const executed = commands.map((command, at) => {
+      const refusal = refusals[at];
+      if (refusal === outOfMemory || refusal === tooLarge) {
+        return deletionFor(command);
+      }
+      return refusal === undefined ? command : undefined;
+    });
+    const permitted = executed.filter((command) => command !== undefined);
     const answers = permitted.length === 0 ? [] : [...(await this.run(caller, permitted))];
-    return refusals.map((refusal) => refusal ?? (answers.shift() as Answer));
+    return refusals.map((refusal, at) => {
+      const answer = executed[at] && answers.shift();
+      // A client must know if the old value may still be there.
+      return answer instanceof Refusal ? answer : ((refusal ?? answer) as Answer);
+    });
   }
 
   /** Values for which `large` has no memory are read again when it has. */
@@ -220,8 +241,14 @@ export class MemberData implements DataAccess {
       return stillUpgrading;
     }
     const { action, key, value, creates } = command;
-    const isLarger = storing.has(action) || creates;
-    return isLarger && !data.hasRoomFor(key.length + value.length) ? outOfMemory : undefined;
+    if (!storing.has(action) && !creates) {
+      return undefined;
+    }
+    const sizeBytes = key.length + value.length;
+    if (sizeBytes + itemOverheadBytes > this.#requestBytesMax) {
+      return tooLarge;
+    }
+    return data.hasRoomFor(sizeBytes) ? undefined : outOfMemory;
   }
 }
 

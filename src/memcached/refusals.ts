@@ -39,7 +39,10 @@ export const internalError: Refusal = new Refusal(
   "SERVER_ERROR internal error",
   statuses.internalError,
 );
-const tooLarge = new Refusal("SERVER_ERROR object too large for cache", statuses.tooLarge);
+export const tooLarge: Refusal = new Refusal(
+  "SERVER_ERROR object too large for cache",
+  statuses.tooLarge,
+);
 
 const refusals: Partial<Record<ErrorCode, Refusal>> = {
   noSpace: outOfMemory,

@@ -6,6 +6,7 @@ import type { Output } from "../../port/index.ts";
 import type { Cas } from "../../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction as action } from "../../wire/index.ts";
 import { largeCasOf, safeCasOf } from "../commands/cas.ts";
+import type { ClientCommand } from "../commands/outdated.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
 import { refusalOfLogin, statuses } from "../refusals.ts";
 import { type Fields, statistics } from "../session/statistics-report.ts";
@@ -162,7 +163,9 @@ function store(storing: number, missing: number, isQuiet: boolean): BinaryComman
         comparesCas: cas !== 0,
         returnsCas: !isQuiet,
       });
-      return write(command, asked, isQuiet, missing);
+      const outdates = storing === action.SET && cas !== 0;
+      const sent: ClientCommand = outdates ? { ...command, outdates } : command;
+      return write(sent, asked, isQuiet, missing);
     },
   };
 }

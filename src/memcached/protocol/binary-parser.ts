@@ -1,22 +1,18 @@
 // Reads requests of the binary protocol: a header of 24 bytes, then extras, key and value.
 
 import { readU32, utf8 } from "../../base/index.ts";
-import type { Output } from "../../port/index.ts";
 import { protectedModeText } from "../../requests/index.ts";
 import { type Cas, readCas } from "../../types/index.ts";
 import { fitsItem } from "../commands/execution.ts";
-import type { Refusal } from "../commands/result.ts";
-import { outOfMemory, statuses } from "../refusals.ts";
+import { outOfMemory, statuses, tooLarge } from "../refusals.ts";
 import type { Session } from "../session/session.ts";
 import { headerBytes, writeAnswer, writeError, writeRefusal } from "./binary-answer.ts";
 import { binaryCommands, type BinaryRequest, loginOpcodes } from "./binary-commands.ts";
 import type { Input } from "./input.ts";
-import { answerOnly, dropOutdated, type Parser, type Request, Turn } from "./request.ts";
+import { answerOnly, type Parser, refuseValue, type Request, Turn } from "./request.ts";
 
 const requestMagic = 0x80;
 const keyBytesMax = 250;
-/** Set, and its quiet form. */
-const setOpcodes: ReadonlySet<number> = new Set([0x01, 0x11]);
 
 interface Header {
   readonly opcode: number;
@@ -58,6 +54,8 @@ export class BinaryParser implements Parser {
   readonly #input: Input;
   /** Of a request whose body is still to come. */
   #header: Header | undefined;
+  /** Of that request. */
+  #takesValue = false;
 
   constructor(input: Input) {
     this.#input = input;
@@ -78,13 +76,14 @@ export class BinaryParser implements Parser {
         return refusal;
       }
       this.#header = header;
+      this.#takesValue = fits(header) && !session.member.buffered.refuses(header.bodyBytes);
     }
     const header = this.#header;
     if (session.isDenied) {
       return deny(header);
     }
-    if (!fits(header)) {
-      return this.#refuseLarge(header);
+    if (!this.#takesValue) {
+      return this.#refuseValue(header);
     }
     const body = this.#input.take(header.bodyBytes);
     if (body === undefined) {
@@ -106,30 +105,22 @@ export class BinaryParser implements Parser {
     if (keyBytes > keyBytesMax) {
       return refuseAndEnd(header, statuses.invalidArguments);
     }
-    if (fits(header) && session.member.buffered.refuses(bodyBytes)) {
-      this.#input.skip(bodyBytes);
-      const refusal = answerOnly((output) => writeRefusal(output, header, outOfMemory));
-      return { ...refusal, counter: "store_no_memory" };
-    }
     return undefined;
   }
 
   /** Said when the key has come. The value is dropped. */
-  #refuseLarge(header: Header): Request | undefined {
-    const { opcode, keyBytes, extrasBytes, bodyBytes, cas } = header;
+  #refuseValue(header: Header): Request | undefined {
+    const { keyBytes, extrasBytes, bodyBytes } = header;
     const head = this.#input.take(extrasBytes + keyBytes);
     if (head === undefined) {
       return undefined;
     }
     this.#header = undefined;
     this.#input.skip(bodyBytes - head.length);
-    const tell = (output: Output, refusal?: Refusal): void =>
-      refusal === undefined
-        ? writeError(output, header, statuses.tooLarge)
-        : writeRefusal(output, header, refusal);
-    return setOpcodes.has(opcode) && keyBytes > 0 && cas === 0
-      ? dropOutdated(head.subarray(extrasBytes), tell)
-      : { ...answerOnly((output) => tell(output)), counter: "store_too_large" };
+    const counter = fits(header) ? "store_no_memory" : "store_too_large";
+    return refuseValue(parse(header, head), counter, (output, refusal) =>
+      writeRefusal(output, header, refusal ?? (fits(header) ? outOfMemory : tooLarge)),
+    );
   }
 }
 

@@ -4,6 +4,7 @@ import type { Output } from "../../port/index.ts";
 import { MemcachedCommand, MemcachedCommandAction as action } from "../../wire/index.ts";
 import { largeCasOf, safeCasOf } from "../commands/cas.ts";
 import { itemOverheadBytes } from "../commands/execution.ts";
+import type { ClientCommand } from "../commands/outdated.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
 import type { Access } from "../session/access-times.ts";
 import { decodedKey, FlagError, MetaFlags } from "./meta-flags.ts";
@@ -164,7 +165,7 @@ const get = onKey(({ flags, key, reply }) => {
 
 /** A change whose answer is a word and what the flags ask for. */
 function change(
-  command: MemcachedCommand,
+  command: ClientCommand,
   { flags, reply }: Parts,
   showsItem: (item: Item) => boolean = () => false,
 ): Request {
@@ -231,7 +232,7 @@ function storage(parts: Parts): (value: Buffer) => Request {
     // The item tells its size too.
     returnsCas: flags.has("c") || (isExtension && flags.has("s")),
   });
-  return (value) => change({ ...template, value }, parts);
+  return (value) => change({ ...template, value, outdates: true }, parts);
 }
 
 const set: TextCommand["parse"] = (words) => {
@@ -250,8 +251,7 @@ const set: TextCommand["parse"] = (words) => {
     const flags = new MetaFlags(rest);
     const key = flags.keyOf(word);
     const complete = storage({ flags, key, reply: new Reply(flags, word, sizeBytes) });
-    const isReplaced = storageModes[flags.mode()] === action.SET && !flags.has("C");
-    return new PendingValue(sizeBytes, false, complete, { key, isReplaced });
+    return new PendingValue(sizeBytes, false, complete, { key });
   } catch (error) {
     // The value follows all the same.
     return new PendingValue(sizeBytes, false, () => refuse(error));

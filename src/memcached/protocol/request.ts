@@ -1,7 +1,7 @@
 // What a parser makes of the bytes of one request.
 
 import type { Output } from "../../port/index.ts";
-import { MemcachedCommand, MemcachedCommandAction } from "../../wire/index.ts";
+import { type ClientCommand, deletionFor } from "../commands/outdated.ts";
 import { type Answer, Refusal } from "../commands/result.ts";
 import { refusalOf } from "../refusals.ts";
 import type { AccessTimes } from "../session/access-times.ts";
@@ -9,7 +9,7 @@ import type { Session } from "../session/session.ts";
 
 /** A request for data, or one whose answer is known already. */
 export interface Request {
-  readonly commands: readonly MemcachedCommand[];
+  readonly commands: readonly ClientCommand[];
   /** Those to its commands begin at `from`. */
   answer(output: Output, answers: readonly Answer[], from: number, accessTimes: AccessTimes): void;
   /** Its client is told nothing, not even of a refusal. */
@@ -59,18 +59,21 @@ export function answerOnly(answer: (output: Output) => void): Request {
 }
 
 /**
- * For a value that is too large. As in Memcached, the one that it was to replace is deleted: it is
- * outdated now. `answer` is given the refusal of that, if there is one.
+ * In place of a request whose value is not taken: deletes the value that this outdates. `answer` is
+ * given the refusal of that, if there is one.
  */
-export function dropOutdated(
-  key: Uint8Array,
+export function refuseValue(
+  refused: Request | Turn,
+  counter: "store_too_large" | "store_no_memory",
   answer: (output: Output, refusal: Refusal | undefined) => void,
 ): Request {
+  const commands = refused instanceof Turn ? [] : refused.commands;
+  const deletions = commands.flatMap((command) => deletionFor(command) ?? []);
   return {
-    commands: [MemcachedCommand.create({ action: MemcachedCommandAction.DELETE, key })],
-    counter: "store_too_large",
+    commands: deletions,
+    counter,
     answer(output, answers, from) {
-      const given = answers[from];
+      const given = deletions.length === 0 ? undefined : answers[from];
       answer(output, given instanceof Refusal ? given : undefined);
     },
   };

@@ -7,6 +7,7 @@ import { MemcachedCommand, MemcachedCommandAction as action } from "../../wire/i
 import { largeCasOf, safeCasOf } from "../commands/cas.ts";
 import { fitsItem } from "../commands/execution.ts";
 import { type Answer, type Ending, Item, Refusal } from "../commands/result.ts";
+import { outOfMemory, tooLarge } from "../refusals.ts";
 import { statistics } from "../session/statistics-report.ts";
 import type { Session } from "../session/session.ts";
 import { version } from "../session/version.ts";
@@ -14,7 +15,7 @@ import { describeForCachedump, describeForMetadump, listKeys, sizeClass } from "
 import { countOf, secondsOf, unsigned64Of } from "./numbers.ts";
 import {
   answerOnly,
-  dropOutdated,
+  refuseValue,
   refusableTurn,
   type Request,
   silence,
@@ -27,13 +28,10 @@ import { textOf } from "./words.ts";
 export const keyBytesMax = 250;
 
 const lineEnd = "\r\n";
-const tooLarge = "SERVER_ERROR object too large for cache";
 
 /** The key that a value is for. */
 interface Target {
   readonly key: Buffer;
-  /** Whatever it holds now. */
-  readonly isReplaced: boolean;
   /** Whether the key may have had a blank, so that neither it nor the length is the right one. */
   readonly isDoubtful?: boolean;
 }
@@ -63,19 +61,19 @@ export class PendingValue {
   /** Said before the value has come, which is then dropped. */
   refusalIn({ member }: Session): Request | Turn | undefined {
     const target = this.#target;
-    if (!fitsItem(target?.key.length ?? 0, this.sizeBytes)) {
-      if (target?.isDoubtful === true) {
-        return unknownValue;
-      }
-      const tell = (output: Output, refusal: Refusal | undefined): void =>
-        output.ascii(this.#isQuiet ? "" : (refusal?.text ?? tooLarge) + lineEnd);
-      return target?.isReplaced === true
-        ? { isSilent: this.#isQuiet, ...dropOutdated(target.key, tell) }
-        : { ...this.#refuse(tooLarge), counter: "store_too_large" };
+    const fits = fitsItem(target?.key.length ?? 0, this.sizeBytes);
+    if (fits && !member.buffered.refuses(this.sizeBytes)) {
+      return undefined;
     }
-    return member.buffered.refuses(this.sizeBytes)
-      ? { ...this.#refuse("SERVER_ERROR out of memory storing object"), counter: "store_no_memory" }
-      : undefined;
+    if (!fits && target?.isDoubtful === true) {
+      return unknownValue;
+    }
+    const { text } = fits ? outOfMemory : tooLarge;
+    const tell = (output: Output, refusal: Refusal | undefined): void =>
+      output.ascii(this.#isQuiet ? "" : (refusal?.text ?? text) + lineEnd);
+    const refused = target?.isDoubtful === true ? silence : this.complete(Buffer.alloc(0));
+    const counter = fits ? "store_no_memory" : "store_too_large";
+    return { isSilent: this.#isQuiet, ...refuseValue(refused, counter, tell) };
   }
 
   #refuse(text: string): Request {
@@ -206,8 +204,7 @@ function storage(storing: number, comparesCas = false): TextCommand {
           isQuiet,
           endings,
         );
-      const isReplaced = storing === action.SET && !comparesCas;
-      return new PendingValue(sizeBytes, isQuiet, complete, { key, isReplaced, isDoubtful });
+      return new PendingValue(sizeBytes, isQuiet, complete, { key, isDoubtful });
     },
   };
 }
