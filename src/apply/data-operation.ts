@@ -13,7 +13,7 @@
 import { newestFeatureLevel, ReadError, StacklessError, StorageError } from "../base/index.ts";
 import type { ValueStore } from "../mvcc/contract.ts";
 import { MissingRecords } from "../mvcc/index.ts";
-import { TooMuchWork } from "../types/index.ts";
+import { Abort, TooMuchWork } from "../types/index.ts";
 import type { CommitSink } from "./command.ts";
 import { GuardedTransaction } from "./guarded-transaction.ts";
 import type { DataOperation, DataTransaction, Failure, OperationParts } from "./operation.ts";
@@ -75,6 +75,10 @@ class Parts implements OperationParts {
     return hasTime ? this.#failures.get(this.current) : "postponed";
   }
 
+  extend(): boolean {
+    return this.#guard.beginPart();
+  }
+
   end(): void {
     this.#guard.beginPart();
     this.current = undefined;
@@ -95,6 +99,13 @@ export function isOfThisMember(error: unknown): boolean {
     // So V8 words a lack of memory, also of WebAssembly, and calls that are nested too deep.
     (error instanceof RangeError && /allocation|memory|call stack/i.test(error.message))
   );
+}
+
+function failureOf(error: unknown): Failure {
+  if (error instanceof Abort) {
+    return error;
+  }
+  return error instanceof TooMuchWork ? "tooLarge" : "fault";
 }
 
 const noFailures: ReadonlyMap<number, Failure> = new Map();
@@ -147,12 +158,12 @@ export function transactInParts<Value>(
       if (!(thrown instanceof OperationFailure)) {
         throw thrown;
       }
-      const failure = thrown.error instanceof TooMuchWork ? "tooLarge" : "fault";
+      const failure = failureOf(thrown.error);
       if (failure === "fault") {
         faults.push(thrown.error);
       }
       const part = parts?.current;
-      if (part === undefined || failures.size === failedPartsMax) {
+      if (part === undefined || failures.has(part) || failures.size === failedPartsMax) {
         faults.forEach((fault) => sink.fault(fault));
         return { value: failed(failure), next: undefined };
       }

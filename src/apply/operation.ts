@@ -4,7 +4,7 @@
 
 import type { Refusal } from "../auth/index.ts";
 import type { WriteTransaction } from "../mvcc/contract.ts";
-import type { DataReader, DataWriter } from "../types/index.ts";
+import type { Abort, DataReader, DataWriter } from "../types/index.ts";
 import type { AlarmKind } from "./command.ts";
 
 /** What an operation may do: all but the deletions that pause on their way. */
@@ -68,7 +68,9 @@ export type Failure =
   /** It would read or write more records than a step may (guarded-transaction.ts). */
   | "tooLarge"
   /** The parts before it have read and written as much as one step may. */
-  | "postponed";
+  | "postponed"
+  /** It has given up by itself. */
+  | Abort;
 
 /** For operations of parts that do not concern each other: one that fails is left out. */
 export interface OperationParts {
@@ -85,6 +87,11 @@ export interface OperationParts {
    * are. One that `isBrief` is too much work as soon as it would be very long.
    */
   begin(isBrief?: boolean): Failure | undefined;
+  /**
+   * What follows has the bound of a part anew, but stands or falls with the current one. Returns
+   * whether the work so far has left time for more.
+   */
+  extend(): boolean;
   /** What follows concerns all parts. */
   end(): void;
   /** Nothing that this transaction has written stays, and no further part is executed. */

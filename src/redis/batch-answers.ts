@@ -4,7 +4,7 @@
 import type { Batch, BatchTurn } from "./batch.ts";
 import { isPublishing } from "./commands/publishing.ts";
 import type { DataCommand } from "./data-access.ts";
-import { AbortedTransaction } from "./errors.ts";
+import { AbortedTransaction, abortOf } from "./errors.ts";
 import { ErrorReply, type Reply } from "./reply.ts";
 import { recordAnswered, recordTurn, type ScriptCalls } from "./session/answered.ts";
 import type { Answer } from "./session/command.ts";
@@ -85,7 +85,8 @@ export class BatchAnswers {
       this.#answer(answer);
       return;
     }
-    let reply = replyOf(at);
+    const replies = Array.from({ length: count }, (_, index) => replyOf(at + index));
+    let reply = abortOf(replies) ?? replyOf(at);
     if (hasFailed || reply instanceof AbortedTransaction) {
       this.#answered += count;
     } else {

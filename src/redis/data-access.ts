@@ -57,7 +57,7 @@ export interface DataCommand extends Checked {
   readonly ticket?: number;
   /**
    * For the commands of a transaction within a pipeline, which are executed in one step. If one is
-   * refused, the reply to each is an `AbortedTransaction`.
+   * refused beforehand, the reply to each is an `AbortedTransaction`; otherwise see `abortOf`.
    */
   readonly inTransaction?: "first" | "further";
 }
@@ -153,7 +153,8 @@ export interface DataAccess {
    * All in one step; undefined, and nothing is done, when a watched key has changed. Of keys that
    * were missing the caller knows that none was made up to what was told last (`follow`), and
    * `areStillMissing` tells that later.
-   * `messages` are published in that step, before those of scripts.
+   * `messages` are published in that step, before those of scripts. Rejects with an
+   * `AbortedTransaction` when it is refused or taken back.
    */
   transact(
     caller: Caller,

@@ -1,7 +1,8 @@
 // What Redis clients are told when the member refuses or fails.
 
 import { type ErrorCode, InternalError, QuorateError, StorageError } from "../base/index.ts";
-import { ErrorReply } from "./reply.ts";
+import { AbortingError } from "./commands/limits.ts";
+import { ErrorReply, type Reply } from "./reply.ts";
 
 export const notLoggedIn = "NOAUTH Authentication required.";
 export const wrongPassword = "WRONGPASS invalid username-password pair or user is disabled.";
@@ -27,6 +28,12 @@ export class AbortedTransaction extends ErrorReply {}
 export function abortedBy({ message }: ErrorReply): ErrorReply {
   const reason = message.replace(/^ERR /, "");
   return new AbortedTransaction(`EXECABORT Transaction discarded because of: ${reason}`);
+}
+
+/** What EXEC answers in place of these replies to its commands; undefined if they stand. */
+export function abortOf(replies: readonly Reply[]): ErrorReply | undefined {
+  const error = replies.find((reply) => reply instanceof AbortingError);
+  return error && abortedBy(error);
 }
 
 /**

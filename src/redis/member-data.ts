@@ -37,7 +37,7 @@ import type {
   Subscribers,
   WatchedKey,
 } from "./data-access.ts";
-import { abortedBy, errorReplyOf } from "./errors.ts";
+import { abortedBy, abortOf, errorReplyOf } from "./errors.ts";
 import {
   firstDenialOf,
   Gate,
@@ -56,7 +56,7 @@ import { QueryAnswers } from "./query-answers.ts";
 import { reachOf } from "./reach.ts";
 import { ReadOnlyScripts } from "./read-only-scripts.ts";
 import { retryInSteps } from "./refused-writes.ts";
-import type { ErrorReply, Reply } from "./reply.ts";
+import type { Reply } from "./reply.ts";
 import { luaEngine } from "./scripts/engine.ts";
 import { runWith } from "./step-size.ts";
 
@@ -387,6 +387,10 @@ export class MemberData implements DataAccess {
         { watched: seen(), messages },
         onExecuted,
       );
+      const abort = replies && abortOf(replies);
+      if (abort !== undefined) {
+        throw abort;
+      }
       // A compaction, or the removal of an expired key, may look like a change of a missing key.
       const isInDoubt = replies === undefined && attempt < attemptsMax && areStillMissing();
       if (
@@ -427,10 +431,6 @@ export class MemberData implements DataAccess {
       );
     }
     const outcome = await this.#entries.transaction(caller, { commands, ...rest });
-    if (outcome.replies !== undefined && outcome.messages.length < messages.length) {
-      // It has failed as a whole.
-      throw abortedBy(outcome.replies[0] as ErrorReply);
-    }
     if (onExecuted !== undefined) {
       commands.forEach((_, at) => onExecuted(at, outcome, at, outcome.called));
     }

@@ -3,7 +3,7 @@
 
 import type { OnReplies } from "../requests/index.ts";
 import { tooLarge } from "./commands/limits.ts";
-import { postponed } from "./commands/transaction.ts";
+import { postponed } from "./commands/run-commands.ts";
 import type { Reply } from "./reply.ts";
 
 /** Commands of one connection. */

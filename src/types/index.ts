@@ -70,5 +70,6 @@ export {
 export * from "./stream-producers.ts";
 export type { Visit } from "./visit.ts";
 export { removedBytesMax } from "./removal-budget.ts";
+export { Abort } from "./abort.ts";
 export { TooMuchWork, Work } from "./work.ts";
 export { type Cas, casOf, noMarks, type StringMarks, readCas, writeCas } from "./string-marks.ts";

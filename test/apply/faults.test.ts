@@ -61,7 +61,7 @@ class World {
         const written = request.split(" ").map((word) => {
           const failure = parts.begin();
           if (failure !== undefined) {
-            return failure;
+            return String(failure);
           }
           transaction.put(utf8(word), utf8("1"), noLease);
           this.#deeds[word]?.(transaction);
@@ -71,7 +71,7 @@ class World {
         this.#deeds["end"]?.(transaction);
         return written;
       },
-      failed: (request, failure) => request.split(" ").map(() => failure),
+      failed: (request, failure) => request.split(" ").map(() => String(failure)),
     };
     const parts = {
       store: new ModelStore(),

@@ -47,7 +47,7 @@ const write: DataOperation<string, string> = {
     }
     return letters;
   },
-  failed: (_, failure) => failure,
+  failed: () => "failed",
 };
 
 function entryOf(index: number, request: string): Entry {

@@ -4,9 +4,9 @@
 import { describe, expect, it } from "vitest";
 import { nobody, utf8 } from "../../src/base/index.ts";
 import { Execution } from "../../src/redis/commands/execution.ts";
-import { tooLarge } from "../../src/redis/commands/limits.ts";
+import { exhausted, tooLarge } from "../../src/redis/commands/limits.ts";
 import { editions } from "../../src/redis/commands/script-engine.ts";
-import { postponed } from "../../src/redis/commands/transaction.ts";
+import { postponed } from "../../src/redis/commands/run-commands.ts";
 import { LuaEngine, luaEngine } from "../../src/redis/scripts/engine.ts";
 import { KeySpace, Work } from "../../src/types/index.ts";
 import { apply } from "./apply-entry.ts";
@@ -47,7 +47,7 @@ describe("transactions within a pipeline", () => {
     const endless = evalOf("while true do end");
     const request = { commands: [endless, increment], joined: [1], isPipeline: true };
     const { replies } = apply(new CommandWorld(), { ...request, mayEndEarly: true });
-    expect(replies.map(plain)).toEqual([stopped, postponed.message]);
+    expect(replies.map(plain)).toEqual([stopped, stopped]);
     expect(replies[1]).not.toBe(postponed);
   });
 });
@@ -165,8 +165,8 @@ describe("the work of commands", () => {
     const world = new CommandWorld();
     apply(world, { commands: [evalOf(before)] });
     const commands = [evalOf(`redis.call('set', 'mine', 1) ${script}`), commandOf("SET other 1")];
-    expect(apply(world, { commands }).replies).toEqual([tooLarge, "OK"]);
-    expect(world.run("MGET mine other")).toEqual([null, "1"]);
+    expect(apply(world, { commands }).replies).toEqual([tooLarge, tooLarge]);
+    expect(world.run("MGET mine other")).toEqual([null, null]);
   });
 
   it("is bounded for values that are only loaded, or written again", () => {
@@ -187,7 +187,7 @@ describe("the work of commands", () => {
     const commands = [`ZUNIONSTORE u 120${" z".repeat(120)}`, "EXISTS u"].map((line) =>
       commandOf(line),
     );
-    expect(apply(world, { commands }).replies).toEqual([tooLarge, 0]);
+    expect(apply(world, { commands }).replies).toEqual([tooLarge, tooLarge]);
   });
 
   it("is bounded in a read", () => {
@@ -215,14 +215,15 @@ describe("the work of commands", () => {
     const world = new CommandWorld();
     apply(world, { commands: [evalOf(big)] });
     expect(apply(world, { commands: copies, isPipeline: true })).toEqual({ replies: [1], next: 1 });
-    const { replies } = apply(world, { commands: copies });
-    expect([replies[100], replies[200]]).toEqual([1, postponed]);
+    const lastOf = (count: number) =>
+      apply(world, { commands: copies.slice(0, count) }).replies.at(-1);
+    expect([lastOf(201), lastOf(101)]).toEqual([exhausted, 1]);
   });
 
   it("ends a transaction for which its scripts have left no time", () => {
     const line = evalOf("for i = 1, 75000 do redis.call('ping') end return 1");
     const commands = [line, line, line, commandOf("DBSIZE")];
-    expect(apply(new CommandWorld(), { commands }).replies).toEqual([1, 1, postponed, postponed]);
+    expect(apply(new CommandWorld(), { commands }).replies).toEqual(commands.map(() => exhausted));
   });
 
   it("changes nothing while a member may be of a version that does not count it", () => {

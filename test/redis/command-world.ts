@@ -19,7 +19,7 @@ import {
   VerbatimReply,
 } from "../../src/redis/reply.ts";
 import { luaEngine } from "../../src/redis/scripts/engine.ts";
-import { KeySpace, moveClock } from "../../src/types/index.ts";
+import { Abort, KeySpace, moveClock } from "../../src/types/index.ts";
 import { RedisTransaction } from "../../src/wire/index.ts";
 
 export type Plain = string | number | bigint | null | Plain[];
@@ -128,12 +128,14 @@ export class CommandWorld {
       this.called = execution.calledByScripts;
       return reply;
     }
-    return this.store.transact((transaction) => {
-      const keySpace = new KeySpace(transaction, transaction);
-      const reply = this.#executeOn(keySpace, databaseIndex, name, args);
-      keySpace.flush();
-      return reply;
-    }).value;
+    try {
+      return this.together(() => this.execute(databaseIndex, name, args));
+    } catch (error) {
+      if (error instanceof Abort) {
+        return error.reason as Reply;
+      }
+      throw error;
+    }
   }
 
   #executeOn(

@@ -8,7 +8,6 @@ import type { Message } from "../../src/redis/data-access.ts";
 import { KeyEntry } from "../../src/types/key-entry.ts";
 import { AlarmRequest, AlarmRequestAlarmAction, AlarmType } from "../../src/wire/index.ts";
 import type { SimMember } from "../sim/member.ts";
-import { plain } from "./command-world.ts";
 import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
 /** Writes, tells of it, and fails by an error that nobody expected. */
@@ -86,19 +85,18 @@ it("goes on after a faulty command, with the same state on all members, also whe
   expect(lines.length).toBeGreaterThanOrEqual(9);
 });
 
-it("fails a transaction as a whole, with its messages, when many commands are faulty", async () => {
+it("fails a transaction as a whole, with its messages, when a command is faulty", async () => {
   tables.forEach((table) => table.set(faulty.name, faulty));
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
-  const sent = ["SET a 1", ...new Array<string>(9).fill("FAULTY b")].map(commandOf);
+  const sent = ["SET a 1", "FAULTY b"].map(commandOf);
   const heard: Message[] = [];
   const transact = (messages: readonly Message[]) =>
     redis.on(leader, (data) => {
       data.follow((happened) => heard.push(...happened.messages));
       return data.transact(nobody, sent, [], undefined, messages);
     });
-  const failed = "ERR internal error, and nothing was changed";
-  expect((await transact([]))?.map(plain)).toEqual(sent.map(() => failed));
+  await expect(transact([])).rejects.toThrow(/^EXECABORT .* internal error/);
   await expect(
     transact([{ channel: utf8("news"), text: utf8("1"), isSharded: false }]),
   ).rejects.toThrow(/^EXECABORT .* internal error/);

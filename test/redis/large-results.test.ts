@@ -3,7 +3,6 @@
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
 import { addToDraftCommand, targetChanged } from "../../src/redis/commands/drafts.ts";
-import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { partsOf } from "../../src/redis/result-rows.ts";
 import { startTestCluster, type TestCluster, type TestMember } from "../../src/testing/index.ts";
 import { CommandWorld } from "./command-world.ts";
@@ -104,7 +103,7 @@ it.each([
   const expected = await limit.lifted(outcome);
   await client.send("MULTI");
   await client.send(line);
-  expect(await client.send("EXEC")).toEqual([expect.stringContaining(tooLarge.message)]);
+  expect(await client.send("EXEC")).toMatch(/^EXECABORT .* too many elements/);
   expect(await outcome()).toEqual(expected);
 });
 

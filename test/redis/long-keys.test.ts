@@ -12,8 +12,8 @@ function run(world: CommandWorld, line: string, lengthBytes: number, level?: num
   const [name = "", ...words] = line.split(" ");
   const args = words.map((word) => (word === "#" ? new Uint8Array(lengthBytes) : utf8(word)));
   const commands = [{ databaseIndex: 0, name, args }, commandOf("SET other 1")];
-  const { replies } = apply(world, { commands }, level);
-  expect(replies[1]).toBe("OK");
+  const { replies, next } = apply(world, { commands, isPipeline: true }, level);
+  expect(next === 1 || replies[1] === "OK").toBe(true);
   return plain(replies[0] ?? null);
 }
 

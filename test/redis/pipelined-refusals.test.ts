@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { GuardedTransaction, readRecordsMax } from "../../src/apply/guarded-transaction.ts";
 import { Reader } from "../../src/mvcc/reader.ts";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
-import { postponed } from "../../src/redis/commands/transaction.ts";
+import { postponed } from "../../src/redis/commands/run-commands.ts";
 import { startTestCluster, type TestCluster, type TestMember } from "../../src/testing/index.ts";
 import { apply } from "./apply-entry.ts";
 import { CommandWorld } from "./command-world.ts";
@@ -78,15 +78,10 @@ it("removes in steps at the end of a pipeline", async () => {
   expect(await sendTogether(0, ["INCR n", trimming])).toEqual([1, "OK"]);
 });
 
-it.each([
-  [[trimming], [refusal]],
-  [
-    [trimming, "INCR n"],
-    [refusal, 3],
-  ],
-])("refuses %j in a transaction, which it answers as a whole", async (rest, replies) => {
-  const lines = ["INCR n", "MULTI", "INCR n", ...rest, "EXEC", "LLEN l"];
-  expect((await sendTogether(0, lines)).slice(-2)).toEqual([[2, ...replies], 10_000]);
+it.each([[[trimming]], [[trimming, "INCR n"]]])("aborts a transaction with %j", async (rest) => {
+  const lines = ["INCR n", "MULTI", "INCR n", ...rest, "EXEC", "LLEN l", "GET n"];
+  const aborted = expect.stringMatching(/^EXECABORT .* too many elements/);
+  expect((await sendTogether(0, lines)).slice(-3)).toEqual([aborted, 10_000, "1"]);
 });
 
 const lengthening = [filling, filling];

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { tooLarge } from "../../src/redis/commands/limits.ts";
-import { postponed } from "../../src/redis/commands/transaction.ts";
+import { postponed } from "../../src/redis/commands/run-commands.ts";
 import { writeToEnd } from "../../src/redis/postponed-writes.ts";
 
 const commands = ["a", "b", "c", "d", "e"];

@@ -10,6 +10,7 @@ import { commandOf, RedisCluster } from "./redis-cluster.ts";
 
 const times = (count: number, line: string): DataCommand[] =>
   new Array(count).fill(commandOf(line));
+const omitted = "-ERR too much work for one transaction: this report was left out";
 const errorsOf = (replies: readonly Reply[] = []) =>
   replies.map((reply) => (reply instanceof ErrorReply ? reply : undefined));
 
@@ -26,21 +27,17 @@ it("ends after 800 MB, by itself and within a pipeline", async () => {
   const joined = commands.map(
     (each, at): DataCommand => ({ ...each, inTransaction: at === 0 ? "first" : "further" }),
   );
-  for (const replies of [
-    await redis.on(leader, (data) => data.transact(nobody, commands, [])),
-    await redis.on(leader, (data) => data.run(nobody, joined, undefined, 5)),
-  ]) {
-    const errors = errorsOf(replies);
-    expect([errors[97], errors[101]]).toEqual([undefined, exhausted]);
-  }
+  await expect(redis.on(leader, (data) => data.transact(nobody, commands, []))).rejects.toThrow(
+    /^EXECABORT .* too much work/,
+  );
+  const errors = errorsOf(await redis.on(leader, (data) => data.run(nobody, joined, undefined, 5)));
+  expect([errors[97], errors[101]]).toEqual([undefined, exhausted]);
 });
 
 it("counts the steps of scripts", async () => {
   const redis = await clusterWith("SET a 1");
   const commands = times(4, "EVAL_RO repeat\nuntil(nil) 0");
-  const replies = await redis.on(redis.cluster.leader, (data) =>
-    data.transact(nobody, commands, []),
-  );
+  const replies = await redis.on(redis.cluster.leader, (data) => data.run(nobody, commands));
   expect(errorsOf(replies).indexOf(exhausted)).toBe(2);
 });
 
@@ -49,7 +46,7 @@ it("shares one budget among its long reads", async () => {
   const redis = await clusterWith(...new Array<string>(10).fill(`RPUSH l ${value}`));
   const replies = await redis.on(redis.cluster.leader, (data) => {
     data.elementsAtOnceMax = 1;
-    return data.transact(nobody, times(5_000, "LPOS l none"), []);
+    return data.run(nobody, times(5_000, "LPOS l none"));
   });
   expect([...new Set(errorsOf(replies))]).toEqual([undefined, tooLarge, exhausted]);
 });
@@ -79,14 +76,16 @@ it("bounds the replies of commands that are not on data", async () => {
     await client.line();
   }
   expect(answered).toBe(8_339);
-  expect(await client.line()).toBe(`-${exhausted.message}`);
+  expect(await client.line()).toBe(omitted);
 });
 
 it("bounds the time for which these hold the member", async () => {
   await using world = await DoorWorld.open();
-  const client = await talk(world.connect(), [["MULTI;PING;PING", "+OK;+QUEUED;+QUEUED;"]]);
+  const client = await talk(world.connect(), [
+    ["MULTI;PING;ROLE;PING", "+OK;+QUEUED;+QUEUED;+QUEUED;"],
+  ]);
   let nowMs = performance.now();
   const clock = vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 3_000));
   onTestFinished(() => clock.mockRestore());
-  await talk(client, [["EXEC", `*2;+PONG;-${exhausted.message};`]]);
+  await talk(client, [["EXEC", `*3;+PONG;${omitted};+PONG;`]]);
 });

@@ -77,9 +77,9 @@ it.each([
     local function convert(calls, depth)
       if calls > 0 then return coroutine.wrap(convert)(calls - 1, depth) end
       return (pcall(function() ${conversion} end))
-    end
-    return { convert(10, 1000), convert(190, 100), convert(30, 101) }`;
-  expect(evalOf(script)).toEqual([1, 1, null]);
+    end`;
+  expect(evalOf(`${script} return { convert(10, 1000), convert(190, 100) }`)).toEqual([1, 1]);
+  expect(evalOf(`${script} return convert(30, 101)`)).toMatch(/^ERR .*nest/);
 });
 
 it("repeats an empty string any number of times", () => {

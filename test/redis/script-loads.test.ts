@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import type { DataTransaction } from "../../src/apply/index.ts";
 import { countedLoadsLevel, utf8 } from "../../src/base/index.ts";
 import { Execution } from "../../src/redis/commands/execution.ts";
-import { postponed } from "../../src/redis/commands/transaction.ts";
+import { exhausted } from "../../src/redis/commands/limits.ts";
 import { libraryBytes } from "../../src/redis/rdb/libraries.ts";
 import { dumpOf } from "../../src/redis/rdb/value.ts";
 import { LuaEngine } from "../../src/redis/scripts/engine.ts";
@@ -32,8 +32,9 @@ it.each<[string, (at: number) => string[]]>([
   ["FUNCTION LOAD", (at) => ["function", "load", libraryOf(at, slowCode(at))]],
   ["a library that fails", () => ["function", "load", libraryOf(0, `${slowCode(0)} a()`)]],
 ])("ends a transaction that compiles for long: %s", (_, wordsOf) => {
-  const { replies } = apply(new CommandWorld(), { commands: commandsOf(6, wordsOf) });
-  expect([replies[2] === postponed, replies[5] === postponed]).toEqual([false, true]);
+  const isEnded = (count: number): boolean =>
+    apply(new CommandWorld(), { commands: commandsOf(count, wordsOf) }).replies[0] === exhausted;
+  expect([isEnded(3), isEnded(6)]).toEqual([false, true]);
 });
 
 it("splits such a pipeline, once all members count it", () => {
@@ -45,7 +46,7 @@ it("splits such a pipeline, once all members count it", () => {
 
 it("counts a script once, however often it is called", () => {
   const commands = commandsOf(100, () => ["eval", slowCode(0), "0"]);
-  expect(apply(new CommandWorld(), { commands }).replies).not.toContain(postponed);
+  expect(apply(new CommandWorld(), { commands }).replies).not.toContain(exhausted);
 });
 
 it("does not split a pipeline of ordinary scripts", () => {

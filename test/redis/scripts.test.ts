@@ -41,6 +41,7 @@ const parts: OperationParts = {
   isVeryLong: false,
   rollBack: () => expect.unreachable(),
   begin: () => undefined,
+  extend: () => true,
   leave: () => undefined,
   end: () => undefined,
 };

@@ -59,19 +59,23 @@ it("describes a bounded number of commands", async () => {
   expect(await client.line()).toBe("-ERR more than 4096 commands");
 });
 
-it("ends a transaction whose texts about the member have become too long", async () => {
+it("leaves out reports of a transaction that have become too long, but no effect", async () => {
   await using world = await DoorWorld.open();
   const [client, count] = [world.connect(), 3_000];
   const name = "x".repeat(4_096);
   for (const setting of ["SETNAME", "SETINFO LIB-NAME", "SETINFO LIB-VER"]) {
     await talk(client, [[`CLIENT ${setting} ${name}`, "+OK;"]]);
   }
-  const queued = `+OK;${"+QUEUED;".repeat(count)}*${count};`;
-  await talk(client, [[`MULTI;${"CLIENT INFO;".repeat(count)}EXEC`, queued]]);
+  const queued = `+OK;${"+QUEUED;".repeat(count + 1)}*${count + 1};`;
+  await talk(client, [[`MULTI;${"CLIENT INFO;".repeat(count)}CLIENT SETNAME y;EXEC`, queued]]);
   let line = await client.line();
   for (let left = count - 1; left > 0 && line.startsWith("$"); left--) {
     await client.line();
     line = await client.line();
   }
   expect(line).toMatch(/^-ERR too much work for one transaction/);
+  while (line.startsWith("-")) {
+    line = await client.line();
+  }
+  await talk(client, [["CLIENT GETNAME", "$1;y;"]]);
 });

@@ -1,14 +1,12 @@
 // Consumers catch up with a backlog that is too much for one command.
 
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { tooLarge } from "../../src/redis/commands/limits.ts";
 import { startTestCluster, type TestCluster, type TestMember } from "../../src/testing/index.ts";
 import { limitRecords, type RecordLimit } from "./lowered-records.ts";
 import { Resp3Client } from "./resp3-client.ts";
 
 const backlog = 5_500;
 const ids = Array.from({ length: backlog }, (_, at) => `${at + 1}-0`);
-const refusal = expect.stringContaining(tooLarge.message);
 let cluster: TestCluster;
 let limit: RecordLimit;
 
@@ -85,6 +83,6 @@ it("repeats, hands over and drops what a consumer has left pending", async () =>
 it("refuses in a transaction, and delivers nothing", async () => {
   const read = "XREADGROUP GROUP whole c STREAMS x >";
   const client = await clientOf(0, "XGROUP CREATE x whole 0", "MULTI", read);
-  expect(await client.send("EXEC")).toEqual([refusal]);
+  expect(await client.send("EXEC")).toMatch(/^EXECABORT .* too many elements/);
   expect(await client.send("XPENDING x whole - + 1")).toEqual([]);
 });

@@ -8,6 +8,7 @@ import {
   newestFeatureLevel,
 } from "../../base/index.ts";
 import {
+  Abort,
   databasesMax,
   type KeySpace,
   TooMuchWork,
@@ -20,7 +21,7 @@ import { CalledCommands } from "./called-commands.ts";
 import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
 import { commandAt, loggedCommandAt } from "./index.ts";
 import { KeyUses, type UseKind } from "./key-uses.ts";
-import { readStepsMax, readTransactionStepsMax, stepsMax, tooLarge } from "./limits.ts";
+import { abortAt, readStepsMax, readTransactionStepsMax, stepsMax, tooLarge } from "./limits.ts";
 import type { Deferring, LongRead } from "./long-reads.ts";
 import { type Answered, MemberQueries, type Query } from "./member-queries.ts";
 import { channelKey, likelyChannels } from "./publishing.ts";
@@ -267,7 +268,7 @@ export class Execution implements ScriptSurroundings, Deferring {
 
   /**
    * What the command answers, errors included. `name` is known, and the arity fits. In a
-   * transaction it throws TooMuchWork, since what it has written must be taken back.
+   * transaction it throws TooMuchWork or Abort, since what it has written must be taken back.
    */
   run(databaseIndex: number, name: string, args: readonly Uint8Array[]): Reply {
     const command = loggedCommandAt(this.work.featureLevel, name);
@@ -292,6 +293,9 @@ export class Execution implements ScriptSurroundings, Deferring {
     } catch (error) {
       if (isReadOnly && error instanceof TooMuchWork) {
         return tooLarge;
+      }
+      if (isReadOnly && error instanceof Abort) {
+        return error.reason as ErrorReply;
       }
       throw error;
     } finally {
@@ -337,6 +341,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       if (!(reply instanceof ErrorReply)) {
         throw error;
       }
+      abortAt(reply, this.work.featureLevel);
       if (isInScript) {
         this.called.fail(calledNameOf(command, args), reply);
       }

@@ -12,14 +12,9 @@ import { ErrorReply, MapReply, type Reply, SetReply } from "../reply.ts";
 import { latin1, optionOf } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { FunctionLibraries, loadLibrary } from "./functions-libraries.ts";
+import { AbortingError, noRoomForCode } from "./limits.ts";
 import { libraryHeaderOf } from "./script-header.ts";
-import {
-  hostFor,
-  outOfMemory,
-  parseScriptArguments,
-  runsScript,
-  scriptModeOf,
-} from "./script-runner.ts";
+import { hostFor, parseScriptArguments, runsScript, scriptModeOf } from "./script-runner.ts";
 import { commandOf, subcommandSyntaxError } from "./subcommands.ts";
 
 type Args = readonly Uint8Array[];
@@ -53,7 +48,7 @@ function load({ keySpace, scripts }: CommandContext, args: Args): Reply {
     throw new ErrorReply(`ERR Unknown option given: ${fromUtf8(unknown)}`);
   }
   if (scripts.isFull) {
-    throw outOfMemory;
+    throw noRoomForCode;
   }
   const code = args.at(-1) as Uint8Array;
   const { name } = libraryHeaderOf(code);
@@ -182,14 +177,16 @@ function restore(
     );
   }
   if (scripts.isFull) {
-    throw outOfMemory;
+    throw noRoomForCode;
   }
   let steps = 0;
   const restored = parseDump(dumped as Uint8Array, keySpace.work).map((code) => {
     const library = loadLibrary(scripts, code);
     steps += library.steps;
     if (Math.max(steps, scripts.loads?.steps ?? 0) > restoreStepsMax) {
-      throw new ErrorReply("ERR loading the libraries takes too many steps; restore fewer at once");
+      throw new AbortingError(
+        "ERR loading the libraries takes too many steps; restore fewer at once",
+      );
     }
     return library;
   });

@@ -1,17 +1,33 @@
-// How much one command may do, in the steps of types/work.ts.
+// How much one command may do, in the steps of types/work.ts, and what happens beyond.
 
-import { hugeStringsLevel } from "../../base/index.ts";
-import { joinedBytesMax } from "../../types/index.ts";
-import { ErrorReply } from "../reply.ts";
+import { hugeStringsLevel, release03Level } from "../../base/index.ts";
+import { Abort, joinedBytesMax } from "../../types/index.ts";
+import { ErrorReply, type Reply } from "../reply.ts";
+
+/**
+ * An error that Redis would not have answered. Programs do not expect it between their steps, so it
+ * takes back the whole script and transaction, and no script can catch it.
+ */
+export class AbortingError extends ErrorReply {}
+
+/** Throws Abort for an AbortingError. In release 0.2 that is an error like others. */
+export function abortAt(reply: Reply, featureLevel: number): void {
+  if (reply instanceof AbortingError && featureLevel >= release03Level) {
+    throw new Abort(reply);
+  }
+}
 
 /** Beyond what one command may read or write. */
-export const tooLarge: ErrorReply = new ErrorReply(
+export const tooLarge: ErrorReply = new AbortingError(
   "ERR too many elements or bytes for one command, and nothing was changed. Do it in several steps",
 );
 
-/** For the commands of a transaction behind those that have used up its steps. */
-export const exhausted: ErrorReply = new ErrorReply(
-  "ERR too much work for one transaction, and this command was not executed",
+/** For a transaction whose first commands have used up its steps. */
+export const exhausted: ErrorReply = new AbortingError("ERR too much work for one transaction");
+
+/** For a script or library at the quota. Redis stores the one, and never queues the other. */
+export const noRoomForCode: ErrorReply = new AbortingError(
+  "OOM command not allowed when used memory > 'maxmemory'.",
 );
 
 /** Steps of one command or script. After as many an entry of the log begins no further command. */

@@ -1,8 +1,8 @@
 // Which elements SRANDMEMBER, HRANDFIELD and ZRANDMEMBER choose.
 
-import { ErrorReply } from "../reply.ts";
 import { parseCount } from "./arguments.ts";
 import type { CommandContext } from "./command.ts";
+import { AbortingError } from "./limits.ts";
 
 /** Elements that may be asked for with repetition; the answer has them all, whatever is stored. */
 const repeatedMax = 1_000_000;
@@ -13,7 +13,7 @@ const outOfRange =
 export function parseRandomCount(arg: Uint8Array): number {
   const count = parseCount(arg);
   if (count < -repeatedMax) {
-    throw new ErrorReply(outOfRange);
+    throw new AbortingError(outOfRange);
   }
   return count;
 }

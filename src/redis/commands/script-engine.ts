@@ -86,9 +86,8 @@ export interface ScriptEngine {
   /** Throws ErrorReply for a text that does not compile. */
   check(script: Script, loads?: ScriptLoads): void;
   /**
-   * Runs a script from the beginning, with nothing left of those before it. Throws ErrorReply when
-   * it fails or needs too many steps or too much memory; what its commands did by then stays done.
-   * What `host` throws passes through.
+   * Runs a script from the beginning, with nothing left of those before it. Throws AbortingError
+   * when it needs too many steps or too much memory. What `host` throws passes through.
    */
   run(
     script: Script,

@@ -4,6 +4,7 @@ import { emptyBytes, fromUtf8, totalLength, utf8 } from "../../base/index.ts";
 import type { Work } from "../../types/index.ts";
 import { ErrorReply, type Reply, VerbatimReply } from "../reply.ts";
 import { optionOf } from "./arguments.ts";
+import { abortAt, AbortingError } from "./limits.ts";
 import {
   allChannels,
   type MemberQueries,
@@ -22,7 +23,9 @@ interface Asker {
 /** To look an answer up. */
 const stepsPerQuery = 100;
 
-const unanswered = new ErrorReply("ERR too many or too large INFO and PUBSUB calls for one script");
+const unanswered = new AbortingError(
+  "ERR too many or too large INFO and PUBSUB calls for one script",
+);
 
 function ask(
   { queries, work }: Asker,
@@ -62,9 +65,13 @@ export function pubsubInScript(asker: Asker, [subcommand, ...args]: Args): Reply
   }
 }
 
-/** How many clients a message would reach; 0 where that cannot be told. */
+/** How many clients a message would reach. */
 export function askReceivers(asker: Asker, channel: Uint8Array, isSharded: boolean): number {
-  return ask(asker, isSharded ? "spublish" : "publish", channel)?.count ?? 0;
+  const result = ask(asker, isSharded ? "spublish" : "publish", channel);
+  if (result === undefined) {
+    abortAt(unanswered, asker.work.featureLevel);
+  }
+  return result?.count ?? 0;
 }
 
 export function tooManyPatterns(subcommand: string): ErrorReply {

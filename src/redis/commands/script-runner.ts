@@ -1,6 +1,6 @@
 // Runs scripts inside of an execution: what they call are commands of the same transaction.
 
-import { commandNameBytesMax } from "./limits.ts";
+import { abortAt, commandNameBytesMax } from "./limits.ts";
 import {
   emptyBytes,
   exactScriptsLevel,
@@ -28,7 +28,13 @@ import { estimateOf, parseSamples, usageOf } from "./memory-usage.ts";
 import { numberedKeysAt } from "./numbered-keys.ts";
 import { type KeyRights, rangeOfChannel, rangesOfKeys, refusalOf } from "./rights.ts";
 import type { ScriptEngine, ScriptHost } from "./script-engine.ts";
-import { notAllowed, unknown, wrongArity } from "./script-errors.ts";
+import {
+  notAllowed,
+  unknown,
+  unsupported,
+  unsupportedCommands,
+  wrongArity,
+} from "./script-errors.ts";
 import type { ScriptLoads } from "./script-loads.ts";
 import { askReceivers, infoInScript, pubsubInScript } from "./script-queries.ts";
 import { calledNameOf } from "./subcommands.ts";
@@ -328,6 +334,9 @@ class ScriptCalls implements ScriptHost {
   #callOwn(name: string, args: readonly Uint8Array[], usesReply: boolean): Reply {
     const own = this.#ownEntry(name);
     if (own === undefined || own.isAllowed?.(this.surroundings, args) === false) {
+      if (unsupportedCommands.has(name)) {
+        abortAt(unsupported, this.work.featureLevel);
+      }
       return others.has(name) ? this.#reject(name, notAllowed) : this.#reject(undefined, unknown);
     }
     const missing = own.parameters - args.length;
@@ -348,6 +357,7 @@ class ScriptCalls implements ScriptHost {
       this.#isInOwnCommand = false;
     }
     if (reply instanceof ErrorReply) {
+      abortAt(reply, this.work.featureLevel);
       called.fail(name, reply);
     }
     return reply;

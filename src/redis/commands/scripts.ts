@@ -8,12 +8,12 @@ import { type Database, noMarks, scriptDatabase } from "../../types/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import { latin1, optionOf } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { noRoomForCode } from "./limits.ts";
 import { everything } from "./rights.ts";
 import type { Script } from "./script-engine.ts";
 import { scriptHeaderOf } from "./script-header.ts";
 import {
   hostFor,
-  outOfMemory,
   parseScriptArguments,
   runsScript,
   type ScriptArguments,
@@ -129,7 +129,7 @@ const help = [
 
 const load: Command["execute"] = (context, [text = new Uint8Array()]) => {
   if (context.scripts.isFull) {
-    throw outOfMemory;
+    throw noRoomForCode;
   }
   const sha1 = context.scripts.engine.sha1Of(text);
   store(context, sha1, text, true);

@@ -4,21 +4,22 @@
 // A version that adds a command, or changes what one does, must let members of earlier versions
 // know by a new feature level: each member executes the commands by itself.
 
-import { DecodeError, endingRefusalsLevel } from "../../base/index.ts";
-import type { DataOperation, Failure, OperationParts } from "../../node/handle.ts";
-import { databasesMax, KeySpace, TooMuchWork } from "../../types/index.ts";
-import { type RedisCommand, RedisTransaction, sharedWriter } from "../../wire/index.ts";
-import { ErrorReply, type Reply } from "../reply.ts";
+import { DecodeError, release03Level } from "../../base/index.ts";
+import type { DataOperation } from "../../node/handle.ts";
+import { Abort, databasesMax, KeySpace, TooMuchWork } from "../../types/index.ts";
+import { RedisTransaction, sharedWriter } from "../../wire/index.ts";
+import type { Reply } from "../reply.ts";
 import { Acl } from "./acl.ts";
 import type { Command } from "./command.ts";
 import type { CalledCommands } from "./called-commands.ts";
 import { Execution, type KeyEvent, type PlacedMessage } from "./execution.ts";
-import { exhausted, tooLarge } from "./limits.ts";
+import { AbortingError } from "./limits.ts";
 import { loggedCommands } from "./index.ts";
 import { KeyUses } from "./key-uses.ts";
 import type { Query } from "./member-queries.ts";
-import { prefetchedCommands, prefetchKeys } from "./prefetch.ts";
+import { runCommandsSeparately } from "./release-0-2/partial-transactions.ts";
 import { refusalOf, refusalOfMessages } from "./rights.ts";
+import { replyTo, runCommands } from "./run-commands.ts";
 import type { ScriptEngine } from "./script-engine.ts";
 import { type Taken, Turns } from "./turns.ts";
 import type { LineNews } from "./waiting-lines.ts";
@@ -27,23 +28,6 @@ import { areUnchanged } from "./watching.ts";
 /** About what an encoded command takes, and each of its arguments, beside their bytes. */
 const commandOverheadBytes = 32;
 const argumentOverheadBytes = 6;
-
-/**
- * Of a command in a pipeline that is to be sent to the log again (../postponed-writes.ts); in a
- * transaction, the answer. One that has begun within a pipeline gets `exhausted` instead.
- */
-export const postponed: ErrorReply = new ErrorReply(exhausted.message);
-const failures: Readonly<Record<Failure, ErrorReply>> = {
-  fault: new ErrorReply("ERR internal error, and nothing was changed"),
-  tooLarge,
-  postponed,
-};
-
-const plainReads: ReadonlySet<string> = new Set(
-  [...loggedCommands.values()]
-    .filter(({ flags, group }) => flags.includes("readonly") && group !== "scripting")
-    .map(({ name }) => name),
-);
 
 /** What a transaction has done, on every member. */
 export class RedisOutcome {
@@ -129,85 +113,44 @@ export const redisTransactionWith = (
     const limits = acl === undefined ? context : { acl, ...context };
     const execution = new Execution(keySpace, nowMs, seed, engine, request, limits, uses);
     const turns = Turns.of(request, keySpace, execution, first);
-    const { replies, eventEnds } = runCommands(request, execution, turns, parts);
-    const queries = execution.openQueries;
-    if (queries !== undefined) {
+    const results = runUnlessGuessed(request, execution, turns, parts);
+    if (results === undefined) {
       parts.rollBack();
-      return new Unanswered(queries);
+      return new Unanswered(execution.openQueries as readonly Query[]);
     }
-    parts.end();
+    const { replies, eventEnds } = results;
     const waits = turns && { lines: turns.news(), taken: turns.taken };
     keySpace.flush();
     const { events, calledByScripts } = execution;
-    const published = first === 0 ? [...messages, ...execution.messages] : execution.messages;
+    // An entry with both messages and commands is one transaction.
+    const hasMessages = first === 0 && !(replies[0] instanceof AbortingError);
+    const published = hasMessages ? [...messages, ...execution.messages] : execution.messages;
     return new RedisOutcome(replies, events, published, eventEnds, calledByScripts, waits, uses);
   },
   failed({ commands: sent }, failure, first) {
     const left = sent.slice(first);
-    const replies = left.map(() => failures[failure]);
+    const replies = left.map(() => replyTo(failure));
     return new RedisOutcome(replies, [], [], left.map(zero));
   },
 });
 
-/** Those from `parts.first` on, until others should have their turn. */
-function runCommands(
-  request: RedisTransaction,
-  execution: Execution,
-  turns: Turns | undefined,
-  parts: OperationParts,
-): { replies: Reply[]; eventEnds: number[] } {
-  const { commands: sent, isPipeline, mayEndEarly } = request;
-  const { first } = parts;
-  const eventEnds: number[] = [];
-  const replies: Reply[] = [];
-  const joined = request.joined.length === 0 ? undefined : new Set(request.joined);
-  let isPostponed = false;
-  // A refusal may have taken long, and its member may yet do it in steps, before what follows.
-  const endsAtRefusal = mayEndEarly && execution.work.featureLevel >= endingRefusalsLevel;
-  let hasEnded = false;
+/** Undefined when a script has gone on with a guess, so that nothing counts. */
+function runUnlessGuessed(
+  ...given: Parameters<typeof runCommands>
+): ReturnType<typeof runCommands> | undefined {
+  const [, execution] = given;
+  const run = execution.work.featureLevel >= release03Level ? runCommands : runCommandsSeparately;
   try {
-    for (let at = first; at < sent.length; at++) {
-      if (joined?.has(at) !== true) {
-        const isOver = isPipeline && at > first && (parts.isLong || execution.isLong);
-        isPostponed =
-          hasEnded || (isOver && mayEndEarly && (parts.isVeryLong || execution.isVeryLong));
-        if (isOver && !isPostponed) {
-          parts.leave(at);
-          break;
-        }
-      }
-      // Not before the first command, which opens the database.
-      if ((at - first) % prefetchedCommands === 1) {
-        prefetchKeys(execution.keySpace, sent, at);
-      }
-      const { databaseIndex, name, args } = sent[at] as RedisCommand;
-      const hasTime = !isPostponed && execution.hasTime;
-      // Its member repeats a long read by itself, so that the others need not wait for it.
-      const isBrief = endsAtRefusal && plainReads.has(name) && !isInTransaction(joined, at);
-      const failure = hasTime ? parts.begin(isBrief) : "postponed";
-      if (failure === undefined) {
-        replies.push(turns?.take(at) ?? execution.run(databaseIndex, name, args));
-        execution.calledByScripts?.reads.end(at - first);
-      } else {
-        const isExhausted = failure === "postponed" && isPipeline && !isPostponed;
-        replies.push(isExhausted ? exhausted : failures[failure]);
-        if (endsAtRefusal && failure === "tooLarge") {
-          hasEnded = true;
-        }
-      }
-      eventEnds.push(execution.events.length);
-    }
+    const results = run(...given);
+    return execution.openQueries === undefined ? results : undefined;
   } catch (error) {
-    // A guess may have led there, and all is rolled back anyway.
-    if (!(error instanceof TooMuchWork) || execution.openQueries === undefined) {
-      throw error;
+    // The guess may have led there.
+    const isRefusal = error instanceof TooMuchWork || error instanceof Abort;
+    if (isRefusal && execution.openQueries !== undefined) {
+      return undefined;
     }
+    throw error;
   }
-  return { replies, eventEnds };
-}
-
-function isInTransaction(joined: ReadonlySet<number> | undefined, at: number): boolean {
-  return joined !== undefined && (joined.has(at) || joined.has(at + 1));
 }
 
 function encode(request: RedisTransaction): Uint8Array {

@@ -2,7 +2,7 @@
 
 import { ByteWriter } from "../byte-writer.ts";
 import { heapBytesMax } from "./lua-heap.ts";
-import { LuaError } from "./lua-error.ts";
+import { LuaLimitError } from "./lua-error.ts";
 
 /** By their sizes: the bits of 0/0 on x86-64. ARM makes it without the sign. */
 const nanBits = { 4: 0xffc0_0000n, 8: 0xfff8_0000_0000_0000n } as const;
@@ -26,7 +26,7 @@ export class ByteOutput extends ByteWriter {
 
   protected override extend(count: number): number {
     if (this.length + count > heapBytesMax) {
-      throw new LuaError("resulting string too large");
+      throw new LuaLimitError("resulting string too large");
     }
     return super.extend(count);
   }

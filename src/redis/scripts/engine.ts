@@ -6,6 +6,7 @@
 
 import { AssertionError, PassingMap } from "../../base/index.ts";
 import { Work } from "../../types/index.ts";
+import { abortAt, AbortingError } from "../commands/limits.ts";
 import {
   type Edition,
   editions,
@@ -189,7 +190,7 @@ export class LuaEngine implements ScriptEngine {
       run.steps += steps;
       run.host.work.report(steps);
       if (run.steps > this.#stepsMax) {
-        throw new ErrorReply(run.functions === undefined ? scriptTooLong : loadingTooLong);
+        throw new AbortingError(run.functions === undefined ? scriptTooLong : loadingTooLong);
       }
     }
   }
@@ -228,7 +229,7 @@ export class LuaEngine implements ScriptEngine {
         throw new ErrorReply(`ERR Error registering functions: ${messageOnTop(lua)}`);
       }
       if (lua.usedBytes > keptBytesMax) {
-        throw new ErrorReply("ERR the library needs too much memory while it is loaded");
+        throw new AbortingError("ERR the library needs too much memory while it is loaded");
       }
       showGlobals(lua, globalsAt);
       const counted = run.steps - first + stepsPerLibrary + text.length * stepsPerByte;
@@ -275,8 +276,10 @@ export class LuaEngine implements ScriptEngine {
       stepsPerCall,
       onSteps: () => this.#count(stepsPerCall),
       onWork: (steps) => this.#count(steps),
+      onLimit: ({ message }) =>
+        abortAt(new AbortingError(`ERR ${message}`), this.#run?.host.work.featureLevel ?? 0),
       onFull: () => {
-        throw new ErrorReply("ERR the script was stopped: it needs too much memory");
+        throw new AbortingError("ERR the script was stopped: it needs too much memory");
       },
     });
     countLibraries(
@@ -300,14 +303,16 @@ export class LuaEngine implements ScriptEngine {
   }
 }
 
-/** Throws ErrorReply when Lua's loops take longer than so many steps, if a number is given. */
+/** Throws AbortingError when Lua's loops take longer than so many steps, if a number is given. */
 function within<T>(lua: LuaState, steps: number | undefined, refusal: string, run: () => T): T {
   const { loops } = lua;
   loops.restart(steps && steps * iterationsPerStep);
   try {
     return run();
   } catch (error) {
-    throw error instanceof wasm.RuntimeError && loops.isExceeded ? new ErrorReply(refusal) : error;
+    throw error instanceof wasm.RuntimeError && loops.isExceeded
+      ? new AbortingError(refusal)
+      : error;
   } finally {
     loops.lift();
   }

@@ -4,7 +4,7 @@ import { utf8 } from "../../base/index.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import { latin1 } from "../commands/arguments.ts";
 import { arrayMark, type JsonSettings } from "./json-encoder.ts";
-import { LuaError } from "./lua-error.ts";
+import { LuaError, LuaLimitError } from "./lua-error.ts";
 import { type LuaState } from "./lua-state.ts";
 import { mayNest } from "./nesting.ts";
 
@@ -137,7 +137,7 @@ export class JsonDecoder {
 
   #enter(depth: number): void {
     if (depth >= this.#depthMax || !mayNest(this.#lua, depth + 1)) {
-      throw new LuaError(
+      throw new (depth >= this.#depthMax ? LuaError : LuaLimitError)(
         `Found too many nested data structures (${depth + 1}) at character ${this.#at}`,
       );
     }

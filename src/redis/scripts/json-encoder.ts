@@ -1,7 +1,7 @@
 // cjson.encode: a value of Lua as JSON, by the rules of the library that Redis has.
 
 import { ByteOutput } from "./byte-output.ts";
-import { LuaError } from "./lua-error.ts";
+import { LuaError, LuaLimitError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { LuaState } from "./lua-state.ts";
 import { mayNest } from "./nesting.ts";
@@ -121,8 +121,10 @@ export class JsonEncoder {
   }
 
   #table(depth: number): void {
-    if (depth > this.#settings.encodeDepthMax || !mayNest(this.#lua, depth)) {
-      throw new LuaError(`Cannot serialise, excessive nesting (${depth})`);
+    const isBeyondSetting = depth > this.#settings.encodeDepthMax;
+    if (isBeyondSetting || !mayNest(this.#lua, depth)) {
+      const message = `Cannot serialise, excessive nesting (${depth})`;
+      throw isBeyondSetting ? new LuaError(message) : new LuaLimitError(message);
     }
     const isMarked = this.#settings.isConforming && this.#isMarkedAsArray();
     const length = isMarked ? this.#lua.lengthAt(-1) : this.#arrayLength();

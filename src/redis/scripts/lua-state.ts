@@ -11,7 +11,7 @@ import { emptyBytes, fromUtf8, utf8 } from "../../base/index.ts";
 import { KnownStrings } from "./known-strings.ts";
 import { LoopCounter } from "./loop-counter.ts";
 import { instantiateLua, type LuaCode, placeFunction } from "./lua-code.ts";
-import { LuaError } from "./lua-error.ts";
+import { LuaError, LuaLimitError } from "./lua-error.ts";
 import { type HeapCopy, LuaHeap } from "./lua-heap.ts";
 import * as layout from "./lua-layout.ts";
 import { copyValue, elementAt, hasFields, isMarked, slotsOf } from "./lua-tables.ts";
@@ -53,6 +53,7 @@ export class LuaState {
   readonly #dispatchAt: number;
   readonly #functions: HostFunction[] = [];
   readonly #onWork: (steps: number) => void;
+  readonly #onLimit: StateOptions["onLimit"];
   readonly #strings = new KnownStrings();
   /** The thread that runs: coroutines have their own. */
   #thread: number;
@@ -71,6 +72,7 @@ export class LuaState {
       },
     );
     this.#onWork = onWork;
+    this.#onLimit = options.onLimit;
     this.#code = code;
     // In memory: data, the stack, which grows down, what C code allocates, and Lua's heap.
     this.#dataEnd = code.emscripten_stack_get_end();
@@ -117,7 +119,9 @@ export class LuaState {
       const number = doubles[(callee + layout.upvalueOffset) >> 3] as number;
       return (this.#functions[number] as HostFunction)(this);
     } catch (error) {
-      if (!(error instanceof LuaError)) {
+      if (error instanceof LuaLimitError) {
+        this.#onLimit(error);
+      } else if (!(error instanceof LuaError)) {
         throw error;
       }
       this.#code.luaL_where(thread, 1);

@@ -2,7 +2,7 @@
 
 import { ByteOutput } from "./byte-output.ts";
 import { stepsPerConvertedByte } from "./library-costs.ts";
-import { LuaError } from "./lua-error.ts";
+import { LuaError, LuaLimitError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { LuaState } from "./lua-state.ts";
 import { mayNest } from "./nesting.ts";
@@ -218,7 +218,7 @@ class Unpacker {
 
   #enter(): void {
     if (!mayNest(this.#lua, ++this.#depth)) {
-      throw new LuaError("too many nested values in input");
+      throw new LuaLimitError("too many nested values in input");
     }
     this.#lua.pushTable(0, 0);
   }

@@ -2,7 +2,7 @@
 // never interrupted by time.
 
 import { type Edition, editions } from "../commands/script-engine.ts";
-import { LuaError } from "./lua-error.ts";
+import { LuaError, LuaLimitError } from "./lua-error.ts";
 
 const percent = 0x25;
 const stepsPerReport = 1000;
@@ -135,7 +135,7 @@ export class Matcher {
 
   #match(start: number, from: number): number | undefined {
     if (++this.#depth > depthMax) {
-      throw new LuaError("pattern too complex");
+      throw new LuaLimitError("pattern too complex");
     }
     const end = this.#matchFrom(start, from);
     this.#depth--;

@@ -1,5 +1,7 @@
 // What a state of Lua is made with.
 
+import type { LuaLimitError } from "./lua-error.ts";
+
 export interface StateOptions {
   /** False for the libraries as they are below feature level 3, faults included. */
   readonly isExact: boolean;
@@ -11,6 +13,8 @@ export interface StateOptions {
   readonly onSteps: () => void;
   readonly stepsPerCall: number;
   readonly onFull: () => never;
+  /** Unless it throws, the error is raised in Lua. */
+  readonly onLimit: (error: LuaLimitError) => void;
   /** Told of work that is no instruction, as so many of them. May throw. */
   readonly onWork: (steps: number) => void;
 }

@@ -4,7 +4,7 @@ import { utf8 } from "../../base/index.ts";
 import { type Edition, editions } from "../commands/script-engine.ts";
 import { ByteOutput } from "./byte-output.ts";
 import { integerArgument, isLeftOut, numberArgument, optionalInteger } from "./lua-arguments.ts";
-import { LuaError } from "./lua-error.ts";
+import { LuaError, LuaLimitError } from "./lua-error.ts";
 import { luaTypes } from "./lua-layout.ts";
 import type { HostFunction, LuaState } from "./lua-state.ts";
 import { Matcher, positionCapture } from "./pattern.ts";
@@ -292,7 +292,7 @@ function repeat(lengthMax: number, onSteps: OnSteps): HostFunction {
     // The count may be infinite.
     const length = text.length === 0 && lua.isPatched ? 0 : text.length * count;
     if (length > lengthMax) {
-      throw new LuaError("resulting string too large");
+      throw new LuaLimitError("resulting string too large");
     }
     onSteps(stepsPerBuffer + (length >> 4));
     lua.pushBytes(length === 0 ? new Uint8Array() : Buffer.alloc(length, text));

@@ -1,9 +1,9 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH. Commands on data are executed in one step of the log,
-// and messages published in it; all others are executed when it is done.
+// and messages published in it; all others are executed when it is done, and not if it is aborted.
 
 import type { CalledLine } from "../commands/called-commands.ts";
+import { optionOf } from "../commands/arguments.ts";
 import { commands } from "../commands/index.ts";
-import { exhausted } from "../commands/limits.ts";
 import { isPublishing } from "../commands/publishing.ts";
 import type { DataCommand, Message } from "../data-access.ts";
 import { reachOf } from "../reach.ts";
@@ -32,8 +32,31 @@ export class QueuedCommands {
 
 /** Of the commands that are not on data. In memory they take up to fifteen times as much. */
 const sessionRepliesBytesMax = 32 * 1024 * 1024;
-/** For which those hold the member. What they wait for does not count. */
+/** For which those hold the member at once. What they wait for does not count. */
 const sessionCommandsMsMax = 2_000;
+
+/** For reports beyond these limits. What has an effect is never left out. */
+const omitted = new ErrorReply("ERR too much work for one transaction: this report was left out");
+const reportingCommands: ReadonlySet<string> = new Set(
+  "command info lolwut memory pubsub role sentinel".split(" "),
+);
+const withSubcommands: ReadonlySet<string> = new Set(
+  "acl client cluster config debug latency slowlog".split(" "),
+);
+const reportingSubcommands: ReadonlySet<string> = new Set(
+  (
+    "CAT DOCTOR DRYRUN GENPASS GET GETNAME GETUSER GRAPH HELP HISTOGRAM HISTORY INFO LATEST LINKS " +
+    "LIST LOG NODES PROTOCOL SHARDS SLOTS TRACKINGINFO USERS"
+  ).split(" "),
+);
+
+function isReport({ command: { name }, args }: SessionCall): boolean {
+  const isReset = optionOf(args[1]) === "RESET" && name === "acl";
+  return (
+    reportingCommands.has(name) ||
+    (withSubcommands.has(name) && reportingSubcommands.has(optionOf(args[0])) && !isReset)
+  );
+}
 
 const aborted = "EXECABORT Transaction discarded because of previous errors.";
 
@@ -187,14 +210,17 @@ async function repliesOf(
   for (const queued of transaction.commands) {
     if ("command" in queued) {
       let answer = chosen.get(queued);
-      if (answer === undefined && leftBytes > 0 && leftMs > 0) {
+      if (answer === undefined && ((leftBytes > 0 && leftMs > 0) || !isReport(queued))) {
+        if (leftMs <= 0) {
+          await new Promise<void>((resolve) => session.member.clock.soon(resolve));
+        }
         const sinceMs = performance.now();
         const running = run(session, queued);
         leftMs -= performance.now() - sinceMs;
         answer = (await running) ?? null;
       }
       const answers =
-        answer instanceof Pushes ? answer.messages : [answer === undefined ? exhausted : answer];
+        answer instanceof Pushes ? answer.messages : [answer === undefined ? omitted : answer];
       leftBytes -= sizeOfReply(answers);
       // One by one: there may be more than a function takes arguments.
       answers.forEach((each) => all.push(each));

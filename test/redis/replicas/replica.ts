@@ -68,11 +68,16 @@ export class Replica {
       transactInParts(
         this.disk.store,
         (transaction, parts) => {
-          const [begin, end] = [parts.begin.bind(parts), parts.end.bind(parts)];
+          const [begin, extend] = [parts.begin.bind(parts), parts.extend.bind(parts)];
+          const end = parts.end.bind(parts);
           parts.begin = () => {
             const failure = begin();
             transaction.expendReads?.(readRecordsMax - recordsMax);
             return failure;
+          };
+          parts.extend = () => {
+            records = recordsMax - recordsLeft(transaction);
+            return extend();
           };
           parts.end = () => {
             records = recordsMax - recordsLeft(transaction);

@@ -29,9 +29,9 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "transaction-in-parts",
     bug: "others have their turn in the middle of a transaction that stands in a pipeline",
-    file: "src/redis/commands/transaction.ts",
-    find: "if (joined?.has(at) !== true) {",
-    replace: "if (joined?.has(-1) !== true) {",
+    file: "src/redis/commands/run-commands.ts",
+    find: "joined?.has(at) === true",
+    replace: "joined?.has(-1) === true",
   },
   {
     name: "guess-kept",
