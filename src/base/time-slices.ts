@@ -8,6 +8,16 @@ const sliceMs = 10;
 /** After the end of a turn, the next one is not looked for so long: most turns are far shorter. */
 const unwatchedMs = 1;
 
+/** A request that waits for a shorter command in each of its turns is still in time. */
+const longCommandMs = 200;
+const cooldownShare = 1 / 4;
+const cooldownMsMax = 1_000;
+
+/** For how long others should have the thread after a command that has held it for `tookMs`. */
+export function cooldownMsAfter(tookMs: number): number {
+  return tookMs < longCommandMs ? 0 : Math.min(cooldownMsMax, tookMs * cooldownShare);
+}
+
 export type LoopClock = Pick<Clock, "monotonicMs" | "soon">;
 
 export class TimeSlices {

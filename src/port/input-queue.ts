@@ -6,7 +6,7 @@
 // read after the slice waits here for later turns, in the order in which it came.
 
 import type { Socket } from "node:net";
-import { TimeSlices } from "../base/index.ts";
+import { cooldownMsAfter, TimeSlices } from "../base/index.ts";
 import { type AcceptQueue, acceptQueue, loopClock } from "./accept-queue.ts";
 import { busyPoll } from "./busy-poll.ts";
 import { type Fill, onChunk } from "./chunks.ts";
@@ -71,9 +71,17 @@ export class InputQueue {
     }
   }
 
-  /** For a connection that has used up its time: `goOn` is called behind those that wait. */
-  giveWay(goOn: () => void): void {
-    this.#slices.enqueue(goOn);
+  /**
+   * For a connection that has used up its time: `goOn` is called behind those that wait, and only
+   * after a cooldown if it `tookMs` that are long.
+   */
+  giveWay(goOn: () => void, tookMs = 0): void {
+    const cooldownMs = cooldownMsAfter(tookMs);
+    if (cooldownMs === 0) {
+      this.#slices.enqueue(goOn);
+    } else {
+      setTimeout(() => this.#slices.enqueue(goOn), cooldownMs);
+    }
   }
 
   /** For a door that reads its sockets by itself: what a request must wait for, if anything. */

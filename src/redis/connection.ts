@@ -136,7 +136,6 @@ export class Connection implements Link, Holder {
       return;
     }
     this.#outgoing.message(encoded);
-    this.#member.requests.handle.data.keepAlive();
     if (this.unsentBytes > unsentMessagesBytesMax) {
       this.#watched.drop("it reads its messages too slowly");
     }
@@ -200,7 +199,7 @@ export class Connection implements Link, Holder {
       nowMs = performance.now();
       const isOver = nowMs > sinceMs + turnMsMax || this.#rest !== undefined;
       if (!this.#isWaiting && isOver) {
-        this.#giveWay();
+        this.#giveWay(nowMs - sinceMs);
       }
       if (this.#outgoing.isFull) {
         this.#outgoing.flush();
@@ -213,13 +212,13 @@ export class Connection implements Link, Holder {
     this.#count();
   }
 
-  #giveWay(): void {
+  #giveWay(tookMs: number): void {
     this.#isWaiting = true;
     this.#member.input.giveWay(() => {
       this.#isWaiting = false;
       this.#resumedMs = performance.now();
       this.#work(this.#resumedMs);
-    });
+    }, tookMs);
   }
 
   /** Closes the connection when it shall end and nothing is under way. */
@@ -426,24 +425,25 @@ export class Connection implements Link, Holder {
       return;
     }
     this.#isWaiting = true;
-    const goOn = (): void => {
+    const goOn = (answeredMs: number): void => {
       this.#isWaiting = false;
       this.#isHeld = false;
       const nowMs = performance.now();
       // An answer may have come without a turn of the event loop, as may those that follow.
       if (nowMs > Math.max(this.#session.lastMs, this.#resumedMs) + turnMsMax) {
-        this.#giveWay();
+        this.#giveWay(nowMs - answeredMs);
       }
       this.#work(nowMs);
     };
     value.then(
       (later) => {
+        const answeredMs = performance.now();
         onValue(later);
-        goOn();
+        goOn(answeredMs);
       },
       (error: unknown) => {
         onError(errorReplyOf(error));
-        goOn();
+        goOn(performance.now());
       },
     );
   }

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import type { Socket } from "node:net";
 import { PassThrough } from "node:stream";
 import { setImmediate } from "node:timers/promises";
-import { beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { BufferedTotal, InputQueue, Output, PipelinedSocket } from "../../src/port/index.ts";
 import { UnreadWatch } from "../../src/port/unread-watch.ts";
 import { ManualLoop } from "../support/manual-loop.ts";
@@ -118,4 +118,17 @@ it("lets a limited number of asynchronous requests go on in a turn", async () =>
   loop.endTurn();
   await setImmediate();
   expect(heard).toHaveLength(40);
+});
+
+it("a connection that has held the thread for long goes on only after a cooldown", () => {
+  vi.useFakeTimers({ toFake: ["setTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  queue.giveWay(() => heard.push("long"), 1_000);
+  queue.giveWay(() => heard.push("short"), 20);
+  vi.advanceTimersByTime(200);
+  loop.endTurn();
+  expect(heard).toEqual(["short"]);
+  vi.advanceTimersByTime(50);
+  loop.endTurn();
+  expect(heard).toEqual(["short", "long"]);
 });

@@ -104,12 +104,12 @@ it("delivers what takes long in several turns, and in its order", async () => {
   while (!loop.isIdle) {
     const before = heard.length;
     loop.endTurn();
-    expect(heard.length - before).toBeLessThan(20);
+    expect(heard.length - before).toBeLessThan(60);
     await Promise.resolve();
   }
   expect(heard).toEqual(Array.from({ length: 2_000 }, (_, at) => at));
   expect(heardAtChange).toBeGreaterThanOrEqual(1_000);
-  expect(heardAtChange).toBeLessThan(1_020);
+  expect(heardAtChange).toBeLessThan(1_060);
 });
 
 it("lets only so much wait to be delivered, and leaves nothing out", () => {
@@ -120,4 +120,15 @@ it("lets only so much wait to be delivered, and leaves nothing out", () => {
     expect((published - heard.length) * sizeBytes).toBeLessThan(waitingBytesMax);
   }
   expect(heard).toEqual([...heard.keys()]);
+});
+
+it("lets a publisher count its receivers only behind what waits to be delivered", async () => {
+  const { loop, subscriptions, heard, publish } = slowDeliveries();
+  expect(subscriptions.countInTurn(() => 7)).toBe(7);
+  publish(200);
+  const counted = subscriptions.countInTurn(() => heard.length);
+  while (!loop.isIdle) {
+    loop.endTurn();
+  }
+  expect(await counted).toBe(200);
 });

@@ -3,12 +3,7 @@
 // Any other request takes several turns of the event loop: it is read, logged, committed and
 // answered. With a long command in each of them it would time out.
 
-import { type Clock, TimeSlices } from "../../base/index.ts";
-
-/** A request that waits for a shorter one in each of its turns is still in time. */
-export const longCommandMs = 200;
-const cooldownShare = 1 / 4;
-const cooldownMsMax = 1_000;
+import { type Clock, cooldownMsAfter, TimeSlices } from "../../base/index.ts";
 
 export class Cooldown {
   readonly #clock: Pick<Clock, "after" | "monotonicMs" | "soon">;
@@ -28,12 +23,12 @@ export class Cooldown {
 
   /** A command has held the thread from then until now. */
   noteCommand(startedMs: number): void {
-    const tookMs = this.#clock.monotonicMs() - startedMs;
-    if (tookMs < longCommandMs) {
+    const cooldownMs = cooldownMsAfter(this.#clock.monotonicMs() - startedMs);
+    if (cooldownMs === 0) {
       return;
     }
     const { promise: over, resolve } = Promise.withResolvers<void>();
-    this.#clock.after(Math.min(cooldownMsMax, tookMs * cooldownShare), () => {
+    this.#clock.after(cooldownMs, () => {
       this.#over = this.#over === over ? undefined : this.#over;
       resolve();
     });

@@ -4,14 +4,15 @@
 
 import { type Clock, Fifo, type Steps } from "../../base/index.ts";
 
-/** For each new delivery, so that publishers cannot easily run ahead; and for each further turn. */
-const atOnceMs = 50;
-const sliceMs = 10;
+/** Of each turn of the event loop. */
+const sliceMs = 50;
+/** Once so much is spent, the end of the turn is looked for: most turns spend far less. */
+const unwatchedMs = 5;
 /** Beyond this the member delivers without a break: no message may be left out. */
 export const waitingBytesMax: number = 64 * 1024 * 1024;
 
 interface Delivery {
-  readonly steps: Steps<void>;
+  readonly steps: Pick<Steps<void>, "next">;
   readonly sizeBytes: number;
   /** Made when somebody waits for its end. */
   end?: PromiseWithResolvers<void>;
@@ -31,6 +32,7 @@ export class DeliveryQueue {
   readonly #waiting = new Fifo<Delivery>();
   #last: Delivery | undefined;
   #waitingBytes = 0;
+  #spentMs = 0;
   #isScheduled = false;
 
   constructor(clock: Pick<Clock, "monotonicMs" | "soon">, hooks: DeliveryHooks) {
@@ -39,11 +41,18 @@ export class DeliveryQueue {
   }
 
   /** `sizeBytes` is what stays in memory until its last step. */
-  add(steps: Steps<void>, sizeBytes: number): void {
+  add(steps: Delivery["steps"], sizeBytes: number): void {
     this.#last = { steps, sizeBytes };
     this.#waiting.push(this.#last);
     this.#waitingBytes += sizeBytes;
-    this.#run(atOnceMs);
+    this.#run();
+  }
+
+  /** Does other work on the subscriptions in its turn, and in the same slices. */
+  inTurn<T>(work: () => T): Promise<T> {
+    const { promise, resolve } = Promise.withResolvers<T>();
+    this.add({ next: () => ({ done: true, value: resolve(work()) }) }, 0);
+    return promise;
   }
 
   /** Resolves when all that was added so far is delivered; undefined if it is. */
@@ -51,14 +60,16 @@ export class DeliveryQueue {
     return this.#last && (this.#last.end ??= Promise.withResolvers()).promise;
   }
 
-  #run(forMs: number): void {
-    const endMs = this.#clock.monotonicMs() + forMs;
+  #run(): void {
+    const sinceMs = this.#clock.monotonicMs() - this.#spentMs;
     this.#hooks.begin();
-    do {
+    while (this.#waiting.length > 0 && (this.#spentMs < sliceMs || this.#isFull)) {
       this.#step(this.#waiting.peek() as Delivery);
-    } while (this.#waiting.length > 0 && (this.#isFull || this.#clock.monotonicMs() < endMs));
+      this.#spentMs = this.#clock.monotonicMs() - sinceMs;
+    }
     this.#hooks.end();
-    if (this.#waiting.length > 0 && !this.#isScheduled) {
+    this.#spentMs = this.#clock.monotonicMs() - sinceMs;
+    if (this.#spentMs >= unwatchedMs && !this.#isScheduled) {
       this.#isScheduled = true;
       this.#clock.soon(this.#goOn);
     }
@@ -71,8 +82,9 @@ export class DeliveryQueue {
 
   readonly #goOn = (): void => {
     this.#isScheduled = false;
+    this.#spentMs = 0;
     if (this.#waiting.length > 0) {
-      this.#run(sliceMs);
+      this.#run();
     }
   };
 

@@ -154,6 +154,15 @@ export class Subscriptions {
     return this.#deliveries.delivered();
   }
 
+  /**
+   * Counts the receivers of a message behind the deliveries that wait, so that publishers do not
+   * run ahead. With many patterns it takes as long as a delivery, too.
+   */
+  countInTurn(count: () => number): number | Promise<number> {
+    const isQuick = this.allNameCount("patterns") === 0 && this.delivered() === undefined;
+    return isQuick ? count() : this.#deliveries.inTurn(count);
+  }
+
   /** Those that have subscribers on any member, and match `pattern` if there is one. */
   names(kind: SubscriptionKind, pattern?: Uint8Array): Uint8Array[] {
     const glob = pattern === undefined ? undefined : new Glob(pattern);

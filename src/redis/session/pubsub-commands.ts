@@ -109,10 +109,12 @@ function publish(name: string, isSharded: boolean): SessionCommand {
       const { caller, member } = session;
       const [channel = new Uint8Array(0), text = channel] = args;
       const message = session.checked<Message>({ channel, text, isSharded }, name, args);
-      const receivers = member.subscriptions.receivers(message);
+      const { subscriptions } = member;
+      const own = subscriptions.countInTurn(() => subscriptions.receivers(message));
       await member.data.publish(caller, message);
       // By now the others have told of those who subscribed before the message was sent.
-      return receivers + member.subscriptions.remote.receivers(message);
+      const others = subscriptions.countInTurn(() => subscriptions.remote.receivers(message));
+      return (await own) + (await others);
     },
   };
 }
