@@ -1,17 +1,19 @@
 // Numbers as C's printf writes them with "%.14g" and the like.
 
-/** More decimals are not given; a number in the middle of two short ones has far fewer. */
-const digitsMax = 101;
+/** No higher power of 5 fits into the 53 bits of a double. */
+const fivesMax = 22;
 
-/** `digits` is how many significant digits are written at most. */
+/** `digits` is how many significant digits are written at most, up to 14. */
 export function numberText(value: number, digits: number): string {
   if (!Number.isFinite(value)) {
     return Number.isNaN(value) ? "nan" : value > 0 ? "inf" : "-inf";
   }
   const sign = value < 0 || Object.is(value, -0) ? "-" : "";
   const size = Math.abs(value);
-  if (size < 1e14 && Number.isInteger(size) && String(size).length <= digits) {
-    return `${sign}${size}`;
+  const shortest = String(size);
+  // Here neither C nor JavaScript writes an exponent.
+  if (shortest.length <= digits && (size === 0 || (size >= 1e-4 && size < 1e14))) {
+    return sign + shortest;
   }
   const [figures, exponent] = rounded(size, digits);
   if (exponent >= digits || exponent < -4) {
@@ -25,21 +27,31 @@ export function numberText(value: number, digits: number): string {
 
 /** In the middle of two, C takes the one with the even digit, and JavaScript the larger one. */
 function rounded(size: number, digits: number): [figures: string, exponent: number] {
-  const [longer, exponent] = figuresOf(size, digits + 1);
+  const [shortest, exponent] = figuresOf(size.toExponential());
   const isInMiddle =
-    longer.endsWith("5") && figuresOf(size, digitsMax)[0] === longer.padEnd(digitsMax, "0");
-  const smaller = longer.slice(0, -1);
-  return isInMiddle && Number(smaller.at(-1)) % 2 === 0
-    ? [smaller, exponent]
-    : figuresOf(size, digits);
+    shortest.length === digits + 1 &&
+    /[02468]5$/.test(shortest) &&
+    isExactly(size, BigInt(shortest), exponent - digits);
+  return isInMiddle ? [shortest.slice(0, -1), exponent] : figuresOf(size.toExponential(digits - 1));
 }
 
-function figuresOf(size: number, digits: number): [figures: string, exponent: number] {
-  const [mantissa, exponent] = size.toExponential(digits - 1).split("e") as [string, string];
-  return [mantissa.replace(".", ""), Number(exponent)];
+/** For the double that is nearest to `figures` times 10 to the `power`. */
+function isExactly(size: number, figures: bigint, power: number): boolean {
+  return power < 0
+    ? -power <= fivesMax && figures % 5n ** BigInt(-power) === 0n
+    : power <= fivesMax && BigInt(size) === figures * 10n ** BigInt(power);
+}
+
+function figuresOf(exponential: string): [figures: string, exponent: number] {
+  const at = exponential.indexOf("e");
+  return [exponential.charAt(0) + exponential.slice(2, at), Number(exponential.slice(at + 1))];
 }
 
 /** Without zeros at the end. */
 function withPoint(figures: string, at: number): string {
-  return `${figures.slice(0, at)}.${figures.slice(at)}`.replace(/\.?0*$/, "");
+  let end = figures.length;
+  while (end > at && figures[end - 1] === "0") {
+    end--;
+  }
+  return end > at ? `${figures.slice(0, at)}.${figures.slice(at, end)}` : figures.slice(0, at);
 }
