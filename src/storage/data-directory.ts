@@ -29,6 +29,7 @@ import type { SnapshotMeta } from "../base/index.ts";
 import { createScratchFile } from "./byte-files.ts";
 import type { ScratchFile } from "./byte-files.ts";
 import {
+  checkSystemSyncs,
   freeBytesAt,
   listDirectory,
   makeDirectory,
@@ -90,9 +91,11 @@ export function diskAt(path: string, walDirectory?: string): MemberDisk {
 
 /**
  * Whether `path` holds a member's data. False when it is absent, empty, or was left by a creation
- * that a crash cut short; throws StorageError when something else is there.
+ * that a crash cut short; throws StorageError when something else is there, or when this system
+ * cannot keep data. Nothing is created or opened without this question.
  */
 export async function hasDataDirectory(path: string): Promise<boolean> {
+  checkSystemSyncs();
   const names = (await listDirectory(path))?.map((entry) => entry.name) ?? [];
   if (names.includes(walName)) {
     return true;

@@ -11,6 +11,16 @@ import { StorageError } from "../base/index.ts";
 export const fileMode = 0o600;
 export const directoryMode = 0o700;
 
+/** Refuses the systems on which it is not known how to make a write outlast a power failure. */
+export function checkSystemSyncs(): void {
+  if (process.platform !== "linux" && process.platform !== "darwin") {
+    throw new StorageError(
+      `data on disk needs Linux or macOS: on ${process.platform} acknowledged writes could be ` +
+        "lost. Run the member in a Linux container or in WSL 2, or for tests in memory",
+    );
+  }
+}
+
 /** The code of a system error, such as "ENOENT"; undefined for anything else. */
 export function errorCode(error: unknown): string | undefined {
   return error instanceof Error && "code" in error && typeof error.code === "string"

@@ -14,7 +14,6 @@ import {
   storageFailure,
   syncDirectory,
   writeNewFile,
-  writeFully,
 } from "./durable-files.ts";
 import { FileWal } from "./file-wal.ts";
 import { SegmentWriter } from "./segment-writer.ts";
@@ -30,6 +29,7 @@ import {
   removeUnfinishedSegments,
   segmentPath,
   segmentSizeBytesMaxDefault,
+  writeDurably,
 } from "./wal-segments.ts";
 
 export interface WalOptions {
@@ -74,7 +74,7 @@ export async function createWal(
       snapshot: beginning.snapshot,
     });
     const file = await openSegment(segmentPath(temporary, 1));
-    await writeFully(file, encoder.end().bytes, 0);
+    await writeDurably(file, encoder.end().bytes, 0);
     await closeSegment(file);
     await nameDurably(temporary, directory);
   } catch (error) {
@@ -135,7 +135,7 @@ async function cutTornTail({ path, from, bytes }: Piece): Promise<void> {
 async function writePiece({ path, from, bytes }: Piece): Promise<void> {
   const file = await openSegment(path);
   try {
-    await writeFully(file, bytes, from);
+    await writeDurably(file, bytes, from);
   } finally {
     await closeSegment(file);
   }

@@ -1,4 +1,4 @@
-// Appends to the segment in use. Each write is durable when it returns (O_DSYNC).
+// Appends to the segment in use. Each write is durable when it returns.
 //
 // Where it is known to pay, writes bypass the page cache (docs/decisions/put-rate.md). They then
 // consist of whole blocks: the last block of the log is written again with the new bytes behind its
@@ -7,9 +7,9 @@
 
 import { constants } from "node:fs";
 import { statfs } from "node:fs/promises";
-import { errorCode, writeFully } from "./durable-files.ts";
+import { errorCode } from "./durable-files.ts";
 import { blockBytes } from "./wal-codec.ts";
-import { closeSegment, hasHoles, openSegment, statSegment } from "./wal-segments.ts";
+import { closeSegment, hasHoles, openSegment, statSegment, writeDurably } from "./wal-segments.ts";
 
 /** Where batches are larger on average, the page cache is faster. */
 const directBatchBytesMax = 32 * 1024;
@@ -79,7 +79,7 @@ export class SegmentWriter {
         await this.#closeDirect();
       }
     }
-    await writeFully(this.file, bytes, offset);
+    await writeDurably(this.file, bytes, offset);
   }
 
   async close(): Promise<void> {
@@ -141,7 +141,7 @@ class DirectFile {
       const paddedEnd = Math.ceil(end / blockBytes) * blockBytes;
       staged.set(piece, keptBytes);
       staged.fill(0, end, paddedEnd);
-      await writeFully(this.#file, staged.subarray(0, paddedEnd), offset + from - keptBytes);
+      await writeDurably(this.#file, staged.subarray(0, paddedEnd), offset + from - keptBytes);
       staged.copyWithin(0, end - (end % blockBytes), end);
       from += piece.length;
     }

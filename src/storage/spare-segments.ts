@@ -3,9 +3,16 @@
 // (docs/decisions/segment-reuse.md).
 
 import { rm, stat } from "node:fs/promises";
-import { nameDurably, syncDirectory, writeFully } from "./durable-files.ts";
+import { nameDurably, syncDirectory } from "./durable-files.ts";
 import { blockBytes } from "./wal-codec.ts";
-import { closeSegment, hasHoles, openSegment, segmentPath, sparePath } from "./wal-segments.ts";
+import {
+  closeSegment,
+  hasHoles,
+  openSegment,
+  segmentPath,
+  sparePath,
+  writeDurably,
+} from "./wal-segments.ts";
 
 /** A cut of the log frees one or two segments as a rule. */
 const sparesMax = 2;
@@ -46,7 +53,7 @@ export class SpareSegments {
     const file = await openSegment(spare);
     try {
       // Its old header must be gone before it has its new name.
-      await writeFully(file, new Uint8Array(Math.min(blockBytes, this.#sizeBytes)), 0);
+      await writeDurably(file, new Uint8Array(Math.min(blockBytes, this.#sizeBytes)), 0);
     } finally {
       await closeSegment(file);
     }

@@ -206,9 +206,16 @@ async function createSegment(path: string, fill: (file: number) => Promise<void>
   await nameDurably(temporary, path);
 }
 
-/** Opens a segment so that each write is durable when it returns. */
+/** Opens a segment for `writeDurably`. */
 export function openSegment(path: string, moreFlags = 0): Promise<number> {
   return openFile(path, constants.O_WRONLY | constants.O_DSYNC | moreFlags);
+}
+
+/** Writes to a file of `openSegment`, and resolves when the bytes would outlast a power failure. */
+export function writeDurably(file: number, bytes: Uint8Array, offset: number): Promise<void> {
+  const written = writeFully(file, bytes, offset);
+  // On macOS O_DSYNC ends in the drive's cache. Node.js' fdatasync is F_FULLFSYNC there.
+  return process.platform === "darwin" ? written.then(() => promisify(fdatasync)(file)) : written;
 }
 
 export function statSegment(file: number): Promise<Stats> {
