@@ -69,7 +69,7 @@ export function buildConfig(
     keepAliveIntervalMs: orNever(read.durationMs("grpc-keepalive-interval")),
     keepAliveTimeoutMs: orNever(read.durationMs("grpc-keepalive-timeout")),
     watchProgressNotifyIntervalMs: readProgressInterval(read),
-    leaseReads: read.isSet("lease-reads") ? read.bool("lease-reads") : undefined,
+    leaseReads: read.bool("lease-reads"),
     learnersMax: read.whole("max-learners"),
     strictReconfiguration: read.bool("strict-reconfig-check"),
     corruptCheckMs: read.durationMs("corrupt-check-time"),

@@ -118,11 +118,8 @@ export interface ServerConfig extends AuthConfig, SecurityConfig, ClusterConfig 
   /** Infinity for never. */
   readonly keepAliveTimeoutMs: number;
   readonly watchProgressNotifyIntervalMs: number;
-  /**
-   * Whether a leader may answer reads without asking the others, which trusts clocks. If it is not
-   * said, an upgraded cluster does so only once something else has raised its feature level.
-   */
-  readonly leaseReads: boolean | undefined;
+  /** Whether a leader may answer reads without asking the others, which trusts clocks. */
+  readonly leaseReads: boolean;
   readonly learnersMax: number;
   readonly strictReconfiguration: boolean;
   /** How often the members' stores are compared; 0 for never. */

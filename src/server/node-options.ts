@@ -188,7 +188,7 @@ const fixed = {
   watchProgressNotifyIntervalMs: 600_000,
   learnersMax: 1,
   strictReconfiguration: true,
-  leaseReads: undefined,
+  leaseReads: false,
   corruptCheckMs: 0,
   compactHashCheckMs: 60_000,
   walDir: undefined,

@@ -23,9 +23,9 @@ export const ownFlags: readonly Flag[] = [
   row(
     "lease-reads",
     "bool",
-    "true",
+    "false",
     "works",
-    "The leader reads without asking the others, as long as clocks run evenly; see operations.md.",
+    "The leader reads without asking the others. Stale if its clocks stand still; see operations.md.",
   ),
   row(
     "protected-mode",

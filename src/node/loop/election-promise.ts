@@ -1,7 +1,7 @@
 // How long this member elects nobody else once it has heard a leader. Leaders rely on it when they
 // answer reads by a lease (raft/read-lease.ts), so it holds over a restart, even one with a shorter
-// --election-timeout or with --lease-reads=false. Therefore it is on the disk before it is told. A
-// member with that flag promises nothing, and neither writes nor waits for this.
+// --election-timeout or without --lease-reads. Therefore it is on the disk before it is told. A
+// member without that flag promises nothing, and neither writes nor waits for this.
 
 import { leaseReadsLevel } from "../../base/index.ts";
 import type { Incarnations } from "../../storage/index.ts";
@@ -21,7 +21,7 @@ function tickMsMin({ heartbeatIntervalMs }: NodeConfig): number {
 
 /** The first of the ticks may follow at once. 0 for a member that promises nothing. */
 function promiseMsOf(config: NodeConfig): number {
-  return config.leaseReads !== false
+  return config.leaseReads === true
     ? Math.floor((electionTicksOf(config) - 1) * tickMsMin(config))
     : 0;
 }

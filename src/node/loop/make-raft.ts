@@ -13,7 +13,7 @@ export function makeRaft(config: NodeConfig, devices: NodeDevices, opened: Opene
     rng: devices.rng,
     electionTicks: electionTicksOf(config),
     heartbeatTicks: 1,
-    keepsPromise: config.leaseReads !== false,
+    keepsPromise: config.leaseReads === true,
     restartPromiseTicks: restartPromiseTicks(config, incarnations),
     messageSizeBytesMax: config.messageSizeBytesMax,
     initial: { hardState, snapshot, entries, applied: opened.applied.index, conf: opened.conf },
