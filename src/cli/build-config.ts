@@ -14,6 +14,7 @@ import {
   quotaBytesDefault,
   isUnixSocket,
   parseInitialCluster,
+  wasFounded,
   type ServerUrl,
   toListenUrls,
 } from "../server/index.ts";
@@ -55,7 +56,7 @@ export function buildConfig(
   const featureGates = gatesInForce(read.text("feature-gates"));
   const config: ServerConfig = {
     name,
-    dataDir: read.text("data-dir") === "" ? `${name}.etcd` : read.text("data-dir"),
+    dataDir: dataDirOf(read, name),
     walDir: read.text("wal-dir") === "" ? undefined : read.text("wal-dir"),
     ...cluster,
     ...readSecurity(read),
@@ -100,6 +101,10 @@ function orNever(valueMs: number): number {
   return valueMs === 0 ? Number.POSITIVE_INFINITY : valueMs;
 }
 
+function dataDirOf(read: SettingReader, name: string): string {
+  return read.text("data-dir") === "" ? `${name}.etcd` : read.text("data-dir");
+}
+
 type ClusterPart = ClusterConfig & DiscoveryConfig;
 
 function readCluster(read: SettingReader, name: string): ClusterPart {
@@ -123,7 +128,8 @@ function readCluster(read: SettingReader, name: string): ClusterPart {
     ? parseInitialCluster(read.text("initial-cluster"))
     : [{ name, peerUrls: advertisePeerUrls }];
   const initialCluster = isDiscovered ? [] : named;
-  if (!isDiscovered) {
+  // As in etcd, the data names the members from then on: this one may have moved, or joined later.
+  if (!isDiscovered && !wasFounded(dataDirOf(read, name))) {
     checkInitialCluster(initialCluster, name, advertisePeerUrls, isNew);
   }
   return {

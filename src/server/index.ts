@@ -34,6 +34,7 @@ export type {
 export { featureGates } from "./feature-gates.ts";
 export type { FeatureGate } from "./feature-gates.ts";
 export { defaultMemoryBudgetBytes } from "./memory-budget.ts";
+export { wasFounded } from "../storage/index.ts";
 export { checkInitialCluster, parseInitialCluster } from "./initial-cluster.ts";
 export { startServer } from "./member-server.ts";
 export type { MemberServer, ServerParts } from "./member-server.ts";

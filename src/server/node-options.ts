@@ -17,6 +17,7 @@ import {
   type ServerConfig,
 } from "./config.ts";
 import { featureGates } from "./feature-gates.ts";
+import { wasFounded } from "../storage/index.ts";
 import { defaultMemoryBudgetBytes } from "./memory-budget.ts";
 import { checkAdvertisedUrls, parseUrls, type ServerUrl, toListenUrls } from "./urls.ts";
 
@@ -230,7 +231,7 @@ function clusterOf(options: NodeOptions, name: string): ClusterConfig {
     "advertisePeerUrls",
     options.advertisePeerUrls ?? listenPeerUrls.map((url) => url.text),
   );
-  const initialCluster = membersOf(options.cluster, name, advertisePeerUrls);
+  const initialCluster = membersOf(options, name, advertisePeerUrls);
   if (initialCluster.length > 1 && listenPeerUrls.some(({ port }) => port === 0)) {
     throw new ConfigError("peerUrls must name the port of a member that has others beside it");
   }
@@ -253,7 +254,7 @@ function clusterOf(options: NodeOptions, name: string): ClusterConfig {
 }
 
 function membersOf(
-  cluster: ClusterOptions | undefined,
+  { cluster, dataDir }: NodeOptions,
   name: string,
   advertisePeerUrls: readonly string[],
 ): InitialMember[] {
@@ -266,6 +267,10 @@ function membersOf(
       peerUrls: advertised(`cluster.members.${each}`, urls),
     }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
+  // The data names the members from then on: this one may have moved, or joined later.
+  if (dataDir !== undefined && wasFounded(dataDir)) {
+    return members;
+  }
   const own = members.find((member) => member.name === name);
   if (own === undefined) {
     throw new ConfigError(`cluster.members must hold this member, "${name}"`);

@@ -13,6 +13,7 @@
 // between containers. CURRENT is read again once the lock is held, since the previous owner may
 // have just switched to a new state.
 
+import { existsSync } from "node:fs";
 import { readFile, rmdir } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
@@ -114,6 +115,11 @@ export async function hasDataDirectory(path: string): Promise<boolean> {
     );
   }
   return false;
+}
+
+/** For settings that count at the first start only. It judges nothing that is there. */
+export function wasFounded(path: string): boolean {
+  return existsSync(join(path, walName));
 }
 
 /** What a file system puts into an empty volume; certificates that a server made for itself. */

@@ -40,6 +40,7 @@ export {
   diskAt,
   hasDataDirectory,
   openDataDirectory,
+  wasFounded,
 } from "./data-directory.ts";
 export type {
   DataDirectory,
