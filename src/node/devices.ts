@@ -29,8 +29,8 @@ export interface NodeConfig {
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;
   /**
-   * Whether a leader may read by a lease instead of asking the others. `true` also raises the
-   * feature level for it, from which an upgraded cluster cannot return.
+   * Whether a leader may read by a lease instead of asking the others; not when not given. It
+   * raises the feature level for that, from which an upgraded cluster cannot return.
    */
   readonly leaseReads?: boolean | undefined;
   /** Whether a start may shorten the wait for a leader (--initial-election-tick-advance). */
@@ -68,7 +68,7 @@ export interface NodeConfig {
   readonly corruptionCheck?: CorruptionCheckConfig | undefined;
   /** Whether learners that have caught up are made voters; not when not given. */
   readonly promoteLearners?: boolean | undefined;
-  /** Whether the cluster began with this start of the member. */
+  /** Whether no member had published its name in the state that this one has opened. */
   readonly isNewCluster?: boolean | undefined;
   /** The highest feature level that it knows; that of this version when not given. */
   readonly featureLevel?: number | undefined;

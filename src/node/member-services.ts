@@ -19,7 +19,7 @@ import { RoomQueue } from "./state/room-queue.ts";
 import { DataService, type DataServiceParts } from "./state/data-service.ts";
 import { KeyReads } from "./state/key-reads.ts";
 import { DoorExchange } from "./peers/door-exchange.ts";
-import { Introductions } from "./peers/introductions.ts";
+import { Introductions, isPublished } from "./peers/introductions.ts";
 import { LaggingMembers } from "./peers/lagging-members.ts";
 import { SnapshotExchange } from "./peers/snapshot-exchange.ts";
 import { FeatureAgreement } from "./duties/feature-agreement.ts";
@@ -67,6 +67,8 @@ function makeFeatureAgreement(
           .members()
           .map(({ id }) => id)
           .filter((id) => id !== config.memberId),
+      isFounding: () =>
+        config.isNewCluster === true && !core.machine.state.membership.members().some(isPublished),
       linearize: () => core.linearize(),
       raise: (level) => core.propose("featureLevel", FeatureLevelRecord.encode({ level }), system),
     },

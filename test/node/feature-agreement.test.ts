@@ -13,6 +13,7 @@ function makeAgreement(logger = silentLogger): { agreement: FeatureAgreement; ra
   const node = {
     level: () => raised.at(-1) ?? 0,
     others: () => [other],
+    isFounding: () => false,
     linearize: () => Promise.resolve(),
     async raise(level: number) {
       await new Promise((resolve) => setImmediate(resolve));

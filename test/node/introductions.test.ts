@@ -57,6 +57,7 @@ async function restart(): Promise<void> {
       {
         level: () => levelInUse,
         others: () => [],
+        isFounding: () => false,
         linearize: () => Promise.resolve(),
         raise: () => Promise.reject(new Error()),
       },

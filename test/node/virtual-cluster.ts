@@ -30,6 +30,7 @@ export class VirtualCluster {
       transferMs: 0,
       auth: false,
       leaseReads: false,
+      isNewCluster: false,
       ...overrides,
     });
     this.world = new World(options, (line) => this.lines.push(line));

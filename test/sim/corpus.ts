@@ -37,6 +37,7 @@ export function regressions(): Regression[] {
         allCommands: false,
         cache: false,
         leaseReads: false,
+        isNewCluster: false,
       };
       return { name, found, options: { ...chooseOptions(options.seed, later), ...options } };
     });

@@ -324,6 +324,7 @@ export class SimMember {
       progressNotifyIntervalMs: options.progressNotifyIntervalMs,
       introductionIntervalMs: options.introductionIntervalMs,
       featureLevel: this.isOlder ? (options.olderLevel ?? 0) : undefined,
+      isNewCluster: options.isNewCluster && options.olderMembers === 0,
       learnersMax: 1,
       strictReconfiguration: true,
       electionTickAdvance: options.electionTickAdvance,

@@ -88,6 +88,8 @@ export interface SimOptions {
   readonly transferMs: number;
   /** Members that begin with a version that knows no feature level, while others ask for one. */
   readonly olderMembers: number;
+  /** Whether this version founds the cluster, or it stands for one that was upgraded at level 0. */
+  readonly isNewCluster: boolean;
   /** The level that they know instead, if any. */
   readonly olderLevel?: number;
   /** Whether there are users, and authentication is turned on and off. */
@@ -186,6 +188,7 @@ export function chooseOptions(seed: number, overrides: Partial<SimOptions> = {})
     olderMembers: cache ? 0 : pick(new SeededRng(seed, 18), [0, 0, 0, 1, 2]),
     stepKeysMax: pick(new SeededRng(seed, 14), [1, 2, 256]),
     introductionIntervalMs: pick(new SeededRng(seed, 17), [1_000, 3_000, 60_000]),
+    isNewCluster: new SeededRng(seed, 61).below(2) === 0,
     operations: new SeededRng(seed, 19).below(2) === 0,
     redis: usesStore || cache,
     scripts: new SeededRng(seed, 23).below(2) === 0,

@@ -4,9 +4,12 @@
 // Members tell each other the highest level that they know when they introduce themselves. Members
 // of the first release do not, and know level 0. The level is raised when a request first needs it,
 // not as soon as all members are upgraded. Until then every member can return to its old version. A
-// new cluster has no old version: its first leader raises the level once it has heard all members,
-// so that later nobody has to wait for one that is down. So does a leader that is told expressly to
-// use what no request asks for (--lease-reads).
+// leader that is told to use what no request asks for (--lease-reads) raises it by itself.
+//
+// A new or restored cluster has no old version. It rises to the level of its members before any of
+// them serves a client or publishes its name, and does not wait for those that have not started.
+// That is an entry of the log, not a part of the first state: a member that starts much later, with
+// a later version, must begin with the same state as the others did.
 
 import { idToHex, QuorateError } from "../../base/index.ts";
 import type { Logger, MemberId } from "../../base/index.ts";
@@ -17,6 +20,8 @@ export interface FeatureAgreementNode {
   level(): number;
   /** All other members. */
   others(): readonly MemberId[];
+  /** Whether the cluster is new or restored, and no member has published its name yet. */
+  isFounding(): boolean;
   /** Resolves when everything is applied here that was committed before. */
   linearize(): Promise<void>;
   raise(level: number): Promise<CommandResult>;
@@ -89,6 +94,11 @@ export class FeatureAgreement {
     return this.inForce < this.#common ? this.#agree(this.#common) : undefined;
   }
 
+  /** For a member that has caught up, before it serves: a new cluster gets its level. */
+  found(): Promise<void> | undefined {
+    return this.#node.isFounding() ? this.#raiseToCommon() : undefined;
+  }
+
   /** Some times a second. */
   tick(isLeader: boolean): void {
     const isDue = this.#raisesUnasked && isLeader && this.inForce < this.own;
@@ -100,7 +110,8 @@ export class FeatureAgreement {
 
   /** The highest level that all members know. */
   get #common(): number {
-    return Math.min(this.own, ...this.#node.others().map((id) => this.#known.get(id) ?? 0));
+    const unheard = this.#node.isFounding() ? this.own : 0;
+    return Math.min(this.own, ...this.#node.others().map((id) => this.#known.get(id) ?? unheard));
   }
 
   async #agree(level: number): Promise<void> {

@@ -16,7 +16,7 @@ import type {
   Rng,
   SnapshotMeta,
 } from "../../base/index.ts";
-import { emptyOrigin, Membership, unknownOrigin } from "../../membership/index.ts";
+import { emptyOrigin, Membership } from "../../membership/index.ts";
 import { bootstrapState, joinState } from "../../raft/index.ts";
 import { type PeerTransport, tcpTransport } from "../../peer/index.ts";
 import type { DataDirectory, MemberDisk } from "../../storage/index.ts";
@@ -24,7 +24,7 @@ import type { Member } from "../handle.ts";
 import { decodeConfChange } from "../members/conf-change.ts";
 import { deriveClusterId, deriveMemberId } from "../members/ids.ts";
 import { checkIsNew, findCluster } from "../members/join.ts";
-import { foundingIndex } from "../peers/introductions.ts";
+import { isPublished } from "../peers/introductions.ts";
 import { foundingRecords, openState } from "../state/replicated-state.ts";
 import type { OpenedState, StateOptions } from "../state/replicated-state.ts";
 
@@ -55,7 +55,7 @@ export interface OpenedMember {
   readonly memberId: MemberId;
   readonly disk: DataDirectory;
   readonly opened: OpenedState;
-  /** Whether the cluster begins with this start. */
+  /** As in `NodeConfig`. */
   readonly isNewCluster: boolean;
 }
 
@@ -104,17 +104,12 @@ export async function openMember(
     }
     checkOwner(place.name, memberId, opened.state.membership, { ...founding, name });
     checkCluster(place.name, disk, opened.state.membership, founding, urlAdvice);
-    return { clusterId, memberId, disk, opened, isNewCluster: isNew(disk, opened) };
+    const isNewCluster = !opened.state.membership.members().some(isPublished);
+    return { clusterId, memberId, disk, opened, isNewCluster };
   } catch (error) {
     await disk.close();
     throw withAdvice(error);
   }
-}
-
-/** Whether it has had no leader yet, and was not made by the first release. */
-function isNew({ recovered }: DataDirectory, { state, applied }: OpenedState): boolean {
-  const lastIndex = recovered.entries.at(-1)?.index ?? applied.index;
-  return state.membership.origin !== unknownOrigin && lastIndex === foundingIndex;
 }
 
 async function found(place: MemberDisk, name: string, founding: Founding, rng: Rng): Promise<void> {
