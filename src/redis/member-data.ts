@@ -113,7 +113,7 @@ export class MemberData implements DataAccess {
   ) {
     this.#handle = handle;
     this.#rng = rng;
-    this.#answers = new QueryAnswers(requestBytesMax);
+    this.#answers = new QueryAnswers(requestBytesMax, () => handle.status().safeFollowerCount);
     this.#gate = new Gate(handle, this);
     this.#reads = new MemberReads(handle, this, rng, scripts, large);
     this.#entries = new LogEntries({

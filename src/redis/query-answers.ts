@@ -37,8 +37,10 @@ export const noSubscribers: Subscribers = {
 export class QueryAnswers {
   subscribers: Subscribers = noSubscribers;
   readonly #bytesMax: number;
+  readonly #safeFollowerCount: () => number;
 
-  constructor(requestBytesMax: number) {
+  constructor(requestBytesMax: number, safeFollowerCount: () => number) {
+    this.#safeFollowerCount = safeFollowerCount;
     // The commands of a pipeline take up to three quarters of a request.
     this.#bytesMax = Math.min(answersBytesMax, requestBytesMax / 5);
   }
@@ -94,6 +96,8 @@ export class QueryAnswers {
       case "numsub":
       case "shardnumsub":
         return { count: subscribers.allCount(channels, subject) };
+      case "followers":
+        return { count: this.#safeFollowerCount() };
       case "numpat":
         return { count: subscribers.distinctNameCount("patterns") };
       default:

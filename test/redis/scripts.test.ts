@@ -287,11 +287,8 @@ it("writes and reads numbers that JSON does not have as cjson does", () => {
   );
 });
 
-it("neither waits in a script nor leaves the order of a set open", () => {
+it("does not leave the order of a set open in a script", () => {
   const world = new ScriptWorld();
-  expect(world.eval("return redis.call('XREAD', 'BLOCK', 0, 'STREAMS', 's', '$')")).toMatch(
-    /^ERR xread command is not allowed with BLOCK option from scripts/,
-  );
   world.run("SADD s b 10 a 9");
   expect(world.eval("return redis.call('SORT', 's', 'BY', 'nosort')")).toEqual([
     ...["10", "9", "a", "b"],

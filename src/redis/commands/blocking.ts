@@ -37,7 +37,7 @@ function popCommand(
     name,
     arity: -3,
     group: type === "list" ? "list" : "sortedset",
-    flags: ["write", "noscript", "blocking", ...(type === "zset" ? (["fast"] as const) : [])],
+    flags: ["write", "blocking", ...(type === "zset" ? (["fast"] as const) : [])],
     keys: [1, -2, 1],
     waits(args): Wait {
       const timeout = args.at(-1) as Uint8Array;
@@ -116,7 +116,7 @@ function moveCommand(name: string, arity: number, endsOf: (args: Args) => ListEn
     name,
     arity,
     group: "list",
-    flags: ["write", "denyoom", "noscript", "blocking"],
+    flags: ["write", "denyoom", "blocking"],
     keys: [1, 2, 1],
     waits(args): Wait {
       endsOf(args);

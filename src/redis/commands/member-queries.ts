@@ -17,7 +17,9 @@ export type QueryKind =
   | "shardnumsub"
   // How many clients a message would reach.
   | "publish"
-  | "spublish";
+  | "spublish"
+  // What WAIT answers.
+  | "followers";
 
 export interface Query {
   readonly kind: QueryKind;

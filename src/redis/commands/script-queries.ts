@@ -1,4 +1,4 @@
-// INFO and PUBSUB as scripts call them.
+// INFO, PUBSUB and WAIT as scripts call them.
 
 import { emptyBytes, fromUtf8, totalLength, utf8 } from "../../base/index.ts";
 import type { Work } from "../../types/index.ts";
@@ -72,6 +72,14 @@ export function askReceivers(asker: Asker, channel: Uint8Array, isSharded: boole
     abortAt(unanswered, asker.work.featureLevel);
   }
   return result?.count ?? 0;
+}
+
+export function askFollowers(asker: Asker): number {
+  const result = ask(asker, "followers", emptyBytes);
+  if (result === undefined) {
+    throw unanswered;
+  }
+  return result.count;
 }
 
 export function tooManyPatterns(subcommand: string): ErrorReply {

@@ -5,12 +5,13 @@ import {
   emptyBytes,
   exactScriptsLevel,
   measuredUsageLevel,
+  release03Level,
   removalsWhenFullLevel,
   scriptQueriesLevel,
   totalLength,
   utf8,
 } from "../../base/index.ts";
-import { type Database, type KeySpace, toUnixMs, type Work } from "../../types/index.ts";
+import { type KeySpace, toUnixMs, type Work } from "../../types/index.ts";
 import type { RedisMessage } from "../../wire/index.ts";
 import { ErrorReply, type Reply } from "../reply.ts";
 import {
@@ -36,8 +37,9 @@ import {
   wrongArity,
 } from "./script-errors.ts";
 import type { ScriptLoads } from "./script-loads.ts";
-import { askReceivers, infoInScript, pubsubInScript } from "./script-queries.ts";
+import { askFollowers, askReceivers, infoInScript, pubsubInScript } from "./script-queries.ts";
 import { calledNameOf } from "./subcommands.ts";
+import { waitForDisks, waitForFollowers } from "./wait.ts";
 
 const isReadOnly = new ErrorReply("ERR Write commands are not allowed from read-only scripts.");
 export const outOfMemory: ErrorReply = new ErrorReply(
@@ -353,6 +355,11 @@ class ScriptCalls implements ScriptHost {
     try {
       this.#isInOwnCommand = true;
       reply = own.execute(this, args, usesReply);
+    } catch (error) {
+      if (!(error instanceof ErrorReply)) {
+        throw error;
+      }
+      reply = error;
     } finally {
       this.#isInOwnCommand = false;
     }
@@ -387,17 +394,6 @@ function publish(isSharded: boolean): OwnCommand {
   };
 }
 
-function usageOrError(database: Database, key: Uint8Array, options: readonly Uint8Array[]): Reply {
-  try {
-    return usageOf(database, key, parseSamples(options));
-  } catch (error) {
-    if (error instanceof ErrorReply) {
-      return error;
-    }
-    throw error;
-  }
-}
-
 const memoryUsage: OwnEntry = {
   parameters: 4,
   optional: 2,
@@ -410,7 +406,7 @@ const memoryUsage: OwnEntry = {
     }
     const { work, keySpace } = calls.surroundings;
     if (work.featureLevel >= measuredUsageLevel) {
-      return usageOrError(keySpace.database(calls.databaseIndex), key, options);
+      return usageOf(keySpace.database(calls.databaseIndex), key, parseSamples(options));
     }
     const estimate = estimateOf(key, type);
     return estimate === undefined ? null : estimate.bytesOf(calls.call(estimate.counter, [key]));
@@ -422,11 +418,19 @@ function query(parameters: number, answer: typeof infoInScript): OwnEntry {
   return { parameters, isVariadic: true, featureLevel: scriptQueriesLevel, execute };
 }
 
+function waiting(parameters: number, wait: typeof waitForFollowers): OwnEntry {
+  const execute: OwnCommand = ({ surroundings }, args, usesReply) =>
+    wait(args, () => (usesReply ? askFollowers(surroundings) : 0));
+  return { parameters, featureLevel: release03Level, execute };
+}
+
 const ownCommands: ReadonlyMap<string, OwnEntry> = new Map<string, OwnEntry>([
   ["echo", { parameters: 1, execute: (_, [text]) => text as Uint8Array }],
   ["info", query(0, infoInScript)],
   ["pubsub", query(1, pubsubInScript)],
   ["memory", memoryUsage],
+  ["wait", waiting(2, waitForFollowers)],
+  ["waitaof", waiting(3, waitForDisks)],
   ["ping", { parameters: 1, optional: 1, execute: (_, [text]) => text ?? "PONG" }],
   ["publish", { parameters: 2, execute: publish(false) }],
   ["spublish", { parameters: 2, execute: publish(true) }],

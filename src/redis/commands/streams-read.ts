@@ -65,13 +65,6 @@ function knownId(entries: StreamEntries, id: Uint8Array): StreamId {
   }
 }
 
-/** Scripts do not wait, and are told so. */
-function refuseToWait({ isInScript }: CommandContext, { blockMs }: StreamRead, name: string): void {
-  if (isInScript && blockMs !== undefined) {
-    throw new ErrorReply(`ERR ${name} command is not allowed with BLOCK option from scripts`);
-  }
-}
-
 function budgetOf(read: StreamRead): ReadBudget {
   return new ReadBudget(limitOf(read), read.totalCountMax, read.totalBytesMax);
 }
@@ -79,7 +72,6 @@ function budgetOf(read: StreamRead): ReadBudget {
 function xread(context: CommandContext, args: Args): Reply {
   const { database } = context;
   const read = parseStreamRead(args, false, context.featureLevel);
-  refuseToWait(context, read, "xread");
   const parts = read.keys.map((key, at) => {
     const { entries } = streamOf(database, key);
     return { key, entries, known: knownId(entries, read.ids[at] as Uint8Array) };
@@ -157,7 +149,6 @@ function groupPartOf(
 function xreadgroup(context: CommandContext, args: Args): Reply {
   const { database, nowMs, notify } = context;
   const read = parseStreamRead(args, true, context.featureLevel);
-  refuseToWait(context, read, "xreadgroup");
   const { name, consumer } = read.group as NonNullable<StreamRead["group"]>;
   // A stream may be named twice: the second time finds what the first one has left.
   const groups = new Map<string, StreamGroup>();

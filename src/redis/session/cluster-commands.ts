@@ -2,7 +2,7 @@
 // the leader; no command moves any.
 
 import { fromUtf8, utf8 } from "../../base/index.ts";
-import { mustBePositive, notAnInteger, parseCount } from "../commands/arguments.ts";
+import { waitForDisks, waitForFollowers } from "../commands/wait.ts";
 import { ErrorReply, MapReply, type Reply, VerbatimReply } from "../reply.ts";
 import { type Answer, container, type SessionCommand } from "./command.ts";
 import {
@@ -162,29 +162,8 @@ const clusterCommand = container(
   ],
 );
 
-/** At once, since followers that may lag behind never catch up by waiting here. */
-function waitForFollowers({ member }: Session, args: readonly Uint8Array[]): number {
-  const [count, timeout] = args.slice(-2);
-  parseCount(count ?? new Uint8Array(0));
-  const milliseconds = parseCount(
-    timeout ?? new Uint8Array(0),
-    "ERR timeout is not an integer or out of range",
-  );
-  if (milliseconds < 0) {
-    throw new ErrorReply("ERR timeout is negative");
-  }
-  return member.requests.handle.status().safeFollowerCount;
-}
-
-function waitForDisks(session: Session, args: readonly Uint8Array[]): Answer {
-  const local = parseCount(args[0] ?? new Uint8Array(0), notAnInteger);
-  if (local < 0 || local > 1) {
-    throw new ErrorReply("ERR value is out of range, value must between 0 and 1");
-  }
-  if (parseCount(args[1] ?? new Uint8Array(0)) < 0) {
-    throw new ErrorReply(mustBePositive);
-  }
-  return [1, waitForFollowers(session, args)];
+function onFollowers(wait: typeof waitForFollowers): SessionCommand["execute"] {
+  return ({ member }, args) => wait(args, () => member.requests.handle.status().safeFollowerCount);
 }
 
 function role({ self, leader, followers, hasLeader, offset }: ClusterView): Reply {
@@ -241,14 +220,14 @@ export const clusterCommands: readonly SessionCommand[] = [
     name: "wait",
     arity: 3,
     group: "server",
-    flags: ["noscript"],
-    execute: waitForFollowers,
+    flags: ["blocking"],
+    execute: onFollowers(waitForFollowers),
   },
   {
     name: "waitaof",
     arity: 4,
     group: "server",
-    flags: ["noscript"],
-    execute: waitForDisks,
+    flags: ["blocking"],
+    execute: onFollowers(waitForDisks),
   },
 ];

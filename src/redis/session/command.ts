@@ -11,7 +11,7 @@ export type SessionCommandGroup =
 
 /** As COMMAND tells them. `no_auth`: also for clients that have not logged in. */
 export type SessionCommandFlag =
-  /** Among users with roles, for root alone. */
+   "blocking" |/** Among users with roles, for root alone. */
   | "admin"
   | "pubsub"
   | "noscript"
