@@ -11,8 +11,9 @@ export type SessionCommandGroup =
 
 /** As COMMAND tells them. `no_auth`: also for clients that have not logged in. */
 export type SessionCommandFlag =
-   "blocking" |/** Among users with roles, for root alone. */
+  /** Among users with roles, for root alone. */
   | "admin"
+  | "blocking"
   | "pubsub"
   | "noscript"
   | "loading"
