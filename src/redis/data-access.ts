@@ -7,7 +7,7 @@ import type { RedisPlace } from "../wire/index.ts";
 import type { CalledCommands } from "./commands/called-commands.ts";
 import type { KeyEvent, PlacedMessage } from "./commands/execution.ts";
 import type { MissedKey } from "./commands/key-uses.ts";
-import type { Taken } from "./commands/turns.ts";
+import type { Popped } from "./commands/turns.ts";
 import type { LineNews } from "./commands/waiting-lines.ts";
 import type { WatchedKey } from "./commands/watching.ts";
 import type { SubscriptionKind } from "./pubsub/subscription-kinds.ts";
@@ -48,7 +48,7 @@ export interface DataCommand extends Checked {
   /** False if keys shall not count as used. Has no effect in an entry of the log. */
   readonly touches?: boolean;
   readonly requester?: Requester;
-  /** It puts back what was just taken. The quota or a timeout would lose that. */
+  /** It puts back what was just popped. A timeout would lose that. */
   readonly isReturn?: boolean;
   /**
    * For a client that waits if it finds nothing: its ticket, 0 for none yet. The reply is a
@@ -84,7 +84,9 @@ export interface Happened {
   readonly called?: CalledCommands | undefined;
   /** What has changed for clients that wait. */
   readonly lines?: LineNews | undefined;
-  readonly taken?: readonly Taken[] | undefined;
+  readonly popped?: readonly Popped[] | undefined;
+  /** As `KeySpace.discarded`. */
+  readonly discarded?: readonly number[] | undefined;
   /** It stands for commands that this member cannot tell of. */
   readonly isGap?: boolean;
 }

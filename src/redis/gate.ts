@@ -95,8 +95,7 @@ export class Gate {
     return flags.includes("denyoom") &&
       isWrite(command, args) &&
       !data.hasRoomFor(totalLength(args)) &&
-      command.isTakenWhenFull?.(args) !== true &&
-      sent.isReturn !== true
+      command.isTakenWhenFull?.(args) !== true
       ? outOfMemory
       : undefined;
   }

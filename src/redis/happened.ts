@@ -2,7 +2,14 @@
 
 import { emptyBytes } from "../base/index.ts";
 import type { DataResult } from "../node/handle.ts";
-import { databasesMax, type EvictedKey, type ExpiredKey } from "../types/index.ts";
+import {
+  anyHash,
+  databasesMax,
+  discardOf,
+  type EvictedKey,
+  type ExpiredKey,
+  hashOf,
+} from "../types/index.ts";
 import type { KeyEvent } from "./commands/execution.ts";
 import { RedisOutcome } from "./commands/transaction.ts";
 import type { Happened } from "./data-access.ts";
@@ -30,7 +37,8 @@ function eventsOfEvicted(evicted: readonly EvictedKey[]): KeyEvent[] {
 /** Any key may have changed, and messages may have been published. */
 export function unknownChanges(): Happened {
   const event = { eventClass: "-", event: "restore", key: emptyBytes, databaseIndex: 0 } as const;
-  return { events: [event], messages: [], isGap: true };
+  const discarded = Array.from({ length: databasesMax }, (_, index) => discardOf(index, anyHash));
+  return { events: [event], messages: [], discarded, isGap: true };
 }
 
 /** Nothing that anybody could follow is undefined. */
@@ -40,7 +48,8 @@ export function happenedIn(result: DataResult): Happened | undefined {
   }
   if (result.kind === "dataMaintenance") {
     const events = [...result.expired.flatMap(eventsOfExpired), ...eventsOfEvicted(result.evicted)];
-    return events.length === 0 ? undefined : { events, messages: [] };
+    const discarded = events.map(({ databaseIndex, key }) => discardOf(databaseIndex, hashOf(key)));
+    return events.length === 0 ? undefined : { events, messages: [], discarded };
   }
   return result.kind === "operation" && result.value instanceof RedisOutcome
     ? result.value

@@ -42,6 +42,7 @@ export { joinedBytesMax, pieceBytes, type StringPart } from "./long-string.ts";
 export * from "./maintenance.ts";
 export { packedElementsMax } from "./packed-map.ts";
 export { positionAfter } from "./positions.ts";
+export { anyHash, discardOf } from "./reservations.ts";
 export * from "./scored-members.ts";
 export {
   type Algebra,

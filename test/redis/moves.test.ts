@@ -9,7 +9,7 @@ import { Turns } from "../../src/redis/commands/turns.ts";
 import type { SimProcess } from "../sim/process.ts";
 import { CommandWorld } from "./command-world.ts";
 import { commandOf } from "./redis-cluster.ts";
-import { startThree, WaitingCluster, waitOf } from "./waiting-cluster.ts";
+import { startThree, waitOf } from "./waiting-cluster.ts";
 
 function worldWith(...lines: readonly string[]): CommandWorld {
   const world = new CommandWorld();
@@ -150,22 +150,19 @@ it("hands members on from one waiting client to the next", async () => {
   expect(world.served).toEqual(['a [["x",1],["y",2]]', 'b ["running","y",2]']);
 });
 
-it("moves back for a gone client only the members that nobody has touched", async () => {
-  const world = await WaitingCluster.start(3);
-  const { cluster } = world.redis;
-  const { leader, follower } = cluster;
-  const names = Array.from({ length: 9_000 }, (_, at) => `m${at}`);
-  await world.run(leader, `ZADD k ${names.map((name, at) => `${at}.5 ${name}`).join(" ")}`);
-  const [client, command] = [{ caller: nobody }, commandOf("BZMOVE k l MIN 0 COUNT 9000")];
-  const blocked = world.blockedOn(follower);
-  const process = follower.process as SimProcess;
+it.each([
+  ["RPUSH k a b c", "BLMOVE k l RIGHT LEFT 0", "LLEN", 1],
+  ["RPUSH k a b c", "BRPOPLPUSH k l 0", "LLEN", 1],
+  ["RPUSH k a b c", "BLMOVEM k l LEFT LEFT 0 COUNT 2 OBO", "LLEN", 2],
+  ["ZADD k 1 a 2 b 3 c", "BZMOVE k l MAX 0 COUNT 2", "ZCARD", 2],
+])("never moves back for a client that is gone: %s, %s", async (fill, line, count, moved) => {
+  const { world, cluster, leader, first } = await startThree();
+  await world.run(leader, fill);
+  const [client, command] = [{ caller: nobody }, commandOf(line)];
+  const blocked = world.blockedOn(first);
+  const process = first.process as SimProcess;
   process.run(() => void blocked.run(client, command, waitOf(command)));
   process.run(() => blocked.lose(client));
-  await world.supply(follower, "ZADD l 0 m1", "ZREM l m2", "ZADD k 0 m3");
-  await cluster.run(5_000);
-  expect(await world.run(leader, "ZCARD k", "ZMSCORE k m0 m1 m2 m3", "ZRANGE l 0 -1")).toEqual([
-    8_998,
-    [0.5, null, null, 0],
-    ["m1", "m3"],
-  ]);
+  await cluster.run(2_000);
+  expect(await world.run(leader, `${count} k`, `${count} l`)).toEqual([3 - moved, moved]);
 });

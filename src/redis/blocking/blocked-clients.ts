@@ -16,7 +16,7 @@
 // XREAD without a group needs no line, as all its clients get the same.
 //
 // A client makes one try at a time, so it never takes two elements. It may go while its try is on
-// the way to the log, or get a timeout. What the try takes then goes back (returned-elements.ts).
+// the way to the log, or get a timeout. What the try pops then goes back (returned-elements.ts).
 
 import { afterAtLeast, type Clock, PassingMap, system } from "../../base/index.ts";
 import type { Wait } from "../commands/command.ts";
@@ -45,9 +45,8 @@ export class BlockedClients {
   /** Lines that clients have left. Many leave at a time, and then all others are looked at. */
   #left = new Set<LocalLine<Waiter>>();
   readonly #returned: ReturnedElements;
-  /** A failed try may still be executed later, so the log is followed from then on. */
-  #hasFailedTry = false;
-  #stopFollowing: (() => void) | undefined;
+  /** From the first wait on, for good: a failed try may still be executed much later. */
+  #isFollowing = false;
 
   constructor(
     data: DataAccess,
@@ -90,14 +89,15 @@ export class BlockedClients {
   run(client: BlockedClient, command: DataCommand, wait: Wait): Promise<Outcome> {
     const waiter = new Waiter(client, command, wait);
     this.#waiters.set(client, waiter);
-    this.#stopFollowing ??= this.#data.follow((happened, isLate) => {
-      if (isLate === true) {
-        this.#returned.addLate(happened);
-      }
-      if (this.#waiters.size > 0) {
-        this.#onHappened(happened);
-      }
-    });
+    if (!this.#isFollowing) {
+      this.#isFollowing = true;
+      this.#data.follow((happened, isLate = false) => {
+        this.#returned.hear(happened, isLate);
+        if (this.#waiters.size > 0) {
+          this.#onHappened(happened);
+        }
+      });
+    }
     const { databaseIndex } = command;
     const lines = wait.keys.map((key) => this.#lines.join(waiter, databaseIndex, key));
     waiter.lines = lines.length === 1 ? lines : [...new Set(lines)];
@@ -173,7 +173,7 @@ export class BlockedClients {
     }
   }
 
-  /** Of a connection that is closed: what is taken for it meanwhile goes back. */
+  /** Of a connection that is closed: what is popped for it meanwhile goes back. */
   lose(client: BlockedClient): void {
     const waiter = this.#waiters.get(client);
     if (waiter !== undefined) {
@@ -209,10 +209,6 @@ export class BlockedClients {
     if (ticket !== 0) {
       this.#number(waiter, 0);
       this.#data.leave(lines.map((line) => ({ ticket, ...placeIn(line) })));
-    }
-    if (this.#waiters.size === 0 && !this.#hasFailedTry) {
-      this.#stopFollowing?.();
-      this.#stopFollowing = undefined;
     }
     waiter.resolve(outcome);
     if (isFirstToLeave) {
@@ -452,7 +448,6 @@ export class BlockedClients {
       this.#passOn(command);
       return (await replies)[0] as Reply;
     } catch (error) {
-      this.#hasFailedTry = true;
       return errorReplyOf(error);
     }
   }
@@ -460,9 +455,7 @@ export class BlockedClients {
   #conclude(waiter: Waiter, reply: Reply): void {
     waiter.isTrying = false;
     if (!isNothing(reply)) {
-      if (waiter.isLost && !(reply instanceof ErrorReply)) {
-        this.#returned.add(waiter.command, reply);
-      }
+      this.#returned.settle(reply, !waiter.isLost);
       this.#leave(waiter, reply);
     } else if (waiter.ending !== undefined) {
       this.#leave(waiter, waiter.ending.outcome);

@@ -19,6 +19,7 @@ import { listMoveCommands } from "./lists-moves.ts";
 import { listInsertionCommand, listRemovalCommand } from "./lists-search.ts";
 import { publishingCommands } from "./publishing.ts";
 import { release02CommandsOf } from "./release-0-2/index.ts";
+import { returnCommands } from "./returns.ts";
 import { scriptCommands, storeScriptCommand } from "./scripts.ts";
 import { setCommands } from "./sets.ts";
 import { setCountCommands } from "./sets-counts.ts";
@@ -76,6 +77,7 @@ export const loggedCommands: ReadonlyMap<string, Command> = new Map(
     addToDraftCommand,
     storeDraftCommand,
     dropDraftCommand,
+    ...returnCommands,
   ].map((command) => [command.name, command]),
 );
 

@@ -21,7 +21,7 @@ import { runCommandsSeparately } from "./release-0-2/partial-transactions.ts";
 import { refusalOf, refusalOfMessages } from "./rights.ts";
 import { replyTo, runCommands } from "./run-commands.ts";
 import type { ScriptEngine } from "./script-engine.ts";
-import { type Taken, Turns } from "./turns.ts";
+import { type Popped, Turns } from "./turns.ts";
 import type { LineNews } from "./waiting-lines.ts";
 import { areUnchanged } from "./watching.ts";
 
@@ -44,7 +44,9 @@ export class RedisOutcome {
   readonly called: CalledCommands | undefined;
   /** What has changed for clients that wait. */
   readonly lines: LineNews | undefined;
-  readonly taken: readonly Taken[] | undefined;
+  readonly popped: readonly Popped[] | undefined;
+  /** As `KeySpace.discarded`. */
+  readonly discarded: readonly number[] | undefined;
   readonly uses: KeyUses | undefined;
 
   constructor(
@@ -53,7 +55,7 @@ export class RedisOutcome {
     messages: readonly PlacedMessage[],
     eventEnds: readonly number[],
     called?: CalledCommands,
-    waits?: Pick<RedisOutcome, "lines" | "taken">,
+    waits?: Pick<RedisOutcome, "lines" | "popped" | "discarded">,
     uses?: KeyUses,
   ) {
     this.replies = replies;
@@ -62,7 +64,8 @@ export class RedisOutcome {
     this.eventEnds = eventEnds;
     this.called = called;
     this.lines = waits?.lines;
-    this.taken = waits?.taken;
+    this.popped = waits?.popped;
+    this.discarded = waits?.discarded;
     this.uses = uses;
   }
 }
@@ -119,7 +122,7 @@ export const redisTransactionWith = (
       return new Unanswered(execution.openQueries as readonly Query[]);
     }
     const { replies, eventEnds } = results;
-    const waits = turns && { lines: turns.news(), taken: turns.taken };
+    const waits = { lines: turns?.news(), popped: turns?.popped, discarded: keySpace.discarded };
     keySpace.flush();
     const { events, calledByScripts } = execution;
     // An entry with both messages and commands is one transaction.

@@ -1,7 +1,7 @@
 // Commands of clients that wait when nothing is there: what a try does in the log. It takes only
 // what it is the client's turn for (waiting-lines.ts).
 
-import { extendedStreamsLevel } from "../../base/index.ts";
+import { extendedStreamsLevel, release03Level } from "../../base/index.ts";
 import type { KeySpace } from "../../types/index.ts";
 import type { RedisCommand, RedisTransaction, RedisWaiter } from "../../wire/index.ts";
 import { ErrorReply, NullArray, nullArray, type Reply } from "../reply.ts";
@@ -13,6 +13,9 @@ import { groupOf } from "./streams-access.ts";
 import { noGroupToRead } from "./streams-read.ts";
 import { untilIdleMs } from "./streams-redelivery.ts";
 import { groupNameOf, type Line, type LineNews, purposeOf, WaitingLines } from "./waiting-lines.ts";
+
+/** What these take is only in their replies, so it goes back if nobody receives those. */
+const pops = new Set(["blpop", "brpop", "blmpop", "bzpopmin", "bzpopmax", "bzmpop"]);
 
 /**
  * With the ticket by which the client waits on; 0 when it has its answer. After `retryMs` there may
@@ -38,16 +41,21 @@ export function linesOf(databaseIndex: number, wait: Wait): readonly Line[] {
   return distinct.map((key) => ({ databaseIndex, key, purpose }));
 }
 
-/** What a try has got for a client of `member`. */
-export interface Taken {
+/** What a try has popped for a client of `member`. */
+export interface Popped {
   readonly member: string;
   readonly command: RedisCommand;
   readonly reply: Reply;
+  readonly key: Uint8Array;
+  /** Of the key at that time; 0 for none. */
+  readonly deadlineMs: number;
+  /** How long `KeySpace.discarded` was then. */
+  readonly discardCount: number;
 }
 
 /** Of one transaction. */
 export class Turns {
-  readonly taken: Taken[] = [];
+  readonly popped: Popped[] = [];
   readonly #execution: Execution;
   readonly #lines: WaitingLines;
   readonly #commands: readonly RedisCommand[];
@@ -99,19 +107,11 @@ export class Turns {
   /** Executes the command at a place if its client may wait; undefined when it does not. */
   take(at: number): TurnReply | undefined {
     const waiter = this.#waiters.get(at);
-    if (waiter === undefined) {
-      return undefined;
-    }
-    const command = this.#commands[at] as RedisCommand;
-    const turn = this.#take(command, waiter);
-    const [reply] = turn;
-    if (!isNothing(reply) && !(reply instanceof ErrorReply)) {
-      this.taken.push({ member: waiter.member, command, reply });
-    }
-    return turn;
+    return waiter && this.#take(this.#commands[at] as RedisCommand, waiter);
   }
 
-  #take({ databaseIndex, name, args }: RedisCommand, { member, ticket }: RedisWaiter): TurnReply {
+  #take(command: RedisCommand, { member, ticket }: RedisWaiter): TurnReply {
+    const { databaseIndex, name, args } = command;
     try {
       const wait = commands.get(name)?.waits?.(args);
       const own = wait === undefined ? [] : linesOf(databaseIndex, wait);
@@ -124,7 +124,15 @@ export class Turns {
       if (idleMsMin !== undefined && this.#execution.work.featureLevel < extendedStreamsLevel) {
         throw new ErrorReply(syntaxError);
       }
-      const attempt = { lines: this.#lines, own, ticket, wanted, run };
+      // Members of release 0.2 could not put anything back, nor count what is read for that.
+      const mayGoBack = pops.has(name) && this.#execution.work.featureLevel >= release03Level;
+      const attempt: Try = {
+        lines: this.#lines,
+        own,
+        ticket,
+        wanted,
+        run: mayGoBack ? (some) => this.#notePop(member, command, some, run) : run,
+      };
       const answer = wait.type === "stream" ? read(attempt) : pop(attempt);
       if (isNothing(answer)) {
         const waiting = [nullArray, this.#lines.join(member, ticket, own)] as const;
@@ -140,6 +148,18 @@ export class Turns {
       }
       throw error;
     }
+  }
+
+  #notePop(member: string, command: RedisCommand, lines: readonly Line[], run: Try["run"]): Reply {
+    const { keySpace } = this.#execution;
+    const { databaseIndex, key } = lines[0] as Line;
+    const deadlineMs = keySpace.database(databaseIndex).deadlineOf(key);
+    const reply = run(lines);
+    if (Array.isArray(reply)) {
+      const discardCount = keySpace.discarded?.length ?? 0;
+      this.popped.push({ member, command, reply, key, deadlineMs, discardCount });
+    }
+    return reply;
   }
 
   #retryMs(lines: readonly Line[], idleMsMin: number): number {

@@ -66,8 +66,8 @@ export class MemberDoors {
       const data = new MemberData(node, this.#rng, process.clock, undefined, scripts);
       // Then the few keys of these clients are read in steps, too.
       data.elementsAtOnceMax = this.#rng.below(2) === 0 ? 1 : data.elementsAtOnceMax;
-      data.follow(({ taken = [] }, isLate) => {
-        for (const { reply } of isLate === true ? taken : []) {
+      data.follow(({ popped = [] }, isLate) => {
+        for (const { reply } of isLate === true ? popped : []) {
           this.takenLate.add(String((plain(reply) as readonly unknown[])[1]));
         }
       });
