@@ -1,8 +1,10 @@
 // A member whose disk was lost comes back under its old flags: it must not vote acknowledged writes
 // away, whoever starts first. It comes in again as a new member.
 
-import { readdir, rm } from "node:fs/promises";
-import { expect, test } from "vitest";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
 import {
   MemberAddRequest,
   MemberAddResponse,
@@ -13,7 +15,7 @@ import {
 } from "../../src/wire/index.ts";
 import { KvClient } from "../support/kv-client.ts";
 import { ClusterProcesses, MemberProcess } from "../support/processes.ts";
-import { cluster as service, deadlineMs, eventually } from "./growing-cluster.ts";
+import { cluster as service, deadlineMs, eventually, GrowingCluster } from "./growing-cluster.ts";
 
 const refusal = /already been bootstrapped.*member remove.*member add/;
 
@@ -116,3 +118,17 @@ test("a member without its disk is refused, and what it had acknowledged is kept
     await anew.stop("SIGKILL");
   }
 }, 120_000);
+
+test("the founder of a cluster that has grown does not go on as an empty one", async () => {
+  const cluster = new GrowingCluster(await mkdtemp(join(tmpdir(), "quorate-test-")));
+  onTestFinished(() => cluster.stop());
+  const founder = await cluster.prepare("founder");
+  await founder.start();
+  await cluster.join("second");
+  await founder.stop("SIGKILL");
+  await rm(founder.options.dataDirectory, { recursive: true });
+  // It may be ready before the other member calls.
+  await founder.start().catch(() => undefined);
+  await expect.poll(() => founder.running).toBe(false);
+  expect(founder.log).toMatch(refusal);
+}, 60_000);

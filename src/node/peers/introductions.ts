@@ -18,6 +18,9 @@
 // - The member list has its name, which a member publishes when its log has entries, but its log is
 //   empty.
 //
+// A member that founded its cluster alone calls nobody when it begins anew, so nobody can refuse
+// it. It finds out by itself when a member calls that it would have had to add.
+//
 // Members of the first release do not introduce themselves. They are accepted until the cluster
 // uses features that they do not know (duties/feature-agreement.ts).
 
@@ -31,7 +34,7 @@ import { Introduction } from "../../wire/index.ts";
 import type { DataClock } from "../duties/data-clock.ts";
 import type { FeatureAgreement } from "../duties/feature-agreement.ts";
 import type { ElectionPromise } from "../loop/election-promise.ts";
-import type { DiskRefusal } from "../members/member-errors.ts";
+import { DataLostError, type DiskRefusal } from "../members/member-errors.ts";
 import { Origins } from "./origins.ts";
 
 /** What a new member's log may hold before it has heard from others: the founding configuration. */
@@ -142,6 +145,10 @@ export class Introductions {
       this.#refused.add(from);
       return "origin";
     }
+    if (this.#hasForgotten(from)) {
+      this.#node.onFatal(new DataLostError("diskLost"));
+      return "stopping";
+    }
     const known = this.#incarnations.peer(from);
     const refusal = this.#refusalOf(from, told, known, hadData);
     if (refusal !== undefined) {
@@ -167,6 +174,19 @@ export class Introductions {
       this.#node.onFatal(error);
       return "stopping";
     }
+  }
+
+  /** No member is added without the only voter, so that one knows all once its log is applied. */
+  #hasForgotten(id: MemberId): boolean {
+    const { role, applied, lastIndex } = this.#node.raft();
+    const membership = this.#node.membership();
+    return (
+      role === "leader" &&
+      applied === lastIndex &&
+      membership.confState.voters.length === 1 &&
+      membership.member(id) === undefined &&
+      !membership.isRemoved(id)
+    );
   }
 
   #refusalOf(
