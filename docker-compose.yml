@@ -3,6 +3,7 @@
 # The ports are published to this machine alone: there are no users and no TLS.
 #   docker compose up
 #   etcdctl --endpoints=127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379 member list
+#   redis-cli -p 2379
 
 x-member: &member
   build: .
@@ -14,6 +15,8 @@ x-environment: &environment
   QUORATE_CONFIG_FILE: /config.yml
   QUORATE_DATA_DIR: /data
   QUORATE_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
+  # A client of the host is not local in a container.
+  QUORATE_PROTECTED_MODE: "false"
   QUORATE_LISTEN_PEER_URLS: http://0.0.0.0:2380
   QUORATE_INITIAL_CLUSTER: node1=http://node1:2380,node2=http://node2:2380,node3=http://node3:2380
 

@@ -1,6 +1,7 @@
 # Three members, each with a volume of its own.
-#   kubectl apply -f deploy/kubernetes
-# Clients connect to the service `quorate`, port 2379.
+#   deploy/kubernetes/certificates.sh NAMESPACE
+#   kubectl apply --namespace=NAMESPACE -f deploy/kubernetes
+# Clients connect to the service `quorate`, port 2379, with a certificate.
 
 apiVersion: v1
 kind: Service
@@ -25,6 +26,28 @@ spec:
   ports:
     - { name: client, port: 2379, targetPort: client }
     - { name: peer, port: 2380, targetPort: peer }
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: quorate
+  labels: { app.kubernetes.io/name: quorate }
+spec:
+  podSelector:
+    matchLabels: { app.kubernetes.io/name: quorate }
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: peer }]
+      from:
+        - podSelector:
+            matchLabels: { app.kubernetes.io/name: quorate }
+    # Pods of this namespace, and of those with the label.
+    - ports: [{ port: client }]
+      from:
+        - podSelector: {}
+        - namespaceSelector:
+            matchLabels: { quorate-client: "true" }
+    - ports: [{ port: metrics }]
 ---
 # Nodes are drained one member at a time.
 apiVersion: policy/v1
@@ -54,7 +77,7 @@ spec:
       labels: { app.kubernetes.io/name: quorate }
       annotations:
         prometheus.io/scrape: "true"
-        prometheus.io/port: "2379"
+        prometheus.io/port: "2381"
     spec:
       # preStop takes 5 seconds of it, the member at most 15.
       terminationGracePeriodSeconds: 30
@@ -81,47 +104,69 @@ spec:
           env:
             - name: QUORATE_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - { name: DOMAIN, value: "quorate-members.$(NAMESPACE).svc" }
             - { name: QUORATE_DATA_DIR, value: /data/member }
-            - { name: QUORATE_LISTEN_CLIENT_URLS, value: "http://0.0.0.0:2379" }
-            - { name: QUORATE_ADVERTISE_CLIENT_URLS, value: "http://$(QUORATE_NAME).quorate-members:2379" }
-            - { name: QUORATE_LISTEN_PEER_URLS, value: "http://0.0.0.0:2380" }
-            - { name: QUORATE_INITIAL_ADVERTISE_PEER_URLS, value: "http://$(QUORATE_NAME).quorate-members:2380" }
+            - { name: QUORATE_LISTEN_CLIENT_URLS, value: "https://0.0.0.0:2379" }
+            - { name: QUORATE_ADVERTISE_CLIENT_URLS, value: "https://$(QUORATE_NAME).$(DOMAIN):2379" }
+            - { name: QUORATE_LISTEN_PEER_URLS, value: "https://0.0.0.0:2380" }
+            - { name: QUORATE_INITIAL_ADVERTISE_PEER_URLS, value: "https://$(QUORATE_NAME).$(DOMAIN):2380" }
+            - { name: QUORATE_LISTEN_METRICS_URLS, value: "http://0.0.0.0:2381" }
             - name: QUORATE_INITIAL_CLUSTER
-              value: "quorate-0=http://quorate-0.quorate-members:2380,\
-                quorate-1=http://quorate-1.quorate-members:2380,\
-                quorate-2=http://quorate-2.quorate-members:2380"
+              value: "quorate-0=https://quorate-0.$(DOMAIN):2380,\
+                quorate-1=https://quorate-1.$(DOMAIN):2380,\
+                quorate-2=https://quorate-2.$(DOMAIN):2380"
             - { name: QUORATE_INITIAL_CLUSTER_TOKEN, value: quorate }
+            - { name: QUORATE_CERT_FILE, value: /certs/member.crt }
+            - { name: QUORATE_KEY_FILE, value: /certs/member.key }
+            - { name: QUORATE_CLIENT_CERT_AUTH, value: "true" }
+            - { name: QUORATE_TRUSTED_CA_FILE, value: /certs/clients-ca.crt }
+            - { name: QUORATE_PEER_CERT_FILE, value: /certs/member.crt }
+            - { name: QUORATE_PEER_KEY_FILE, value: /certs/member.key }
+            - { name: QUORATE_PEER_CLIENT_CERT_AUTH, value: "true" }
+            - { name: QUORATE_PEER_TRUSTED_CA_FILE, value: /certs/members-ca.crt }
+            # That authority signs members alone, and DNS learns of a pod's new address late.
+            - { name: QUORATE_PEER_SKIP_CLIENT_SAN_VERIFICATION, value: "true" }
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
+            - { name: metrics, containerPort: 2381 }
           startupProbe:
-            httpGet: { path: /livez, port: client }
+            httpGet: { path: /livez, port: metrics }
             periodSeconds: 5
             # A large log is read at the start: up to ten minutes.
             failureThreshold: 120
           livenessProbe:
-            httpGet: { path: /livez, port: client }
+            httpGet: { path: /livez, port: metrics }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: { path: /readyz, port: client }
+            httpGet: { path: /readyz, port: metrics }
             periodSeconds: 3
             timeoutSeconds: 3
           lifecycle:
             # Until no new connections are sent here. Then SIGTERM hands leadership over.
             preStop: { exec: { command: [sleep, "5"] } }
-          # The cache (256 MiB), the process, and room for loads.
+          # The cache (256 MiB), the process under load (768 MiB), the largest Redis command (1 GiB),
+          # and connections.
           resources:
-            requests: { cpu: 500m, memory: 512Mi }
-            limits: { memory: 1Gi }
+            requests: { cpu: 500m, memory: 1Gi }
+            limits: { memory: 3Gi }
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: certificates, mountPath: /certs, readOnly: true }
+      volumes:
+        - name: certificates
+          # Readable by the group alone: 0440.
+          secret: { secretName: quorate-certificates, defaultMode: 288 }
   volumeClaimTemplates:
     - metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
+        # Both quotas (2 and 8 GiB) in files of up to 15 GiB, a backup of up to 18 GiB, and the log.
         resources:
-          requests: { storage: 20Gi }
+          requests: { storage: 40Gi }

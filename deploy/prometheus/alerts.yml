@@ -2,8 +2,15 @@
 groups:
   - name: quorate
     rules:
+      # Pods that are found by their annotations share a job with others, and etcd has metrics of the
+      # same names. So a member is what has reported Quorate's version, or is labelled as one.
+      - record: quorate:up
+        expr: >-
+          up{app_kubernetes_io_name="quorate"} or up{job=~".*quorate.*"}
+          or (up and ignoring (version, exported_version) last_over_time(quorate_version[7d]))
+
       - alert: QuorateMemberDown
-        expr: up{job=~".*quorate.*"} == 0
+        expr: quorate:up == 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -12,14 +19,14 @@ groups:
 
       # With service discovery a member that is gone has no `up` at all.
       - alert: QuorateMemberUnreachable
-        expr: etcd_network_active_peers{job=~".*quorate.*"} == 0
+        expr: etcd_network_active_peers == 0 and on (job, instance) quorate_version
         for: 3m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has no connection to member {{ $labels.Remote }}"
 
       - alert: QuorateNotMonitored
-        expr: absent(up{job=~".*quorate.*"})
+        expr: absent(quorate:up)
         for: 3m
         labels: { severity: critical }
         annotations:
@@ -27,15 +34,15 @@ groups:
 
       - alert: QuorateNoQuorum
         expr: >-
-          count by (job) (up{job=~".*quorate.*"} == 0)
-          >= on (job) count by (job) (up{job=~".*quorate.*"}) / 2
+          count by (job, namespace, kubernetes_namespace) (quorate:up == 0)
+          >= count by (job, namespace, kubernetes_namespace) (quorate:up) / 2
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "a majority of the members of {{ $labels.job }} is down: nothing can be written"
+          summary: "a majority of the members of {{ or $labels.namespace $labels.kubernetes_namespace $labels.job }} is down: nothing can be written"
 
       - alert: QuorateNoLeader
-        expr: etcd_server_has_leader == 0
+        expr: etcd_server_has_leader == 0 and on (job, instance) quorate_version
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -43,21 +50,23 @@ groups:
           description: Too few members are up, or they do not reach each other on the peer port.
 
       - alert: QuorateAlarm
-        expr: etcd_debugging_server_alarms > 0
+        expr: etcd_debugging_server_alarms > 0 and on (job, instance) quorate_version
         labels: { severity: critical }
         annotations:
           summary: "the cluster refuses writes: alarm {{ $labels.alarm_type }} of member {{ $labels.server_id }}"
           description: NOSPACE stands for the quota, CORRUPT for data that differs from that of the others.
 
       - alert: QuorateManyLeaderChanges
-        expr: increase(etcd_server_leader_changes_seen_total[15m]) > 4
+        expr: increase(etcd_server_leader_changes_seen_total[15m]) > 4 and on (job, instance) quorate_version
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has seen {{ $value | humanize }} changes of leader in 15 minutes"
           description: The disks, the network or the processors are too slow for --election-timeout.
 
       - alert: QuorateSlowDisk
-        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
+        expr: >-
+          histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
+          and on (job, instance) quorate_version
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -80,7 +89,7 @@ groups:
       - alert: QuorateQuotaNear
         expr: >-
           etcd_mvcc_db_total_size_in_use_in_bytes > 0.85 * etcd_server_quota_backend_bytes
-          and etcd_server_quota_backend_bytes > 0
+          and etcd_server_quota_backend_bytes > 0 and on (job, instance) quorate_version
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -107,14 +116,14 @@ groups:
           description: After that, new connections fail. Replace the files; members need no restart.
 
       - alert: QuorateProposalsFail
-        expr: rate(etcd_server_proposals_failed_total[5m]) > 0.1
+        expr: rate(etcd_server_proposals_failed_total[5m]) > 0.1 and on (job, instance) quorate_version
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} loses {{ $value | humanize }} writes a second"
 
       - alert: QuorateFewFileDescriptors
-        expr: process_open_fds / process_max_fds > 0.8 and on (instance) etcd_server_id
+        expr: process_open_fds / process_max_fds > 0.8 and on (job, instance) quorate_version
         for: 10m
         labels: { severity: warning }
         annotations:

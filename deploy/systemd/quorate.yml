@@ -3,10 +3,24 @@
 name: node1
 data-dir: /var/lib/quorate
 
-listen-client-urls: http://10.0.0.1:2379,http://127.0.0.1:2379
-advertise-client-urls: http://10.0.0.1:2379
-listen-peer-urls: http://10.0.0.1:2380
-initial-advertise-peer-urls: http://10.0.0.1:2380
+listen-client-urls: https://10.0.0.1:2379,https://127.0.0.1:2379
+advertise-client-urls: https://10.0.0.1:2379
+listen-peer-urls: https://10.0.0.1:2380
+initial-advertise-peer-urls: https://10.0.0.1:2380
+# Metrics and health, without keys and without a certificate.
+listen-metrics-urls: http://10.0.0.1:2381
 
-initial-cluster: node1=http://10.0.0.1:2380,node2=http://10.0.0.2:2380,node3=http://10.0.0.3:2380
+initial-cluster: node1=https://10.0.0.1:2380,node2=https://10.0.0.2:2380,node3=https://10.0.0.3:2380
 initial-cluster-token: quorate
+
+# Both ports ask for a certificate. certificates.sh makes these files.
+client-transport-security:
+  cert-file: /etc/quorate/certs/member.crt
+  key-file: /etc/quorate/certs/member.key
+  client-cert-auth: true
+  trusted-ca-file: /etc/quorate/certs/clients-ca.crt
+peer-transport-security:
+  cert-file: /etc/quorate/certs/member.crt
+  key-file: /etc/quorate/certs/member.key
+  client-cert-auth: true
+  trusted-ca-file: /etc/quorate/certs/members-ca.crt

@@ -101,6 +101,7 @@ describe("docker-compose.yml", () => {
       expect(config.listenClientUrls.map((url) => url.text)).toEqual(["http://0.0.0.0:2379"]);
       expect(config.advertisePeerUrls).toEqual([`http://${config.name}:2380`]);
       expect(config.dataDir).toBe("/data");
+      expect(config.protectedMode).toBe(false);
       // Other containers are the one way in that is left.
       expect(warningsOf(config)).toEqual([expect.stringContaining("whoever reaches")]);
     }

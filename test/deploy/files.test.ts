@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Redis } from "ioredis";
 import { StatefulSet } from "kubernetes-models/apps/v1/StatefulSet";
+import { NetworkPolicy } from "kubernetes-models/networking.k8s.io/v1/NetworkPolicy";
 import { PodDisruptionBudget } from "kubernetes-models/policy/v1/PodDisruptionBudget";
 import { Service } from "kubernetes-models/v1/Service";
 import { expect, test } from "vitest";
@@ -52,8 +53,11 @@ test("the server has each metric that dashboard and alerts ask for", async () =>
         type === "histogram" ? `${name}_bucket` : name,
       ),
     );
-    const functionsAndLabels = /^(?:histogram_quantile|grpc_(?:method|code)|rate_interval|__.*)$/;
-    const missing = [...asked].filter((name) => !given.has(name) && !functionsAndLabels.test(name));
+    const functions = /^(?:histogram_quantile|last_over_time|rate_interval|__.*)$/;
+    const labels = /^(?:grpc_(?:method|code)|exported_version|\w*kubernetes_\w+)$/;
+    const missing = [...asked].filter(
+      (name) => !given.has(name) && !functions.test(name) && !labels.test(name),
+    );
     expect(asked.size).toBeGreaterThan(20);
     expect(missing).toEqual([]);
   } finally {
@@ -90,6 +94,19 @@ test.skipIf(!isInstalled("promtool"))("promtool accepts the alerts", () => {
   );
 });
 
+test.skipIf(!isInstalled("promtool"))("the alerts find annotated pods, and no etcd", () => {
+  const file = fileURLToPath(new URL("alerts.test.yml", import.meta.url));
+  const { stdout, stderr } = spawnSync("promtool", ["test", "rules", file], { encoding: "utf8" });
+  expect(stdout + stderr).toContain("SUCCESS");
+});
+
+test("the dashboard shows only what reports Quorate's version", () => {
+  const text = read("grafana/quorate.json");
+  const expressions = (JSON.parse(text) as Dashboard).panels.flatMap(({ targets }) => targets);
+  expect(expressions.filter(({ expr }) => !expr.includes('instance=~"$instance"'))).toEqual([]);
+  expect(text).toMatch(/label_values\(quorate_version\{.*\}, instance\)/);
+});
+
 test.skipIf(!isInstalled("systemd-analyze"))("systemd accepts the unit", () => {
   const directory = mkdtempSync(join(tmpdir(), "quorate-unit-"));
   try {
@@ -118,6 +135,8 @@ interface Manifest {
   readonly spec: {
     readonly clusterIP?: string;
     readonly selector: Labels & { readonly matchLabels?: Labels };
+    readonly podSelector?: { readonly matchLabels: Labels };
+    readonly ingress?: readonly { readonly ports: readonly { readonly port: string }[] }[];
     readonly ports: readonly Port[];
     readonly serviceName: string;
     readonly replicas: number;
@@ -129,7 +148,7 @@ interface Manifest {
 }
 
 test("the Kubernetes manifests keep to the schemas of Kubernetes", () => {
-  const schemas = { PodDisruptionBudget, Service, StatefulSet };
+  const schemas = { NetworkPolicy, PodDisruptionBudget, Service, StatefulSet };
   for (const document of parseAllDocuments(read("kubernetes/quorate.yml"))) {
     const manifest = document.toJS() as { readonly kind: keyof typeof schemas };
     const Schema = schemas[manifest.kind] as new (data: object) => { validate(): void };
@@ -146,8 +165,13 @@ test("the Kubernetes manifests name each other's labels, ports and services", ()
   const { labels } = set.spec.template.metadata;
   const ports = set.spec.template.spec.containers[0]?.ports.map(({ name }) => name);
   for (const { kind, spec } of manifests) {
-    expect([kind, spec.selector.matchLabels ?? spec.selector]).toEqual([kind, labels]);
+    const selector = spec.podSelector ?? spec.selector;
+    expect([kind, selector.matchLabels ?? selector]).toEqual([kind, labels]);
   }
+  const rules = manifests.flatMap(({ spec }) => spec.ingress ?? []);
+  expect(rules.flatMap((rule) => rule.ports.map(({ port }) => port)).sort()).toEqual(
+    ports?.toSorted(),
+  );
   const services = manifests.filter(({ kind }) => kind === "Service");
   for (const { targetPort } of services.flatMap(({ spec }) => spec.ports)) {
     expect(ports).toContain(targetPort);
