@@ -65,3 +65,19 @@ it("publishes nothing when a watched key has changed, and keeps the order with s
   await transact(client, "PUBLISH ordered 1", script, "PUBLISH ordered 3");
   await expect.poll(() => heard).toEqual(["1", "2", "3"]);
 });
+
+it("takes one entry with WATCH too for messages behind a script, in their order", async () => {
+  const [heard, client] = [await subscribe("behind"), await connect()];
+  const texts = Array.from({ length: 50 }, (_, at) => String(at));
+  const script = "EVAL redis.call('PUBLISH','behind','first') 0";
+  await client.send("WATCH w");
+  const before = await entryCount(client);
+  const lines = texts.map((text) => `PUBLISH behind ${text}`);
+  expect(await transact(client, script, ...lines, "INCR behind")).toEqual([
+    null,
+    ...texts.map(() => 1),
+    1,
+  ]);
+  expect((await entryCount(client)) - before).toBeLessThan(10);
+  await expect.poll(() => heard).toEqual(["first", ...texts]);
+});

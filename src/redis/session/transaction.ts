@@ -66,21 +66,32 @@ const refusals: ReadonlyMap<string, string> = new Map([
   ["ssubscribe", "ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client"],
 ]);
 
-/** Messages behind a script or a change of subscriptions would overtake it: they follow alone. */
+interface Published {
+  readonly message: Message;
+  /** It stands among the commands on data then, so as not to overtake those of the script. */
+  readonly isBehindScript: boolean;
+}
+
+/** Messages behind a change of subscriptions would overtake it: they follow alone. */
 function messagesOf(
   session: Session,
   { commands: all }: QueuedCommands,
-): ReadonlyMap<SessionCall, Message> {
-  const messages = new Map<SessionCall, Message>();
+): ReadonlyMap<SessionCall, Published> {
+  const messages = new Map<SessionCall, Published>();
+  let isBehindScript = false;
   for (const queued of all) {
-    const command = "command" in queued ? queued.command : commands.get(queued.name);
-    if ("command" in queued && isPublishing(queued.command.name)) {
-      const [channel, text] = queued.args as [Uint8Array, Uint8Array];
-      const { name } = queued.command;
-      const message: Message = { channel, text, isSharded: name === "spublish" };
-      messages.set(queued, session.checked(message, name, queued.args));
-    } else if (command?.group === "scripting" || command?.group === "pubsub") {
+    if (!("command" in queued)) {
+      isBehindScript ||= commands.get(queued.name)?.group === "scripting";
+      continue;
+    }
+    const { name } = queued.command;
+    if (name.endsWith("subscribe") || (isBehindScript && !session.member.data.mixesPipelines)) {
       break;
+    }
+    if (isPublishing(name)) {
+      const [channel, text] = queued.args as [Uint8Array, Uint8Array];
+      const given: Message = { channel, text, isSharded: name === "spublish" };
+      messages.set(queued, { message: session.checked(given, name, queued.args), isBehindScript });
     }
   }
   return messages;
@@ -140,21 +151,23 @@ async function execute(session: Session): Promise<Answer> {
   const onData: DataCommand[] = [];
   const lines: CalledLine[] = [];
   const chosen = new Map<object, Answer>();
+  const published = messagesOf(session, transaction);
   for (const queued of transaction.commands) {
     const { databaseIndex, touches, link: requester } = session;
     const { args } = queued;
     const name = "command" in queued ? queued.command.name : queued.name;
     const command: DataCommand = { databaseIndex, name, args, touches, requester };
     lines.push(command);
-    if (!("command" in queued)) {
+    if (!("command" in queued) || published.get(queued)?.isBehindScript === true) {
       onData.push(session.checked(command, name, args));
     } else if (name === "select") {
       chosen.set(queued, await run(session, queued));
     }
   }
   const { all: keys, isBroken, swapped, areStillMissing } = watched;
-  const published = messagesOf(session, transaction);
-  const messages = [...published.values()];
+  const messages = [...published.values()].flatMap((each) =>
+    each.isBehindScript ? [] : each.message,
+  );
   const isEmpty = onData.length === 0 && keys.length === 0 && messages.length === 0;
   const { blocked, data, monitors, subscriptions } = session.member;
   const calls = new ScriptCalls();
@@ -184,13 +197,14 @@ async function execute(session: Session): Promise<Answer> {
   if (replies === undefined) {
     return nullArray;
   }
-  for (const [queued, message] of published) {
+  for (const [queued, { message }] of published) {
     const count = subscriptions.allReceivers(message);
     session.member.metrics.started(queued.command.name);
     recordAnswered(session, { name: queued.command.name, args: queued.args }, count, elapsedMs);
     chosen.set(queued, count);
   }
-  const all = await repliesOf(session, transaction, replies, chosen, elapsedMs);
+  const ofData = replies.filter((_, at) => !isPublishing(onData[at]?.name));
+  const all = await repliesOf(session, transaction, ofData, chosen, elapsedMs);
   calls.record(session);
   return all;
 }
