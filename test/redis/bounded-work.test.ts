@@ -112,6 +112,28 @@ describe("what Lua does within one instruction", () => {
     expect(engines.map((engine) => run(engine, `${call} return 1`)[0])).toEqual([1, stopped]);
   });
 
+  const numbers = (value: string): string => `local t = {} for i = 1, 100 do t[i] = ${value} end`;
+
+  it.each([
+    ["fractions as JSON", `${numbers("i + 0.5")} for i = 1, 400 do cjson.encode(t) end`],
+    ["numbers from JSON", "cjson.decode('[' .. ('1,'):rep(5e4) .. '1]')"],
+    ["strings as numbers", "local s, n = '12' for i = 1, 2e5 do n = s + s end"],
+    ["numbers in other bases", "for i = 1, 3000 do tonumber(('z'):rep(64), 36) end"],
+    [
+      "long integers",
+      `${numbers("1e15")} for i = 1, 150 do (('%d'):rep(100)):format(unpack(t)) end`,
+    ],
+    ["formats of struct", "struct.size(('l'):rep(5e4))"],
+    [
+      "numbers as arguments",
+      `${numbers("i + 0.5")} for i = 1, 2500 do redis.call('x', unpack(t)) end`,
+    ],
+    ["searching a text", "local s = ('a'):rep(1e5) for i = 1, 50 do s:find('aab', 1, true) end"],
+  ])("counts what it takes from feature level 32 on: %s", (_, work) => {
+    const engines = [new LuaEngine(1_000_000, editions.conforming), new LuaEngine(1_000_000)];
+    expect(engines.map((engine) => run(engine, `${work} return 1`)[0])).toEqual([1, stopped]);
+  });
+
   it("counts the same whatever ran before", () => {
     const script = `local t = {} for i = 1, 500 do t['k' .. i] = {i / 7, redis.call('x', i)} end
       return cjson.decode(cjson.encode(t)).k9[2] .. loadstring('return 5')()`;

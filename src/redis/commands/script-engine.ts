@@ -9,6 +9,7 @@ import {
   linearLuaLevel,
   operationsLevel,
   patchedLuaLevel,
+  release03Level,
 } from "../../base/index.ts";
 import type { Work } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
@@ -60,7 +61,8 @@ export interface ScriptHost {
 
 /** A feature level at which Lua has changed. */
 export type Edition = number;
-type EditionName = "first" | "exact" | "patched" | "complete" | "counted" | "linear" | "conforming";
+type EditionName =
+  "first" | "exact" | "patched" | "complete" | "counted" | "linear" | "conforming" | "weighted";
 
 /** What a script computes must not depend on a member's version. */
 export const editions: Readonly<Record<EditionName, Edition>> = {
@@ -71,6 +73,7 @@ export const editions: Readonly<Record<EditionName, Edition>> = {
   counted: countedLuaLevel,
   linear: linearLuaLevel,
   conforming: conformingLuaLevel,
+  weighted: release03Level,
 };
 
 const editionsInOrder = Object.values(editions);

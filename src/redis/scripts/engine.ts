@@ -91,7 +91,7 @@ export class LuaEngine implements ScriptEngine {
   readonly #edition: Edition;
   readonly #others: Partial<Record<Edition, LuaEngine>> = {};
 
-  constructor(stepsMax: number = commonStepsMax, edition: Edition = editions.conforming) {
+  constructor(stepsMax: number = commonStepsMax, edition: Edition = editions.weighted) {
     this.#stepsMax = stepsMax;
     this.#edition = edition;
   }
@@ -273,6 +273,7 @@ export class LuaEngine implements ScriptEngine {
       isExact: this.#edition >= editions.exact,
       isPatched: this.#edition >= editions.patched,
       isLinear: this.#edition >= editions.linear,
+      isWeighted: this.#edition >= editions.weighted,
       stepsPerCall,
       onSteps: () => this.#count(stepsPerCall),
       onWork: (steps) => this.#count(steps),

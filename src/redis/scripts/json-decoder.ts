@@ -17,6 +17,8 @@ const otherNumber = /^([+-]?)(0x[\da-f]+|inf(?:inity)?|nan)/i;
 const notJson = /^(?:\+|-?0[x\d]|-(?:inf|nan))/i;
 /** Below feature level 30 no number is longer. */
 const wordBytesMax = 400;
+/** Of Lua's loops, for a number, a boolean or null. */
+const iterationsPerWord = 200;
 const signs = new Set(utf8(' \t\r\n,:[]{}"'));
 
 /** The names that errors give to what stands in a wrong place. */
@@ -144,6 +146,7 @@ export class JsonDecoder {
   }
 
   #plain(): void {
+    this.#lua.loops.addWeight(iterationsPerWord);
     const rest = this.#word();
     if (this.#isConforming && rest.startsWith(".")) {
       this.#fail("value");

@@ -50,6 +50,10 @@ export function jsonSettings(isConforming: boolean): JsonSettings {
 /** The field of a metatable that makes a table an array. */
 export const arrayMark = "__is_cjson_array";
 
+/** What writing a number costs, in iterations of Lua's loops. */
+const iterationsPerInteger = 30;
+const iterationsPerFraction = 400;
+
 const typeNames = ["nil", "boolean", "userdata", "number", "string", "table", "function"];
 const shortEscapes = new Map(
   Object.entries({ 8: "\\b", 9: "\\t", 10: "\\n", 12: "\\f", 13: "\\r", 34: '\\"', 47: "\\/" }),
@@ -101,6 +105,8 @@ export class JsonEncoder {
       this.output.ascii("null");
       return;
     }
+    const isPlain = Number.isInteger(value) && Math.abs(value) < 1e14 && precision === 14;
+    this.#lua.loops.addWeight(isPlain ? iterationsPerInteger : iterationsPerFraction);
     this.output.ascii(numberText(value, precision));
   }
 

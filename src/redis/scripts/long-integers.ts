@@ -11,6 +11,10 @@ const conversions = /%%|%([-+ #0]{0,5})(\d{0,2})(?:\.(\d{0,2}))?([^])/g;
 const bases: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 };
 /** Of Lua's loops: as long as it takes to look at a byte of a text here. */
 const iterationsPerByte = 8;
+const iterationsPerConversion = 30;
+/** For a long integer, and beside that for each digit of one that is read. */
+const iterationsPerLong = 500;
+const iterationsPerDigit = 60;
 /** Beyond the end of every string. */
 const farPosition = 2 ** 30;
 const unsignedMax = 2n ** 64n - 1n;
@@ -67,12 +71,14 @@ function format(body: HostFunction): HostFunction {
     let changedEnd = 0;
     let argument = 1;
     for (const conversion of layout.matchAll(conversions)) {
+      lua.loops.addWeight(iterationsPerConversion);
       const kind = conversion[4];
       if (kind !== undefined && ++argument > top) {
         break;
       }
       const value = kind !== undefined && kind in bases ? lua.numberAt(argument) : 0;
       if (kind !== undefined && !fits32(value, kind)) {
+        lua.loops.addWeight(iterationsPerLong);
         lua.pushText(printed(longOf(value, kind), conversion));
         lua.replace(argument);
         changed += `${layout.slice(changedEnd, conversion.index)}%s`;
@@ -100,6 +106,7 @@ function tonumber(body: HostFunction): HostFunction {
     const values = Array.from(digits.replace(/^0+/, "").slice(0, 65), (digit) =>
       Number.parseInt(digit, base),
     );
+    lua.loops.addWeight(iterationsPerLong + values.length * iterationsPerDigit);
     lua.pop();
     // Its C library takes "0x" for a number.
     if (values.some(Number.isNaN)) {

@@ -2,6 +2,9 @@
 // a limit. One instruction of Lua may compare or copy megabytes; this bounds whatever it does, at
 // the same point on every machine (docs/decisions/lua.md).
 //
+// C converts numbers to and from text with floats of 128 bits. It computes these in long functions
+// without loops, so a module that `isWeighted` counts their calls too.
+//
 // The format is that of the WebAssembly specification, chapter "Binary Format". The module is
 // always the same (lua-code.ts), so only the instructions of version 1.0 are known.
 
@@ -16,9 +19,11 @@ const noLimit = 0xffff_ffff;
 /** The count in the memory of a module that `withLoopCounter` has made. At first its limit is 0. */
 export class LoopCounter {
   readonly #memory: { readonly words: Int32Array };
+  readonly #isWeighted: boolean;
 
-  constructor(memory: { readonly words: Int32Array }) {
+  constructor(memory: { readonly words: Int32Array }, isWeighted = false) {
     this.#memory = memory;
+    this.#isWeighted = isWeighted;
   }
 
   get iterations(): number {
@@ -43,6 +48,11 @@ export class LoopCounter {
   /** For what is done outside of the module. Its next loop traps if that was too much. */
   add(iterations: number): void {
     this.#memory.words[iterationsAt >> 2] = this.iterations + iterations;
+  }
+
+  /** The same for work that release 0.2 does not count. An iteration stands for some 3 ns. */
+  addWeight(iterations: number): void {
+    this.add(this.#isWeighted ? iterations : 0);
   }
 }
 
@@ -76,6 +86,8 @@ export const opcodes = {
   doubleUnequal: 0x62,
   add: 0x6a,
   or: 0x72,
+  firstLongArithmetic: 0x79,
+  lastLongArithmetic: 0x8a,
   lastNumeric: 0xc4,
 } as const;
 
@@ -95,10 +107,20 @@ const access = (opcode: number, address: number): number[] => [
 ];
 const wordAt = (address: number): number[] => [...zero, ...access(opcodes.load, address)];
 
+/** A call counts one iteration for so many operations on 64 bits that its function has. */
+const longInstructionsPerIteration = 8;
+/** The greatest constant that takes one byte. */
+const callIterationsMax = 63;
+
+/** `iterations += count` */
+const adding = (count: number): number[] => [
+  ...[...zero, ...wordAt(iterationsAt), opcodes.constant, count, opcodes.add],
+  ...access(opcodes.store, iterationsAt),
+];
+
 /** `if (++iterations > iterationsMax) trap` */
 const counting = Uint8Array.of(
-  ...[...zero, ...wordAt(iterationsAt), opcodes.constant, 1, opcodes.add],
-  ...access(opcodes.store, iterationsAt),
+  ...adding(1),
   ...[...wordAt(iterationsAt), ...wordAt(iterationsMaxAt), opcodes.greaterUnsigned],
   ...[opcodes.if, noResult, opcodes.unreachable, opcodes.end],
 );
@@ -149,9 +171,13 @@ class Cursor {
 /** Further instructions, by the position in the module of the one that they precede. */
 export type Insertions = ReadonlyMap<number, Uint8Array>;
 
-export function withLoopCounter(module: Uint8Array, insertions?: Insertions): Uint8Array {
+export function withLoopCounter(
+  module: Uint8Array,
+  isWeighted: boolean,
+  insertions?: Insertions,
+): Uint8Array {
   const rewrite = (body: Uint8Array): Uint8Array[] =>
-    countedFunction(body, body.byteOffset - module.byteOffset, insertions);
+    countedFunction(body, body.byteOffset - module.byteOffset, isWeighted, insertions);
   const cursor = new Cursor(module, headerBytes);
   const pieces = [module.subarray(0, headerBytes)];
   while (!cursor.isAtEnd) {
@@ -182,22 +208,34 @@ function rewrittenCode(
   return pieces;
 }
 
-function countedFunction(body: Uint8Array, start: number, insertions?: Insertions): Uint8Array[] {
+function countedFunction(
+  body: Uint8Array,
+  start: number,
+  isWeighted: boolean,
+  insertions?: Insertions,
+): Uint8Array[] {
   const cursor = new Cursor(body);
   // Local variables: how many, and their type.
   cursor.skipNumbers(2 * cursor.number());
+  const locals = body.subarray(0, cursor.at);
   const pieces: Uint8Array[] = [];
-  let from = 0;
+  let from = cursor.at;
+  let longCount = 0;
   while (!cursor.isAtEnd) {
     const opcode = cursor.byte();
     skipOperands(cursor, opcode);
+    if (opcode >= opcodes.firstLongArithmetic && opcode <= opcodes.lastLongArithmetic) {
+      longCount++;
+    }
     const inserted = opcode === opcodes.loop ? counting : insertions?.get(start + cursor.at);
     if (inserted !== undefined) {
       pieces.push(body.subarray(from, cursor.at), inserted);
       from = cursor.at;
     }
   }
-  return [...pieces, body.subarray(from)];
+  const weight = Math.min(callIterationsMax, Math.floor(longCount / longInstructionsPerIteration));
+  const entry = Uint8Array.from(isWeighted && weight > 0 ? adding(weight) : []);
+  return [locals, entry, ...pieces, body.subarray(from)];
 }
 
 function skipOperands(cursor: Cursor, opcode: number): void {

@@ -9,6 +9,7 @@ import { AssertionError, StorageError } from "../../base/index.ts";
 import { LoopCounter, withLoopCounter } from "./loop-counter.ts";
 import { heapBytesMax } from "./lua-heap.ts";
 import { luaPatches, withMemory } from "./lua-patches.ts";
+import type { StateOptions } from "./state-options.ts";
 import { asWasmFunction, wasm, type WasmMemory, type WasmTable } from "./web-assembly.ts";
 
 const file = "wasmoon-lua5.1/dist/liblua5.1.wasm";
@@ -46,8 +47,9 @@ export interface LuaCode extends LuaFunctions {
 }
 
 let fileBytes: Uint8Array | undefined;
-/** By whether they are patched. */
-const modules = new Map<boolean, object>();
+type Variant = Pick<StateOptions, "isPatched" | "isWeighted">;
+/** By their variants. */
+const modules = new Map<string, object>();
 
 /** Reads it once. Throws StorageError: other members may well have the file. */
 export function readLuaFile(): Uint8Array {
@@ -59,8 +61,9 @@ export function readLuaFile(): Uint8Array {
 }
 
 /** Compiles it when it is first needed: tens of milliseconds. */
-function compile(isPatched: boolean): object {
-  let compiled = modules.get(isPatched);
+function compile({ isPatched, isWeighted }: Variant): object {
+  const key = `${isPatched} ${isWeighted}`;
+  let compiled = modules.get(key);
   if (compiled === undefined) {
     const bytes = readLuaFile();
     const sha256 = createHash("sha256").update(bytes).digest("hex");
@@ -68,8 +71,9 @@ function compile(isPatched: boolean): object {
       throw new StorageError(`${file} is not the file that all members use`);
     }
     const whole = withMemory(bytes, belowHeapBytesMax + heapBytesMax);
-    compiled = new wasm.Module(withLoopCounter(whole, isPatched ? luaPatches : undefined));
-    modules.set(isPatched, compiled);
+    const patches = isPatched ? luaPatches : undefined;
+    compiled = new wasm.Module(withLoopCounter(whole, isWeighted, patches));
+    modules.set(key, compiled);
   }
   return compiled;
 }
@@ -79,11 +83,11 @@ function compile(isPatched: boolean): object {
  * bytes within its memory.
  */
 export function instantiateLua(
-  isPatched: boolean,
+  variant: Variant,
   onError: () => void,
   copy: (to: number, from: number, length: number) => void,
 ): LuaCode {
-  const module = compile(isPatched);
+  const module = compile(variant);
   /** By their places in the table, from which they never go. */
   const called: ((...args: number[]) => number)[] = [];
   const imports: Record<string, Record<string, unknown>> = {};

@@ -64,7 +64,7 @@ export class LuaState {
     this.isPatched = isPatched;
     this.isLinear = options.isLinear;
     const code = instantiateLua(
-      isPatched,
+      options,
       () => onWork(stepsPerError),
       (to, from, length) => {
         heap.bytes.copyWithin(to, from, from + length);
@@ -80,7 +80,7 @@ export class LuaState {
     const heapStart = (this.#stackStart + otherHeapBytes + 15) & ~15;
     const heap = new LuaHeap(code.memory, heapStart, onFull);
     this.#heap = heap;
-    this.loops = new LoopCounter(heap);
+    this.loops = new LoopCounter(heap, options.isWeighted);
     const allocate = placeFunction(code, 4, (_, block, oldBytes, newBytes) => {
       if (newBytes > 0) {
         onWork(stepsPerBlock + newBytes / bytesPerStep);

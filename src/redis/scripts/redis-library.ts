@@ -50,6 +50,9 @@ function numberWord(value: number): Uint8Array {
     : doubleBytes(value + 0);
 }
 
+/** Of Lua's loops: a word may be a number, which has to be written. */
+const iterationsPerWord = 40;
+
 const noWords = "ERR Please specify at least one argument for this redis lib call";
 const wrongWords = "ERR Lua redis lib command arguments must be strings or integers";
 
@@ -66,6 +69,7 @@ function execute(lua: LuaState, { host }: Run): Reply {
   if (lua.top === 0) {
     return new ErrorReply(noWords);
   }
+  lua.loops.addWeight(lua.top * iterationsPerWord);
   const name = nameOf(lua);
   const args = name === undefined ? undefined : lua.wordsFrom(2, numberWord);
   return name === undefined || args === undefined
@@ -155,6 +159,7 @@ function setReplication(lua: LuaState): number {
 }
 
 function checkCommand(lua: LuaState, { host }: Run): number {
+  lua.loops.addWeight(lua.top * iterationsPerWord);
   const words = lua.wordsFrom(1, numberWord);
   const [name, ...args] = words ?? [];
   if (name === undefined) {

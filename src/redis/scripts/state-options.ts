@@ -9,6 +9,8 @@ export interface StateOptions {
   readonly isPatched: boolean;
   /** False below feature level 19: functions count all of a string or table that they are given. */
   readonly isLinear: boolean;
+  /** False below feature level 32: converting numbers counts far less than it takes. */
+  readonly isWeighted: boolean;
   /** Called after each `stepsPerCall` instructions. May throw, as may `onFull`. */
   readonly onSteps: () => void;
   readonly stepsPerCall: number;

@@ -117,7 +117,10 @@ function search(name: "find" | "match", onSteps: OnSteps, edition: Edition): Hos
     if (isPlain) {
       onSteps(stepsPerBuffer + (lua.isLinear ? 0 : text.length >> 4));
       const at = pattern.length === 0 ? start : indexOf(text, pattern, start, onSteps, isCounted);
-      onSteps(lua.isLinear ? ((at === -1 ? text.length : at) - start) >> 4 : 0);
+      const searchedBytes = (at === -1 ? text.length : at) - start;
+      onSteps(lua.isLinear ? searchedBytes >> 4 : 0);
+      // A single byte is found many times faster than what may begin anywhere.
+      lua.loops.addWeight(pattern.length > 1 ? 2 * searchedBytes : 0);
       if (at === -1) {
         lua.pushNil();
         return 1;

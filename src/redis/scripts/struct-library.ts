@@ -9,6 +9,8 @@ import type { HostFunction, LuaState } from "./lua-state.ts";
 
 const integerBytesMax = 32;
 const alignmentMax = 8;
+/** Of Lua's loops, for a letter of a format and its value. */
+const iterationsPerLetter = 200;
 const sizes = new Map(
   Object.entries({ b: 1, B: 1, h: 2, H: 2, l: 8, L: 8, T: 8, f: 4, d: 8, x: 1, s: 0 }),
 );
@@ -97,10 +99,16 @@ function bytesOf(lua: LuaState, index: number): Uint8Array {
   return lua.bytesAt(index);
 }
 
+function formatOf(lua: LuaState): string {
+  const format = bytesOf(lua, 1);
+  lua.loops.addWeight(format.length * iterationsPerLetter);
+  return latin1(format);
+}
+
 function pack(lua: LuaState): number {
   const output = new ByteOutput(lua.isPatched);
   let argument = 2;
-  for (const item of itemsOf(latin1(bytesOf(lua, 1)))) {
+  for (const item of itemsOf(formatOf(lua))) {
     const { kind, size, isLittleEndian } = item;
     output.bytes(new Uint8Array(paddingOf(item, output.length)));
     if (integers.has(kind)) {
@@ -135,7 +143,7 @@ function integerOf(bytes: Uint8Array, isLittleEndian: boolean, isSigned: boolean
 }
 
 function unpack(lua: LuaState): number {
-  const items = itemsOf(latin1(bytesOf(lua, 1)));
+  const items = itemsOf(formatOf(lua));
   checkString(lua, 2);
   const bytes = lua.viewAt(2);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -198,7 +206,7 @@ function unpack(lua: LuaState): number {
 
 function size(lua: LuaState): number {
   let total = 0;
-  for (const item of itemsOf(latin1(bytesOf(lua, 1)))) {
+  for (const item of itemsOf(formatOf(lua))) {
     if (item.size === 0) {
       throw new LuaError("bad argument #1 to 'size' (variable-length format)");
     }
