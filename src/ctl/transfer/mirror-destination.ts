@@ -3,18 +3,18 @@
 // But a member that stood still may execute the first attempt after later transactions. So each
 // requires that its keys have not changed since it was made.
 
-import { setTimeout as sleep } from "node:timers/promises";
-import { emptyBytes, grpcStatus } from "../../base/index.ts";
-import { type Client, ClientClosedError, ClientError } from "../../client/index.ts";
+import { emptyBytes } from "../../base/index.ts";
+import { type Client, ClientError } from "../../client/index.ts";
 import { Compare, CompareResult, CompareTarget, type RequestOp } from "../../wire/index.ts";
 import { orFail } from "../command-line/failure.ts";
+import { MirrorSide, type SideOptions } from "./mirror-side.ts";
+import { type Witnesses, witnessOf } from "./mirror-witnesses.ts";
 import { type KeySpan, readPages } from "./pages.ts";
 
-export interface DestinationOptions {
+export interface DestinationOptions extends SideOptions {
   readonly maxTxnOps: number;
-  readonly signal: AbortSignal;
-  /** Hears that the destination is away, and that it is back. */
-  readonly tell: (text: string) => void;
+  /** Hear of what is written, and are checked meanwhile. */
+  readonly witnesses?: Witnesses;
 }
 
 /** etcd takes requests of 1.5 MiB; a larger single value has a transaction to itself. */
@@ -22,22 +22,6 @@ export const txnBytesMax = 1024 * 1024;
 const atOnce = 8;
 /** Then somebody else keeps writing these keys. */
 const guardedTriesMax = 3;
-const retryMsMin = 100;
-const retryMsMax = 3_000;
-
-const passing: ReadonlySet<number> = new Set([
-  grpcStatus.unavailable,
-  grpcStatus.deadlineExceeded,
-  grpcStatus.cancelled,
-]);
-
-/** The client is closed when another transaction has ended the command. */
-function isPassing(error: ClientError): boolean {
-  const { status, code } = error;
-  return (
-    !(error instanceof ClientClosedError) && (passing.has(status) || code === "tooManyRequests")
-  );
-}
 
 /** Undefined when a transaction of `count` operations is beyond the members' --max-txn-ops. */
 export async function unlessTooMany<T>(txn: Promise<T>, count: number): Promise<T | undefined> {
@@ -54,7 +38,7 @@ export async function unlessTooMany<T>(txn: Promise<T>, count: number): Promise<
 export class Destination {
   readonly #client: Client;
   readonly #options: DestinationOptions;
-  #isAway = false;
+  readonly side: MirrorSide;
   #mayCompare = true;
   /** Operations that are there. */
   count = 0;
@@ -64,6 +48,7 @@ export class Destination {
   constructor(client: Client, options: DestinationOptions) {
     this.#client = client;
     this.#options = options;
+    this.side = new MirrorSide("destination", client, options);
   }
 
   /** Operations on different keys, in any order. */
@@ -151,7 +136,23 @@ export class Destination {
   async #send(success: RequestOp[], compare: Compare[]): Promise<boolean> {
     const { header, succeeded } = await this.#client.txn({ compare, success });
     this.revision = Math.max(this.revision, header?.revision ?? 0);
+    if (succeeded) {
+      await this.#testify(success, header?.revision ?? 0);
+    }
     return succeeded;
+  }
+
+  async #testify(written: readonly RequestOp[], revision: number): Promise<void> {
+    const { witnesses } = this.#options;
+    if (witnesses === undefined) {
+      return;
+    }
+    await witnesses.check(this.#client);
+    for (const operation of written.slice(-2)) {
+      const { request } = operation;
+      const put = request?.kind === "requestPut" ? request.value : undefined;
+      witnesses.note(witnessOf(keyOf(operation), revision, put));
+    }
   }
 
   /** False when they can only be written without conditions. */
@@ -175,30 +176,10 @@ export class Destination {
   }
 
   async #commit(success: RequestOp[]): Promise<void> {
-    for (let waitMs = retryMsMin; ; waitMs = Math.min(2 * waitMs, retryMsMax)) {
-      this.#options.signal.throwIfAborted();
-      try {
-        if (!(await this.#sendGuarded(success))) {
-          await this.#send(success, []);
-        }
-        this.count += success.length;
-        if (this.#isAway) {
-          this.#isAway = false;
-          this.#options.tell("the destination answers again");
-        }
-        return;
-      } catch (error) {
-        if (!(error instanceof ClientError) || !isPassing(error)) {
-          await orFail(Promise.reject(error), undefined, (text) => `the destination: ${text}`);
-        }
-        if (!this.#isAway) {
-          this.#isAway = true;
-          const text = error instanceof Error ? error.message : String(error);
-          this.#options.tell(`the destination does not answer, trying again (${text})`);
-        }
-        await sleep(waitMs, undefined, { signal: this.#options.signal });
-      }
-    }
+    const deletions = success.filter(({ request }) => request?.kind === "requestDeleteRange");
+    this.#options.witnesses?.excuse(deletions.map(keyOf));
+    await this.side.call(async () => (await this.#sendGuarded(success)) || this.#send(success, []));
+    this.count += success.length;
   }
 }
 

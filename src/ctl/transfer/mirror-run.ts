@@ -1,10 +1,12 @@
 // Runs a mirror: first the copy, then the changes.
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { utf8 } from "../../base/index.ts";
 import {
   type Client,
   ClientError,
   CompactedError,
+  LeaseNotFoundError,
   prefixRange,
   type Watcher,
 } from "../../client/index.ts";
@@ -20,8 +22,11 @@ import type { Context } from "../command-line/context.ts";
 import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
 import { Destination } from "./mirror-destination.ts";
 import { changesBetween } from "./mirror-catch-up.ts";
+import { MirroredLeases } from "./mirror-leases.ts";
+import { MirrorSide } from "./mirror-side.ts";
 import { type MirrorIdentity, type MirrorPoint } from "./mirror-state.ts";
 import { readMirrorState, writeMirrorState } from "./mirror-state.ts";
+import { copyAnewHint, Witnesses, witnessOf } from "./mirror-witnesses.ts";
 import { countKeys, keyAfter, type KeySpan, readPages } from "./pages.ts";
 
 export interface MirrorOptions {
@@ -33,15 +38,19 @@ export interface MirrorOptions {
   /** Path; empty for none. */
   readonly checkpoint: string;
   readonly prunes: boolean;
+  readonly keepsLeases: boolean;
   readonly endsWhenInStep: boolean;
+}
+
+/** Everything up to this revision of the source is at the destination. */
+interface Position {
+  revision: number;
 }
 
 /** etcdctl prints its count as often. */
 const reportIntervalMs = 30_000;
 const checkpointIntervalMs = 1_000;
-const copyAnewHint =
-  "delete the --checkpoint file and copy anew with --prune, which also deletes at the " +
-  "destination what was deleted meanwhile";
+const watchOverMs = 1_000;
 
 export class Mirror {
   readonly #context: Context;
@@ -50,7 +59,15 @@ export class Mirror {
   readonly #identity: MirrorIdentity;
   readonly #options: MirrorOptions;
   readonly #span: KeySpan;
-  readonly #interrupted: AbortSignal;
+  /** Aborted in the end, or with the failure of a task that runs beside the writes. */
+  readonly #ending = new AbortController();
+  readonly #signal: AbortSignal;
+  readonly #sourceSide: MirrorSide;
+  readonly #leases: MirroredLeases;
+  readonly #sourceWitnesses = new Witnesses("source");
+  readonly #destinationWitnesses = new Witnesses("destination");
+  /** The write under way while changes are followed. */
+  #turn: Promise<unknown> = Promise.resolve();
   #writtenMs = 0;
 
   constructor(
@@ -64,32 +81,56 @@ export class Mirror {
     this.#identity = identity;
     this.#options = options;
     this.#span = prefixRange(options.prefix);
-    this.#interrupted = context.io.interruption();
+    this.#signal = AbortSignal.any([context.io.interruption(), this.#ending.signal]);
+    const side = { signal: this.#signal, tell: (text: string) => context.io.errorLine(text) };
+    this.#sourceSide = new MirrorSide("source", context.client, side);
     this.#destination = new Destination(destination, {
+      ...side,
       maxTxnOps: options.maxTxnOps,
-      signal: this.#interrupted,
-      tell: (text) => context.io.errorLine(text),
+      witnesses: this.#destinationWitnesses,
     });
+    const mayBeOneCluster = identity.source === identity.destination;
+    this.#leases = new MirroredLeases(this.#sourceSide, this.#destination.side, mayBeOneCluster);
   }
 
   async run(): Promise<void> {
     const { io } = this.#context;
+    const interruption = io.interruption();
     const timer = setInterval(() => io.line(String(this.#destination.count)), reportIntervalMs);
     try {
-      const start = await this.#start();
-      const copied = start.copyFrom === undefined ? start.revision : await this.#copy(start);
-      await (this.#options.endsWhenInStep ? this.#catchUp(copied) : this.#follow(copied));
+      this.#runBeside(this.#leases.renewUntil(this.#signal));
+      await this.#mirror();
+      this.#signal.throwIfAborted();
     } catch (error) {
-      if (!this.#interrupted.aborted || error instanceof CommandError) {
-        throw error;
+      const { aborted, reason } = this.#ending.signal;
+      const failure: unknown = aborted && !(error instanceof CommandError) ? reason : error;
+      if (!interruption.aborted || failure instanceof CommandError) {
+        throw failure;
       }
     } finally {
+      this.#ending.abort();
       clearInterval(timer);
     }
-    if (this.#interrupted.aborted) {
+    if (interruption.aborted) {
       throw new CommandError(exitCodes.interrupted, "");
     }
     io.line(String(this.#destination.count));
+  }
+
+  #runBeside(task: Promise<never>): void {
+    task.catch((error: unknown) => this.#ending.abort(error));
+  }
+
+  async #mirror(): Promise<void> {
+    const start = await this.#start();
+    const copied = start.copyFrom === undefined ? start.revision : await this.#copy(start);
+    if (this.#options.endsWhenInStep) {
+      await this.#catchUp(copied);
+    } else {
+      const position = { revision: copied };
+      this.#runBeside(this.#watchOver(position));
+      await this.#follow(position);
+    }
   }
 
   async #start(): Promise<MirrorPoint> {
@@ -97,11 +138,17 @@ export class Mirror {
     const stored =
       checkpoint === "" ? undefined : await readMirrorState(checkpoint, this.#identity);
     if (stored !== undefined) {
+      this.#sourceWitnesses.list = stored.sourceWitnesses;
+      this.#destinationWitnesses.list = stored.destinationWitnesses;
       // A cluster that is restored from a backup, or begun anew, may have its old id.
       checkNotBehind("source", await this.#newest(), stored.revision);
       const span = prefixRange(this.#options.destinationPrefix);
       const there = await this.#destination.learnRevision(stored.destinationRevision, span);
       checkNotBehind("destination", there, stored.destinationRevision);
+      await this.#checkWitnesses();
+      this.#leases.isUsed = stored.hasLeases && this.#options.keepsLeases;
+      // Nobody has renewed their twins meanwhile.
+      this.#leases.hasLostKeys = this.#leases.isUsed;
       return stored;
     }
     return fromRevision > 0
@@ -118,9 +165,9 @@ export class Mirror {
     let { revision } = start;
     let done = 0;
     for await (const page of this.#pages(span, revision)) {
-      this.#interrupted.throwIfAborted();
+      this.#signal.throwIfAborted();
       revision ||= page.header?.revision ?? 0;
-      await this.#destination.putAll(page.kvs.map((pair) => this.#putOf(pair)));
+      await this.#putAll(page.kvs);
       done += page.kvs.length;
       progress.count(done, "keys", total);
       const last = page.kvs.at(-1);
@@ -174,42 +221,75 @@ export class Mirror {
     using progress = this.#context.progress("catching up");
     try {
       for await (const { puts, deletes } of changesBetween(this.#source, this.#span, from, to)) {
-        this.#interrupted.throwIfAborted();
-        await this.#destination.putAll([
-          ...puts.map((pair) => this.#putOf(pair)),
-          ...deletes.map((key) => deleteOf(this.#keyOf(key))),
-        ]);
+        this.#signal.throwIfAborted();
+        await this.#putAll(puts, deletes);
+        deletes.slice(-1).forEach((key) => this.#noteOfSource(key, to, undefined));
         progress.count(this.#destination.count, "changes");
       }
     } catch (error) {
       throw isCompacted(error) ? forgotten(from, error) : error;
     }
+    await this.#restoreLeased(to);
     await this.#save({ revision: to, copyFrom: undefined }, true);
   }
 
-  async #follow(copiedAt: number): Promise<void> {
-    let revision = copiedAt;
+  async #follow(position: Position): Promise<void> {
     const watcher = this.#source.watch(
-      { ...this.#span, startRevision: revision + 1, progressNotify: true },
-      { signal: this.#interrupted },
+      { ...this.#span, startRevision: position.revision + 1, progressNotify: true },
+      { signal: this.#signal },
     );
     try {
-      for await (const reply of this.#replies(watcher, revision)) {
-        await this.#apply(reply);
-        revision = Math.max(revision, revisionOf(reply));
-        await this.#save({ revision, copyFrom: undefined }, false);
+      for await (const reply of this.#replies(watcher, position)) {
+        await this.#inTurn(async () => {
+          await this.#apply(reply);
+          position.revision = Math.max(position.revision, revisionOf(reply));
+        });
+        await this.#save({ ...position, copyFrom: undefined }, false);
       }
     } finally {
-      await this.#save({ revision, copyFrom: undefined }, true);
+      await this.#save({ ...position, copyFrom: undefined }, true);
     }
   }
 
-  async *#replies(watcher: Watcher, from: number): AsyncGenerator<WatchResponse, void> {
+  /** What no event tells: that a side was restored, or that leases have run out too early. */
+  async #watchOver(position: Position): Promise<never> {
+    for (;;) {
+      const { revision } = position;
+      if (revision >= this.#options.fromRevision) {
+        checkNotBehind("source", await this.#newest(), revision);
+      }
+      await this.#checkWitnesses();
+      await this.#inTurn(() => this.#restoreLeased(position.revision));
+      await sleep(watchOverMs, undefined, { signal: this.#signal });
+    }
+  }
+
+  #inTurn(write: () => Promise<void>): Promise<unknown> {
+    this.#turn = this.#turn.then(write);
+    return this.#turn;
+  }
+
+  async #checkWitnesses(): Promise<void> {
+    await this.#sourceSide.call((client) => this.#sourceWitnesses.check(client));
+    await this.#destination.side.call((client) => this.#destinationWitnesses.check(client));
+  }
+
+  /** Copies the keys with leases again if some were lost. Those changed since `revision` follow. */
+  async #restoreLeased(revision: number): Promise<void> {
+    while (this.#leases.hasLostKeys) {
+      this.#leases.hasLostKeys = false;
+      for await (const { kvs } of readPages(this.#source, this.#span)) {
+        await this.#putAll(kvs.filter((pair) => pair.lease !== 0n && pair.modRevision <= revision));
+      }
+    }
+  }
+
+  async *#replies(watcher: Watcher, position: Position): AsyncGenerator<WatchResponse, void> {
     try {
       yield* watcher;
     } catch (error) {
       if (error instanceof CompactedError) {
-        throw forgotten(from, error);
+        throw forgotten(position.revision, error);
       }
       await orFail(Promise.reject(error));
     }
@@ -217,27 +297,66 @@ export class Mirror {
 
   /** Events of one revision stay together in one transaction, if it is large enough. */
   async #apply({ events }: WatchResponse): Promise<void> {
-    let group: RequestOp[] = [];
-    let groupRevision = 0;
-    const groups: RequestOp[][] = [];
-    for (const { type, kv } of events) {
-      if (kv === undefined) {
-        continue;
-      }
-      if (kv.modRevision !== groupRevision) {
-        group = [];
-        groups.push(group);
-        groupRevision = kv.modRevision;
-      }
-      const key = this.#keyOf(kv.key);
-      group.push(type === EventType.DELETE ? deleteOf(key) : this.#putOf(kv));
+    const changes = events.flatMap(({ type, kv }) =>
+      kv === undefined ? [] : [{ pair: kv, isPut: type !== EventType.DELETE }],
+    );
+    const groups = [...Map.groupBy(changes, ({ pair }) => pair.modRevision).values()];
+    await this.#write(
+      changes.map(({ pair }) => pair),
+      (putOf) =>
+        this.#destination.applyAll(
+          groups.map((group) =>
+            group.map(({ pair, isPut }) => (isPut ? putOf(pair) : deleteOf(this.#keyOf(pair.key)))),
+          ),
+        ),
+    );
+    for (const { pair, isPut } of changes.slice(-2)) {
+      this.#noteOfSource(pair.key, pair.modRevision, isPut ? pair : undefined);
     }
-    await this.#destination.applyAll(groups);
+  }
+
+  /** Changes of different keys. */
+  async #putAll(puts: readonly KeyValue[], deletes: readonly Uint8Array[] = []): Promise<void> {
+    const deletions = deletes.map((key) => deleteOf(this.#keyOf(key)));
+    await this.#write(puts, (putOf) =>
+      this.#destination.putAll([...puts.map(putOf), ...deletions]),
+    );
+    for (const pair of puts.toSorted((a, b) => a.modRevision - b.modRevision).slice(-2)) {
+      this.#noteOfSource(pair.key, pair.modRevision, pair);
+    }
+  }
+
+  /** Calls `write` once the leases of `pairs` have their twins, and again if one has run out. */
+  async #write(
+    pairs: readonly KeyValue[],
+    write: (putOf: (pair: KeyValue) => RequestOp) => Promise<void>,
+  ): Promise<void> {
+    await this.#sourceSide.call((client) => this.#sourceWitnesses.check(client));
+    const leaseOf = ({ lease }: KeyValue): bigint => (this.#options.keepsLeases ? lease : 0n);
+    for (;;) {
+      const ended = await this.#leases.grant(pairs.map(leaseOf));
+      try {
+        return await write((pair) => {
+          const [key, lease] = [this.#keyOf(pair.key), leaseOf(pair)];
+          return ended.has(lease) ? deleteOf(key) : putOf({ key, value: pair.value, lease });
+        });
+      } catch (error) {
+        if (!(error instanceof CommandError && error.cause instanceof LeaseNotFoundError)) {
+          throw error;
+        }
+        this.#leases.forget();
+      }
+    }
+  }
+
+  /** Its clients may have deleted the key by the time it is looked for. */
+  #noteOfSource(key: Uint8Array, revision: number, put: KeyValue | undefined): void {
+    this.#sourceWitnesses.note({ ...witnessOf(key, revision, put), mayBeGone: true });
   }
 
   async #newest(): Promise<number> {
-    const request = { ...this.#span, countOnly: true };
-    const { header } = await orFail(this.#source.range(request));
+    const request = { key: this.#span.key, countOnly: true };
+    const { header } = await this.#sourceSide.call((client) => client.range(request));
     return header?.revision ?? 0;
   }
 
@@ -245,11 +364,6 @@ export class Mirror {
     const { prefix, destinationPrefix } = this.#options;
     const tail = key.subarray(utf8(prefix).length);
     return Buffer.concat([utf8(destinationPrefix), tail]);
-  }
-
-  #putOf({ key, value }: KeyValue): RequestOp {
-    const request = PutRequest.create({ key: this.#keyOf(key), value });
-    return { request: { kind: "requestPut", value: request } };
   }
 
   async #save(point: MirrorPoint, now: boolean): Promise<void> {
@@ -260,6 +374,9 @@ export class Mirror {
       await writeMirrorState(checkpoint, this.#identity, {
         ...point,
         destinationRevision: this.#destination.revision,
+        sourceWitnesses: this.#sourceWitnesses.list,
+        destinationWitnesses: this.#destinationWitnesses.list,
+        hasLeases: this.#leases.isUsed,
       });
     }
   }
@@ -288,6 +405,10 @@ function forgotten(revision: number, cause: unknown): CommandError {
     copyAnewHint,
     { cause },
   );
+}
+
+function putOf(request: Partial<PutRequest>): RequestOp {
+  return { request: { kind: "requestPut", value: PutRequest.create(request) } };
 }
 
 function deleteOf(key: Uint8Array): RequestOp {

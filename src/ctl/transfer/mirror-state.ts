@@ -3,6 +3,7 @@
 import { open, readFile, rename } from "node:fs/promises";
 import { bytesToHex } from "../../base/index.ts";
 import { CommandError, exitCodes, textOf } from "../command-line/failure.ts";
+import { isWitness, type Witness } from "./mirror-witnesses.ts";
 
 const format = 1;
 
@@ -26,6 +27,10 @@ export interface MirrorPoint {
 export interface MirrorState extends MirrorPoint {
   /** That of the destination when it had all this; 0 if unknown. */
   readonly destinationRevision: number;
+  readonly sourceWitnesses: readonly Witness[];
+  readonly destinationWitnesses: readonly Witness[];
+  /** Whether keys with leases may be among those that were copied. */
+  readonly hasLeases: boolean;
 }
 
 /** Undefined when there is no file yet. Throws CommandError when it is of another mirror. */
@@ -55,21 +60,30 @@ export async function readMirrorState(
   }
   const { revision, copyFrom, destinationRevision = 0 } = stored;
   const from = copyFrom === null ? undefined : Buffer.from(copyFrom, "hex");
-  return { revision, copyFrom: from, destinationRevision };
+  const { sourceWitnesses = [], destinationWitnesses = [], hasLeases = true } = stored;
+  return {
+    revision,
+    copyFrom: from,
+    destinationRevision,
+    sourceWitnesses,
+    destinationWitnesses,
+    hasLeases,
+  };
 }
 
-interface Stored extends MirrorIdentity {
+/** Files of earlier releases lack what is optional. */
+interface Stored extends MirrorIdentity, Partial<Omit<MirrorState, keyof MirrorPoint>> {
   readonly format: number;
   readonly revision: number;
   readonly copyFrom: string | null;
-  /** Files of the first release lack it. */
-  readonly destinationRevision?: number;
 }
 
 function parse(path: string, text: string): Stored {
   try {
     const stored = JSON.parse(text) as Stored;
-    if (stored.format === format && isPoint(stored)) {
+    const { sourceWitnesses = [], destinationWitnesses = [] } = stored;
+    const areWitnesses = sourceWitnesses.every(isWitness) && destinationWitnesses.every(isWitness);
+    if (stored.format === format && isPoint(stored) && areWitnesses) {
       return stored;
     }
   } catch {
@@ -91,10 +105,10 @@ function isPoint({ revision, copyFrom }: Stored): boolean {
 export async function writeMirrorState(
   path: string,
   identity: MirrorIdentity,
-  { revision, copyFrom, destinationRevision }: MirrorState,
+  { copyFrom, ...state }: MirrorState,
 ): Promise<void> {
   const from = copyFrom === undefined ? null : bytesToHex(copyFrom);
-  const stored: Stored = { format, ...identity, revision, copyFrom: from, destinationRevision };
+  const stored: Stored = { format, ...identity, ...state, copyFrom: from };
   const partial = `${path}.part`;
   try {
     const file = await open(partial, "w", 0o600);

@@ -5,7 +5,9 @@
 // of the source stays in one transaction at the destination, if that takes as many operations.
 // Several small ones may be joined. Either cluster may be unavailable for a while: the watch
 // resumes, and unanswered writes are repeated, which is harmless. With --checkpoint a new process
-// continues where the last one stopped.
+// continues where the last one stopped. Leases get twins at the destination
+// (transfer/mirror-leases.ts), and a side that was restored ends the mirror
+// (transfer/mirror-witnesses.ts).
 
 import { idToHex } from "../../base/index.ts";
 import { type Client, ClientError } from "../../client/index.ts";
@@ -28,6 +30,7 @@ import {
   isUnanswered,
 } from "../command-line/failure.ts";
 import { Mirror, type MirrorOptions } from "../transfer/mirror-run.ts";
+import { etcdOnlyFlag, refuseOtherProtocols } from "../transfer/other-protocols.ts";
 import { boolFlag, numberFlag, type Verb, valueFlag } from "../command-line/verb.ts";
 
 const maxTxnOpsDefault = 128;
@@ -53,6 +56,7 @@ async function makeMirror(context: Context, argv: Arguments): Promise<void> {
       destinationPrefix: options.destinationPrefix,
     };
     refuseCircle(identity);
+    await refuseOtherProtocols(context, argv, options.prefix);
     await new Mirror(context, destination, identity, options).run();
   } finally {
     destination.close();
@@ -80,6 +84,7 @@ function mirrorOptions(argv: Arguments): MirrorOptions {
     maxTxnOps,
     checkpoint: textFlag(argv, "checkpoint"),
     prunes: isSet(argv, "prune"),
+    keepsLeases: !isSet(argv, "no-leases"),
     endsWhenInStep: isSet(argv, "once"),
   };
 }
@@ -154,7 +159,7 @@ export const mirrorVerbs: readonly Verb[] = [
   {
     name: "make-mirror",
     usage: "<destination>",
-    doc: "Copy keys to another cluster and keep them up to date",
+    doc: "Copy keys with their leases to another cluster and keep them up to date",
     examples: [
       "make-mirror other:2379",
       "make-mirror --prefix=/app/ --dest-prefix=/copy/ --checkpoint=app.mirror other:2379",
@@ -175,6 +180,11 @@ export const mirrorVerbs: readonly Verb[] = [
       valueFlag("checkpoint", "File that stores the progress, from which a later run continues"),
       boolFlag("prune", "After the first copy, delete keys that the source does not have"),
       boolFlag("once", "Exit when the first copy is complete"),
+      boolFlag(
+        "no-leases",
+        "Write keys without their leases, so that only the mirror deletes them",
+      ),
+      etcdOnlyFlag,
       valueFlag("dest-cacert", "File of authorities that sign the destination's members"),
       valueFlag("dest-cert", "File of this client's certificate for the destination"),
       valueFlag("dest-key", "File of the private key of --dest-cert"),

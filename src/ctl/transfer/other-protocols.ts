@@ -1,0 +1,73 @@
+// export and make-mirror use etcd's API, which does not show the keys of Redis and Memcached
+// clients. A copy of "everything" that lacks them is refused.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { MetricsText } from "../../base/index.ts";
+import { type Arguments, type Context, isSet } from "../command-line/context.ts";
+import { CommandError, exitCodes, orFail, textOf } from "../command-line/failure.ts";
+import { boolFlag, type VerbFlag } from "../command-line/verb.ts";
+import { metricsText } from "../doctor/member-metrics.ts";
+
+export const etcdOnlyFlag: VerbFlag = boolFlag(
+  "etcd-only",
+  "Copy etcd's keys although Redis or Memcached clients have some too; implied by a prefix",
+);
+
+/** A member counts keys that are not in its memory for the next reading of its metrics. */
+const countingMs = 500;
+
+/** Rejects with CommandError unless a prefix or the flag chooses etcd's keys, or they are all. */
+export async function refuseOtherProtocols(
+  context: Context,
+  argv: Arguments,
+  prefix: string,
+): Promise<void> {
+  if (prefix !== "" || isSet(argv, "etcd-only")) {
+    return;
+  }
+  // So that a cluster which cannot be reached fails as for any other command.
+  await orFail(context.client.memberList({}));
+  let metrics = await readMetrics(context);
+  if (contentsOf(metrics) === "" && (metrics.sum("quorate_data_size_in_use_bytes") ?? 0) > 0) {
+    await sleep(countingMs);
+    metrics = await readMetrics(context);
+  }
+  const contents = contentsOf(metrics);
+  if (contents !== "") {
+    throw new CommandError(
+      exitCodes.error,
+      `the source also has ${contents}, which this command does not copy`,
+      "snapshot save copies everything, and export --redis Redis' keys; --etcd-only goes on without them",
+    );
+  }
+}
+
+/** Of the first endpoint that has some. */
+async function readMetrics({ connection }: Context): Promise<MetricsText> {
+  let failure: unknown;
+  for (const endpoint of connection.endpoints) {
+    try {
+      return new MetricsText(await metricsText(connection, endpoint));
+    } catch (error) {
+      failure ??= error;
+    }
+  }
+  throw new CommandError(
+    exitCodes.error,
+    `cannot tell whether the source has keys of Redis or Memcached clients: ${textOf(failure)}`,
+    "--etcd-only says that only etcd's keys are meant",
+  );
+}
+
+/** Empty for nothing. */
+function contentsOf(metrics: MetricsText): string {
+  const count = (pattern: RegExp): number =>
+    metrics.sum("quorate_data_keys", (labels) => pattern.test(labels["database"] ?? "")) ?? 0;
+  const [redis, memcached] = [count(/^\d+$/), count(/^memcached$/)];
+  const found = [
+    redis > 0 ? `${redis} keys of Redis clients` : "",
+    memcached > 0 ? `${memcached} keys of Memcached clients` : "",
+    count(/^functions$/) > 0 ? "libraries of functions" : "",
+  ];
+  return found.filter((text) => text !== "").join(" and ");
+}
