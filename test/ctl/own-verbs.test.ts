@@ -6,10 +6,12 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { Client } from "../../src/client/index.ts";
 import { verbs } from "../../src/ctl/command-line/verbs.ts";
 import { runControl } from "../../src/ctl/main.ts";
 import { Quorate } from "../../src/sdk/index.ts";
+import { LeaseGrantResponse } from "../../src/wire/index.ts";
 import { control, type Outcome, printed } from "../support/control.ts";
 import { MemoryIo } from "../support/memory-io.ts";
 import { ClusterProcesses } from "../support/processes.ts";
@@ -119,7 +121,6 @@ test("revert brings back large values, and says which keys have lost their lease
   const { revision } = await store.put("large/b", "b".repeat(900_000), { lease });
   await lease.revoke();
   await store.delete("large/a");
-  const exported = await printed([at, "export", `--rev=${revision}`, "large/b"]);
   const reverted = await control([
     at,
     "revert",
@@ -128,9 +129,8 @@ test("revert brings back large values, and says which keys have lost their lease
     `--rev=${revision}`,
     "large/",
   ]);
-  const imported = await control([at, "import", "--leases", "-"], { input: exported });
   const warned = { exit: 0, err: expect.stringContaining("Warning: 1 keys will not expire") };
-  expect([reverted, imported]).toMatchObject([warned, warned]);
+  expect(reverted).toMatchObject(warned);
   expect(await store.count({ prefix: "large/" })).toBe(2);
 });
 
@@ -141,15 +141,15 @@ test.each([[[]], [["--skip-existing"]]])("import %j goes on when a lease ends", 
   await store.put("ending/b", "2");
   const exported = await printed([at, "export", "ending/"]);
   await store.delete({ prefix: "ending/" });
-  async function* input(): AsyncGenerator<Uint8Array> {
-    yield Buffer.from(exported);
+  // It ends right after the import has found it.
+  const grant = vi.spyOn(Client.prototype, "leaseGrant").mockImplementationOnce(async () => {
     await lease.revoke();
-  }
-  const io = new MemoryIo();
-  vi.spyOn(io, "stdinStream").mockImplementation(input as never);
-  const line = vi.spyOn(io, "line");
-  expect(await runControl([at, "import", "--leases", ...flags, "-"], {}, io)).toBe(0);
-  expect(line).toHaveBeenCalledWith("1 keys imported, 1 left out: they have expired");
+    return LeaseGrantResponse.create({});
+  });
+  onTestFinished(() => grant.mockRestore());
+  expect(await printed([at, "import", ...flags, "-"], { input: exported })).toBe(
+    "1 keys imported, 1 left out: they have expired\n",
+  );
   expect(await printed([at, "get", "--prefix", "ending/"])).toBe("ending/b\n2\n");
 });
 
@@ -169,9 +169,7 @@ test("import takes the last line of a key, and tells what it does and has done",
   expect(trial.out).toBe("1 keys would be imported, 1 skipped: they exist already\n");
   expect(await printed([at, "get", "never"])).toBe("");
   const misspelt = await run(lines({ key: "twice" }, { key: "twice" }, { key: "twice", val: "a" }));
-  expect(misspelt.err).toMatch(
-    /^1 keys or more were written.*line 3: it has "val" and no "value"/s,
-  );
+  expect(misspelt.err).toMatch(/^Error: standard input, line 3: it has "val" and no "value"/s);
 });
 
 test("get --stream refuses another order than that of the keys", async () => {

@@ -1,7 +1,8 @@
 // import: reads keys from JSON lines (transfer-lines.ts) and writes them to the cluster.
 
-import { createReadStream } from "node:fs";
+import { createReadStream, createWriteStream } from "node:fs";
 import { stat } from "node:fs/promises";
+import { pipeline } from "node:stream/promises";
 import { bytesToHex, TextFault, TextLines } from "../../base/index.ts";
 import { LeaseNotFoundError, onAbort } from "../../client/index.ts";
 import {
@@ -12,46 +13,70 @@ import {
   type RequestOp,
 } from "../../wire/index.ts";
 import { type Arguments, type Context, isSet, wholeFlag } from "../command-line/context.ts";
-import {
-  CommandError,
-  exitCodes,
-  failIfInterrupted,
-  orFail,
-  textOf,
-} from "../command-line/failure.ts";
+import { CommandError, exitCodes, failIfInterrupted, orFail } from "../command-line/failure.ts";
+import { visible } from "../output/visible.ts";
 import type { Io } from "../terminal/io.ts";
 import { checkFileKind } from "./file-check.ts";
 import { KeyPrefixes } from "./key-prefixes.ts";
 import { Destination } from "./mirror-destination.ts";
+import { grantLease } from "./mirror-leases.ts";
+import { createSpool } from "./spool.ts";
 import { exportFormat, LineFault, parseLine, type TransferLine } from "./transfer-lines.ts";
 
 export const txnOpsDefault = 128;
 const batchKeys = 1_000;
 const batchBytesMax = 16 * 1024 * 1024;
 
+/** A file that can be read twice, and what messages call it. */
+interface Input {
+  readonly path: string;
+  readonly name: string;
+}
+
 /** From a file, or from standard input for "-". */
 export async function importJson(context: Context, argv: Arguments, path: string): Promise<void> {
-  // A file is read twice: a mistake in its last line shows before the first key is written. What
-  // comes through a pipe, as by <(zcat FILE), can be read only once.
-  const isFile = path !== "-" && (await stat(path)).isFile();
+  if (isSet(argv, "leases") && isSet(argv, "no-leases")) {
+    throw new CommandError(exitCodes.badArguments, "--leases and --no-leases exclude each other");
+  }
+  const { io } = context;
   try {
-    const total = isFile ? await checkFile(path, context.io, new KeyPrefixes(argv)) : undefined;
-    await new Import(context, argv).run(path, total);
+    // A file is read twice: a mistake in its last line shows before the first key is written.
+    const isFile = path !== "-" && (await stat(path)).isFile();
+    await using spool = isFile ? undefined : await createSpool();
+    if (spool !== undefined) {
+      const stream = path === "-" ? io.stdinStream() : createReadStream(path);
+      await pipeline(stream, createWriteStream(spool.path), { signal: io.interruption() });
+    }
+    const input = { path: spool?.path ?? path, name: path === "-" ? "standard input" : path };
+    await new Import(context, argv).run(input, await checkInput(input, io, argv));
   } catch (error) {
     // An interrupt wins over whatever it makes of reading and writing.
-    failIfInterrupted(context.io.interruption());
+    failIfInterrupted(io.interruption());
     throw error;
   }
 }
 
 /** Resolves with the number of keys. */
-async function checkFile(path: string, io: Io, prefixes: KeyPrefixes): Promise<number> {
-  await checkFileKind(path, "text");
+async function checkInput(input: Input, io: Io, argv: Arguments): Promise<number> {
+  await checkFileKind(input.path, "text", input.name);
+  const prefixes = new KeyPrefixes(argv);
+  const leases = new Set([0n]);
+  // An export has no line for a lease that has ended. Elsewhere it was filtered out.
+  let mayLackLeases = isSet(argv, "no-leases");
   let keys = 0;
-  for await (const line of linesOf(path, io)) {
-    if (line.kind === "pair") {
+  for await (const line of linesOf(input, io)) {
+    mayLackLeases ||= line.kind === "head";
+    if (line.kind === "lease") {
+      leases.add(line.id);
+    } else if (line.kind === "pair") {
       keys++;
-      renamed(prefixes, line.key);
+      if (renamed(prefixes, line.key) !== undefined && !mayLackLeases && !leases.has(line.lease)) {
+        throw new CommandError(
+          exitCodes.invalidInput,
+          `${input.name}: no line before key ${visible(line.key)} tells how long its lease lives`,
+          "keep the lines of leases; --no-leases imports keys without their time to live",
+        );
+      }
     }
   }
   return keys;
@@ -70,22 +95,25 @@ function renamed(prefixes: KeyPrefixes, key: Uint8Array): Uint8Array | undefined
 }
 
 /** Lines that hold, numbered in errors. An export that does not end is refused at its end. */
-async function* linesOf(path: string, io: Io): AsyncGenerator<TransferLine, void> {
+async function* linesOf(input: Input, io: Io): AsyncGenerator<TransferLine, void> {
+  const { name } = input;
+  let isEmpty = true;
   let number = 0;
   let keys = 0;
   let hasHead = false;
   let hasEnd = false;
-  for await (const text of textLinesOf(path, io)) {
+  for await (const text of textLinesOf(input, io)) {
     number++;
     if (text.trim() === "") {
       continue;
     }
-    const line = parseNumbered(path, number, text);
+    const line = parseNumbered(name, number, text);
+    isEmpty = false;
     if (hasEnd) {
-      throw fault(path, number, "something follows the end of the export");
+      throw fault(name, number, "something follows the end of the export");
     }
     if (line.kind === "end" && line.keys !== keys) {
-      throw fault(path, number, `the export had ${line.keys} keys, and ${keys} are here`);
+      throw fault(name, number, `the export had ${line.keys} keys, and ${keys} are here`);
     }
     hasHead ||= line.kind === "head";
     hasEnd = line.kind === "end";
@@ -93,12 +121,17 @@ async function* linesOf(path: string, io: Io): AsyncGenerator<TransferLine, void
     yield line;
   }
   if (hasHead && !hasEnd) {
-    throw fault(path, number + 1, "the end is missing: the file is cut off");
+    throw fault(name, number + 1, "the end is missing: the file is cut off");
+  }
+  if (isEmpty) {
+    const hint =
+      "an export has lines even without keys, so the command that was to write it has failed";
+    throw new CommandError(exitCodes.invalidInput, `${name} is empty`, hint);
   }
 }
 
-async function* textLinesOf(path: string, io: Io): AsyncGenerator<string, void> {
-  const input = path === "-" ? io.stdinStream() : createReadStream(path);
+async function* textLinesOf({ path, name }: Input, io: Io): AsyncGenerator<string, void> {
+  const input = createReadStream(path);
   const lines = new TextLines();
   const stopListening = onAbort(io.interruption(), () => input.destroy());
   try {
@@ -108,18 +141,14 @@ async function* textLinesOf(path: string, io: Io): AsyncGenerator<string, void> 
     yield* lines.end();
   } catch (error) {
     throw error instanceof TextFault
-      ? new CommandError(exitCodes.invalidInput, `${shownPath(path)}, ${error.message}`)
+      ? new CommandError(exitCodes.invalidInput, `${name}, ${error.message}`)
       : error;
   } finally {
     stopListening();
   }
 }
 
-function shownPath(path: string): string {
-  return path === "-" ? "standard input" : path;
-}
-
-function parseNumbered(path: string, number: number, text: string): TransferLine {
+function parseNumbered(name: string, number: number, text: string): TransferLine {
   try {
     const line = parseLine(text);
     if (line.kind === "head" && line.format !== exportFormat) {
@@ -127,14 +156,14 @@ function parseNumbered(path: string, number: number, text: string): TransferLine
     }
     return line;
   } catch (error) {
-    throw error instanceof LineFault ? fault(path, number, error.message) : error;
+    throw error instanceof LineFault ? fault(name, number, error.message) : error;
   }
 }
 
-function fault(path: string, number: number, what: string): CommandError {
+function fault(name: string, number: number, what: string): CommandError {
   return new CommandError(
     exitCodes.invalidInput,
-    `${shownPath(path)}, line ${number}: ${what}`,
+    `${name}, line ${number}: ${what}`,
     "quoratectl export shows what lines look like",
   );
 }
@@ -145,24 +174,25 @@ class Import {
   readonly #skipsExisting: boolean;
   readonly #isTrial: boolean;
   readonly #keepsLeases: boolean;
+  readonly #restartsLeases: boolean;
   readonly #destination: Destination;
+  /** Seconds for which each is granted. */
   readonly #leases = new Map<bigint, number>();
   readonly #granted = new Set<bigint>();
-  /** Leases that have run out during the import. */
+  /** Leases that have run out before the export or during the import. */
   readonly #ended = new Set<bigint>();
   #expired = 0;
   #written = 0;
   #skipped = 0;
   #chosen = 0;
-  /** Keys whose lease the input does not have. */
-  #unleased = 0;
 
   constructor(context: Context, argv: Arguments) {
     this.#context = context;
     this.#prefixes = new KeyPrefixes(argv);
     this.#skipsExisting = isSet(argv, "skip-existing");
     this.#isTrial = isSet(argv, "dry-run");
-    this.#keepsLeases = isSet(argv, "leases");
+    this.#keepsLeases = !isSet(argv, "no-leases");
+    this.#restartsLeases = isSet(argv, "leases");
     this.#destination = new Destination(context.client, {
       maxTxnOps: wholeFlag(argv, "max-txn-ops", txnOpsDefault),
       signal: context.io.interruption(),
@@ -170,10 +200,10 @@ class Import {
     });
   }
 
-  async run(path: string, total: number | undefined): Promise<void> {
+  async run(input: Input, total: number): Promise<void> {
     const { io } = this.#context;
     try {
-      await this.#readAndWrite(path, total);
+      await this.#readAndWrite(input, total);
     } catch (error) {
       if (this.#written > 0) {
         io.errorLine(`${this.#written} keys or more were written before the import failed`);
@@ -184,22 +214,20 @@ class Import {
     const verb = this.#isTrial ? "would be imported" : "imported";
     const expired = this.#expired > 0 ? `, ${this.#expired} left out: they have expired` : "";
     io.line(`${this.#chosen - this.#skipped - this.#expired} keys ${verb}${skipped}${expired}`);
-    if (this.#unleased > 0) {
-      io.errorLine(
-        `Warning: ${this.#unleased} keys will not expire: their leases had ended when they were exported`,
-      );
-    }
   }
 
-  async #readAndWrite(path: string, total: number | undefined): Promise<void> {
+  async #readAndWrite(input: Input, total: number): Promise<void> {
     using progress = this.#context.progress("importing");
     /** By the key in hex. They are written in any order, so none stands in it twice. */
     const batch = new Map<string, PutRequest>();
     let batchBytes = 0;
     let seen = 0;
-    for await (const line of linesOf(path, this.#context.io)) {
+    for await (const line of linesOf(input, this.#context.io)) {
       if (line.kind === "lease") {
-        this.#leases.set(line.id, line.ttl);
+        this.#leases.set(
+          line.id,
+          this.#restartsLeases ? line.grantedSeconds : line.remainingSeconds,
+        );
       }
       const put = line.kind === "pair" ? await this.#putOf(line) : undefined;
       seen += line.kind === "pair" ? 1 : 0;
@@ -225,28 +253,23 @@ class Import {
       return undefined;
     }
     this.#chosen++;
-    const lease = this.#keepsLeases ? await this.#lease(line.lease) : 0n;
+    const lease = this.#keepsLeases ? line.lease : 0n;
+    await this.#grant(lease);
     return PutRequest.create({ key, value: line.value, lease });
   }
 
   /** A lease with the same id, granted when the first of its keys comes. */
-  async #lease(id: bigint): Promise<bigint> {
-    const ttl = this.#leases.get(id);
-    this.#unleased += id !== 0n && ttl === undefined ? 1 : 0;
-    if (id === 0n || ttl === undefined || this.#isTrial) {
-      return 0n;
+  async #grant(id: bigint): Promise<void> {
+    if (id === 0n || this.#granted.has(id)) {
+      return;
     }
-    if (!this.#granted.has(id)) {
-      const granting = this.#context.client.leaseGrant({ id, ttl });
-      await granting.catch((error: unknown) => {
-        if (!textOf(error).includes("lease already exists")) {
-          return orFail(Promise.reject(error));
-        }
-        return undefined;
-      });
-      this.#granted.add(id);
+    this.#granted.add(id);
+    const seconds = this.#leases.get(id);
+    if (seconds === undefined) {
+      this.#ended.add(id);
+    } else if (!this.#isTrial) {
+      await this.#destination.side.call((client) => grantLease(client, id, seconds));
     }
-    return id;
   }
 
   async #write(puts: readonly PutRequest[]): Promise<void> {
@@ -258,10 +281,11 @@ class Import {
             .map((one) => this.#whileLeased([one], () => this.#putNew(one))),
         );
       }
-    } else if (!this.#isTrial) {
+    } else {
       await this.#whileLeased(puts, async (living) => {
-        await this.#destination.putAll(living.map(operationOf));
-        this.#written += living.length;
+        const written = this.#isTrial ? [] : living;
+        await this.#destination.putAll(written.map(operationOf));
+        this.#written += written.length;
       });
     }
   }

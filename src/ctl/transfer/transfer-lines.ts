@@ -17,7 +17,12 @@ export type TransferText = string | { readonly base64: string };
 
 export type TransferLine =
   | { readonly kind: "head"; readonly format: number }
-  | { readonly kind: "lease"; readonly id: bigint; readonly ttl: number }
+  | {
+      readonly kind: "lease";
+      readonly id: bigint;
+      readonly grantedSeconds: number;
+      readonly remainingSeconds: number;
+    }
   | {
       readonly kind: "pair";
       readonly key: Uint8Array;
@@ -82,7 +87,13 @@ export function parseLine(text: string): TransferLine {
     if (!Number.isSafeInteger(ttl) || ttl < 1) {
       throw new LineFault('"granted_ttl" is not a number of seconds');
     }
-    return { kind: "lease", id: leaseOf(fields["lease"]), ttl };
+    const remaining = numberOf(fields["ttl"] ?? ttl);
+    if (!Number.isSafeInteger(remaining) || remaining < 0) {
+      throw new LineFault('"ttl" is not a number of seconds');
+    }
+    // Servers round it down, and no key may end early.
+    const remainingSeconds = Math.min(ttl, remaining + 1);
+    return { kind: "lease", id: leaseOf(fields["lease"]), grantedSeconds: ttl, remainingSeconds };
   }
   if (fields["end"] === true) {
     return { kind: "end", keys: numberOf(fields["keys"]) };
