@@ -168,6 +168,14 @@ export interface DataReplaced {
 /** What an operation or the maintenance has done with the data of the other protocols. */
 export type DataResult = DataStoreResult | DataReplaced;
 
+/** A read on a pinned revision whose steps are taken one by one. */
+export interface OpenRead {
+  /** "lost" if a snapshot has replaced the data, or it was closed. Only "taken" has a next one. */
+  step(): Promise<"taken" | "done" | "lost">;
+  /** To be called in any case. Until then compaction frees nothing of its revision. */
+  close(): void;
+}
+
 export interface DataHandle {
   /**
    * As `NodeHandle.read`. `caller` must be permitted to read all of `ranges`. `nowMs` is the time
@@ -192,6 +200,12 @@ export interface DataHandle {
     elementCount: number,
     begin: (data: DataReader, nowMs: number) => (pinned: PinnedReader) => ReadSteps<T>,
   ): Promise<T>;
+  /** The same for a reader that takes the steps itself, and cannot begin anew. */
+  openRead(
+    caller: Caller,
+    ranges: readonly KeyRange[],
+    stepsOf: (pinned: PinnedReader) => ReadSteps<void>,
+  ): Promise<OpenRead>;
   /**
    * The data as after everything acknowledged so far, for a small read in this turn that shall not
    * cost what `read` does. Whatever it throws, `read` takes care of. Undefined where others must be

@@ -27,6 +27,7 @@ import type { ErrorReply, Reply } from "./reply.ts";
 import { type Answer, Pushes } from "./session/command.ts";
 import { recordAnswered, recordTurn, ScriptCalls } from "./session/answered.ts";
 import { Publishing, Turn, Waiting } from "./session/dispatch.ts";
+import { endExport } from "./session/export-command.ts";
 import { information } from "./session/information.ts";
 import type { RedisMember } from "./session/member.ts";
 import { type Link, Session } from "./session/session.ts";
@@ -491,9 +492,9 @@ export class Connection implements Link, Holder {
     this.#member.subscriptions.forget(this.#session);
     this.#member.monitors.remove(this.#session);
     this.#member.blocked.lose(this.#session);
+    endExport(this.#session);
   }
 }
 
-function ignore(): void {
-  // There is no answer to write.
-}
+/** There is no answer to write. */
+function ignore(): void {}

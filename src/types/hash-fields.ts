@@ -208,6 +208,11 @@ export class HashFields {
     return this.#collection.isVisitable && this.#storedCount() > orderedMax;
   }
 
+  /** Whether so many fields are answered in the order in which they came. */
+  keepsOrderOf(count: number): boolean {
+    return count <= orderedMax;
+  }
+
   /** Of the fields that have not expired; 0 if none has a deadline. */
   get firstDeadlineMs(): number {
     const from = deadlineBound(this.#expiredMs + 1);
@@ -219,7 +224,7 @@ export class HashFields {
   visitOf(
     takeField?: TakePart,
     takeValue?: TakePart,
-    takeDeadline?: (deadlineMs: number) => void,
+    takeDeadline?: (deadlineMs: number, order: number) => void,
   ): Visit {
     // Whether a field has expired stands with its value.
     const wantsValues = takeValue !== undefined || this.#collection.dueMs !== 0;
@@ -230,9 +235,10 @@ export class HashFields {
       }
       const valueAt = this.#valueAt(record, recordStart);
       if (valueAt !== undefined) {
-        takeDeadline?.(
-          readVarint(record, recordStart) % 2 === 0 ? 0 : readU64(record, valueAt - 8),
-        );
+        if (takeDeadline !== undefined) {
+          const head = readVarint(record, recordStart);
+          takeDeadline(head % 2 === 0 ? 0 : readU64(record, valueAt - 8), Math.floor(head / 2));
+        }
         takeField?.(key, start + nameAt, keyEnd);
         takeValue?.(record, valueAt, end);
       }

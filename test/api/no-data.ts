@@ -14,6 +14,7 @@ export function noDataOf(memberId: MemberId): DataHandle {
       throw new QuorateError("stopped");
     },
     readInSteps: () => Promise.reject(new QuorateError("stopped")),
+    openRead: () => Promise.reject(new QuorateError("stopped")),
     noteFault: (_operation, error) => {
       throw error;
     },

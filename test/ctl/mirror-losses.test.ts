@@ -95,7 +95,7 @@ async function openSides() {
     const io = new MemoryIo();
     const exit = runControl(args, { XDG_CONFIG_HOME: "/nonexistent" }, io);
     const stop = (): Promise<number> => (io.interrupt(), exit);
-    onTestFinished(async () => void (await stop()));
+    onTestFinished(() => stop().then(() => undefined));
     return { io, exit, stop };
   };
   const once = (...flags: string[]) => control([...args, "--once", ...flags]);
@@ -151,7 +151,10 @@ describe("leases", () => {
     const { source, destination, follow } = await openSides();
     const first = follow();
     await source.client.leaseGrant({ id: 7n, ttl: 4 });
-    const renewals = setInterval(() => source.client.leaseKeepAliveOnce(7n).catch(() => 0), 200);
+    const renewals = setInterval(
+      () => void source.client.leaseKeepAliveOnce(7n).catch(() => 0),
+      200,
+    );
     onTestFinished(() => clearInterval(renewals));
     await source.client.put({ key: utf8("k"), lease: 7n });
     await expect.poll(() => destination.leaseOf("k")).toBe(7n);

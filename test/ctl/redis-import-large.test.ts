@@ -27,10 +27,10 @@ describe.skipIf(!isRedisInstalled())("import --redis", () => {
     control([`--endpoints=${cluster.endpoints[0]}`, ...args]);
   const repeat = (redis: Redis, count: number, words: string): Promise<unknown> =>
     redis.eval(`for i = 1, ${count} do redis.call(${words}) end`, 0);
-  const importSaved = async (): Promise<Outcome> => {
+  const importSaved = async (...flags: string[]): Promise<Outcome> => {
     await source.save();
     const [, directory = ""] = (await source.config("GET", "dir")) as string[];
-    return run("import", "--redis", join(directory, "dump.rdb"));
+    return run("import", "--redis", ...flags, join(directory, "dump.rdb"));
   };
 
   beforeAll(async () => {
@@ -76,8 +76,8 @@ describe.skipIf(!isRedisInstalled())("import --redis", () => {
     await source.setbit("k", 560_000_000, 0);
     await source.config("SET", "proto-max-bulk-len", "1gb");
     await source.setrange("long", 2 ** 29, "x");
-    const { exit, out, err } = await importSaved();
-    expect([exit, out], err).toEqual([1, one.out]);
+    const { exit, out, err } = await importSaved("--skip-unsupported");
+    expect([exit, out], err).toEqual([0, "1 keys imported, 1 left out: they cannot be imported\n"]);
     expect(err).toContain("key long of database 0: a string may have 512 MiB at most");
 
     await run("export", "--redis", `--output=${file}`);

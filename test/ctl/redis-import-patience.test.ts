@@ -11,6 +11,7 @@ import { runControl } from "../../src/ctl/main.ts";
 import { RedisConnection } from "../../src/ctl/transfer/redis-connection.ts";
 import { isRedisInstalled, RedisServer } from "../redis/compare/redis-server.ts";
 import { MemoryIo } from "../support/memory-io.ts";
+import { ClusterProcesses } from "../support/processes.ts";
 
 /** Of 100,000 small keys, without a checksum. */
 function savedFile(): string {
@@ -23,6 +24,7 @@ function savedFile(): string {
 }
 
 it.each(["checking", "importing"])("shows its progress and hears Ctrl-C while %s", async (what) => {
+  await using cluster = await ClusterProcesses.start(1);
   const { terminal } = new MemoryIo();
   const errors = { ...terminal.errors, isTerminal: true, columns: 80 };
   const io = new MemoryIo("", { ...terminal, errors });
@@ -36,21 +38,17 @@ it.each(["checking", "importing"])("shows its progress and hears Ctrl-C while %s
       setImmediate(() => io.interrupt());
     }
   });
-  const args = ["import", "--redis", "--dry-run", "--prefix=other", savedFile()];
+  const args = [
+    `--endpoints=${cluster.endpoints[0]}`,
+    "import",
+    "--redis",
+    "--prefix=other",
+    savedFile(),
+  ];
   expect([await runControl(args, { XDG_CONFIG_HOME: "/nonexistent" }, io), io.out]).toEqual([
     5,
     "",
   ]);
-});
-
-it.skipIf(!isRedisInstalled())("ends an export whose prefix has found no key yet", async () => {
-  await using server = await RedisServer.start();
-  using connection = await open(server, 10_000);
-  await connection.run(["SET", "k", "v"]);
-  const io = new MemoryIo();
-  io.interrupt();
-  const args = [`--endpoints=127.0.0.1:${server.port}`, "export", "--redis", "other"];
-  expect(await runControl(args, { XDG_CONFIG_HOME: "/nonexistent" }, io), io.err).toBe(5);
 });
 
 it("ends an export that waits for an answer", async () => {
@@ -63,9 +61,9 @@ it("ends an export that waits for an answer", async () => {
   expect(await runControl(args, { XDG_CONFIG_HOME: "/nonexistent" }, io), io.err).toBe(5);
 });
 
-function open({ port }: RedisServer, answerMs: number, busyMs?: number): Promise<RedisConnection> {
+function open({ port }: RedisServer, answerMs: number): Promise<RedisConnection> {
   const address = { name: "server", host: "127.0.0.1", port };
-  return RedisConnection.open(address, { dialMs: 10_000, answerMs, busyMs });
+  return RedisConnection.open(address, { dialMs: 10_000, answerMs });
 }
 
 it.skipIf(!isRedisInstalled())("keeps its connection where idle ones are closed", async () => {
@@ -83,19 +81,4 @@ it.skipIf(!isRedisInstalled())("blames a silent server, but none for its own pau
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_100);
   expect(await reply).toBe(0);
   await expect(connection.run(["BLPOP", "k", "0"])).rejects.toThrow("no answer in time");
-});
-
-it.skipIf(!isRedisInstalled())("waits for a long command while others are answered", async () => {
-  await using server = await RedisServer.start();
-  using connection = await open(server, 2_000, 60_000);
-  expect(await connection.run(["BLPOP", "k", "3"])).toBeNull();
-});
-
-it.skipIf(!isRedisInstalled())("waits neither for ever, nor for a server that hangs", async () => {
-  await using server = await RedisServer.start();
-  using brief = await open(server, 500, 1_000);
-  await expect(brief.run(["BLPOP", "k", "0"])).rejects.toThrow("no answer in time");
-  using patient = await open(server, 500, 3_600_000);
-  const replies = patient.runAll([["CLIENT", "PAUSE", "3600000"], ["PING"]]);
-  await expect(replies).rejects.toThrow("no answer in time");
 });

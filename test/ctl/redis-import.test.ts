@@ -3,19 +3,12 @@
 
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import {
-  copyFileSync,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { RedisConnection } from "../../src/ctl/transfer/redis-connection.ts";
 import { unreadable, writeInParts } from "../../src/ctl/transfer/redis-large-values.ts";
 import { isRedisInstalled, RedisServer } from "../redis/compare/redis-server.ts";
@@ -29,7 +22,6 @@ import {
   streamOfRedis88,
 } from "../redis/later-dumps.ts";
 import { control, type Outcome } from "../support/control.ts";
-import { freePorts } from "../support/ports.ts";
 import { ClusterProcesses } from "../support/processes.ts";
 
 const deadlineMs = 1_000 * Math.ceil(Date.now() / 1_000 + 3_600);
@@ -289,18 +281,6 @@ describe.skipIf(!isInstalled)("import --redis", () => {
     connection[Symbol.dispose]();
   });
 
-  it("fails to export for a user who may not list the keys", async () => {
-    await using own = await ClusterProcesses.start(1, ["--bcrypt-cost=4"]);
-    const run = (line: string) => control([`--endpoints=${own.endpoints[0]}`, ...line.split(" ")]);
-    for (const line of ["user add root:secret", "user add app:secret", "auth enable"]) {
-      expect((await run(line)).exit).toBe(0);
-    }
-    const output = join(directory, "refused.rdb");
-    const { exit, err } = await run(`--user=app:secret export --redis --output=${output} user:`);
-    expect([exit, err]).toEqual([1, expect.stringContaining("NOPERM")]);
-    expect(existsSync(output)).toBe(false);
-  });
-
   it("writes nothing from a damaged file", async () => {
     await source.config("SET", "maxmemory-policy", "allkeys-lru");
     await save(file);
@@ -338,18 +318,52 @@ describe.skipIf(!isInstalled)("import --redis", () => {
     expect(await target.dbsize()).toBe(0);
   });
 
-  it("names what cannot be read, and goes on", async () => {
+  it("writes nothing if a value cannot be read, unless it is to be left out", async () => {
     // A module's value and a string, without a checksum.
-    const keys = "\u00f5\u0003#!x\u0007\u0001m\u0001\0\0\u0001k\u0001v";
-    writeFileSync(file, Buffer.from(`REDIS0011${keys}\u00ff${"\0".repeat(8)}`, "latin1"));
+    const keys = "\u0007\u0001m\u0001\0\0\u0001k\u0001v";
+    const library = "\u00f5\u0003#!x";
+    const write = (content: string): void =>
+      writeFileSync(file, `REDIS0011${content}\u00ff${"\0".repeat(8)}`, "latin1");
+    const ofLibrary = "library of functions #!x: ERR Invalid library metadata\n";
+    const ofKey = "key m of database 0: values of Redis modules cannot be imported\n";
+    const hint = "Hint: --skip-unsupported imports the rest\n";
+    write(keys);
     expect(await importing(file)).toEqual({
       exit: 1,
-      out: "1 keys imported\n",
-      err:
-        "library of functions #!x: ERR Invalid library metadata\n" +
-        "key m of database 0: values of Redis modules cannot be imported\n" +
-        "Error: 1 keys and 1 library of functions cannot be imported; they are named above\n",
+      out: "",
+      err: `${ofKey}Error: 1 keys cannot be imported; they are named above; nothing was written\n${hint}`,
     });
+    expect((await importing("--dry-run", file)).exit).toBe(1);
+    write(`${library}\0\u0001k\u0001v`);
+    expect(await importing(file)).toMatchObject({
+      exit: 1,
+      err: expect.stringContaining(ofLibrary),
+    });
+    expect(await target.dbsize()).toBe(0);
+    write(library + keys);
+    expect(await importing("--skip-unsupported", file)).toEqual({
+      exit: 0,
+      out: "1 keys imported, 2 left out: they cannot be imported\n",
+      err: ofLibrary + ofKey,
+    });
+  });
+
+  it("refuses what a cache would have to evict", async () => {
+    await save(file);
+    await using cache = await ClusterProcesses.start(1);
+    const redis = new Redis(Number(cache.endpoints[0]?.split(":")[1]), "127.0.0.1");
+    onTestFinished(() => redis.disconnect());
+    const into = (...args: string[]): Promise<Outcome> =>
+      control([`--endpoints=${cache.endpoints[0]}`, "import", "--redis", ...args]);
+    const refused = { exit: 1, err: expect.stringMatching(/evict.*\nHint: .*--allow-eviction/) };
+    await redis.config("SET", "maxmemory", "500kb", "maxmemory-policy", "allkeys-lru");
+    expect(await into(file)).toMatchObject(refused);
+    expect(await redis.dbsize()).toBe(0);
+    expect((await into("--prefix=string:", file)).exit).toBe(0);
+    // It fits as Redis saves it, and not as it is stored.
+    await redis.config("SET", "maxmemory", "100kb");
+    expect(await into("--prefix=zset:large", file)).toMatchObject(refused);
+    expect((await into("--prefix=string:", "--allow-eviction", file)).exit).toBe(0);
   });
 
   it("goes on past a library that exists, a missing database and a value too large", async () => {
@@ -366,14 +380,16 @@ describe.skipIf(!isInstalled)("import --redis", () => {
     writeFileSync(file, Buffer.from(`REDIS0011${keys.join("")}\u00ff${"\0".repeat(8)}`, "latin1"));
     const tooLarge =
       "of database 0: its value is too large: see --max-request-bytes of the members";
-    expect(await importing("--skip-existing", file)).toEqual({
-      exit: 1,
-      out: "1 keys imported, 1 skipped: they exist already\n",
+    expect(await importing("--skip-existing", "--skip-unsupported", file)).toEqual({
+      exit: 0,
+      out: "1 keys imported, 1 skipped: they exist already, 3 left out: they cannot be imported\n",
       err:
         `key first ${tooLarge}\nkey later ${tooLarge}\n` +
-        "key far of database 32: ERR DB index is out of range\n" +
-        "Error: 3 keys cannot be imported; they are named above\n",
+        "key far of database 32: ERR DB index is out of range\n",
     });
+    expect((await importing("--prefix=far", file)).err).toContain("there are 16 databases");
+    // Only the cluster knows this limit.
+    expect((await importing("--prefix=first", file)).exit).toBe(1);
     expect(await target.keys("*:import:*")).toEqual([]);
     await target.call("FUNCTION", "DELETE", "kept");
   });
@@ -383,8 +399,8 @@ describe.skipIf(!isInstalled)("import --redis", () => {
       file,
       fileOf("REDIS0014", { a: arrayOfRedis88, s: streamOfRedis88, t: streamOfRedis86 }),
     );
-    const outcome = await importing(file);
-    expect(outcome).toMatchObject({ exit: 1, out: "2 keys imported\n" });
+    const outcome = await importing("--skip-unsupported", file);
+    expect(outcome.out).toBe("2 keys imported, 1 left out: they cannot be imported\n");
     expect(outcome.err).toContain("key a of database 0: arrays cannot be imported\n");
     expect([await target.xlen("s"), await target.xlen("t")]).toEqual([5, 5]);
 
@@ -396,9 +412,11 @@ describe.skipIf(!isInstalled)("import --redis", () => {
 
   it("reads the files of Redis 8.12 and Valkey 9.2, and names what it leaves out", async () => {
     writeFileSync(file, fileOfRedis812);
-    const { exit, out, err } = await importing(file);
-    expect([exit, out]).toEqual([1, "7 keys imported\n"]);
-    expect(err).toContain("has keys that BLESS protects");
+    await target.config("SET", "maxmemory-policy", "allkeys-lru");
+    expect((await importing("--skip-unsupported", file)).err).toContain("keys that BLESS protects");
+    await target.config("SET", "maxmemory-policy", "noeviction");
+    const { out, err } = await importing("--skip-unsupported", file);
+    expect(out).toBe("7 keys imported, 2 left out: they cannot be imported\n");
     for (const key of ["expiring", "large"]) {
       expect(err).toContain(`key ${key} of database 0: sets whose members expire cannot be`);
     }
@@ -408,8 +426,8 @@ describe.skipIf(!isInstalled)("import --redis", () => {
     ]);
 
     writeFileSync(file, fileOfValkey92);
-    expect(await importing(file)).toMatchObject({
-      out: "1 keys imported\n",
+    expect(await importing("--skip-unsupported", file)).toMatchObject({
+      out: "1 keys imported, 1 left out: they cannot be imported\n",
       err: expect.stringContaining("key paths of database 0: path hashes cannot be imported\n"),
     });
     writeFileSync(file, Buffer.from("VCS\x01\x02\x00\x01"));
@@ -418,18 +436,6 @@ describe.skipIf(!isInstalled)("import --redis", () => {
 
   it("does not blame a value that only older members refuse", async () => {
     expect(await unreadable(bitmapOfRedis812)).toContain("needs a later version");
-  });
-
-  it("warns of a server that has only a part of a cluster's keys", async () => {
-    const [busPort] = await freePorts(1);
-    await using shard = await RedisServer.start(
-      "--cluster-enabled",
-      "yes",
-      "--cluster-port",
-      String(busPort),
-    );
-    const { err } = await importing(`redis://127.0.0.1:${shard.port}`);
-    expect(err).toContain("is one node of a Redis Cluster");
   });
 
   it("takes any password, and a deadline that is very far", async () => {

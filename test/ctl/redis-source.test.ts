@@ -1,11 +1,10 @@
-// How export and import ask a server for its values.
+// How import asks a server for its values.
 
 import { expect, test } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
 import type { RedisConnection } from "../../src/ctl/transfer/redis-connection.ts";
-import { RedisRefusal, type RedisReply } from "../../src/ctl/transfer/redis-replies.ts";
+import type { RedisReply } from "../../src/ctl/transfer/redis-replies.ts";
 import { RedisServerKeys } from "../../src/ctl/transfer/redis-source.ts";
-import { tooLarge } from "../../src/redis/commands/limits.ts";
 
 const keyCount = 300;
 
@@ -40,20 +39,4 @@ test("small values come many at a time, and large ones few", async () => {
   expect((await dumpsAtOnce(100)).length).toBeLessThan(12);
   expect(Math.max(...(await dumpsAtOnce(1024 * 1024)))).toBe(8);
   expect(Math.max(...(await dumpsAtOnce(10_000_000)))).toBe(1);
-});
-
-test("a collection that is too large for one read is named", async () => {
-  const replies: Record<string, RedisReply> = {
-    SCAN: [utf8("0"), [utf8("huge")]],
-    DUMP: new RedisRefusal(tooLarge.message),
-    STRLEN: new RedisRefusal("WRONGTYPE"),
-  };
-  const replyTo = ([name]: readonly unknown[]): RedisReply => replies[name as string] ?? -1;
-  const server: Pick<RedisConnection, "run" | "runAll"> = {
-    run: (words) => Promise.resolve(replyTo(words)),
-    runAll: (commands) => Promise.resolve(commands.map(replyTo)),
-  };
-  const { signal } = new AbortController();
-  const source = new RedisServerKeys(server as RedisConnection, "server", signal);
-  await expect(source.keys(3).next()).rejects.toThrow("key huge of database 3 is too large");
 });

@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import type { Socket } from "node:net";
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { type Address, addressOf, socketTo } from "../address.ts";
 import { CommandError, exitCodes, textOf } from "../command-line/failure.ts";
 import type { Connection } from "../connection.ts";
@@ -19,8 +19,6 @@ export interface RedisTimeouts {
   readonly dialMs: number;
   /** How long a server may be silent while it owes an answer. */
   readonly answerMs: number;
-  /** The same for one that answers on another connection meanwhile. Without it none is tried. */
-  readonly busyMs?: number | undefined;
 }
 
 /** Strings are ASCII. */
@@ -32,12 +30,10 @@ interface Waiting {
 }
 
 const keepAliveMs = 1_000;
-const probeMs = 1_000;
 
 export class RedisConnection implements Disposable {
   readonly #socket: Socket;
   readonly #address: RedisAddress;
-  readonly #timeouts: RedisTimeouts;
   readonly #replies = new ReplyReader();
   readonly #waiting: Waiting[] = [];
   #failure: Error | undefined;
@@ -45,7 +41,6 @@ export class RedisConnection implements Disposable {
   private constructor(socket: Socket, address: RedisAddress, timeouts: RedisTimeouts) {
     this.#socket = socket;
     this.#address = address;
-    this.#timeouts = timeouts;
     socket.on("data", (chunk: Buffer) => this.#take(chunk));
     socket.on("error", (error) => this.#fail(textOf(error)));
     socket.on("close", () => this.#fail("the connection was closed"));
@@ -122,31 +117,12 @@ export class RedisConnection implements Disposable {
   }
 
   async #endIfSilent(): Promise<void> {
-    const { answerMs, busyMs = 0 } = this.#timeouts;
     const { bytesRead } = this.#socket;
     const [oldest] = this.#waiting;
-    const isSilent = (): boolean =>
-      oldest !== undefined && this.#socket.bytesRead === bytesRead && this.#failure === undefined;
     // If this process was busy or stopped, the answer may only be unread.
     await nextTurn();
-    const untilMs = performance.now() + busyMs - answerMs;
-    while (isSilent() && performance.now() < untilMs && (await this.#isAlive())) {
-      await sleep(probeMs, undefined, { ref: false });
-    }
-    if (isSilent()) {
+    if (oldest !== undefined && this.#socket.bytesRead === bytesRead) {
       this.#fail("no answer in time", "--command-timeout lets it wait longer");
-    }
-  }
-
-  /** A refusal for want of a login is an answer too. */
-  async #isAlive(): Promise<boolean> {
-    const address = { ...this.#address, username: "", password: "" };
-    try {
-      using other = await RedisConnection.open(address, { ...this.#timeouts, busyMs: 0 });
-      await other.run(["PING"]);
-      return true;
-    } catch {
-      return false;
     }
   }
 
@@ -190,10 +166,7 @@ function bytesOfCommands(commands: readonly Words[]): Uint8Array {
 }
 
 /** To the first endpoint that answers, as a Redis client. Fails with CommandError. */
-export async function connectToCluster(
-  connection: Connection,
-  busyMs?: number,
-): Promise<RedisConnection> {
+export async function connectToCluster(connection: Connection): Promise<RedisConnection> {
   if (connection.token !== undefined) {
     throw new CommandError(
       exitCodes.badArguments,
@@ -201,7 +174,7 @@ export async function connectToCluster(
       "give --user and --password",
     );
   }
-  const timeouts = { ...timeoutsOf(connection), busyMs };
+  const timeouts = timeoutsOf(connection);
   let failure: unknown;
   for (const endpoint of connection.endpoints) {
     try {

@@ -1,64 +1,74 @@
-// export --redis: writes the keys of Redis clients to a file as Redis saves it, which Redis and
-// import --redis read.
+// export --redis: fetches the keys of Redis clients as of one moment, in a file that Redis and
+// import --redis read. The member writes it (src/redis/export).
 
 import { addAbortListener } from "node:events";
-import { concatBytes } from "../../base/index.ts";
-import type { Context } from "../command-line/context.ts";
+import { setTimeout as sleep } from "node:timers/promises";
 import { CommandError, exitCodes } from "../command-line/failure.ts";
+import { sizeText } from "../output/go-text.ts";
 import type { Progress } from "../output/progress.ts";
-import { visible } from "../output/visible.ts";
-import { connectToCluster } from "./redis-connection.ts";
-import { RedisServerKeys } from "./redis-source.ts";
+import type { RedisConnection } from "./redis-connection.ts";
+import { RedisRefusal, type RedisReply } from "./redis-replies.ts";
 
-/** A write for each key would take longer than reading it. */
-const writtenBytesTarget = 256 * 1024;
-/** A member may take a minute to dump ten million elements, and others may be first in line. */
-const dumpMsMax = 15 * 60_000;
+const turnWaitMs = 1_000;
 
 export interface RedisExport {
   readonly keys: number;
   readonly libraries: number;
 }
 
-/** Keys that begin with `prefix`. Libraries of functions come along if it is empty. */
+export interface ExportTarget {
+  readonly progress: Progress;
+  readonly interruption: AbortSignal;
+  write(bytes: Uint8Array): Promise<void>;
+}
+
+/**
+ * Keys that begin with `prefix`. Libraries of functions come along if it is empty. Undefined, and
+ * nothing is written, if the server is no member of version 0.3.0 or later.
+ */
 export async function exportRedis(
-  context: Context,
+  source: RedisConnection,
   prefix: Uint8Array,
-  progress: Progress,
-  write: (bytes: Uint8Array) => Promise<void>,
-): Promise<RedisExport> {
-  const { contentOfDump, SavedFileWriter } = await import("../../redis/rdb/saved-file.ts");
-  using source = await connectToCluster(context.connection, dumpMsMax);
-  const interruption = context.io.interruption();
+  target: ExportTarget,
+): Promise<RedisExport | undefined> {
+  const { progress, interruption } = target;
   using _ = addAbortListener(interruption, () => source.interrupt());
-  const server = new RedisServerKeys(source, "the cluster", interruption);
-  const file = new SavedFileWriter();
-  const found = prefix.length === 0 ? await server.libraries() : [];
-  const libraries = found.filter((code) => code !== undefined);
-  await write(file.begin(libraries));
-  const databases = await server.databases();
-  const total = [...databases.values()].reduce((sum, count) => sum + count, 0);
-  let keys = 0;
-  const unwritten: Uint8Array[] = [];
-  let unwrittenBytes = 0;
-  for (const index of databases.keys()) {
-    for await (const { dumped, ...key } of server.keys(index, prefix)) {
-      const value = contentOfDump(dumped() ?? new Uint8Array(0));
-      if (value === undefined) {
-        const name = `key ${visible(key.key)} of database ${index}`;
-        throw new CommandError(exitCodes.error, `${name}: its value has not come whole`);
-      }
-      const bytes = file.key({ ...key, value });
-      unwritten.push(bytes);
-      unwrittenBytes += bytes.length;
-      if (unwrittenBytes >= writtenBytesTarget) {
-        await write(concatBytes(unwritten.splice(0)));
-        unwrittenBytes = 0;
-      }
-      keys++;
-      progress.count(keys, "keys", prefix.length === 0 ? total : undefined);
-    }
+  let reply = await source.run(["EXPORT", "BEGIN", prefix]);
+  while (isRefusal(reply, "TRYAGAIN")) {
+    progress.note("waits for other exports of this member");
+    // An interrupt fails the next command.
+    await sleep(turnWaitMs, undefined, { signal: interruption }).catch(() => undefined);
+    reply = await source.run(["EXPORT", "BEGIN", prefix]);
   }
-  await write(concatBytes([...unwritten, file.end()]));
-  return { keys, libraries: libraries.length };
+  if (isRefusal(reply, "ERR unknown command")) {
+    return undefined;
+  }
+  for (let writtenBytes = 0; ;) {
+    const [piece, isLast, keys, libraries, scanned, total] = pieceOf(reply);
+    // The member reads on while this one is written. A failure is seen when its turn comes.
+    const next = isLast === 1 ? undefined : source.run(["EXPORT", "NEXT"]);
+    next?.catch(() => undefined);
+    await target.write(piece);
+    writtenBytes += piece.length;
+    // The size moves also within a large key.
+    progress.count(scanned, `keys, ${sizeText(writtenBytes)}`, total);
+    if (next === undefined) {
+      return { keys, libraries };
+    }
+    reply = await next;
+  }
+}
+
+function isRefusal(reply: RedisReply, beginning: string): boolean {
+  return reply instanceof RedisRefusal && reply.text.startsWith(beginning);
+}
+
+type Piece = readonly [Uint8Array, number, number, number, number, number];
+
+function pieceOf(reply: RedisReply): Piece {
+  if (!Array.isArray(reply) || !(reply[0] instanceof Uint8Array)) {
+    const text = reply instanceof RedisRefusal ? reply.text : "an answer is no piece of an export";
+    throw new CommandError(exitCodes.error, `the cluster: ${text}`);
+  }
+  return reply as unknown as Piece;
 }

@@ -1,13 +1,14 @@
 // import --redis: brings keys of Redis to the cluster, as a Redis client that sends RESTORE.
+//
+// The source (redis-import-sources.ts) is read twice: what would be lost is refused before the first
+// key is written, as far as that can be known.
 
-import { stat } from "node:fs/promises";
-import type { SavedExtras } from "../../redis/rdb/saved-file.ts";
 import { type Arguments, type Context, isSet } from "../command-line/context.ts";
 import { CommandError, exitCodes, failIfInterrupted } from "../command-line/failure.ts";
 import { visible } from "../output/visible.ts";
-import { checkFileKind } from "./file-check.ts";
 import { KeyPrefixes } from "./key-prefixes.ts";
-import { connectToCluster, RedisConnection, timeoutsOf } from "./redis-connection.ts";
+import type { RedisConnection } from "./redis-connection.ts";
+import { EvictionCheck } from "./redis-eviction.ts";
 import { RedisRefusal } from "./redis-replies.ts";
 import {
   needsParts,
@@ -16,23 +17,28 @@ import {
   unreadBytesMax,
   writeInParts,
 } from "./redis-large-values.ts";
-import {
-  keysOfFile,
-  parseRedisUrl,
-  type RedisKey,
-  type RedisLibraryCode,
-  RedisServerKeys,
-  type RedisUrl,
-} from "./redis-source.ts";
+import type { RedisKey, RedisLibraryCode } from "./redis-source.ts";
 
 /** `key` is the name that it gets; `dumped` is what RESTORE takes. */
 interface Entry extends Pick<RedisKey, "databaseIndex" | "key" | "deadlineMs"> {
   readonly dumped: Uint8Array;
 }
 
+type Batch = [Entry, ...Entry[]];
+
 /** Sent at a time. */
 const batchKeysMax = 1_000;
 const batchBytesMax = 1024 * 1024;
+
+const databasesMax = 16;
+const stringBytesMax = 512 * 1024 * 1024;
+const stringTooLong = "a string may have 512 MiB at most, or 64 MiB during an upgrade";
+
+const evictionHint =
+  "raise maxmemory, or set maxmemory-policy to noeviction; --allow-eviction imports all the same";
+
+/** Flags that ask for a loss. */
+type LossFlag = "allow-stale" | "allow-shard" | "allow-eviction" | "skip-unsupported";
 
 const tooLarge = "ERR request is too large";
 
@@ -41,85 +47,8 @@ function isTooMuch({ text }: RedisRefusal): boolean {
   return text.startsWith(tooLarge) || /^ERR too (?:many elements|much work)/.test(text);
 }
 
-export async function importRedis(
-  context: Context,
-  argv: Arguments,
-  source: string | undefined,
-): Promise<void> {
-  const useless = ["leases", "max-txn-ops"].find((name) => argv[name] !== undefined);
-  if (source === undefined || useless !== undefined) {
-    throw new CommandError(
-      exitCodes.badArguments,
-      source === undefined
-        ? "import --redis needs a file that Redis saved, or the address of a Redis server"
-        : `--${useless} cannot be used with --redis`,
-    );
-  }
-  const url = parseRedisUrl(source);
-  using target = isSet(argv, "dry-run") ? undefined : await connectToCluster(context.connection);
-  const run = new RedisImport(context, argv, target);
-  if (url !== undefined) {
-    await importServer(context, run, url);
-    return;
-  }
-  // A file is read twice: damage shows before the first key is written.
-  if (!(await stat(source)).isFile()) {
-    throw new CommandError(
-      exitCodes.invalidInput,
-      `${source} is not a file that can be read twice`,
-      "save it to a file first",
-    );
-  }
-  await checkFileKind(source, "rdb");
-  const extras: SavedExtras = { libraries: [] };
-  const total = await run.count(keysOfFile(source, extras));
-  if (extras.isAppendOnlyBase === true) {
-    context.io.errorLine(
-      `Warning: ${source} is the base of an append-only file, and lacks all later writes; ` +
-        "load its folder in Redis, and SAVE there",
-    );
-  }
-  if (extras.hasBlessedKeys === true) {
-    context.io.errorLine(
-      `Warning: ${source} has keys that BLESS protects; here they can be evicted like others`,
-    );
-  }
-  await run.takeLibraries(extras.libraries);
-  await run.take(keysOfFile(source), total);
-  run.finish();
-}
-
-async function importServer(context: Context, run: RedisImport, url: RedisUrl): Promise<void> {
-  using server = await RedisConnection.open(url, timeoutsOf(context.connection));
-  const keys = new RedisServerKeys(server, url.name, context.io.interruption());
-  if (await keys.isShard()) {
-    context.io.errorLine(
-      `Warning: ${url.name} is one node of a Redis Cluster; import from each of its shards`,
-    );
-    // Else a replica refers to its master.
-    await server.run(["READONLY"]);
-  }
-  if (await keys.hasLostMaster()) {
-    context.io.errorLine(
-      `Warning: ${url.name} has no link to its master; keys may be missing or outdated`,
-    );
-  }
-  const { from, takesAll } = run.prefixes;
-  if (takesAll) {
-    const libraries = await keys.libraries((text) =>
-      context.io.errorLine(`Warning: libraries of functions are left out: ${text}`),
-    );
-    await run.takeLibraries(libraries);
-  }
-  for (const [index, total] of await keys.databases()) {
-    if (url.databaseIndex === undefined || url.databaseIndex === index) {
-      await run.take(keys.keys(index, from), takesAll ? total : undefined);
-    }
-  }
-  run.finish();
-}
-
-class RedisImport {
+export class RedisImport {
+  readonly #argv: Arguments;
   readonly #context: Context;
   readonly prefixes: KeyPrefixes;
   readonly #skipsExisting: boolean;
@@ -133,8 +62,13 @@ class RedisImport {
   #skipped = 0;
   #expired = 0;
   #failed = 0;
+  /** What `check` has found: all keys, and the number and size of those that are taken. */
+  #total = 0;
+  #checked = 0;
+  #totalBytes = 0;
 
   constructor(context: Context, argv: Arguments, target: RedisConnection | undefined) {
+    this.#argv = argv;
     this.#context = context;
     this.prefixes = new KeyPrefixes(argv);
     this.#skipsExisting = isSet(argv, "skip-existing");
@@ -142,8 +76,16 @@ class RedisImport {
     this.#interruption = context.io.interruption();
   }
 
+  /** Throws CommandError. */
+  refuseUnless(flag: LossFlag, text: string, hint: string): void {
+    if (!isSet(this.#argv, flag)) {
+      const written = this.#imported > 0 ? `; ${this.#imported} keys were written before` : "";
+      throw new CommandError(exitCodes.error, `${text}${written}`, hint);
+    }
+  }
+
   /** Libraries of functions, unless a prefix chooses keys. */
-  async takeLibraries(codes: readonly RedisLibraryCode[]): Promise<void> {
+  async #takeLibraries(codes: readonly RedisLibraryCode[]): Promise<void> {
     for (const code of this.prefixes.takesAll ? codes : []) {
       const refusal = await this.#loadLibrary(code);
       if (refusal === undefined) {
@@ -172,57 +114,117 @@ class RedisImport {
     return reply instanceof RedisRefusal ? reply.text : undefined;
   }
 
-  async count(keys: AsyncIterable<RedisKey>): Promise<number> {
+  /** The first reading. It names the values that cannot be imported. */
+  async check(keys: AsyncIterable<RedisKey>): Promise<void> {
     using progress = this.#context.progress("checking");
-    let seen = 0;
-    for await (const _ of keys) {
+    // Else the second reading names and counts them.
+    const looksInside = this.#target === undefined || !isSet(this.#argv, "skip-unsupported");
+    for await (const found of keys) {
       failIfInterrupted(this.#interruption);
-      progress.count(++seen, "keys");
+      progress.count(++this.#total, "keys");
+      const entry = this.#entryOf(found, looksInside);
+      const fault = looksInside && entry !== undefined ? await faultOf(entry) : undefined;
+      if (entry !== undefined && fault !== undefined) {
+        this.#fail(entry, fault);
+      } else if (entry !== undefined) {
+        this.#checked++;
+        this.#totalBytes += entry.key.length + entry.dumped.length;
+      }
     }
-    return seen;
   }
 
-  async take(keys: AsyncIterable<RedisKey>, total: number | undefined): Promise<void> {
+  /** The second reading, unless this is a dry run. */
+  async write(
+    libraries: readonly RedisLibraryCode[],
+    keys: AsyncIterable<RedisKey>,
+    hasBlessedKeys: boolean,
+  ): Promise<void> {
+    const target = this.#target;
+    if (target === undefined) {
+      await this.#takeLibraries(libraries);
+      return;
+    }
+    this.#refuseFailures("; nothing was written");
+    const eviction = new EvictionCheck(target);
+    await this.#refuseEviction(eviction, this.#totalBytes);
+    if (hasBlessedKeys && eviction.evicts) {
+      const text =
+        "the source has keys that BLESS protects, and the cluster evicts them like others";
+      this.refuseUnless("allow-eviction", text, evictionHint);
+    }
+    await this.#takeLibraries(libraries);
+    this.#refuseFailures("; no key was written");
+    this.#expired = 0;
+    for await (const batch of this.#batchesOf(keys)) {
+      failIfInterrupted(this.#interruption);
+      await this.#write(target, batch);
+      await this.#refuseEviction(eviction, 0);
+    }
+  }
+
+  async #refuseEviction(eviction: EvictionCheck, comingBytes: number): Promise<void> {
+    const risk = await eviction.risk(comingBytes);
+    if (risk !== undefined) {
+      this.refuseUnless("allow-eviction", risk, evictionHint);
+    }
+  }
+
+  /** Each of one database. */
+  async *#batchesOf(keys: AsyncIterable<RedisKey>): AsyncGenerator<Batch, void> {
     using progress = this.#context.progress("importing");
-    let batch: Entry[] = [];
+    let batch: Batch | undefined;
     let batchBytes = 0;
     let seen = 0;
     for await (const found of keys) {
       failIfInterrupted(this.#interruption);
-      progress.count(++seen, "keys", total);
-      const entry = this.#entryOf(found);
+      progress.count(++seen, "keys", this.#total);
+      const entry = this.#entryOf(found, true);
       if (entry === undefined) {
         continue;
       }
-      const isOther = batch[0] !== undefined && batch[0].databaseIndex !== entry.databaseIndex;
       const bytes = entry.key.length + entry.dumped.length;
-      if (isOther || batch.length === batchKeysMax || batchBytes + bytes > batchBytesMax) {
-        await this.#write(batch);
-        batch = [];
-        batchBytes = 0;
+      const fits = batchBytes + bytes <= batchBytesMax && (batch?.length ?? 0) < batchKeysMax;
+      if (fits && batch?.[0].databaseIndex === entry.databaseIndex) {
+        batch.push(entry);
+        batchBytes += bytes;
+      } else {
+        yield* batch === undefined ? [] : [batch];
+        batch = [entry];
+        batchBytes = bytes;
       }
-      batch.push(entry);
-      batchBytes += bytes;
     }
-    await this.#write(batch);
+    yield* batch === undefined ? [] : [batch];
   }
 
-  /** Prints the summary. Fails with CommandError if keys are missing. */
+  /** Prints the summary. Fails with CommandError if keys are missing unasked. */
   finish(): void {
-    const verb = this.#target === undefined ? "would be imported" : "imported";
+    const isTrial = this.#target === undefined;
+    const imported = countText(isTrial ? this.#checked : this.#imported, this.#importedLibraries);
     const skipped = this.#skipped > 0 ? `, ${this.#skipped} skipped: they exist already` : "";
     const expired = this.#expired > 0 ? `, ${this.#expired} left out: they have expired` : "";
-    const imported = countText(this.#imported, this.#importedLibraries);
-    this.#context.io.line(`${imported} ${verb}${skipped}${expired}`);
-    if (this.#failed + this.#failedLibraries > 0) {
+    const failures = this.#failed + this.#failedLibraries;
+    const failed = failures > 0 ? `, ${failures} left out: they cannot be imported` : "";
+    const verb = isTrial ? "would be imported" : "imported";
+    this.#context.io.line(`${imported} ${verb}${skipped}${expired}${failed}`);
+    this.#refuseFailures("");
+  }
+
+  #refuseFailures(consequence: string): void {
+    if (this.#failed + this.#failedLibraries > 0 && !isSet(this.#argv, "skip-unsupported")) {
       const failed = countText(this.#failed, this.#failedLibraries);
-      const text = `${failed} cannot be imported; they are named above`;
-      throw new CommandError(exitCodes.error, text);
+      throw new CommandError(
+        exitCodes.error,
+        `${failed} cannot be imported; they are named above${consequence}`,
+        "--skip-unsupported imports the rest",
+      );
     }
   }
 
   /** Undefined for a key that is not brought over. */
-  #entryOf({ databaseIndex, deadlineMs, ...found }: RedisKey): Entry | undefined {
+  #entryOf(
+    { databaseIndex, deadlineMs, ...found }: RedisKey,
+    namesFailure: boolean,
+  ): Entry | undefined {
     const key = this.prefixes.rename(found.key);
     if (key === undefined) {
       return undefined;
@@ -233,24 +235,18 @@ class RedisImport {
     }
     const dumped = found.dumped();
     if (dumped === undefined) {
-      this.#fail({ databaseIndex, key }, "its value is too large");
+      if (namesFailure) {
+        this.#fail({ databaseIndex, key }, "its value is too large");
+      }
       return undefined;
     }
     return { databaseIndex, deadlineMs, key, dumped };
   }
 
-  async #write(batch: readonly Entry[]): Promise<void> {
+  async #write(target: RedisConnection, batch: Batch): Promise<void> {
     const [first] = batch;
-    if (first === undefined) {
-      return;
-    }
-    failIfInterrupted(this.#interruption);
-    if (this.#target === undefined) {
-      await this.#try(batch);
-      return;
-    }
     if (first.databaseIndex !== this.#databaseIndex) {
-      const reply = await this.#target.run(["SELECT", String(first.databaseIndex)]);
+      const reply = await target.run(["SELECT", String(first.databaseIndex)]);
       if (reply instanceof RedisRefusal) {
         batch.forEach((entry) => this.#fail(entry, reply.text));
         return;
@@ -260,12 +256,12 @@ class RedisImport {
     const whole: Entry[] = [];
     for (const entry of batch) {
       if (entry.dumped.length > unreadBytesMax && (await needsParts(entry.dumped))) {
-        await this.#writeInParts(this.#target, entry);
+        await this.#writeInParts(target, entry);
       } else {
         whole.push(entry);
       }
     }
-    await this.#writeTogether(this.#target, whole);
+    await this.#writeTogether(target, whole);
   }
 
   async #writeTogether(target: RedisConnection, batch: readonly Entry[]): Promise<void> {
@@ -309,20 +305,9 @@ class RedisImport {
     } else if (text.startsWith(tooLarge)) {
       this.#fail(entry, "its value is too large: see --max-request-bytes of the members");
     } else if (text.startsWith("ERR string exceeds")) {
-      this.#fail(entry, "a string may have 512 MiB at most, or 64 MiB during an upgrade");
+      this.#fail(entry, stringTooLong);
     } else {
       throw new CommandError(exitCodes.error, `${nameOf(entry)}: ${text}`);
-    }
-  }
-
-  /** Tells which values cannot be read. */
-  async #try(batch: readonly Entry[]): Promise<void> {
-    for (const entry of batch) {
-      if ((await readDump(entry.dumped)) === undefined) {
-        this.#fail(entry, await unreadable(entry.dumped));
-      } else {
-        this.#imported++;
-      }
     }
   }
 
@@ -330,6 +315,18 @@ class RedisImport {
     this.#failed++;
     this.#context.io.errorLine(`${nameOf(entry)}: ${text}`);
   }
+}
+
+/** Why no cluster would take it. */
+async function faultOf({ databaseIndex, dumped }: Entry): Promise<string | undefined> {
+  if (databaseIndex >= databasesMax) {
+    return `there are ${databasesMax} databases`;
+  }
+  const value = await readDump(dumped);
+  if (value === undefined) {
+    return unreadable(dumped);
+  }
+  return value.type === "string" && value.text.length > stringBytesMax ? stringTooLong : undefined;
 }
 
 /** As in a summary. */

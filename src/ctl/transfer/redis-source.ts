@@ -6,7 +6,6 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { totalLength } from "../../base/index.ts";
 import type { SavedExtras } from "../../redis/rdb/saved-file.ts";
 import { CommandError, exitCodes, failIfInterrupted } from "../command-line/failure.ts";
-import { visible } from "../output/visible.ts";
 import type { RedisAddress, RedisConnection } from "./redis-connection.ts";
 import { RedisRefusal, type RedisReply } from "./redis-replies.ts";
 
@@ -95,10 +94,6 @@ export function parseRedisUrl(text: string): RedisUrl | undefined {
 const keysAtOnceMax = 64;
 const bytesAtOnceTarget = 8 * 1024 * 1024;
 
-const tooMuch = "ERR too many elements or bytes";
-/** That of Redis 7.0. */
-const stringDumpVersion = 10;
-
 function isDenied(reply: RedisReply): reply is RedisRefusal & { text: `NOPERM${string}` } {
   return reply instanceof RedisRefusal && reply.text.startsWith("NOPERM");
 }
@@ -107,13 +102,35 @@ function has(reply: RedisReply, text: string): boolean {
   return reply instanceof Uint8Array && Buffer.from(reply).includes(text);
 }
 
-/** Reads a running server. Keys that are written meanwhile may be missing, or come twice. */
+/** The fields of INFO; undefined for a user who may not ask. */
+export async function informationOf(
+  server: RedisConnection,
+  ...sections: readonly string[]
+): Promise<ReadonlyMap<string, string> | undefined> {
+  const reply = await server.run(["INFO", ...sections]);
+  if (!(reply instanceof Uint8Array)) {
+    return undefined;
+  }
+  const lines = Buffer.from(reply)
+    .toString()
+    .matchAll(/^(\w+):(.*)$/gm);
+  return new Map(lines.map(([, name = "", value = ""]) => [name, value]));
+}
+
+interface Doubt {
+  readonly text: string;
+  readonly hint: string;
+}
+
+/** Reads a running server. A key may come twice. */
 export class RedisServerKeys {
   readonly #server: RedisConnection;
   readonly #name: string;
   readonly #interruption: AbortSignal;
   /** Follows the size of the values that have come. */
   #keysAtOnce = 1;
+  /** As the server has last counted them. */
+  #changes: string | undefined;
 
   constructor(server: RedisConnection, name: string, interruption: AbortSignal) {
     this.#server = server;
@@ -157,18 +174,36 @@ export class RedisServerKeys {
       : has(reply, "cluster_enabled:1");
   }
 
-  /** False also for a user who may not ask. */
-  async hasLostMaster(): Promise<boolean> {
-    return has(await this.#server.run(["INFO", "replication"]), "master_link_status:down");
+  /** Why the keys that were read since the last call may not be all, or not the newest. */
+  async doubt(): Promise<Doubt | undefined> {
+    // Redis before 7.0 takes one section at a time.
+    const replication = await informationOf(this.#server, "replication");
+    const persistence = await informationOf(this.#server, "persistence");
+    if (replication === undefined || persistence === undefined) {
+      const text = "does not let the user ask whether it is up to date and left unchanged";
+      return { text, hint: "give the user +info" };
+    }
+    if (replication.get("master_link_status") === "down") {
+      return { text: "is a replica without a link to its master", hint: "import from the master" };
+    }
+    const [before, changes] = [this.#changes, persistence.get("rdb_changes_since_last_save")];
+    this.#changes = changes;
+    // Saving sets it back.
+    return before === undefined || changes === before || changes === "0"
+      ? undefined
+      : {
+          text: "is written to while it is read",
+          hint: "stop its writers, or import the file of redis-cli --rdb, which is of one moment",
+        };
   }
 
-  /** None of a server from before 7.0. Without `onDenied`, lacking the right is a failure. */
-  async libraries(onDenied?: (text: string) => void): Promise<readonly RedisLibraryCode[]> {
+  /** None of a server from before 7.0. */
+  async libraries(onDenied: (text: string) => void): Promise<readonly RedisLibraryCode[]> {
     const reply = await this.#server.run(["FUNCTION", "DUMP"]);
     if (reply instanceof RedisRefusal && /^ERR unknown command/i.test(reply.text)) {
       return [];
     }
-    if (onDenied !== undefined && isDenied(reply)) {
+    if (isDenied(reply)) {
       onDenied(reply.text);
       return [];
     }
@@ -207,12 +242,6 @@ export class RedisServerKeys {
       ["TIME"],
       ...keys.map((key) => ["DUMP", key]),
     ]);
-    for (const [at, key] of keys.entries()) {
-      const dumped = replies[keys.length + 1 + at];
-      if (dumped instanceof RedisRefusal && dumped.text.startsWith(tooMuch)) {
-        replies[keys.length + 1 + at] = await this.#dumpInParts(databaseIndex, key);
-      }
-    }
     const bytes = totalLength(replies.filter((reply) => reply instanceof Uint8Array));
     const fitting = Math.ceil((keys.length * bytesAtOnceTarget) / Math.max(1, bytes));
     this.#keysAtOnce = Math.min(keysAtOnceMax, 2 * this.#keysAtOnce, fitting);
@@ -227,33 +256,6 @@ export class RedisServerKeys {
       const deadlineMs = leftMs < 0 ? 0 : Math.min(nowMs + leftMs, Number.MAX_SAFE_INTEGER);
       return [{ databaseIndex, key, deadlineMs, dumped: () => this.#bytes(dumped) }];
     });
-  }
-
-  /** For a string that a member does not give at once. Fails for any other value. */
-  async #dumpInParts(databaseIndex: number, key: Uint8Array): Promise<RedisReply> {
-    const length = await this.#server.run(["STRLEN", key]);
-    if (typeof length !== "number") {
-      throw new CommandError(
-        exitCodes.error,
-        `key ${visible(key)} of database ${databaseIndex} is too large to be read at once`,
-        "snapshot save takes keys of any size",
-      );
-    }
-    const text = new Uint8Array(length);
-    for (let start = 0; start < length; start += bytesAtOnceTarget) {
-      failIfInterrupted(this.#interruption);
-      const end = Math.min(length, start + bytesAtOnceTarget);
-      const part = this.#bytes(
-        await this.#server.run(["GETRANGE", key, String(start), String(end - 1)]),
-      );
-      if (part.length < end - start) {
-        // Deleted or replaced meanwhile.
-        return null;
-      }
-      text.set(part, start);
-    }
-    const { dumpOf, rdbValueBytes } = await import("../../redis/rdb/saved-file.ts");
-    return length === 0 ? null : dumpOf(rdbValueBytes({ type: "string", text }), stringDumpVersion);
   }
 
   /** Our own time for a user who may not ask for the server's. */

@@ -16,11 +16,24 @@ import type { Progress } from "../output/progress.ts";
 import { bytesOf } from "../terminal/raw-text.ts";
 import { exportJson } from "../transfer/json-export.ts";
 import { importJson, txnOpsDefault } from "../transfer/json-import.ts";
+import { etcdOnlyFlag, refuseOtherProtocols } from "../transfer/other-protocols.ts";
+import { connectToCluster } from "../transfer/redis-connection.ts";
 import { exportRedis } from "../transfer/redis-export.ts";
-import { countText, importRedis } from "../transfer/redis-import.ts";
+import { countText } from "../transfer/redis-import.ts";
+import { importRedis } from "../transfer/redis-import-sources.ts";
 import { hasRedisScheme } from "../transfer/redis-source.ts";
 
 type Write = (piece: string | Uint8Array) => Promise<void>;
+
+const redisFlags = [
+  boolFlag(
+    "allow-stale",
+    "Take the base of an append-only file, a replica without its master, or a server that is written to",
+  ),
+  boolFlag("allow-shard", "Take one node of a Redis Cluster, which has only some of the keys"),
+  boolFlag("allow-eviction", "Go on although the cluster evicts keys to make room"),
+  boolFlag("skip-unsupported", "Leave out values and libraries of Redis that cannot be imported"),
+];
 
 async function exportKeys(context: Context, argv: Arguments): Promise<void> {
   const [prefix = "", ...rest] = positionals(argv);
@@ -82,9 +95,19 @@ async function writeKeys(
 ): Promise<string> {
   const bytes = bytesOf(prefix);
   if (isSet(argv, "redis")) {
-    const { keys, libraries } = await exportRedis(context, bytes, progress, write);
-    return countText(keys, libraries);
+    using source = await connectToCluster(context.connection);
+    const interruption = context.io.interruption();
+    const exported = await exportRedis(source, bytes, { progress, interruption, write });
+    if (exported === undefined) {
+      throw new CommandError(
+        exitCodes.error,
+        "export --redis needs a member of Quorate 0.3.0 or later: others cannot give the keys of one moment",
+        "name an upgraded member with --endpoints; snapshot save works with every version",
+      );
+    }
+    return countText(exported.keys, exported.libraries);
   }
+  await refuseOtherProtocols(context, argv, prefix);
   return countText(await exportJson(context, bytes, wholeFlag(argv, "rev"), progress, write), 0);
 }
 
@@ -92,6 +115,10 @@ async function importKeys(context: Context, argv: Arguments): Promise<void> {
   const [given, ...rest] = positionals(argv);
   if (rest.length > 0) {
     throw new CommandError(exitCodes.badArguments, "import takes at most one argument: a file");
+  }
+  const ofRedis = redisFlags.find(({ name }) => argv[name] !== undefined);
+  if (ofRedis !== undefined && !isSet(argv, "redis")) {
+    throw new CommandError(exitCodes.badArguments, `--${ofRedis.name} needs --redis`);
   }
   try {
     if (isSet(argv, "redis")) {
@@ -116,7 +143,7 @@ export const transferVerbs: readonly Verb[] = [
   {
     name: "export",
     usage: "[prefix]",
-    doc: "Print keys as JSON lines, all at one revision, or those of Redis clients as Redis saves them",
+    doc: "Print the keys of one moment: as JSON lines, or those of Redis clients as Redis saves them",
     examples: [
       "export /app/ > app.jsonl",
       "export --output=all.jsonl",
@@ -133,6 +160,7 @@ export const transferVerbs: readonly Verb[] = [
         "File to write instead of standard output; it appears when it is complete",
       ),
       numberFlag("rev", "As of this revision"),
+      etcdOnlyFlag,
     ],
     run: exportKeys,
   },
@@ -155,7 +183,9 @@ export const transferVerbs: readonly Verb[] = [
       valueFlag("dest-prefix", "Prefix that replaces --prefix"),
       boolFlag("no-dest-prefix", "Remove --prefix from the keys"),
       boolFlag("skip-existing", "Do not change keys that exist"),
-      boolFlag("leases", "Grant leases with the ids and times of the export, and attach the keys"),
+      boolFlag("leases", "Grant leases for their whole time to live, not for what was left of it"),
+      boolFlag("no-leases", "Write keys without their leases, so that they never expire"),
+      ...redisFlags,
       boolFlag("dry-run", "Check the input and write nothing"),
       numberFlag("max-txn-ops", "Maximum number of keys in a transaction", {
         default: String(txnOpsDefault),

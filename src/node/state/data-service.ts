@@ -43,7 +43,7 @@ import type { PeerNetwork } from "../../peer/contract.ts";
 import type { DoorExchange } from "../peers/door-exchange.ts";
 import { forwardedCall } from "../peers/forwarding.ts";
 import type { DataUpkeep } from "../duties/data-upkeep.ts";
-import type { CommandKind, CommandResult, DataHandle, DataResult } from "../handle.ts";
+import type { CommandKind, CommandResult, DataHandle, DataResult, OpenRead } from "../handle.ts";
 import type { MemberCore } from "../loop/member-core.ts";
 import type { NodeMetrics } from "../node-metrics.ts";
 import type { DataLimits } from "./data-limits.ts";
@@ -210,6 +210,20 @@ export class DataService implements DataHandle {
     return this.#steppedReads.run(elementCount, () =>
       currentReads.read("data", () => machine.read(pin)),
     );
+  }
+
+  async openRead(
+    caller: Caller,
+    ranges: readonly KeyRange[],
+    stepsOf: (pinned: PinnedReader) => ReadSteps<void>,
+  ): Promise<OpenRead> {
+    const open = ({ auth, data }: ReplicatedState): OpenRead => {
+      permitRanges(auth, caller, ranges);
+      const pinned = data.pin();
+      return this.#steppedReads.open({ store: data, pinned, steps: stepsOf(pinned) });
+    };
+    const { currentReads, machine } = this.#core;
+    return currentReads.read("data", () => machine.read(open));
   }
 
   readonly #guard = <T>(work: () => T): T => {

@@ -4,6 +4,7 @@
 import { readTogetherFrom } from "../../apply/index.ts";
 import { type Clock, QuorateError } from "../../base/index.ts";
 import type { PinnedReader, ReadSteps, ValueStore } from "../../mvcc/contract.ts";
+import type { OpenRead } from "../handle.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 export interface SteppedReadsNode {
@@ -51,36 +52,60 @@ export class SteppedReads {
     return done;
   }
 
+  /** For a read whose steps are taken when its client asks. It waits for no other one. */
+  open(read: PinnedRead<void>): OpenRead {
+    let isClosed = false;
+    return {
+      step: async () => {
+        const outcome = await this.#step(read, () => isClosed);
+        return typeof outcome === "string" ? outcome : "done";
+      },
+      close: () => {
+        if (!isClosed) {
+          isClosed = true;
+          read.pinned.release();
+        }
+      },
+    };
+  }
+
   /** Undefined if a snapshot has replaced the store meanwhile. */
-  async #finish<T>({
-    store,
-    pinned,
-    steps,
-  }: PinnedRead<T>): Promise<{ readonly value: T } | undefined> {
+  async #finish<T>(read: PinnedRead<T>): Promise<{ readonly value: T } | undefined> {
     try {
       for (;;) {
-        await new Promise<void>((resolve) => this.#clock.soon(resolve));
-        if (this.#node.isStopped) {
-          throw new QuorateError("stopped");
-        }
-        const next = this.#guard(() => steps.next());
-        if (next.done === true) {
-          return next;
-        }
-        const step = next.value;
-        const isTaken = await this.#node.machine.read(({ data }) => {
-          if (data === store && step !== undefined) {
-            this.#guard(() => readTogetherFrom(data, pinned, step));
-          }
-          return data === store;
-        });
-        if (!isTaken) {
-          return undefined;
+        const outcome = await this.#step(read);
+        if (outcome !== "taken") {
+          return outcome === "lost" ? undefined : outcome;
         }
       }
     } finally {
-      pinned.release();
+      read.pinned.release();
     }
+  }
+
+  async #step<T>(
+    { store, pinned, steps }: PinnedRead<T>,
+    isReleased?: () => boolean,
+  ): Promise<"taken" | "lost" | { readonly value: T }> {
+    await new Promise<void>((resolve) => this.#clock.soon(resolve));
+    if (this.#node.isStopped) {
+      throw new QuorateError("stopped");
+    }
+    const next = this.#guard(() => steps.next());
+    if (next.done === true) {
+      return next;
+    }
+    const step = next.value;
+    return this.#node.machine.read(({ data }) => {
+      // Compaction may have freed the revision while this step waited for the disk.
+      if (data !== store || isReleased?.() === true) {
+        return "lost";
+      }
+      if (step !== undefined) {
+        this.#guard(() => readTogetherFrom(data, pinned, step));
+      }
+      return "taken";
+    });
   }
 }
 

@@ -29,7 +29,10 @@ import { dumpLongStream, storeStream, streamValue } from "./streams-dump.ts";
 
 type Args = readonly Uint8Array[];
 
-function valueOf({ database, keySpace }: CommandContext, key: Uint8Array): RdbValue | undefined {
+export function valueOf(
+  { database, keySpace }: Pick<CommandContext, "database" | "keySpace">,
+  key: Uint8Array,
+): RdbValue | undefined {
   const type = database.typeOf(key);
   switch (type) {
     case undefined:

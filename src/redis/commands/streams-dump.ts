@@ -29,11 +29,11 @@ import { type Stream, streamOf } from "./streams-access.ts";
 import { allPending, GroupPages } from "./streams-group-pages.ts";
 import { ReadCounter } from "./streams-reads.ts";
 
-function pendingValue(clock: ClockOffset, entry: PendingEntry): PendingEntry {
+export function pendingValue(clock: ClockOffset, entry: PendingEntry): PendingEntry {
   return { ...entry, deliveredMs: toUnixMs(clock, deliveredMsOf(entry)) };
 }
 
-function consumerValue(clock: ClockOffset, consumer: Consumer): Consumer {
+export function consumerValue(clock: ClockOffset, consumer: Consumer): Consumer {
   const { seenMs, activeMs } = consumer;
   return { ...consumer, seenMs: toUnixMs(clock, seenMs), activeMs: toUnixMs(clock, activeMs) };
 }

@@ -1,10 +1,10 @@
-// Writes a file as Redis saves it ("dump.rdb"), key by key. Redis 7.0 and later load it, and so
-// does `savedKeys`.
+// Writes a file as Redis saves it ("dump.rdb"), in pieces. Redis 7.0 and later load it, and so does
+// `savedKeys`.
 
-import { concatBytes, utf8, writeU64 } from "../../base/index.ts";
+import { concatBytes } from "../../base/index.ts";
+import { ByteWriter } from "../byte-writer.ts";
 import { Checksum } from "./checksum.ts";
-import { libraryBytes } from "./libraries.ts";
-import { lengthBytes, stringBytes } from "./strings.ts";
+import { lengthBytes } from "./strings.ts";
 
 /** That of Redis 7.0, so that it takes the file. Later ones do not mind newer kinds of values. */
 const head = "REDIS0010";
@@ -15,43 +15,67 @@ export interface WrittenKey {
   readonly key: Uint8Array;
   /** Milliseconds since 1970; 0 for none. */
   readonly deadlineMs: number;
-  /** Its kind and what follows, as `contentOfDump` gives it. */
-  readonly value: Uint8Array;
 }
 
-/** Each method returns the next bytes of the file. */
 export class SavedFileWriter {
   readonly #checksum = new Checksum();
+  #piece = new ByteWriter();
   #databaseIndex: number | undefined;
 
-  begin(libraries: readonly Uint8Array[]): Uint8Array {
-    return this.#sum([utf8(head), libraryBytes(libraries)]);
+  constructor() {
+    this.#piece.ascii(head);
   }
 
-  /** Keys of one database come together, and each comes once. */
-  key({ databaseIndex, key, deadlineMs, value }: WrittenKey): Uint8Array {
-    const parts: Uint8Array[] = [];
+  /** Written since the last `take`. */
+  get pieceBytes(): number {
+    return this.#piece.length;
+  }
+
+  /**
+   * `value` is its kind and what follows; `write` adds what it lacks. Keys of one database come
+   * together, and each comes once.
+   */
+  key({ databaseIndex, key, deadlineMs }: WrittenKey, value: Uint8Array): void {
+    const piece = this.#piece;
     if (databaseIndex !== this.#databaseIndex) {
       this.#databaseIndex = databaseIndex;
-      parts.push(Uint8Array.of(marks.database), lengthBytes(databaseIndex));
+      this.write(Uint8Array.of(marks.database), lengthBytes(databaseIndex));
     }
     if (deadlineMs !== 0) {
-      const deadline = new Uint8Array(8);
-      writeU64(deadline, 0, deadlineMs);
-      parts.push(Uint8Array.of(marks.deadlineMs), deadline.reverse());
+      piece.byte(marks.deadlineMs);
+      piece.signed(BigInt(deadlineMs));
     }
-    const [kind, content] = [value.subarray(0, 1), value.subarray(1)];
-    return this.#sum([...parts, kind, ...stringBytes(key), content]);
+    piece.bytes(value, 0, 1);
+    this.string(key, 0, key.length);
+    piece.bytes(value, 1);
   }
 
+  write(...parts: readonly Uint8Array[]): void {
+    for (const part of parts) {
+      this.#piece.bytes(part);
+    }
+  }
+
+  readonly string = (bytes: Uint8Array, start: number, end: number): void => {
+    this.#piece.bytes(lengthBytes(end - start));
+    this.#piece.bytes(bytes, start, end);
+  };
+
+  score(score: number): void {
+    this.#piece.float(score, 8, true);
+  }
+
+  /** The next piece of the file. */
+  take(): Uint8Array {
+    const { written } = this.#piece;
+    this.#piece = new ByteWriter();
+    this.#checksum.update(written);
+    return written;
+  }
+
+  /** The last one. */
   end(): Uint8Array {
-    const mark = this.#sum([Uint8Array.of(marks.end)]);
-    return concatBytes([mark, this.#checksum.bytes]);
-  }
-
-  #sum(parts: readonly Uint8Array[]): Uint8Array {
-    const bytes = concatBytes(parts);
-    this.#checksum.update(bytes);
-    return bytes;
+    this.#piece.byte(marks.end);
+    return concatBytes([this.take(), this.#checksum.bytes]);
   }
 }

@@ -16,7 +16,6 @@ import { readAnyLength, readString } from "./strings.ts";
 import { isKindOfVersion, isOfValkey, kinds, otherKinds } from "./value.ts";
 
 export { ByteReader, RdbFormatError } from "./byte-reader.ts";
-export { SavedFileWriter } from "./file-writer.ts";
 export { readLibraries } from "./libraries.ts";
 export {
   contentOfDump,
@@ -69,6 +68,8 @@ export interface SavedExtras {
   readonly libraries: (Uint8Array | undefined)[];
   /** Whether the writes that followed it are in other files. */
   isAppendOnlyBase?: boolean;
+  /** Whether one node of a Redis Cluster has saved it. Those before Redis 7.4 do not say. */
+  isOfShard?: boolean;
   /** Whether BLESS protects some keys from eviction. */
   hasBlessedKeys?: boolean;
 }
@@ -180,6 +181,7 @@ class SavedFile {
       case marks.sizes:
         return this.#skipLengths(2);
       case marks.slot:
+        this.#extras.isOfShard = true;
         return this.#skipLengths(3);
       case marks.idleTime:
         return this.#skipLengths(1);
@@ -205,6 +207,9 @@ class SavedFile {
     const [name = emptyBytes, value = emptyBytes] = [this.#string(), this.#string()];
     if (fromUtf8(name) === "aof-base") {
       this.#extras.isAppendOnlyBase = fromUtf8(value) === "1";
+    } else if (fromUtf8(name) === "slot-info") {
+      // Valkey has this in place of a mark.
+      this.#extras.isOfShard = true;
     }
   }
 

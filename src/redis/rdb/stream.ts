@@ -64,6 +64,8 @@ export interface RdbGroup extends GroupPosition {
   readonly consumers: readonly RdbConsumer[];
 }
 
+type GroupHead = Omit<RdbGroup, "pending" | "consumers">;
+
 export interface RdbStream {
   readonly type: "stream";
   readonly entries: Elements<StreamEntry>;
@@ -75,7 +77,7 @@ export interface RdbStream {
 
 const unknownCount = 2n ** 64n - 1n;
 const sixtyFourBits = 2n ** 64n - 1n;
-const nodeEntries = 100;
+export const nodeEntries = 100;
 const deletedFlag = 1n;
 const sameFieldsFlag = 2n;
 const outOfOrder = "the entries of a stream are out of order";
@@ -271,7 +273,7 @@ function checkGroups(groups: readonly RdbGroup[]): void {
   }
 }
 
-function idBytes(id: StreamId): Uint8Array {
+export function idBytes(id: StreamId): Uint8Array {
   const bytes = new Uint8Array(idSizeBytes);
   const view = new DataView(bytes.buffer);
   view.setBigUint64(0, timeOfId(id));
@@ -290,7 +292,7 @@ function timeBytes(timeMs: number): Uint8Array {
 }
 
 /** Entries keep their fields to themselves: the node has none to share. */
-function nodeBytes(entries: readonly StreamEntry[], featureLevel: number): Uint8Array[] {
+export function nodeBytes(entries: readonly StreamEntry[], featureLevel: number): Uint8Array[] {
   const [{ id: first }] = entries as [StreamEntry];
   const elements = entries.flatMap(({ id, fields }) => [
     0n,
@@ -304,6 +306,37 @@ function nodeBytes(entries: readonly StreamEntry[], featureLevel: number): Uint8
   return [...stringBytes(idBytes(first)), ...stringBytes(node)];
 }
 
+/** What follows the nodes. Redis from 8.10 on refuses a stream that has more than it ever got. */
+export function stateBytes(
+  { lastId, maxDeletedId, added }: StreamState,
+  count: number,
+  firstId: StreamId,
+  addedMin: number,
+): Uint8Array[] {
+  const ids = [lastId, firstId, maxDeletedId].flatMap(idAsLengths);
+  return [lengthBytes(count), ...ids, lengthBytes(Math.max(added, addedMin))];
+}
+
+/**
+ * A client can say that a group has read more entries than were ever added, for which Redis from
+ * 8.10 on refuses the whole file. Hence `readMax`.
+ */
+export function groupHeadBytes({ name, lastId, read }: GroupHead, readMax: number): Uint8Array[] {
+  const count = read === undefined ? unknownCount : BigInt(Math.min(read, readMax));
+  return [...stringBytes(name), ...idAsLengths(lastId), longBytes(count)];
+}
+
+export function pendingBytes({ id, deliveredMs, deliveries }: RdbPending): Uint8Array[] {
+  const count = deliveriesOf({ deliveries });
+  const countBytes = typeof count === "bigint" ? longBytes(count) : lengthBytes(count);
+  return [idBytes(id), timeBytes(deliveredMs), countBytes];
+}
+
+/** The ids of its pending entries follow. */
+export function consumerHeadBytes({ name, seenMs }: Consumer, pendingCount: number): Uint8Array[] {
+  return [...stringBytes(name), timeBytes(seenMs), lengthBytes(pendingCount)];
+}
+
 /** Writes a group. Its consumers are told apart by numbers. */
 export class RdbGroupWriter {
   readonly #pending = new ByteWriter();
@@ -312,12 +345,9 @@ export class RdbGroupWriter {
   #count = 0;
   #consumerCount = 0;
 
-  addPending({ id, deliveredMs, deliveries }: RdbPending): void {
+  addPending(entry: RdbPending): void {
     this.#count++;
-    this.#pending.bytes(idBytes(id));
-    this.#pending.signed(BigInt(deliveredMs));
-    const count = deliveriesOf({ deliveries });
-    this.#pending.bytes(typeof count === "bigint" ? longBytes(count) : lengthBytes(count));
+    pendingBytes(entry).forEach((part) => this.#pending.bytes(part));
   }
 
   addOwned(consumer: number, id: StreamId): void {
@@ -327,26 +357,18 @@ export class RdbGroupWriter {
   }
 
   /** Once its pending entries were added. */
-  readonly addConsumer = ({ name, number, seenMs }: Consumer): void => {
-    const ids = this.#owned.get(number)?.written ?? emptyBytes;
-    const parts = [...stringBytes(name), timeBytes(seenMs), lengthBytes(ids.length / idSizeBytes)];
+  readonly addConsumer = (consumer: Consumer): void => {
+    const ids = this.#owned.get(consumer.number)?.written ?? emptyBytes;
+    const parts = consumerHeadBytes(consumer, ids.length / idSizeBytes);
     parts.forEach((part) => this.#consumers.bytes(part));
     this.#consumers.bytes(ids);
     this.#consumerCount++;
   };
 
-  /**
-   * Its parts, once everything was added. A client can say that a group has read more entries than
-   * were ever added, for which Redis from 8.10 on refuses the whole file. Hence `readMax`.
-   */
-  end(
-    { name, lastId, read }: Omit<RdbGroup, "pending" | "consumers">,
-    readMax: number,
-  ): Uint8Array[] {
+  /** Its parts, once everything was added. */
+  end(head: GroupHead, readMax: number): Uint8Array[] {
     return [
-      ...stringBytes(name),
-      ...idAsLengths(lastId),
-      longBytes(read === undefined ? unknownCount : BigInt(Math.min(read, readMax))),
+      ...groupHeadBytes(head, readMax),
       lengthBytes(this.#count),
       this.#pending.written,
       lengthBytes(this.#consumerCount),
@@ -395,17 +417,13 @@ export class RdbStreamWriter {
     if (this.#entries.length > 0) {
       this.#endNode();
     }
-    // A restored dump may have claimed fewer than it had, which Redis from 8.10 on refuses.
+    // A restored dump may have claimed fewer than it had.
     const addedMin = this.#featureLevel >= portableDumpsLevel ? this.#count : 0;
     return [
       Uint8Array.of(streamKinds.withCounters),
       lengthBytes(Math.ceil(this.#count / nodeEntries)),
       this.#nodes.written,
-      lengthBytes(this.#count),
-      ...idAsLengths(state.lastId),
-      ...idAsLengths(this.#firstId),
-      ...idAsLengths(state.maxDeletedId),
-      lengthBytes(Math.max(state.added, addedMin)),
+      ...stateBytes(state, this.#count, this.#firstId, addedMin),
       lengthBytes(groups.length),
       ...groups.flat(),
     ];

@@ -7,6 +7,7 @@ import type { SessionCommand } from "./command.ts";
 import { commandCommand } from "./command-command.ts";
 import { connectionCommands } from "./connection-commands.ts";
 import { diagnosticCommands } from "./diagnostic-commands.ts";
+import { exportCommand } from "./export-command.ts";
 import { latencyCommand } from "./latency-command.ts";
 import { pubsubCommands } from "./pubsub-commands.ts";
 import { sentinelCommand } from "./sentinel-commands.ts";
@@ -22,6 +23,7 @@ export const sessionCommands: readonly SessionCommand[] = [
   aclCommand,
   slowlogCommand,
   latencyCommand,
+  exportCommand,
   ...diagnosticCommands,
   ...transactionCommands,
   ...pubsubCommands,

@@ -13,6 +13,7 @@ import { ErrorReply, mapReplyOf } from "../reply.ts";
 import { databasesMax } from "../../types/index.ts";
 import { passwordHashOf } from "./acl-modifiers.ts";
 import type { Answer, SessionCommand } from "./command.ts";
+import { endExport } from "./export-command.ts";
 import { parseClientName } from "./client-name.ts";
 import { defaultUser, type Session } from "./session.ts";
 import { redisVersion } from "./version.ts";
@@ -169,6 +170,7 @@ export const connectionCommands: readonly SessionCommand[] = [
     flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
     execute: (session) => {
       session.reset();
+      endExport(session);
       return "RESET";
     },
   },
