@@ -22,6 +22,8 @@ export interface PeerTls {
   clientOptions(host: string): ConnectionOptions;
   /** The same as plain data, without the check of the server's names. */
   plainClientOptions(host: string): ConnectionOptions;
+  /** A handshake has succeeded, in either direction. */
+  onSecured?(socket: TLSSocket): void;
   /** Why the member at the other end of an accepted socket is refused; undefined to let it in. */
   refusal(socket: TLSSocket): Promise<string | undefined>;
   /** A socket was refused, or its handshake failed. */
@@ -42,6 +44,7 @@ export function tlsTransport(tls: PeerTls): PeerTransport {
       const { host, port } = hostAndPort(url);
       const options = { ...tls.clientOptions(host), host, port, lookup: lookUpPeer };
       const socket = connect(options, onConnected);
+      socket.once("secureConnect", () => tls.onSecured?.(socket));
       socket.setNoDelay(true);
       socket.setKeepAlive(true);
       return socket;
@@ -121,6 +124,7 @@ class TlsListener {
       socket.destroy();
     };
     socket.on("error", onError);
+    this.#tls.onSecured?.(socket);
     this.#tls.refusal(socket).then(
       (reason) => {
         if (reason !== undefined) {

@@ -129,7 +129,10 @@ function hostsOf(
 export function toClientTls(credentials: TlsCredentials, logger: Logger): ClientTls {
   return {
     serverOptions: () => credentials.serverOptions(),
-    refusal: (socket) => credentials.refusal(socket),
+    refusal: (socket) => {
+      credentials.closeWhenRevoked(socket);
+      return credentials.refusal(socket);
+    },
     onRefused: refusalLog(logger, "rejected connection on client endpoint"),
   };
 }
@@ -144,6 +147,7 @@ export function peerTransport(
     serverOptions: () => credentials.serverOptions(),
     clientOptions: (host) => credentials.clientOptions(host),
     plainClientOptions: (host) => credentials.plainClientOptions(host),
+    onSecured: (socket) => credentials.closeWhenRevoked(socket),
     refusal: async (socket) => {
       const certificate = socket.getPeerX509Certificate();
       return certificate === undefined || skipAddressCheck

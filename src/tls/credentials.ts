@@ -20,9 +20,14 @@ import { filesOf, loadMaterial, type TlsMaterial } from "./material.ts";
 import { serialText } from "./revocation.ts";
 import type { TlsSettings } from "./settings.ts";
 
+const revocationCheckMs = 1_000;
+
 export class TlsCredentials {
   readonly #settings: TlsSettings;
   readonly #logger: Logger;
+  /** With the serial numbers in the chain of the other side. */
+  readonly #connections = new Map<TLSSocket, readonly string[]>();
+  #revocationTimer: NodeJS.Timeout | undefined;
   #material: TlsMaterial;
   #serverOptions: TlsOptions;
   /** Of the files that are in use, and of the last ones that could not be used. */
@@ -88,14 +93,14 @@ export class TlsCredentials {
     if (!this.requiresCertificate && !hasList) {
       return undefined;
     }
-    const certificate = socket.getPeerX509Certificate();
+    const certificate = certificateOf(socket);
     if (certificate === undefined) {
       return "no client certificate";
     }
     if (!socket.authorized) {
       return `client certificate not trusted: ${String(socket.authorizationError)}`;
     }
-    if (this.#isRevoked(chainOf(certificate))) {
+    if (this.#isRevoked(serialsOf(certificate))) {
       return `certificate serial ${certificate.serialNumber.toLowerCase()} revoked`;
     }
     const names = commonNames(certificate.toLegacyObject());
@@ -106,6 +111,33 @@ export class TlsCredentials {
       return `none of the allowed host names in the certificate`;
     }
     return undefined;
+  }
+
+  /** Closes a connection that was let in when the certificate of its other side is revoked. */
+  closeWhenRevoked(socket: TLSSocket): void {
+    const certificate = this.#settings.crlFile === "" ? undefined : certificateOf(socket);
+    if (certificate === undefined || socket.destroyed) {
+      return;
+    }
+    this.#connections.set(socket, serialsOf(certificate));
+    this.#revocationTimer ??= setInterval(() => this.#refresh(), revocationCheckMs).unref();
+    socket.once("close", () => {
+      this.#connections.delete(socket);
+      if (this.#connections.size === 0) {
+        clearInterval(this.#revocationTimer);
+        this.#revocationTimer = undefined;
+      }
+    });
+  }
+
+  #closeRevoked(): void {
+    for (const [socket, serials] of this.#connections) {
+      if (this.#isRevoked(serials)) {
+        const fields = { role: this.#settings.role, "remote-addr": socket.remoteAddress };
+        this.#logger.warn(fields, "closed a connection whose certificate is revoked");
+        socket.destroy();
+      }
+    }
   }
 
   #serverRefusal(name: string, certificate: PeerCertificate): Error | undefined {
@@ -126,9 +158,8 @@ export class TlsCredentials {
     return isNamed && isHost ? undefined : new Error("the server's certificate is not allowed");
   }
 
-  #isRevoked(chain: readonly X509Certificate[]): boolean {
-    const { revoked } = this.#material;
-    return revoked.size > 0 && chain.some((each) => revoked.has(serialText(each.serialNumber)));
+  #isRevoked(serials: readonly string[]): boolean {
+    return serials.some((serial) => this.#material.revoked.has(serial));
   }
 
   #refresh(): void {
@@ -147,6 +178,7 @@ export class TlsCredentials {
         "reloaded TLS certificates",
       );
       this.#warn();
+      this.#closeRevoked();
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       if (signature !== this.#failedSignature) {
@@ -188,7 +220,15 @@ function signatureOf(settings: TlsSettings): string {
     .join(" ");
 }
 
-function chainOf(leaf: X509Certificate): X509Certificate[] {
+const certificates = new WeakMap<TLSSocket, X509Certificate | undefined>();
+
+/** Node.js gives the issuers only the first time that it is asked. */
+function certificateOf(socket: TLSSocket): X509Certificate | undefined {
+  return certificates.getOrInsertComputed(socket, () => socket.getPeerX509Certificate());
+}
+
+/** Of a certificate and its issuers. */
+function serialsOf(leaf: X509Certificate): string[] {
   const chain = [leaf];
   for (let next = leaf.issuerCertificate; next !== undefined; next = next.issuerCertificate) {
     if (chain.some((each) => each.fingerprint256 === next?.fingerprint256)) {
@@ -196,7 +236,7 @@ function chainOf(leaf: X509Certificate): X509Certificate[] {
     }
     chain.push(next);
   }
-  return chain;
+  return chain.map((each) => serialText(each.serialNumber));
 }
 
 function commonNames(certificate: PeerCertificate): string[] {

@@ -1,6 +1,7 @@
 // The port of clients with certificates from files: who is let in, who is not and why, and files
 // that change while it serves.
 
+import { once } from "node:events";
 import fs, { chmodSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
 import { syncBuiltinESMExports } from "node:module";
@@ -149,6 +150,24 @@ describe("rules about client certificates", () => {
     expect(await call(harness, alice)).toMatch(/^code/);
     expect(await call(harness, ca.leaf("bob", { serial: 0x20 }))).toBe("hello");
     expect(log.with("certificate serial 1f revoked").length).toBeGreaterThan(0);
+  });
+
+  it("close the open connections of a certificate that is revoked, and no others", async () => {
+    const crlFile = folder.file("clients.crl", ca.revocationList([]));
+    const harness = await serve({ trustedCaFile: ca.caFile, crlFile });
+    const connectAs = async (serial: number): Promise<TLSSocket> => {
+      const { cert, key } = ca.leaf(`client${serial}`, { serial });
+      const socket = await open(harness, { cert, key });
+      socket.write("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
+      await once(socket, "data");
+      return socket;
+    };
+    const [alice, bob] = [await connectAs(0x1f), await connectAs(0x20)];
+    writeFileSync(crlFile, ca.revocationList([0x1f]));
+    await until(() => alice.destroyed);
+    expect(log.with("closed a connection whose certificate is revoked")).toHaveLength(1);
+    expect(bob.destroyed).toBe(false);
+    bob.destroy();
   });
 
   it("allow some host names", async () => {
