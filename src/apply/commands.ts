@@ -31,6 +31,7 @@ import {
   PasswordChange,
   PutRequest,
   RevisionBump,
+  SignOut,
   TokenIssue,
   TxnRequest,
   UserCreation,
@@ -279,6 +280,13 @@ export const commands: Definitions = {
         ? { kind: "token", revision: store.revision, token }
         : { kind: "error", code };
     },
+  },
+  signOut: {
+    ...authChange(37, "SignOut", SignOut, (auth, { tokenId }) => {
+      auth.signOut(tokenId);
+      return undefined;
+    }),
+    rights: (caller) => caller.login(),
   },
   /** With the password's hash, never with the password; so is `userChangePassword`. */
   userAdd: authChange(21, "AuthUserAdd", UserCreation, (auth, request) =>

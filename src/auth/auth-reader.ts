@@ -9,6 +9,8 @@ export interface AuthReader {
   readonly enabled: boolean;
   /** Rises with each change of users, roles or permissions; 1 at first. */
   readonly revision: number;
+  /** Tokens that were ended before their time, as the command `signOut` names them. */
+  readonly signedOut: ReadonlySet<string>;
   user(name: string): User | undefined;
   role(name: string): Role | undefined;
   userNames(): string[];

@@ -1,7 +1,7 @@
 // How users and roles are stored in the engine. Each has a record of its own, so a change writes
 // one small record.
 //
-//   "e"         whether authentication is on, and the auth revision (quoratepb.AuthRecord)
+//   "e"         whether authentication is on, the auth revision, sign-outs (quoratepb.AuthRecord)
 //   "r" name    a role (authpb.Role)
 //   "u" name    a user (authpb.User, then quoratepb.UserExtension)
 
@@ -25,6 +25,8 @@ export interface Role {
   /** Ascending by key and range end; no range stands twice. */
   readonly permissions: readonly Permission[];
 }
+
+type AuthState = Omit<AuthRecord, "signedOut"> & { readonly signedOut: Iterable<string> };
 
 export const authKey: Uint8Array = Uint8Array.of(0x65);
 const rolePrefix = 0x72;
@@ -70,8 +72,8 @@ export function encodeUser({ name, passwordHash, noPassword, roles, acl }: User)
   return concatBytes([user, UserExtension.encode({ acl })]);
 }
 
-export function encodeAuth(enabled: boolean, revision: number): Uint8Array {
-  return AuthRecord.encode({ enabled, revision });
+export function encodeAuth({ enabled, revision, signedOut }: AuthState): Uint8Array {
+  return AuthRecord.encode({ enabled, revision, signedOut: [...signedOut] });
 }
 
 /** What a record holds, never shown: it may be a password's hash. */

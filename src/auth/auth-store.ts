@@ -24,6 +24,7 @@ import { type Permissions, permissionsOf, rootRole, rootUser } from "./permissio
 import { SimpleTokens } from "./simple-tokens.ts";
 
 const authRevisionFirst = 1;
+const signedOutMax = 1_024;
 const everyKey: readonly Interval[] = [{ begin: emptyBytes, end: undefined }];
 
 /** Names in the order of their bytes, which is not that of JavaScript's strings. */
@@ -37,6 +38,7 @@ function sortedNames(names: Iterable<string>): string[] {
 export class AuthStore implements AuthReader {
   /** Not replicated as records: a member that starts anew knows none. */
   readonly tokens = new SimpleTokens();
+  readonly signedOut = new Set<string>();
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
   readonly #permissions = new Map<string, Permissions>();
@@ -219,6 +221,17 @@ export class AuthStore implements AuthReader {
     }
     this.tokens.issue(token, user);
     return undefined;
+  }
+
+  signOut(tokenId: string): void {
+    if (this.signedOut.size >= signedOutMax) {
+      // A new revision ends all signed tokens, so none of them need be remembered.
+      this.signedOut.clear();
+      this.#changed();
+    }
+    this.tokens.drop(tokenId);
+    this.signedOut.add(tokenId);
+    this.#dirty = true;
   }
 
   addUser(name: string, passwordHash: Uint8Array, noPassword: boolean): Refusal {
@@ -417,7 +430,8 @@ export class AuthStore implements AuthReader {
   /** Installs the value of `authKey`, if there is one. Throws CorruptionError, as the next two. */
   load(value: Uint8Array | undefined): void {
     if (value !== undefined) {
-      const { enabled, revision } = decodeAuth(value);
+      const { enabled, revision, signedOut } = decodeAuth(value);
+      signedOut.forEach((tokenId) => this.signedOut.add(tokenId));
       this.#enabled = enabled;
       this.#revision = revision;
     }
@@ -445,9 +459,7 @@ export class AuthStore implements AuthReader {
       return [];
     }
     this.#dirty = false;
-    const operations: BatchOperation[] = [
-      { kind: "put", key: authKey, value: encodeAuth(this.#enabled, this.#revision) },
-    ];
+    const operations: BatchOperation[] = [{ kind: "put", key: authKey, value: encodeAuth(this) }];
     for (const name of sortedNames(this.#dirtyRoles)) {
       const role = this.#roles.get(name);
       operations.push(written(roleKey(name), role && encodeRole(role)));

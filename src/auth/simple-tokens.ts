@@ -44,6 +44,10 @@ export class SimpleTokens {
     }
   }
 
+  drop(token: string): void {
+    this.#tokens.delete(token);
+  }
+
   dropUser(user: string): void {
     for (const [token, known] of this.#tokens) {
       if (known.user === user) {

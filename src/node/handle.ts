@@ -131,6 +131,8 @@ export type CallerWatchNotice =
 
 /** As WatchStreamSink. */
 export interface CallerWatchSink {
+  /** Whose the watches are by now, asked when access has changed. Throws for a void login. */
+  callerNow(): Caller;
   notify(notice: CallerWatchNotice): void;
   readonly writable: boolean;
 }
@@ -245,10 +247,10 @@ export interface DataHandle {
   /** Of what exists now. */
   readonly sizeInUseBytes: number;
   readonly limits: DataLimitsReader;
-  /** For the users of Redis' ACL; `body` is the encoded request. */
+  /** For what etcd's API has no call for; `body` is the encoded request. */
   changeUsers(
     caller: Caller,
-    kind: "aclChange" | "aclDeletion",
+    kind: "aclChange" | "aclDeletion" | "signOut",
     body: Uint8Array,
   ): Promise<CommandResult>;
   /** Changes settings for the whole cluster; only root and such users may. */
@@ -304,9 +306,18 @@ export interface DataLimitsReader {
   readonly bytesMax: number;
 }
 
+export interface AccessListeners {
+  /**
+   * Calls `listener` when users, roles or authentication itself have changed, or a token was signed
+   * out, and before the next command is applied. Returns what ends that.
+   */
+  follow(listener: () => void): () => void;
+}
+
 export interface NodeHandle {
   /** Users, roles and permissions as applied here now; cheap. */
   readonly auth: AuthReader;
+  readonly accessChanges: AccessListeners;
   /** Whose a simple token is, which lives on as it is used; undefined for none that is known. */
   userOfToken(token: string): string | undefined;
   /** As of now; made when asked for. */

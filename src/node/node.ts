@@ -16,6 +16,7 @@ import {
 import type { Caller, LeaseId, MemberId, MetricsRegistry, Revision } from "../base/index.ts";
 import { encodeOperation } from "../apply/index.ts";
 import type { RaftStatus } from "../raft/index.ts";
+import { AccessChanges } from "./state/access-changes.ts";
 import { makeBackup } from "./state/backup.ts";
 import { CatchUp } from "./loop/catch-up.ts";
 import { type ComparedStore, makeComparedStores } from "./duties/compared-stores.ts";
@@ -71,6 +72,7 @@ import { publishAttributes } from "./duties/publish.ts";
 import { CallerWatches } from "./state/caller-watches.ts";
 import type { DataService } from "./state/data-service.ts";
 import type { OpenedState } from "./state/replicated-state.ts";
+import { TokenUsers } from "./state/token-users.ts";
 import type { Scrubber } from "./duties/scrubber.ts";
 import type { SnapshotExchange } from "./peers/snapshot-exchange.ts";
 import type { SpaceWatch } from "./duties/space-watch.ts";
@@ -79,17 +81,15 @@ import { timed } from "./duties/work-metrics.ts";
 /** A removed member that nobody refuses stops after this many election timeouts. */
 const removedStayElections = 30;
 
-/** How long a simple token lives unused, milliseconds (etcd's --auth-token-ttl). */
-const authTokenTtlMsDefault = 300_000;
-
 export class QuorateNode implements NodeHandle {
   readonly #config: NodeConfig;
   readonly #devices: NodeDevices;
-  readonly #tokenTtlMs: number;
+  readonly #tokens: TokenUsers;
   readonly #onStopped: (error: unknown) => void;
   readonly #metrics: NodeMetrics;
   readonly #core: MemberCore;
   readonly data: DataService;
+  readonly accessChanges = new AccessChanges();
   readonly #catchUp: CatchUp;
   readonly #leadership: Leadership;
   readonly #leases: LeaseService;
@@ -125,7 +125,6 @@ export class QuorateNode implements NodeHandle {
   ) {
     this.#config = config;
     this.#devices = devices;
-    this.#tokenTtlMs = config.authTokenTtlMs ?? authTokenTtlMsDefault;
     this.#onStopped = onStopped;
     this.#ticker = this.#makeTicker();
     this.#metrics = makeMetrics(config, devices, registry, () => this.#core, this);
@@ -135,6 +134,7 @@ export class QuorateNode implements NodeHandle {
       snapshots: () => this.#snapshots,
       onRaftChange: (before, now) => this.#onRaftChange(before, now),
       onStateReplaced: () => this.#leases.stateReplaced(),
+      checkAccess: () => this.accessChanges.check(this.auth),
       onMembersChanged: () => this.#membership.followMembership(),
       onRemoved: () => this.#leave(),
       beforeCommands: (commands) => this.data.upkeep.beforeCommands(commands),
@@ -143,6 +143,7 @@ export class QuorateNode implements NodeHandle {
     });
     this.data = makeDataService(config, devices, this.#core, this.#metrics, this);
     this.#catchUp = new CatchUp(this.#core, devices.logger, () => this.#isOver);
+    this.#tokens = new TokenUsers(this.#core, this.#catchUp, devices.clock, config.authTokenTtlMs);
     this.#leadership = makeLeadership(config, devices, this.#core);
     this.#snapshots = makeSnapshotExchange(devices, this.#core, this.#fail);
     this.#hasher = new Hasher(
@@ -259,10 +260,7 @@ export class QuorateNode implements NodeHandle {
   }
 
   userOfToken(token: string): string | undefined {
-    const { tokens } = this.#core.machine.state.auth;
-    return this.#catchUp.isCurrent
-      ? tokens.use(token, this.#devices.clock.monotonicMs(), this.#tokenTtlMs)
-      : undefined;
+    return this.#tokens.userOf(token);
   }
 
   propose(
@@ -325,7 +323,7 @@ export class QuorateNode implements NodeHandle {
 
   openWatchStream(sink: CallerWatchSink): CallerWatchStream {
     this.#checkRunning();
-    return new CallerWatches(this, this.#core.machine.state.hub, sink, this.#catchUp);
+    return new CallerWatches(this, this.#core.machine.state.hub, sink);
   }
 
   leaseKeepAlive(id: LeaseId): Promise<number> {
@@ -454,7 +452,7 @@ export class QuorateNode implements NodeHandle {
 
   #housekeeping(nowMs: number): void {
     this.#core.expireWaiters(nowMs);
-    this.#core.machine.state.auth.tokens.expire(nowMs, this.#tokenTtlMs);
+    this.#tokens.expire(nowMs);
     this.#leases.tick();
     this.#core.pursueCompaction();
     this.#space.tick(nowMs);

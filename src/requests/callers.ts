@@ -4,10 +4,12 @@
 
 import { type Caller, nobody, QuorateError } from "../base/index.ts";
 import type { NodeHandle } from "../node/handle.ts";
+import { SignOut } from "../wire/index.ts";
 import type { Client } from "./client.ts";
 import type { JwtTokens } from "./jwt.ts";
 import { PasswordLogin } from "./password-login.ts";
-import { parseSimpleToken, type SimpleToken } from "./simple-token.ts";
+import { succeeded } from "./results.ts";
+import { digestOf, parseSimpleToken, type SimpleToken } from "./simple-token.ts";
 
 const parsedMax = 10_000;
 
@@ -42,19 +44,48 @@ export class Callers {
     return isNobody ? nobody : { user: name, authRevision: auth.revision };
   }
 
-  /** As `of`, but a token that was good once counts for as long as the user's password stays. */
+  /**
+   * As `of`, but a token that was good once outlives its time and changes of rights, since etcd's
+   * clients do not renew that of an open stream. It ends with its password, or by a sign-out.
+   */
   lasting(client: Client): () => Caller {
-    let { login } = client;
+    const { token } = client;
+    let login: PasswordLogin | undefined;
     return () => {
       const { auth } = this.#handle;
-      const caller = login !== undefined && auth.enabled ? login.callerNow(auth) : this.of(client);
-      const user = client.token === undefined ? undefined : auth.user(caller.user);
+      if (token === undefined || !auth.enabled) {
+        return this.of(client);
+      }
+      if (login !== undefined) {
+        this.#refuseSignedOut(token);
+        return login.callerNow(auth);
+      }
+      const caller = this.of(client);
+      const user = auth.user(caller.user);
       // A signed token may be newer than the users that this member knows.
-      if (user?.noPassword === false && caller.authRevision === auth.revision) {
-        login ??= new PasswordLogin(caller, user.passwordHash);
+      if (user !== undefined && caller.authRevision === auth.revision) {
+        login = new PasswordLogin(caller, user.passwordHash);
       }
       return caller;
     };
+  }
+
+  /** Makes the token of `caller` invalid on all members, and ends the streams that it has opened. */
+  async signOut(caller: Caller, token: string): Promise<void> {
+    const body = SignOut.encode({ tokenId: this.#idOf(token) });
+    succeeded(await this.#handle.data.changeUsers(caller, "signOut", body));
+  }
+
+  /** Without the signature, which can be written in several ways. */
+  #idOf(token: string): string {
+    return this.#parse(token)?.stored ?? digestOf(token.slice(0, token.lastIndexOf(".")));
+  }
+
+  #refuseSignedOut(token: string): void {
+    const { signedOut } = this.#handle.auth;
+    if (signedOut.size > 0 && signedOut.has(this.#idOf(token))) {
+      throw new QuorateError("invalidAuthToken");
+    }
   }
 
   /**
@@ -96,6 +127,7 @@ export class Callers {
       if (caller === undefined || this.#isAclUser(caller.user)) {
         throw new QuorateError("invalidAuthToken");
       }
+      this.#refuseSignedOut(token);
       // On keys this is checked again where they are read or written; here it covers the rest.
       if (caller.authRevision < revision) {
         throw new QuorateError("authOldRevision");

@@ -9,6 +9,7 @@ import {
   createPrivateKey,
   createPublicKey,
   type KeyObject,
+  randomUUID,
   sign,
   timingSafeEqual,
   verify,
@@ -108,7 +109,8 @@ export class JwtTokens {
     const exp = Math.floor((this.#wallMs() + this.#ttlMs) / 1000);
     const text = [
       { alg: this.#name, typ: "JWT" },
-      { exp, revision: authRevision, username: user },
+      // The id tells two logins of one second apart, for a sign-out.
+      { exp, jti: randomUUID(), revision: authRevision, username: user },
     ]
       .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
       .join(".");

@@ -21,7 +21,7 @@ export class PasswordLogin {
       const known = auth.user(user);
       const isSame =
         known !== undefined &&
-        !known.noPassword &&
+        known.acl === undefined &&
         equalBytes(known.passwordHash, this.#passwordHash);
       if (!isSame) {
         throw new QuorateError("invalidAuthToken");

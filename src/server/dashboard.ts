@@ -22,6 +22,7 @@ export function dashboardOptions(
     handle,
     isReadOnly: dashboard === "read-only",
     redis: new Inspection(new MemberData(handle, rng, clock)),
+    signOut: (caller, token) => requests.callers.signOut(caller, token),
     callerOf: async (client) => {
       requests.rates?.check(client, clock.monotonicMs());
       if (!handle.hasJoined || (handle.auth.enabled && requests.callers.isAhead(client))) {

@@ -41,6 +41,7 @@ import type {
   TxnOpResult,
   TxnResult,
 } from "../../src/node/handle.ts";
+import { AccessChanges } from "../../src/node/state/access-changes.ts";
 import { CallerWatches } from "../../src/node/state/caller-watches.ts";
 import { CallerKeys, permitKeys } from "../../src/node/state/state-reader.ts";
 import { WatchHub } from "../../src/watch/hub.ts";
@@ -120,6 +121,7 @@ export class FakeNode implements NodeHandle {
     };
   }
 
+  readonly accessChanges = new AccessChanges();
   isStalled = false;
   readonly hasJoined = true;
 
@@ -179,7 +181,7 @@ export class FakeNode implements NodeHandle {
   }
 
   openWatchStream(sink: CallerWatchSink): CallerWatchStream {
-    return new CallerWatches(this, this.#hub, sink, { isAuthOff: async () => !this.auth.enabled });
+    return new CallerWatches(this, this.#hub, sink);
   }
 
   /** Lets watchers that are behind catch up. */

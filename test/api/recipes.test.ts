@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { fromUtf8, noLease, toLeaseId, toRevision, utf8 } from "../../src/base/index.ts";
+import { fromUtf8, nobody, noLease, toLeaseId, toRevision, utf8 } from "../../src/base/index.ts";
 import {
   CampaignRequest,
   CampaignResponse,
@@ -66,7 +66,7 @@ async function steps(): Promise<void> {
 function stallNextWatch({ node }: World): void {
   const open = node.openWatchStream.bind(node);
   vi.spyOn(node, "openWatchStream").mockImplementationOnce(() =>
-    open({ writable: true, notify: () => {} }),
+    open({ writable: true, callerNow: () => nobody, notify: () => {} }),
   );
 }
 

@@ -354,8 +354,35 @@ describe.skipIf(!available(program, "--version"))("the dashboard", { timeout: 90
     await press("Sign in");
     await page.getByText("May change all keys").waitFor();
     expect(await page.evaluate("window.isOfAnn")).toBeUndefined();
+  });
+
+  it("shows no changes once the password is another", async () => {
+    const { token } = await call("auth/authenticate", { name: "root", password: "secret of root" });
+    await choose("Changes");
+    const change = { key: base64("vault"), value: base64("for root alone") };
+    await expect
+      .poll(async () => {
+        await call("kv/put", change, token as string);
+        return page.content();
+      })
+      .toContain("for root alone");
+    await call("auth/user/changepw", { name: "root", password: "another" }, token as string);
+    await page.getByLabel("Password").waitFor();
+    expect(await page.locator(".view:visible").count()).toBe(0);
+    expect(await page.content()).not.toContain("for root alone");
+  });
+
+  it("ends the token at a sign-out", async () => {
+    await page.getByLabel("User", { exact: true }).fill("root");
+    await page.getByLabel("Password").fill("another");
+    await press("Sign in");
+    await page.getByRole("button", { name: "Sign out root" }).waitFor();
+    const token = (await page.evaluate("sessionStorage.getItem('quorate-token')")) as string;
+    const range = { key: base64("vault") };
+    expect(await call("kv/range", range, token)).toMatchObject({ count: "1" });
     await press("Sign out root");
     await page.getByLabel("Password").waitFor();
+    expect(await call("kv/range", range, token)).toMatchObject({ code: 16 });
   });
 
   it("breaks no rule of its own policy", () => {

@@ -23,8 +23,9 @@ const redis = {
   keys: () => Promise.resolve({ keys: [], next: undefined }),
   value: () => Promise.resolve(undefined),
 };
+const signOut = (): Promise<void> => Promise.resolve();
 const data = new DashboardData(
-  { handle: node, callerOf: () => Promise.resolve(caller), redis, isReadOnly: false },
+  { handle: node, callerOf: () => Promise.resolve(caller), signOut, redis, isReadOnly: false },
   new MetricsRegistry(),
 );
 
@@ -141,7 +142,13 @@ it("leases are told without a leader too, but for the time that is left", async 
 
 it("a lock is held by its oldest key, whichever leases are looked at", async () => {
   const locked = new FakeNode();
-  const options = { handle: locked, callerOf: async () => nobody, redis, isReadOnly: false };
+  const options = {
+    handle: locked,
+    callerOf: async () => nobody,
+    signOut,
+    redis,
+    isReadOnly: false,
+  };
   const asked = new DashboardData(options, new MetricsRegistry());
   onTestFinished(() => asked.close());
   const put = async (key: string, lease: bigint, value = ""): Promise<void> => {
@@ -183,6 +190,7 @@ it("a page for reading alone offers no changes", async () => {
   const options = {
     handle: node,
     callerOf: () => Promise.resolve(nobody),
+    signOut,
     redis,
     isReadOnly: true,
   };

@@ -32,6 +32,7 @@ beforeAll(async () => {
     dashboard: {
       handle: world.node,
       callerOf: () => Promise.resolve(nobody),
+      signOut: () => Promise.resolve(),
       redis: new Inspection({ run: () => [] }),
       isReadOnly: false,
     },

@@ -1,4 +1,4 @@
-// A member that is cut off cannot know whether authentication has been enabled meanwhile.
+// A watch without a user ends when authentication is enabled, also on a member that hears late.
 
 import { expect, it } from "vitest";
 import { emptyBytes, must, nobody, system, utf8 } from "../../src/base/index.ts";
@@ -27,11 +27,11 @@ const hidingSecret: readonly (readonly [CommandKind, Uint8Array])[] = [
 ];
 
 it.each([
-  ["follower", "cut, enable, watch, heal", "denied"],
-  ["leader", "cut, enable, watch, heal", "denied"],
-  ["follower", "watch, cut, enable, heal", "events"],
-  ["follower", "cut, watch, heal, enable", "events"],
-] as const)("a watch on a %s: %s", async (role, order, outcome) => {
+  ["follower", "cut, enable, watch, heal"],
+  ["leader", "cut, enable, watch, heal"],
+  ["follower", "watch, cut, enable, heal"],
+  ["follower", "cut, watch, heal, enable"],
+] as const)("a watch on a %s: %s", async (role, order) => {
   const cluster = await VirtualCluster.start(3);
   const { members, network } = cluster.world;
   const member = cluster[role];
@@ -52,7 +52,11 @@ it.each([
     watch: () =>
       member.process?.run(() =>
         member.node
-          ?.openWatchStream({ writable: true, notify: ({ kind }) => void heard.push(kind) })
+          ?.openWatchStream({
+            writable: true,
+            callerNow: () => nobody,
+            notify: ({ kind }) => void heard.push(kind),
+          })
           .create(nobody, options),
       ),
   };
@@ -62,5 +66,5 @@ it.each([
     await cluster.run(10_000);
   }
   expect(member.node?.auth.enabled).toBe(true);
-  expect(heard).toEqual(["created", outcome]);
+  expect(heard).toEqual(["created", "denied"]);
 });

@@ -11,6 +11,7 @@ it.each([100, 250, 1_000])(
     let notices = 0;
     const stream = cluster.leader.node?.openWatchStream({
       writable: true,
+      callerNow: () => system,
       notify: ({ kind }) => void (notices += Number(kind === "progress")),
     });
     stream?.create(system, {

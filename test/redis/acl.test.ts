@@ -194,9 +194,6 @@ it("keeps connections while passwords are replaced, until the user is deleted", 
   expect(await client.send("GET rotated")).toBe("1");
   expect(await root.send(`ACL DELUSER ${name} ${name} nobody`)).toBe(1);
   await atLeader.closed;
-  await setUser(name, "on >new ~* +@all");
-  await catchUp();
-  expect(await client.send("GET rotated")).toMatch(/^NOAUTH/);
   await client.closed;
 });
 
@@ -260,5 +257,5 @@ it("does not lend the default user to a command from before authentication", asy
   await expect.poll(() => admin.send("INFO clients")).toContain("blocked_clients:1");
   await own.change("enable", {});
   await sendAll(admin, "CLIENT LIST;RPUSH secrets 1");
-  expect(String(await popped)).toMatch(/^NOPERM/);
+  expect(String(await popped)).toMatch(/^NOAUTH/);
 });

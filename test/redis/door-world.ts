@@ -6,6 +6,7 @@ import { AuthStore } from "../../src/auth/index.ts";
 import { type Caller, MetricsRegistry, silentLogger } from "../../src/base/index.ts";
 import type { NodeHandle } from "../../src/node/handle.ts";
 import { realClock } from "../../src/node/index.ts";
+import { AccessChanges } from "../../src/node/state/access-changes.ts";
 import {
   BufferedTotal,
   ClientPort,
@@ -23,6 +24,7 @@ const auth = new AuthStore();
 /** What the door asks of a member, where nobody needs to log in. */
 const member = {
   auth,
+  accessChanges: new AccessChanges(),
   data: noDataOf(memberId),
   standing: { leader: 1n },
   status: () => ({ memberId: 1n, leader: 1n, term: 3, applied: 9, safeFollowerCount: 1 }),

@@ -18,10 +18,9 @@ it("looks at no pattern for a write unless it is one for changes of keys", () =>
       return () => undefined;
     },
   } as Partial<DataAccess> as DataAccess;
-  const auth = { enabled: false, revision: 0 } as never;
   const subscriptions = new Subscriptions(
     data,
-    { auth, data: noDataOf(memberId) },
+    { data: noDataOf(memberId) },
     { eventClasses: undefined },
     realClock,
   );
@@ -71,7 +70,7 @@ function slowDeliveries() {
   };
   const subscriptions = new Subscriptions(
     { follow } as Partial<DataAccess> as DataAccess,
-    { auth: { enabled: false, revision: 0 } as never, data: noDataOf(memberId) },
+    { data: noDataOf(memberId) },
     { eventClasses: undefined },
     clock,
   );

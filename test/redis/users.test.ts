@@ -1,6 +1,5 @@
 // Quorate's users as those of Redis clients: logins, and what roles open to them.
 
-import { once } from "node:events";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
 import { RawClient, talk } from "./door-world.ts";
@@ -285,14 +284,13 @@ test("roles say which keys and channels a user has, and root alone sees other cl
   expect(lines.join(" ")).toBe(
     ":1 +OK +QUEUED +QUEUED -EXECABORT -NOPERM +OK +QUEUED +QUEUED *2 :2 :3",
   );
-  // Who loses the right to a channel is disconnected before the next message.
+  // Who loses the right to a channel is disconnected at once.
   await call("role/revoke", {
     role: "app",
     key: base64("redis-channel/app"),
     range_end: base64("redis-channel/apq"),
   });
-  await talk(connect(), [["AUTH root rootpass;PUBLISH app1 secret", `${greeting}+OK;:1;`]]);
-  await once(user.socket, "close");
+  await talk(connect(), [["AUTH root rootpass;PUBLISH app1 secret", `${greeting}+OK;:0;`]]);
   expect(await user.reads("<closed>")).toBe("<closed>");
 });
 

@@ -19,6 +19,7 @@ import { Membership } from "../../src/membership/index.ts";
 import type { CallerWatchNotice, NodeHandle, RangeQuery } from "../../src/node/handle.ts";
 import { foundingRecords, openState } from "../../src/node/index.ts";
 import type { ReplicatedState } from "../../src/node/state/replicated-state.ts";
+import { AccessChanges } from "../../src/node/state/access-changes.ts";
 import { CallerWatches } from "../../src/node/state/caller-watches.ts";
 import { StateReaders } from "../../src/node/state/state-reader.ts";
 import { encodeCommand } from "../../src/apply/index.ts";
@@ -166,8 +167,14 @@ describe("while authentication is on", () => {
 
   it("ends a watch when its user loses the right, before it hears of what came after", async () => {
     const notices: CallerWatchNotice[] = [];
-    const sink = { writable: true, notify: (notice: CallerWatchNotice) => notices.push(notice) };
-    const watches = new CallerWatches(state, state.hub, sink, { isAuthOff: async () => false });
+    const node = { auth: state.auth, accessChanges: new AccessChanges() };
+    const streamOf = (user: string): CallerWatches =>
+      new CallerWatches(node, state.hub, {
+        writable: true,
+        callerNow: () => callerOf(user),
+        notify: (notice) => void notices.push(notice),
+      });
+    const watches = streamOf("user");
     const options = {
       rangeEnd: emptyBytes,
       watchId: 0n,
@@ -181,10 +188,10 @@ describe("while authentication is on", () => {
     const secret = { ...options, key: utf8("secret") };
     expect(() => watches.create(callerOf("user"), secret)).toThrow("permission denied");
     watches.create(callerOf("user"), { ...options, key: utf8("open") });
-    watches.create(callerOf("root"), secret);
+    streamOf("root").create(callerOf("root"), { ...secret, watchId: 1n });
     put("open");
     state.auth.revokeRole("user", "reader");
-    put("open");
+    node.accessChanges.check(state.auth);
     put("open");
     put("secret");
     await Promise.resolve();

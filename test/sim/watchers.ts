@@ -2,7 +2,7 @@
 // with its member, and goes on elsewhere from where it was. Sometimes it is slow to take events.
 
 import { system, utf8 } from "../../src/base/index.ts";
-import type { Revision, Rng } from "../../src/base/index.ts";
+import type { Caller, Revision, Rng } from "../../src/base/index.ts";
 import type {
   CallerWatchNotice,
   CallerWatchSink,
@@ -20,6 +20,7 @@ class Session implements CallerWatchSink {
   readonly life: number;
   stream: CallerWatchStream | undefined;
   writable = true;
+  readonly callerNow = (): Caller => system;
   /** Events it takes before it is full. */
   #room = Number.POSITIVE_INFINITY;
   /** Events up to this revision had to wait until it took some again. */

@@ -10,6 +10,7 @@ import type { ReplyBytes, RpcError, StreamCall } from "../../src/grpc/index.ts";
 import { AuthStore } from "../../src/auth/index.ts";
 import { WatchHub } from "../../src/watch/hub.ts";
 import type { CallerWatchSink, NodeHandle } from "../../src/node/handle.ts";
+import { AccessChanges } from "../../src/node/state/access-changes.ts";
 import { CallerWatches } from "../../src/node/state/caller-watches.ts";
 import { Requests } from "../../src/requests/index.ts";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../src/wire/index.ts";
@@ -108,7 +109,7 @@ function setUp(buffered = { isAmple: true }) {
       ...standing,
     }),
     openWatchStream: (sink: CallerWatchSink) =>
-      new CallerWatches({ auth }, hub, sink, { isAuthOff: async () => !auth.enabled }),
+      new CallerWatches({ auth, accessChanges: new AccessChanges() }, hub, sink),
     auth,
   } as unknown as NodeHandle;
   const clock = { soon: (callback: () => void) => setImmediate(callback) } as unknown as Clock;

@@ -5,7 +5,7 @@
 // checked where the keys are read or written. Where this member's state may be too old to judge the
 // caller, the call first waits until it is current.
 
-import { noMember, nobody, permit, QuorateError } from "../../base/index.ts";
+import { type Caller, noMember, nobody, permit, QuorateError } from "../../base/index.ts";
 import type {
   CallContext,
   MethodHandler,
@@ -106,13 +106,30 @@ export class Gate {
     }
   }
 
-  #authorize({ access }: Rpc, call: CallContext): void {
-    if (access === "open" || access === "watch") {
-      return;
+  #authorize(rpc: Rpc, call: CallContext): void {
+    if (rpc.access !== "open" && rpc.access !== "watch") {
+      this.#permit(rpc, this.#api.callerOf(call));
     }
-    const caller = this.#api.callerOf(call);
+  }
+
+  #permit({ access }: Rpc, caller: Caller): void {
     const { auth } = this.#api.handle;
     permit(access === "root" ? auth.checkRoot(caller) : auth.checkLogin(caller));
+  }
+
+  /** Ends the stream when its caller may not make the call any more. */
+  #followAccess(rpc: Rpc, stream: GatedStream): void {
+    const callerNow = this.#api.lastingCallerOf(stream);
+    // Its token must be valid the first time.
+    callerNow();
+    const stop = this.#api.handle.accessChanges.follow(() => {
+      try {
+        this.#permit(rpc, callerNow());
+      } catch (error) {
+        stream.abort(toRpcError(error, this.#api.logger));
+      }
+    });
+    stream.onOver(stop);
   }
 
   #guardStream(rpc: Rpc, handle: StreamHandler): StreamHandler {
@@ -128,6 +145,10 @@ export class Gate {
       const go = (): void | Promise<void> => {
         try {
           this.#authorize(rpc, call);
+          // Watches, also those of recipes, end one by one (node/state/caller-watches.ts).
+          if ((rpc.access === "keys" || rpc.access === "root") && !stream.cancelled) {
+            this.#followAccess(rpc, stream);
+          }
         } catch (error) {
           fail(error);
           return undefined;

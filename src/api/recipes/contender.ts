@@ -95,7 +95,7 @@ export class Contender {
   async withdraw(): Promise<void> {
     const { key } = this;
     const targetUnion = { kind: "modRevision", value: this.#modRevision } as const;
-    await this.#recipes.txn({
+    await this.#recipes.txnAsSystem({
       compare: [Compare.create({ target: CompareTarget.MOD, key, targetUnion })],
       success: [deleteOp(key)],
     });

@@ -2,7 +2,13 @@
 // under the name is the leader's. Its create revision identifies the leadership in every later
 // step.
 
-import { isContenderKey, type Revision, toRevision } from "../../base/index.ts";
+import {
+  type ErrorCode,
+  QuorateError,
+  isContenderKey,
+  type Revision,
+  toRevision,
+} from "../../base/index.ts";
 import type { CallContext, ReplyBytes, Service, StreamCall } from "../../grpc/index.ts";
 import {
   CampaignRequest,
@@ -35,6 +41,7 @@ import {
 } from "./recipes.ts";
 
 const notLeader = "election: not leader";
+const deniedCodes = new Set<ErrorCode>(["userEmpty", "invalidAuthToken", "permissionDenied"]);
 
 export function electionService(api: ApiContext): Service {
   const election = (call: CallContext): Election => new Election(api, call);
@@ -89,8 +96,8 @@ class Election {
       }
       return revision;
     } catch (error) {
-      // A client that has gone must not come to lead.
-      if (signal.aborted) {
+      // A client that has gone, or has lost its rights, must not come to lead.
+      if (signal.aborted || (error instanceof QuorateError && deniedCodes.has(error.code))) {
         await contender.withdraw();
       }
       throw error;

@@ -15,6 +15,7 @@ import {
   isContenderKey,
   QuorateError,
   type Revision,
+  system,
   toRevision,
   utf8,
 } from "../../base/index.ts";
@@ -127,6 +128,12 @@ export class Recipes {
     return expectKind(await this.#propose("txn", TxnRequest.encode(request)), "txn");
   }
 
+  /** For cleaning up after a call, whose caller may have lost its rights. */
+  async txnAsSystem(partial: Partial<TxnRequest>): Promise<void> {
+    const encoded = TxnRequest.encode(TxnRequest.create(partial));
+    succeeded(await this.#api.handle.propose("txn", encoded, system));
+  }
+
   /** Deletes one key; resolves with the revision after it. */
   async delete(key: Uint8Array): Promise<Revision> {
     const encoded = DeleteRangeRequest.encode(DeleteRangeRequest.create({ key }));
@@ -217,6 +224,7 @@ export class Recipes {
         const onAbort = (): void => reject(cancelled());
         const stream = this.#api.handle.openWatchStream({
           writable: true,
+          callerNow: this.#caller,
           notify: (notice) => {
             if (notice.kind === "events") {
               const value = onEvents(notice.events, notice.revision);

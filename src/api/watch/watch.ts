@@ -10,6 +10,7 @@
 // After a client has half-closed the call, its watches continue until it cancels.
 
 import {
+  type Caller,
   copyBytes,
   emptyBytes,
   errorTable,
@@ -75,6 +76,7 @@ export function watchService(api: ApiContext): Service {
 }
 
 class WatchCall implements CallerWatchSink {
+  readonly callerNow: () => Caller;
   readonly #api: ApiContext;
   readonly #bodies: BodyEncoder;
   readonly #call: StreamCall;
@@ -98,6 +100,7 @@ class WatchCall implements CallerWatchSink {
     this.#bodies = bodies;
     this.#watches = watches;
     this.#call = call;
+    this.callerNow = api.lastingCallerOf(call);
     this.#stream = api.handle.openWatchStream(this);
   }
 
@@ -217,7 +220,9 @@ class WatchCall implements CallerWatchSink {
     }
     this.#creating = options;
     try {
-      this.#stream.create(this.#api.callerOf(this.#call), options);
+      // A new watch needs a token that is still valid.
+      this.#api.callerOf(this.#call);
+      this.#stream.create(this.callerNow(), options);
     } catch (error) {
       if (!(error instanceof QuorateError)) {
         throw error;

@@ -55,7 +55,7 @@ nav a[aria-current] { color: var(--text); border-color: var(--accent); }
 main { flex: 1; min-height: 0; display: flex; flex-direction: column; }
 .view { flex: 1; min-height: 0; }
 .scroll { overflow: auto; padding: 16px; }
-.loading main, .locked .view, .locked nav, .locked #problems { display: none; }
+.loading main, .locked .view, .locked nav, .locked #problems { display: none !important; }
 .stale main { opacity: 0.55; }
 .card { background: var(--panel); border: 1px solid var(--line); border-radius: 8px;
   padding: 12px 16px; margin-bottom: 12px; min-width: 0; }

@@ -311,7 +311,11 @@ async function restoreAuth(
     batch.push(named(roleRange.from, role.name, Role.encode({ ...role, keyPermission })));
   }
   if (revision > 0) {
-    batch.push({ kind: "put", key: authKey, value: AuthRecord.encode({ enabled, revision }) });
+    batch.push({
+      kind: "put",
+      key: authKey,
+      value: AuthRecord.encode({ enabled, revision, signedOut: [] }),
+    });
   }
   batch.forEach(({ key, value }) => hash.addPair(key, value));
   await engine.write(batch, { sync: false });

@@ -25,22 +25,6 @@ export class CatchUp {
     return this.#isCurrent;
   }
 
-  /**
-   * Whether authentication is off in a state that is current after this call. Asks until a quorum
-   * answers, and is false once the answer is not wanted any more.
-   */
-  async isAuthOff(isWanted: () => boolean): Promise<boolean> {
-    while (isWanted() && !this.#isOver()) {
-      try {
-        await this.#core.linearize();
-        return !this.#core.machine.state.auth.enabled;
-      } catch {
-        // It has timed out, or the member stops.
-      }
-    }
-    return false;
-  }
-
   begin(): void {
     void this.#core.proposer.pauseUntilCurrent();
     this.#done = this.#run();

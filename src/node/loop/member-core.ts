@@ -53,6 +53,7 @@ export interface MemberCoreHooks {
   /** Role, term or leader changed. */
   onRaftChange(before: RaftStatus, now: RaftStatus): void;
   onStateReplaced(): void;
+  checkAccess(): void;
   /** Called before this member gives commands to the core, its own or forwarded ones. */
   beforeCommands(commands: readonly Uint8Array[]): void;
   /** What a command on the data store has done, on every member. */
@@ -422,6 +423,8 @@ export class MemberCore {
     } else if (isOfDataStore(result)) {
       this.#hooks.onDataResult(result, isLate);
       this.#cooldown.noteCommand(nowMs - elapsedMs);
+    } else if (result.kind === "done" || result.kind === "aclDeletion") {
+      this.#hooks.checkAccess();
     }
   }
 
@@ -485,6 +488,7 @@ export class MemberCore {
     opened.state.hub.adopt(hub);
     this.checkpointer.resume(engine, meta);
     this.followMembership();
+    this.#hooks.checkAccess();
     this.#hooks.onStateReplaced();
     this.#hooks.onDataResult({ kind: "dataReplaced" });
     await this.#hooks.snapshots().discardUnwanted();

@@ -1,51 +1,36 @@
-// A client's stream of watches, each with its caller. A watch on keys that the caller may not read
-// is refused. If the caller loses that right later, the watch ends before it delivers any newer
-// event. (etcd checks only when a watch is created.)
+// A client's stream of watches. A watch on keys that the caller may not read is refused. If the
+// caller loses that right or its login later, the watch ends before it delivers any newer event.
+// (etcd checks only when a watch is created.)
 
-import { type Caller, isSystem, permit } from "../../base/index.ts";
-import type { AuthReader } from "../../auth/index.ts";
+import { type Caller, type ErrorCode, isSystem, permit, QuorateError } from "../../base/index.ts";
 import type { WatchHub } from "../../watch/index.ts";
 import type { WatchOptions, WatchStream, WatchStreamSink } from "../../watch/contract.ts";
-import type { CallerWatchNotice, CallerWatchSink, CallerWatchStream } from "../handle.ts";
+import type {
+  CallerWatchNotice,
+  CallerWatchSink,
+  CallerWatchStream,
+  NodeHandle,
+} from "../handle.ts";
 
-/** As in `CatchUp`. */
-interface CurrentState {
-  isAuthOff(isWanted: () => boolean): Promise<boolean>;
-}
-
-const neverChecked = -1;
-
-/**
- * A watch whose rights are checked. An anonymous one is checked until a quorum confirms that
- * authentication is off, since this member may have been down or cut off when it was enabled.
- */
-interface UsersWatch {
-  readonly user: string;
-  readonly options: WatchOptions;
-  /** The auth revision at which its user was last found permitted. */
-  authRevision: number;
-  isDenied: boolean;
-}
+type Node = Pick<NodeHandle, "auth" | "accessChanges">;
 
 export class CallerWatches implements CallerWatchStream, WatchStreamSink {
-  readonly #node: { readonly auth: AuthReader };
+  readonly #node: Node;
   readonly #sink: CallerWatchSink;
-  readonly #current: CurrentState;
   readonly #stream: WatchStream;
-  readonly #watches = new Map<bigint, UsersWatch>();
-  #creating: UsersWatch | undefined;
+  readonly #stopFollowing: () => void;
+  /** Without those of the system. */
+  readonly #watches = new Map<bigint, WatchOptions>();
+  #creating: WatchOptions | undefined;
+  /** Why the watch that is being cancelled may not go on. */
+  #denial: ErrorCode | undefined;
 
   /** `node` is asked for its users anew each time: a received state brings others. */
-  constructor(
-    node: { readonly auth: AuthReader },
-    hub: Pick<WatchHub, "openStream">,
-    sink: CallerWatchSink,
-    current: CurrentState,
-  ) {
-    this.#current = current;
+  constructor(node: Node, hub: Pick<WatchHub, "openStream">, sink: CallerWatchSink) {
     this.#node = node;
     this.#sink = sink;
     this.#stream = hub.openStream(this);
+    this.#stopFollowing = node.accessChanges.follow(() => this.#checkRights());
   }
 
   get writable(): boolean {
@@ -53,14 +38,8 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
   }
 
   create(caller: Caller, options: WatchOptions): void {
-    const { auth } = this.#node;
-    permit(auth.checkRead(caller, options.key, options.rangeEnd));
-    const { user } = caller;
-    const authRevision = user === "" ? neverChecked : auth.revision;
-    this.#creating =
-      user === "" && isSystem(caller)
-        ? undefined
-        : { user, options, authRevision, isDenied: false };
+    permit(this.#node.auth.checkRead(caller, options.key, options.rangeEnd));
+    this.#creating = isSystem(caller) ? undefined : options;
     this.#stream.create(options);
     this.#creating = undefined;
   }
@@ -78,63 +57,47 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
   }
 
   close(): void {
+    this.#stopFollowing();
     this.#watches.clear();
     this.#stream.close();
   }
 
   notify(notice: CallerWatchNotice): void {
-    if (notice.kind === "created") {
-      if (this.#creating !== undefined) {
-        this.#add(notice.watchId, this.#creating);
-      }
-    } else if (this.#watches.size > 0 && notice.kind !== "refused") {
-      if (!this.#mayHear(notice.kind, notice.watchId)) {
-        return;
-      }
+    if (notice.kind === "created" && this.#creating !== undefined) {
+      this.#watches.set(notice.watchId, this.#creating);
+    } else if (notice.kind === "canceled" || notice.kind === "compacted") {
+      this.#watches.delete(notice.watchId);
     }
-    this.#sink.notify(notice);
-  }
-
-  #add(watchId: bigint, watch: UsersWatch): void {
-    this.#watches.set(watchId, watch);
-    if (watch.user === "") {
-      void this.#confirm(watchId, watch);
+    if (this.#denial !== undefined && notice.kind === "canceled") {
+      this.#sink.notify({ kind: "denied", watchId: notice.watchId, code: this.#denial });
+    } else {
+      this.#sink.notify(notice);
     }
   }
 
-  async #confirm(watchId: bigint, watch: UsersWatch): Promise<void> {
-    const isOpen = (): boolean => this.#watches.get(watchId) === watch && !watch.isDenied;
-    if ((await this.#current.isAuthOff(isOpen)) && isOpen()) {
-      this.#watches.delete(watchId);
-    }
-  }
-
-  #mayHear(kind: CallerWatchNotice["kind"], watchId: bigint): boolean {
-    const watch = this.#watches.get(watchId);
-    if (watch === undefined) {
-      return true;
-    }
-    if (kind === "canceled" || kind === "compacted") {
-      this.#watches.delete(watchId);
-      return !watch.isDenied;
-    }
+  #checkRights(): void {
     const { auth } = this.#node;
-    if (!watch.isDenied && auth.enabled && watch.authRevision !== auth.revision) {
-      this.#check(auth, watchId, watch);
+    if (!auth.enabled || this.#watches.size === 0) {
+      return;
     }
-    return !watch.isDenied;
+    const caller = this.#callerOrRefusal();
+    for (const [watchId, { key, rangeEnd }] of this.#watches) {
+      this.#denial = typeof caller === "string" ? caller : auth.checkRead(caller, key, rangeEnd);
+      if (this.#denial !== undefined) {
+        this.#stream.cancel(watchId);
+      }
+    }
+    this.#denial = undefined;
   }
 
-  #check(auth: AuthReader, watchId: bigint, watch: UsersWatch): void {
-    const { revision } = auth;
-    const { key, rangeEnd } = watch.options;
-    watch.authRevision = revision;
-    const code = auth.checkRead({ user: watch.user, authRevision: revision }, key, rangeEnd);
-    if (code !== undefined) {
-      watch.isDenied = true;
-      this.#sink.notify({ kind: "denied", watchId, code });
-      // Not from inside of a notice.
-      queueMicrotask(() => this.#stream.cancel(watchId));
+  #callerOrRefusal(): Caller | ErrorCode {
+    try {
+      return this.#sink.callerNow();
+    } catch (error) {
+      if (error instanceof QuorateError) {
+        return error.code;
+      }
+      throw error;
     }
   }
 }

@@ -12,6 +12,7 @@ import {
 import type { AuthReader } from "../../auth/index.ts";
 import {
   aclUsersLevel,
+  release03Level,
   type Caller,
   type Clock,
   emptyBytes,
@@ -345,7 +346,8 @@ export class DataService implements DataHandle {
   }
 
   changeUsers(caller: Caller, kind: CommandKind, body: Uint8Array): Promise<CommandResult> {
-    return this.#parts.proposer.proposeOnData(kind, body, caller, aclUsersLevel);
+    const level = kind === "signOut" ? release03Level : aclUsersLevel;
+    return this.#parts.proposer.proposeOnData(kind, body, caller, level);
   }
 
   noteWrite(hash: number): void {

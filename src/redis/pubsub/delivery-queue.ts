@@ -19,8 +19,7 @@ interface Delivery {
 }
 
 export interface DeliveryHooks {
-  /** Around each run of steps. */
-  begin(): void;
+  /** After each run of steps. */
   end(): void;
   /** A step has thrown, and the rest of its delivery is lost. */
   onFault(error: unknown): void;
@@ -62,7 +61,6 @@ export class DeliveryQueue {
 
   #run(): void {
     const sinceMs = this.#clock.monotonicMs() - this.#spentMs;
-    this.#hooks.begin();
     while (this.#waiting.length > 0 && (this.#spentMs < sliceMs || this.#isFull)) {
       this.#step(this.#waiting.peek() as Delivery);
       this.#spentMs = this.#clock.monotonicMs() - sinceMs;

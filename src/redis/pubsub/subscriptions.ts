@@ -51,7 +51,7 @@ export class Subscriptions {
   readonly remote: RemoteSubscribers;
   readonly #news: SubscriberNews;
   readonly #data: DataAccess;
-  readonly #handle: Pick<NodeHandle, "auth" | "data">;
+  readonly #handle: Pick<NodeHandle, "data">;
   readonly #keyspaceEvents: KeyspaceEvents;
   /** By name, with a character for each byte. */
   readonly #audiences = {
@@ -68,11 +68,10 @@ export class Subscriptions {
   #memoryBytes = 0;
   #stopFollowing: (() => void) | undefined;
   /** Of users and roles, when subscribers were last checked; 0 while there are none. */
-  #checkedRevision = 0;
 
   constructor(
     data: DataAccess,
-    handle: Pick<NodeHandle, "auth" | "data">,
+    handle: Pick<NodeHandle, "data">,
     keyspaceEvents: KeyspaceEvents,
     clock: Pick<Clock, "after" | "monotonicMs" | "soon">,
   ) {
@@ -80,7 +79,6 @@ export class Subscriptions {
     this.#handle = handle;
     this.#keyspaceEvents = keyspaceEvents;
     this.#deliveries = new DeliveryQueue(clock, {
-      begin: () => this.checkRights(),
       end: () => this.#fanOut.flush(),
       onFault: (error) => {
         handle.data.noteFault("deliver", error);
@@ -255,29 +253,6 @@ export class Subscriptions {
     }
   }
 
-  /**
-   * Ends connections that may not hear any more what they have asked for, as Redis does. The one
-   * that is `asking` gets its answer first.
-   */
-  checkRights(asking?: Session): void {
-    const { enabled, revision } = this.#handle.auth;
-    // Turning authentication on does not raise the revision.
-    const current = enabled ? revision : -revision;
-    if (current === this.#checkedRevision) {
-      return;
-    }
-    this.#checkedRevision = current;
-    for (const kind of subscriptionKinds) {
-      for (const { name, sessions } of this.#audiences[kind].values()) {
-        for (const session of sessions) {
-          if (!session.mayHear(kind, name)) {
-            session.link[session === asking ? "end" : "drop"]();
-          }
-        }
-      }
-    }
-  }
-
   /** Subscribers rely on getting every message for as long as they stay connected. */
   disconnectAll(): void {
     for (const kind of subscriptionKinds) {
@@ -306,9 +281,7 @@ export class Subscriptions {
     if (isGap === true) {
       // What still waits is not made up for: they learn that they have missed something.
       this.disconnectAll();
-    } else if (told.length + messages.length === 0) {
-      this.checkRights();
-    } else {
+    } else if (told.length + messages.length > 0) {
       this.#deliveries.add(this.#stepsOf(told, messages, eventClasses), sizeOf(told, messages));
     }
   }

@@ -47,7 +47,7 @@ function checkOwner(result: CommandResult): void {
 }
 
 export async function setUser(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
-  const { requests, settings, subscriptions } = session.member;
+  const { requests, settings } = session.member;
   const { auth, data } = requests.handle;
   const name = parseName(args[0] as Uint8Array);
   const modifiers = parseModifiers(args.slice(1));
@@ -70,12 +70,11 @@ export async function setUser(session: Session, args: readonly Uint8Array[]): Pr
     throw modifierError(modifiers[result.at]?.typed ?? "", causes[result.reason]);
   }
   expectKind(result, "done");
-  subscriptions.checkRights(session);
   return "OK";
 }
 
 export async function deleteUsers(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
-  const { requests, sessions } = session.member;
+  const { requests } = session.member;
   const names = args.filter((name) => isUtf8(name)).map((name) => fromUtf8Exactly(name));
   if (names.includes(defaultUser)) {
     throw new ErrorReply("ERR The 'default' user cannot be removed");
@@ -84,10 +83,5 @@ export async function deleteUsers(session: Session, args: readonly Uint8Array[])
     requests.handle.data.changeUsers(caller, "aclDeletion", AclDeletion.encode({ names })),
   );
   checkOwner(result);
-  for (const other of sessions.values()) {
-    if (other.hasLostUser) {
-      other.link[other === session ? "end" : "drop"]();
-    }
-  }
   return expectKind(result, "aclDeletion").count;
 }

@@ -28,6 +28,7 @@ import { CommandTable } from "./command-table.ts";
 import { DatabaseSwaps } from "./database-swaps.ts";
 import { Denials } from "./denials.ts";
 import { FailoverNews } from "./failover-news.ts";
+import { endLostAccess } from "./lost-access.ts";
 import { Monitors } from "./monitors.ts";
 import { Outage } from "./outage.ts";
 import { Pause } from "./pause.ts";
@@ -166,6 +167,7 @@ export class RedisMember {
     this.outage = new Outage(requests.handle, clock, (refusal) => this.#sendListenersAway(refusal));
     this.failoverNews = new FailoverNews(requests.handle, clock);
     data.follow((happened) => this.#onHappened(happened));
+    requests.handle.accessChanges.follow(() => this.sessions.forEach(endLostAccess));
     this.applySettings();
   }
 

@@ -58,11 +58,7 @@ export class Monitors {
     const seconds = (clock.wallMs() / 1_000).toFixed(6);
     const line = `+${seconds} [${origin}] ${words.map(quoted).join(" ")}\r\n`;
     for (const monitor of this.#sessions) {
-      if (monitor.mayAdminister("monitor", [])) {
-        monitor.link.send(Buffer.from(line, "latin1"));
-      } else {
-        monitor.link.drop();
-      }
+      monitor.link.send(Buffer.from(line, "latin1"));
     }
   }
 }

@@ -194,6 +194,23 @@ export class Session {
     return auth.checkRead(this.caller, range.key, range.rangeEnd) === undefined;
   }
 
+  /** The patterns or ranges of the keys that it may read, as texts; "all" for any. */
+  get readableKeys(): readonly string[] | "all" {
+    const { auth } = this.member.requests.handle;
+    if (!this.isLoggedIn) {
+      return [];
+    }
+    const selectors = auth.user(this.#aclLogin()?.user ?? "")?.acl?.selectors;
+    if (selectors !== undefined) {
+      const patterns = selectors.flatMap(({ keys }) => keys);
+      return patterns.includes("~*") ? "all" : patterns;
+    }
+    const { caller } = this;
+    return auth.checkRoot(caller) === undefined
+      ? "all"
+      : auth.permitted(caller, "read").map(({ begin, end }) => `${begin.join()} ${end?.join()}`);
+  }
+
   get subscriptionCount(): number {
     return this.channels.size + this.patterns.size;
   }

@@ -64,6 +64,7 @@ export class TrackedClient {
   isRedirectBroken = false;
   readonly #session: Session;
   readonly #tracking: Tracking;
+  #readableKeys: Session["readableKeys"];
   #steps: Step[] = [];
   #next = 0;
   #isUnderWay = false;
@@ -81,7 +82,16 @@ export class TrackedClient {
     this.#session = session;
     this.#tracking = tracking;
     this.options = options;
+    this.#readableKeys = session.readableKeys;
     tracking.join(this);
+  }
+
+  /** Whether it may read less than at the last call: its cache could not be kept current then. */
+  hasLostKeys(): boolean {
+    const before = this.#readableKeys;
+    const now = this.#session.readableKeys;
+    this.#readableKeys = now;
+    return now !== "all" && (before === "all" || !new Set(before).isSubsetOf(new Set(now)));
   }
 
   addPrefix(prefix: string): void {

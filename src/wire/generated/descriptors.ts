@@ -856,6 +856,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 34, name: "acl_change", jsonName: "aclChange", property: "aclChange", type: "quoratepb.AclChange", repeated: false, oneof: "body" },
       { number: 35, name: "acl_deletion", jsonName: "aclDeletion", property: "aclDeletion", type: "quoratepb.AclDeletion", repeated: false, oneof: "body" },
       { number: 36, name: "revision_bump", jsonName: "revisionBump", property: "revisionBump", type: "quoratepb.RevisionBump", repeated: false, oneof: "body" },
+      { number: 37, name: "sign_out", jsonName: "signOut", property: "signOut", type: "quoratepb.SignOut", repeated: false, oneof: "body" },
     ],
   },
   "quoratepb.DataMaintenance": {
@@ -1106,6 +1107,12 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 3, name: "auth_revision", jsonName: "authRevision", property: "authRevision", type: "uint64", repeated: false, asNumber: true },
     ],
   },
+  "quoratepb.SignOut": {
+    module: "storage",
+    fields: [
+      { number: 1, name: "token_id", jsonName: "tokenId", property: "tokenId", type: "string", repeated: false },
+    ],
+  },
   "quoratepb.UserCreation": {
     module: "storage",
     fields: [
@@ -1172,6 +1179,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
     fields: [
       { number: 1, name: "enabled", jsonName: "enabled", property: "enabled", type: "bool", repeated: false },
       { number: 2, name: "revision", jsonName: "revision", property: "revision", type: "uint64", repeated: false, asNumber: true },
+      { number: 3, name: "signed_out", jsonName: "signedOut", property: "signedOut", type: "string", repeated: true },
     ],
   },
   "quoratepb.ConfChange": {

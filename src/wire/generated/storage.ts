@@ -43,6 +43,7 @@ export interface Command {
     | { readonly kind: "aclChange"; readonly value: AclChange }
     | { readonly kind: "aclDeletion"; readonly value: AclDeletion }
     | { readonly kind: "revisionBump"; readonly value: RevisionBump }
+    | { readonly kind: "signOut"; readonly value: SignOut }
     | undefined;
 }
 
@@ -84,6 +85,7 @@ const commandFields: KnownFields = {
     34: "AclChange",
     35: "AclDeletion",
     36: "RevisionBump",
+    37: "SignOut",
   },
 };
 
@@ -105,6 +107,12 @@ export const Command = {
     return sharedWriter.finish();
   },
   encodeTo(message: Command, writer: Writer): void {
+    if (message.body?.kind === "signOut") {
+      const mark = writer.mark();
+      SignOut.encodeTo(message.body.value, writer);
+      writer.lengthSince(mark);
+      writer.tag(298);
+    }
     if (message.body?.kind === "revisionBump") {
       const mark = writer.mark();
       RevisionBump.encodeTo(message.body.value, writer);
@@ -508,6 +516,12 @@ export const Command = {
         case 290: {
           const outer = reader.enter();
           body = { kind: "revisionBump", value: RevisionBump.decodeFrom(reader) };
+          reader.leave(outer);
+          break;
+        }
+        case 298: {
+          const outer = reader.enter();
+          body = { kind: "signOut", value: SignOut.decodeFrom(reader) };
           reader.leave(outer);
           break;
         }
@@ -2906,6 +2920,55 @@ export const TokenIssue = {
   },
 };
 
+/** quoratepb.SignOut */
+export interface SignOut {
+  readonly tokenId: string;
+}
+
+const signOutFields: KnownFields = {
+  message: "SignOut",
+  names: {
+    1: "TokenId",
+  },
+};
+
+export const SignOut = {
+  create(partial: Partial<SignOut> = {}): SignOut {
+    return {
+      tokenId: partial.tokenId ?? "",
+    };
+  },
+  encode(message: SignOut): Uint8Array {
+    sharedWriter.begin();
+    SignOut.encodeTo(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  encodeTo(message: SignOut, writer: Writer): void {
+    if (message.tokenId.length > 0) {
+      writer.string(message.tokenId);
+      writer.tag(10);
+    }
+  },
+  /** Throws DecodeError. Bytes in the result are views into `bytes`. */
+  decode(bytes: Uint8Array): SignOut {
+    return SignOut.decodeFrom(sharedReader.begin(bytes));
+  },
+  decodeFrom(reader: Reader): SignOut {
+    let tokenId: SignOut["tokenId"] = "";
+    while (reader.offset < reader.limit) {
+      const tag = reader.tag();
+      switch (tag) {
+        case 10:
+          tokenId = reader.string();
+          break;
+        default:
+          reader.unknown(tag, signOutFields);
+      }
+    }
+    return { tokenId };
+  },
+};
+
 /** quoratepb.UserCreation */
 export interface UserCreation {
   readonly name: string;
@@ -3460,6 +3523,7 @@ export const AclDeletion = {
 export interface AuthRecord {
   readonly enabled: boolean;
   readonly revision: number;
+  readonly signedOut: readonly string[];
 }
 
 const authRecordFields: KnownFields = {
@@ -3467,6 +3531,7 @@ const authRecordFields: KnownFields = {
   names: {
     1: "Enabled",
     2: "Revision",
+    3: "SignedOut",
   },
 };
 
@@ -3475,6 +3540,7 @@ export const AuthRecord = {
     return {
       enabled: partial.enabled ?? false,
       revision: partial.revision ?? 0,
+      signedOut: partial.signedOut ?? [],
     };
   },
   encode(message: AuthRecord): Uint8Array {
@@ -3483,6 +3549,10 @@ export const AuthRecord = {
     return sharedWriter.finish();
   },
   encodeTo(message: AuthRecord, writer: Writer): void {
+    for (let i = message.signedOut.length - 1; i >= 0; i--) {
+      writer.string(message.signedOut[i] as string);
+      writer.tag(26);
+    }
     if (message.revision !== 0) {
       writer.uint64(message.revision);
       writer.tag(16);
@@ -3499,6 +3569,7 @@ export const AuthRecord = {
   decodeFrom(reader: Reader): AuthRecord {
     let enabled: AuthRecord["enabled"] = false;
     let revision: AuthRecord["revision"] = 0;
+    const signedOut: string[] = [];
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -3508,11 +3579,14 @@ export const AuthRecord = {
         case 16:
           revision = reader.uint64();
           break;
+        case 26:
+          signedOut.push(reader.string());
+          break;
         default:
           reader.unknown(tag, authRecordFields);
       }
     }
-    return { enabled, revision };
+    return { enabled, revision, signedOut };
   },
 };
 

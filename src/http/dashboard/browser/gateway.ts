@@ -18,7 +18,9 @@ export class GatewayError extends Error {
 
   /** Whether signing in, or doing so anew, is the way on. */
   get wantsSignIn(): boolean {
-    return this.code === unauthenticated || /user name is empty/.test(this.message);
+    return (
+      this.code === unauthenticated || /user name is empty|auth store is old/.test(this.message)
+    );
   }
 }
 
@@ -94,13 +96,20 @@ export class Gateway {
   }
 
   async signIn(name: string, password: string): Promise<void> {
-    this.signOut();
+    this.forgetToken();
     const { token } = await this.call<{ token?: string }>("auth/authenticate", { name, password });
     this.#token = token;
     sessionStorage.setItem(tokenName, token ?? "");
   }
 
-  signOut(): void {
+  /** Has the members end the token. It is forgotten here even if that fails. */
+  async signOut(): Promise<void> {
+    const ended = this.ask("sign-out");
+    this.forgetToken();
+    await ended;
+  }
+
+  forgetToken(): void {
     this.#token = undefined;
     sessionStorage.removeItem(tokenName);
   }

@@ -21,7 +21,7 @@ const pollIntervalMs = 2_000;
 const gateway = new Gateway();
 const watch = new ClusterWatch(gateway);
 const rights = new Rights(gateway);
-const signIn = new SignIn(gateway, welcome);
+const signIn = new SignIn(gateway, welcome, () => views.lock());
 const views = new Views(
   new Map<string, View>([
     ["keys", new KeysView(gateway, rights)],
@@ -46,7 +46,12 @@ function nowMs(): number {
 /** Asks, and shows the answers. */
 async function refresh(): Promise<void> {
   try {
-    if ((await rights.load()) || !isStarted) {
+    const hasChanged = await rights.load();
+    // Another request may have been refused meanwhile.
+    if (signIn.isWanted) {
+      return;
+    }
+    if (hasChanged || !isStarted) {
       isStarted = true;
       signIn.welcome(rights.user);
       document.body.className = "";

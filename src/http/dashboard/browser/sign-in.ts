@@ -1,26 +1,24 @@
 // The sign-in form, shown while the cluster requires a user.
 
 import { found, show } from "./dom.ts";
-import { failureText, type Gateway } from "./gateway.ts";
+import { failureText, type Gateway, GatewayError } from "./gateway.ts";
 
 export class SignIn {
   readonly #gateway: Gateway;
+  readonly #onAsked: () => void;
   readonly #form = found("sign-in") as HTMLFormElement;
   readonly #state = found("sign-in-state");
   readonly #signOut = found("sign-out") as HTMLButtonElement;
 
-  /** `onSignedIn` is called each time that somebody has signed in. */
-  constructor(gateway: Gateway, onSignedIn: (user: string) => void) {
+  /** `onSignedIn` is called each time that somebody has signed in, `onAsked` before. */
+  constructor(gateway: Gateway, onSignedIn: (user: string) => void, onAsked: () => void) {
     this.#gateway = gateway;
+    this.#onAsked = onAsked;
     this.#form.addEventListener("submit", (event) => {
       event.preventDefault();
       void this.#enter(onSignedIn);
     });
-    // The page then forgets the token and all that it showed.
-    this.#signOut.addEventListener("click", () => {
-      gateway.signOut();
-      location.reload();
-    });
+    this.#signOut.addEventListener("click", () => void this.#leave());
   }
 
   /** Whether nothing can be asked until somebody signs in. */
@@ -30,7 +28,8 @@ export class SignIn {
 
   /** Shows the form; whoever had signed in must do so anew. */
   ask(): void {
-    this.#gateway.signOut();
+    this.#gateway.forgetToken();
+    this.#onAsked();
     document.body.className = "locked";
     this.#signOut.hidden = true;
     this.#form.hidden = false;
@@ -42,6 +41,21 @@ export class SignIn {
   welcome(user: string): void {
     this.#signOut.hidden = user === "";
     show(this.#signOut, `Sign out ${user}`);
+  }
+
+  async #leave(): Promise<void> {
+    try {
+      await this.#gateway.signOut();
+    } catch (error) {
+      if (!(error instanceof GatewayError && error.wantsSignIn)) {
+        this.ask();
+        show(this.#state, `The token stays valid until it expires. ${failureText(error)}`);
+        return;
+      }
+    }
+    this.ask();
+    // The page then forgets all that it showed.
+    location.reload();
   }
 
   async #enter(onSignedIn: (user: string) => void): Promise<void> {

@@ -9,6 +9,8 @@ export interface View {
   refresh(revision: string): Promise<void>;
   /** Another view is shown. */
   stop?(): void;
+  /** The login has ended: drops what `start` would not replace. */
+  clear?(): void;
 }
 
 export class Views {
@@ -20,7 +22,11 @@ export class Views {
   constructor(views: ReadonlyMap<string, View>, onFailure: (error: unknown) => void) {
     this.#views = views;
     this.#onFailure = onFailure;
-    window.addEventListener("hashchange", () => this.#choose());
+    window.addEventListener("hashchange", () => {
+      if (this.#chosen !== undefined) {
+        this.#choose();
+      }
+    });
   }
 
   /** Shows the view of the address anew. */
@@ -28,6 +34,13 @@ export class Views {
     this.#chosen?.stop?.();
     this.#chosen = undefined;
     this.#choose();
+  }
+
+  /** No view runs until `start`. */
+  lock(): void {
+    this.#chosen?.stop?.();
+    this.#chosen = undefined;
+    this.#views.forEach((view) => view.clear?.());
   }
 
   async refresh(revision: string): Promise<void> {

@@ -1,8 +1,8 @@
 // data: what the page asks for beyond the JSON gateway: POST /dashboard/data/..., JSON in and out.
 //
 // These are reads that would otherwise take many requests. They run with the rights of the user
-// whose token comes with the request, as calls of the gateway do, and change nothing. They serve
-// the page alone and may change with it.
+// whose token comes with the request, as calls of the gateway do, and change nothing but that
+// token, by a sign-out. They serve the page alone and may change with it.
 
 import {
   type Caller,
@@ -34,12 +34,13 @@ export interface DashboardOptions {
     readonly address: string;
     readonly token?: string;
   }) => Promise<Caller>;
+  readonly signOut: (caller: Caller, token: string) => Promise<void>;
   readonly redis: RedisData;
   /** Whether the page offers no changes. */
   readonly isReadOnly: boolean;
 }
 
-type Answer = (request: PageRequest, caller: Caller) => object | Promise<object>;
+type Answer = (request: PageRequest, caller: Caller, token?: string) => object | Promise<object>;
 
 const pathPrefix = "/dashboard/data/";
 
@@ -64,6 +65,7 @@ export class DashboardData {
       ["redis-keys", (request, caller) => redisKeys(redis, request, caller)],
       ["redis-value", (request, caller) => redisValue(redis, request, caller)],
       ["hour", (request, caller) => this.#hour(request, caller)],
+      ["sign-out", (_, caller, token) => this.#signOut(caller, token)],
       ["timeline", (_, caller) => this.#happenings(caller)],
     ]);
   }
@@ -72,6 +74,13 @@ export class DashboardData {
   close(): void {
     this.#recorder.close();
     this.#timeline.close();
+  }
+
+  async #signOut(caller: Caller, token: string | undefined): Promise<object> {
+    if (caller.user !== "" && token !== undefined) {
+      await this.#options.signOut(caller, token);
+    }
+    return {};
   }
 
   #hour(request: PageRequest, caller: Caller): Hour {
@@ -102,7 +111,7 @@ export class DashboardData {
         address: request.peer.address,
         ...(token === undefined ? {} : { token }),
       });
-      return jsonReply(await answer(new PageRequest(request.body), caller));
+      return jsonReply(await answer(new PageRequest(request.body), caller, token));
     } catch (error) {
       if (error instanceof MalformedError) {
         return failure(400, grpcStatus.invalidArgument, error.message);

@@ -26,6 +26,8 @@ export class ChangesView implements View {
   #showing: ReturnType<typeof setTimeout> | undefined;
   /** Changes since the user paused the list; undefined while it runs. */
   #missed: number | undefined;
+  /** Changes have come while the page was hidden. */
+  #hasUnshown = false;
 
   /** `onOpen` shows a key, in base64. */
   constructor(gateway: Gateway, rights: Rights, onOpen: (key: string) => void) {
@@ -58,11 +60,19 @@ export class ChangesView implements View {
   }
 
   async refresh(): Promise<void> {
-    // The feed tells by itself.
+    if (this.#hasUnshown) {
+      this.#show();
+    }
   }
 
   stop(): void {
+    clearTimeout(this.#typing);
     this.#feed?.abort();
+  }
+
+  clear(): void {
+    this.#changes = [];
+    this.#show();
   }
 
   #follow(): void {
@@ -100,12 +110,17 @@ export class ChangesView implements View {
       this.#missed += changes.length;
     }
     this.#changes = [...changes.toReversed(), ...this.#changes].slice(0, keptChanges);
-    this.#showing ??= setTimeout(() => this.#show(), showEveryMs);
+    // A watch outlives its token, and a hidden page does not ask whether that is still valid.
+    this.#hasUnshown ||= document.hidden;
+    if (!this.#hasUnshown) {
+      this.#showing ??= setTimeout(() => this.#show(), showEveryMs);
+    }
   }
 
   #show(): void {
     clearTimeout(this.#showing);
     this.#showing = undefined;
+    this.#hasUnshown = false;
     const missed = this.#missed;
     show(
       this.#pauseButton,

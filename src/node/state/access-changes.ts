@@ -1,0 +1,25 @@
+// Tells whatever outlasts a request (watches, streams, subscriptions) that it must check its
+// client's rights again.
+
+import type { AuthReader } from "../../auth/index.ts";
+import type { AccessListeners } from "../handle.ts";
+
+export class AccessChanges implements AccessListeners {
+  readonly #listeners = new Set<() => void>();
+  #checked = "";
+
+  follow(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** To be called whenever `auth` may have changed. */
+  check({ enabled, revision, signedOut }: AuthReader): void {
+    // Neither enabling authentication nor a sign-out raises the revision.
+    const state = `${enabled} ${revision} ${signedOut.size}`;
+    if (state !== this.#checked) {
+      this.#checked = state;
+      this.#listeners.forEach((listener) => listener());
+    }
+  }
+}
