@@ -36,6 +36,7 @@ export type * from "./handle.ts";
 export { deriveClusterId, deriveMemberId } from "./members/ids.ts";
 export { DataLostError, RemovedError } from "./members/member-errors.ts";
 export { QuorateNode } from "./node.ts";
+export { askForPeerUrls } from "./members/join.ts";
 export { openMember } from "./files/open-member.ts";
 export type { Founding, OpenedMember } from "./files/open-member.ts";
 export { defragmentData, hashOffline } from "./files/offline-data.ts";

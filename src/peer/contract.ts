@@ -37,6 +37,7 @@ export interface IncomingFrame {
  * Why a link was refused; told to the other side and counted. `diskLost`, `diskSetBack`: by what
  * the other says of itself it has not the data that it had before. `featureLevel`: it runs a version
  * that does not know all that the cluster uses. `origin`: it did not begin with the same data.
+ * `unverified`: the member that it claims to be has not confirmed that (dialback.ts).
  */
 export type RefusalReason =
   | "protocolVersion"
@@ -48,7 +49,8 @@ export type RefusalReason =
   | "diskLost"
   | "diskSetBack"
   | "featureLevel"
-  | "origin";
+  | "origin"
+  | "unverified";
 
 /** Takes what a member says of itself; resolves with a reason when its link is to be refused. */
 export type IntroductionJudge = (introduction: Uint8Array) => Promise<RefusalReason | undefined>;

@@ -1,6 +1,7 @@
 // The format of a connection: one fixed handshake in each direction, then frames.
 //
 //   hello := "QRATPEER" | version u16 | purpose u8 | cluster id | from | to     (ids 8 bytes)
+//            | key of 32 bytes, if the highest bit of the purpose is set        (dialback.ts)
 //   reply := "QRATPEER" | version u16 | verdict u8                              (0 = welcome)
 //   frame := length u32 of what follows | kind u8 | body                        (big endian)
 //
@@ -16,6 +17,8 @@ import type { IncomingFrame, RefusalReason } from "./contract.ts";
 
 export const protocolVersion = 1;
 export const helloBytes = 35;
+export const keyBytes = 32;
+const keyFlag = 0x80;
 export const replyBytes = 11;
 /** Longest frame; an append holds at most some requests of 2 MiB. */
 export const frameBytesMax = 64 * 1024 * 1024;
@@ -52,7 +55,7 @@ export const frameKinds = {
 
 export type FrameKind = (typeof frameKinds)[keyof typeof frameKinds];
 
-const purposes = ["messages", "snapshot", "busySignals"] as const;
+const purposes = ["messages", "snapshot", "busySignals", "dialback"] as const;
 export type LinkPurpose = (typeof purposes)[number];
 
 export interface Hello {
@@ -61,6 +64,7 @@ export interface Hello {
   readonly clusterId: ClusterId;
   readonly from: MemberId;
   readonly to: MemberId;
+  readonly key?: Uint8Array | undefined;
 }
 
 /** The verdict of a reply is an index into this list; 0 welcomes. */
@@ -76,25 +80,32 @@ const refusals: readonly (RefusalReason | undefined)[] = [
   "diskSetBack",
   "featureLevel",
   "origin",
+  "unverified",
 ];
 
 export function encodeHello(hello: Hello): Uint8Array {
-  const bytes = new Uint8Array(helloBytes);
+  const bytes = new Uint8Array(helloBytes + (hello.key?.length ?? 0));
   const view = new DataView(bytes.buffer);
   bytes.set(magic);
   view.setUint16(8, hello.version);
-  view.setUint8(10, purposes.indexOf(hello.purpose));
+  view.setUint8(10, purposes.indexOf(hello.purpose) | (hello.key === undefined ? 0 : keyFlag));
   view.setBigUint64(11, hello.clusterId);
   view.setBigUint64(19, hello.from);
   view.setBigUint64(27, hello.to);
+  bytes.set(hello.key ?? emptyBytes, helloBytes);
   return bytes;
+}
+
+/** Whether a key follows these `helloBytes`. */
+export function hasKey(hello: Uint8Array): boolean {
+  return ((hello[10] ?? 0) & keyFlag) !== 0;
 }
 
 /** Throws DecodeError for bytes that are no hello of any version. */
 export function decodeHello(bytes: Uint8Array): Hello {
   requireMagic(bytes);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const purpose = purposes[view.getUint8(10)];
+  const purpose = purposes[view.getUint8(10) & ~keyFlag];
   if (purpose === undefined) {
     throw new DecodeError("unknown purpose of a link");
   }

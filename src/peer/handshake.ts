@@ -11,7 +11,9 @@ import {
   decodeReply,
   encodeHello,
   encodeReply,
+  hasKey,
   helloBytes,
+  keyBytes,
   replyBytes,
 } from "./framing.ts";
 import type { Hello } from "./framing.ts";
@@ -80,15 +82,22 @@ export async function dial(
 export async function welcome(
   socket: Socket,
   clock: Clock,
-  judge: (hello: Hello) => RefusalReason | undefined,
+  judge: (hello: Hello) => RefusalReason | undefined | Promise<RefusalReason | undefined>,
   onRefused: (reason: RefusalReason, hello: Hello | undefined) => void,
 ): Promise<(OpenSocket & { readonly hello: Hello }) | undefined> {
   const received = new ByteQueue();
+  socket.on("error", () => undefined);
   let hello: Hello | undefined;
   let refusal: RefusalReason | undefined;
   try {
-    hello = decodeHello(await readExactly(socket, received, helloBytes, clock));
-    refusal = judge(hello);
+    const bytes = await readExactly(socket, received, helloBytes, clock);
+    hello = decodeHello(bytes);
+    if (hasKey(bytes)) {
+      const key =
+        received.take(keyBytes) ?? (await readExactly(socket.resume(), received, keyBytes, clock));
+      hello = { ...hello, key };
+    }
+    refusal = await judge(hello);
   } catch (error) {
     if (!(error instanceof DecodeError)) {
       socket.destroy();
@@ -96,12 +105,14 @@ export async function welcome(
     }
     refusal = "malformed";
   }
+  if (socket.destroyed) {
+    return undefined;
+  }
   if (refusal === undefined && hello !== undefined) {
     socket.write(encodeReply(undefined));
     return { socket, received, hello };
   }
   const reason = refusal ?? "malformed";
-  socket.on("error", () => undefined);
   socket.end(encodeReply(reason));
   clock.after(handshakeMsMax, () => socket.destroy());
   onRefused(reason, hello);

@@ -13,8 +13,8 @@
 //
 // Rules:
 // - A connection begins with the handshake: version, cluster, both members. A refused or removed
-//   member is told the reason. Cluster and member ids are no secrets; only TLS proves who is
-//   calling.
+//   member is told the reason. Cluster and member ids are no secrets; TLS proves who is
+//   calling, or else a call back to its peer URL (dialback.ts).
 // - Introductions come next (framing.ts). Everything else on the connection waits until the node
 //   has accepted them.
 // - This folder does not interpret frames; node/peers/peer-codec.ts does. Malformed data closes the
@@ -27,6 +27,7 @@
 // Each direction between two members has the bandwidth of one TCP connection.
 
 export type * from "./contract.ts";
+export type { DialbackRules } from "./dialback.ts";
 export { frameBytesMax, protocolVersion } from "./framing.ts";
 export { PeerError } from "./peer-error.ts";
 export type { PeerErrorReason } from "./peer-error.ts";

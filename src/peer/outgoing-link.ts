@@ -17,9 +17,9 @@ import {
   messageHead,
   readMessage,
 } from "./framing.ts";
-import { RefusedError, dial } from "./handshake.ts";
+import { RefusedError } from "./handshake.ts";
 import type { OpenSocket } from "./handshake.ts";
-import { helloTo } from "./link-context.ts";
+import { dialMember } from "./link-context.ts";
 import type { LinkContext } from "./link-context.ts";
 import { PeerError } from "./peer-error.ts";
 import { PendingCalls } from "./pending-calls.ts";
@@ -191,12 +191,11 @@ export class OutgoingLink {
   #dial(): LinkState {
     const abort = new AbortController();
     const state: LinkState = { kind: "dialing", abort, early: [] };
-    const { transport, clock } = this.#context;
     const url = this.#urls[this.#nextUrl++ % this.#urls.length];
     const dialed =
       url === undefined
         ? Promise.reject(new PeerError("unreachable", "the peer has no URL"))
-        : dial(transport, url, helloTo(this.#context, this.#to, "messages"), clock, abort.signal);
+        : dialMember(this.#context, this.#to, url, "messages", abort.signal);
     dialed.then(
       (open) => {
         if (this.#state === state) {

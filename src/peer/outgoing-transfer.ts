@@ -6,9 +6,8 @@ import type { PeerAddress } from "./contract.ts";
 import { FrameSocket } from "./frame-socket.ts";
 import { frameHead, frameKinds } from "./framing.ts";
 import type { FrameKind } from "./framing.ts";
-import { dial } from "./handshake.ts";
 import type { OpenSocket } from "./handshake.ts";
-import { helloTo } from "./link-context.ts";
+import { dialMember } from "./link-context.ts";
 import type { LinkContext } from "./link-context.ts";
 import { PeerError } from "./peer-error.ts";
 import { StallWatch, stallMsMax } from "./stall-watch.ts";
@@ -57,8 +56,7 @@ async function dialAny(
   let last: unknown = new PeerError("unreachable", "the peer has no URL");
   for (const url of peer.urls) {
     try {
-      const hello = helloTo(context, peer.id, "snapshot");
-      return await dial(context.transport, url, hello, context.clock, signal);
+      return await dialMember(context, peer.id, url, "snapshot", signal);
     } catch (error) {
       last = error;
     }

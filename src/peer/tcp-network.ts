@@ -3,6 +3,7 @@
 
 import type { Server as HttpServer } from "node:http";
 import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
 import { assert, compareIds, fromUtf8, idToHex } from "../base/index.ts";
 import type { Clock, ClusterId, Logger, MemberId, Rng } from "../base/index.ts";
 import { type AcceptedLink, BusySignals } from "./busy-signals.ts";
@@ -15,7 +16,8 @@ import type {
   PeerNetwork,
   RefusalReason,
 } from "./contract.ts";
-import { filesLeftFree, leavesFilesFree } from "../port/index.ts";
+import { closeSocket, filesLeftFree, leavesFilesFree } from "../port/index.ts";
+import { Dialback, type DialbackRules } from "./dialback.ts";
 import { protocolVersion } from "./framing.ts";
 import type { Hello } from "./framing.ts";
 import { welcome } from "./handshake.ts";
@@ -36,6 +38,11 @@ const socketsMax = 1024;
 /** Whoever says nothing for this long is let go, milliseconds. */
 const firstBytesMsMax = 3_000;
 
+const unverifiedAdvice =
+  "no member has confirmed this caller at its peer URL. If it is one, make that URL reachable " +
+  "from here or correct it (member update), use --peer-client-cert-auth, or start this member " +
+  "with --protected-mode=false";
+
 export interface TcpPeerNetworkConfig {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
@@ -47,6 +54,8 @@ export interface TcpPeerNetworkConfig {
   readonly metrics: PeerMetrics;
   /** Answers plain HTTP on the peer port, and is closed with it. Without it HTTP is refused. */
   readonly http?: HttpServer | undefined;
+  /** Without them any caller is believed. */
+  readonly dialback?: DialbackRules | undefined;
   /** TCP unless told. */
   readonly transport?: PeerTransport | undefined;
 }
@@ -62,7 +71,10 @@ export class TcpPeerNetwork implements PeerNetwork {
   /** Every socket that called, until it is closed. */
   readonly #sockets = new Set<Socket>();
   #strangers = 0;
-  readonly #sending = new Set<AbortController>();
+  readonly #dialback = new Dialback();
+  /** Were let in while nobody had to prove itself. */
+  readonly #unverified = new WeakSet<Socket>();
+  readonly #closing = new AbortController();
   readonly #heardAtMs = new Map<MemberId, number>();
   #listeners: PeerListener[] = [];
   #context: LinkContext | undefined;
@@ -86,6 +98,7 @@ export class TcpPeerNetwork implements PeerNetwork {
       logger,
       metrics,
       handlers,
+      keys: this.#dialback,
       heardFrom: (from) => this.#heardAtMs.set(from, clock.monotonicMs()),
     };
     this.#busySignals = new BusySignals(this.#context);
@@ -174,14 +187,22 @@ export class TcpPeerNetwork implements PeerNetwork {
     const peer = this.#peers.get(to) ?? { id: to, urls: [] };
     const context = this.#context;
     assert(context !== undefined && !this.#isClosed, "states are sent while the network runs");
-    const closing = new AbortController();
-    this.#sending.add(closing);
-    try {
-      const both =
-        signal === undefined ? closing.signal : AbortSignal.any([closing.signal, signal]);
-      await sendSnapshot(context, peer, header, chunks, both);
-    } finally {
-      this.#sending.delete(closing);
+    const signals = signal === undefined ? [] : [signal];
+    await sendSnapshot(
+      context,
+      peer,
+      header,
+      chunks,
+      AbortSignal.any([this.#closing.signal, ...signals]),
+    );
+  }
+
+  /** For when callers must prove themselves from now on. Members call again at once. */
+  closeUnverified(): void {
+    for (const socket of this.#sockets) {
+      if (this.#unverified.has(socket)) {
+        socket.destroy();
+      }
     }
   }
 
@@ -198,9 +219,7 @@ export class TcpPeerNetwork implements PeerNetwork {
       link.close();
     }
     this.#links.clear();
-    for (const abort of this.#sending) {
-      abort.abort();
-    }
+    this.#closing.abort();
     const incoming: Incoming[] = [...this.#messageLinks.values(), ...this.#transfers.values()];
     for (const link of incoming) {
       link.close();
@@ -266,11 +285,21 @@ export class TcpPeerNetwork implements PeerNetwork {
     }
     this.#strangers++;
     const { clock } = context;
-    const judge = (hello: Hello): RefusalReason | undefined => this.#judge(hello, context);
+    const judge = async (hello: Hello): Promise<RefusalReason | undefined> =>
+      this.#judge(hello, context) ??
+      ((await this.#isVerified(hello, socket, context)) ? undefined : "unverified");
     const onRefused = (reason: RefusalReason, hello: Hello | undefined): void => {
+      if (reason === "unverified" && hello?.key === undefined) {
+        // A member calls again with its key.
+        return;
+      }
       context.metrics.refused(reason);
       const from = hello === undefined ? socket.remoteAddress : idToHex(hello.from);
-      context.logger.warn({ from, reason }, "refused a link");
+      const details =
+        reason === "unverified"
+          ? { "remote-addr": socket.remoteAddress, advice: unverifiedAdvice }
+          : {};
+      context.logger.warn({ from, reason, ...details }, "refused a link");
     };
     welcome(socket, clock, judge, onRefused).then(
       (open) => {
@@ -307,11 +336,39 @@ export class TcpPeerNetwork implements PeerNetwork {
     return this.#isClosed ? "stopping" : undefined;
   }
 
+  async #isVerified(
+    { from, purpose, key }: Hello,
+    socket: Socket,
+    context: LinkContext,
+  ): Promise<boolean> {
+    const rules = this.#config.dialback;
+    if (purpose === "dialback") {
+      return key !== undefined && this.#dialback.isOwnKey(from, key);
+    }
+    if (socket instanceof TLSSocket && socket.authorized) {
+      return true;
+    }
+    if (rules?.isRequired() !== true) {
+      this.#unverified.add(socket);
+      return true;
+    }
+    const urls = this.#peers.get(from)?.urls ?? [];
+    const askOthers = (): Promise<readonly string[]> => rules.askForUrls(from);
+    return (
+      key !== undefined &&
+      this.#dialback.verify(context, { from, key }, urls, askOthers, this.#closing.signal)
+    );
+  }
+
   /** A newer connection replaces an older one, which is most likely dead. */
   #welcomed(open: OpenSocket & { readonly hello: Hello }, context: LinkContext): void {
     const { from, purpose } = open.hello;
-    if (this.#isClosed) {
+    if (this.#isClosed || open.socket.destroyed) {
       open.socket.destroy();
+      return;
+    }
+    if (purpose === "dialback") {
+      closeSocket(open.socket);
       return;
     }
     if (purpose === "messages") {

@@ -3,6 +3,7 @@
 
 import type { Logger } from "../base/index.ts";
 import { isLoopback } from "../port/index.ts";
+import type { TlsSettings } from "../tls/index.ts";
 import type { ServerConfig } from "./config.ts";
 import { isUnixSocket, type ServerUrl } from "./urls.ts";
 
@@ -25,7 +26,7 @@ export function warnOfExposure(config: ExposedConfig, logger: Logger): void {
     ...listenClientHttpUrls,
     ...listenRedisUrls,
     ...listenMemcachedUrls,
-  ].filter((url) => !isUnixSocket(url) && !asksForCertificate(url, config));
+  ].filter((url) => !isUnixSocket(url) && !asksForCertificate(url, config.clientTls));
   const reachable = open.filter(({ host }) => host !== "localhost" && !isLoopback(host));
   if (reachable.length > 0) {
     logger.warn(
@@ -48,10 +49,8 @@ export function warnOfExposure(config: ExposedConfig, logger: Logger): void {
   }
 }
 
-function asksForCertificate({ scheme }: ServerUrl, { clientTls }: ExposedConfig): boolean {
+export function asksForCertificate({ scheme }: ServerUrl, tls: TlsSettings | undefined): boolean {
   return (
-    scheme === "https" &&
-    clientTls !== undefined &&
-    (clientTls.clientCertAuth || clientTls.trustedCaFile !== "")
+    scheme === "https" && tls !== undefined && (tls.clientCertAuth || tls.trustedCaFile !== "")
   );
 }

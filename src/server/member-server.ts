@@ -36,6 +36,7 @@ import { warnOfExposure } from "./exposure.ts";
 import { registerGates } from "./feature-gates.ts";
 import { lastWrites, lastWritesMs } from "./last-writes.ts";
 import { registeredOperations } from "./operations.ts";
+import { PeerProtection } from "./peer-protection.ts";
 import { checkPorts } from "./port-check.ts";
 import { openSecurity, registerCertificates, type Security } from "./security.ts";
 import { StoppableClock } from "./stoppable-clock.ts";
@@ -158,6 +159,7 @@ export class MemberServer {
   readonly #clock = new StoppableClock();
   readonly #node: QuorateNode;
   readonly #network: TcpPeerNetwork;
+  readonly #peerProtection: PeerProtection;
   readonly #requests: Requests;
   readonly #api: Api;
   readonly #http: HttpDoor;
@@ -189,6 +191,7 @@ export class MemberServer {
     registerCertificates(registry, security);
     const { promise: failed, resolve: fail } = Promise.withResolvers<Error>();
     this.failed = failed;
+    this.#peerProtection = this.#makePeerProtection(registry, security);
     this.#network = this.#makeNetwork(member, rng, registry, security);
     this.#node = this.#makeNode(member, rng, registry, fail);
     this.#requests = this.#makeRequests(security);
@@ -245,6 +248,7 @@ export class MemberServer {
     }
     // While the member looks for its leader; once more when all of the log is applied.
     this.#requests.expectLogins();
+    this.#peerProtection.start();
     await this.#node.start();
     this.#compaction?.start();
     await this.#node.untilReady();
@@ -311,6 +315,7 @@ export class MemberServer {
    * leader to go to, and what they have asked for by then is answered.
    */
   async #stop(): Promise<void> {
+    this.#peerProtection.stop();
     this.#compaction?.stop();
     this.#api.shutdown();
     this.#requests.close();
@@ -433,6 +438,17 @@ export class MemberServer {
     );
   }
 
+  #makePeerProtection(registry: MetricsRegistry, security: Security): PeerProtection {
+    return new PeerProtection(this.#config, {
+      node: () => this.#node,
+      network: () => this.#network,
+      transport: security.peerTransport,
+      clock: this.#clock,
+      logger: this.#logger,
+      registry,
+    });
+  }
+
   #makeNetwork(
     { clusterId, memberId }: OpenedMember,
     rng: Rng,
@@ -449,6 +465,7 @@ export class MemberServer {
       metrics: peerMetrics(registry, memberId),
       http: createPeerHttpServer(() => this.#node, this.#versions),
       transport: security.peerTransport,
+      dialback: this.#peerProtection,
     });
   }
 }

@@ -25,6 +25,7 @@ export function checkMemberHealth(
     ...checkEventLoop(before, after),
     ...checkFragments(after),
     ...checkFiles(after),
+    ...checkPeerPort(after),
   ];
 }
 
@@ -70,6 +71,35 @@ function checkDiskSpace({ member, metrics }: MemberReading): Finding[] {
           mend: ["df -h   (on that machine)", "enlarge the disk, or delete keys and compact"],
         },
       ];
+}
+
+function checkPeerPort({ member, metrics }: MemberReading): Finding[] {
+  const isVerifiedBy = (verification: string): boolean =>
+    metrics?.sum(
+      "quorate_peers_without_certificates",
+      (labels) => labels["verification"] === verification,
+    ) === 1;
+  const certificates = "give the members certificates: --peer-client-cert-auth (see docs/tls.md)";
+  if (isVerifiedBy("none")) {
+    return [
+      {
+        severity: "warning",
+        what: `the peer port of ${titleOf(member)} is open to anybody, past all users and rights`,
+        cause: "it runs with --protected-mode=false, or not all members are upgraded yet",
+        mend: [certificates],
+      },
+    ];
+  }
+  return isVerifiedBy("dialback")
+    ? [
+        {
+          severity: "note",
+          what: `${titleOf(member)} knows other members only by their peer URLs`,
+          cause: "whoever can read or redirect their traffic passes by all users and rights",
+          mend: [certificates],
+        },
+      ]
+    : [];
 }
 
 function checkHeartbeats(before: MemberReading | undefined, after: MemberReading): Finding[] {

@@ -112,6 +112,22 @@ function checkNeedNotJoin(
   }
 }
 
+/** The peer URLs that the members at `urls` have for `id`. */
+export async function askForPeerUrls(
+  urls: readonly string[],
+  id: MemberId,
+  clusterId: ClusterId,
+  transport: PeerTransport,
+): Promise<string[]> {
+  const answers = await Promise.all(
+    urls.map((url) => fetchMembers(url, transport, askFounderTimeoutMs).catch(() => [])),
+  );
+  const members = answers
+    .flat()
+    .flatMap((each) => (each.clusterId === clusterId ? each.members : []));
+  return [...new Set(members.flatMap((member) => (member.id === id ? member.peerUrls : [])))];
+}
+
 async function fetchMembers(
   url: string,
   transport: PeerTransport,
