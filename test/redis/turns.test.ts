@@ -152,7 +152,7 @@ it("gives new entries of a stream to the consumers of a group in turn", () => {
   expect(queue.take("1.1", read("a"), a)).toEqual(["s", [["1-1", ["f", "v"]]]]);
   expect(queue.turns).toEqual([`s: 2.1 ${b}, 0`]);
   queue.world.run("XGROUP DESTROY s g");
-  expect(queue.take("2.1", read("b"), b)).toMatch("NOGROUP the consumer group");
+  expect(queue.take("2.1", read("b"), b)).toMatch("NOGROUP No such key");
   const other = utf8("s");
   expect(queue.news?.changed).toEqual([
     { databaseIndex: 0, key: other, purpose: "stream g", first: undefined, turns: 0, available: 0 },
