@@ -12,6 +12,7 @@
 //   name and password (logins.ts), or by a certificate.
 // - A request that would take the store past its quota is refused (quota.ts), and so is one of a
 //   client that has sent too many (request-rates.ts).
+// - What connections keep between their requests shares one budget (state-budget.ts).
 // - Writes that come together share an entry of the log (gathered-writes.ts), for protocols whose
 //   clients expect an answer in well under a millisecond.
 // - Every protocol counts its requests in the same way, under names of its own
@@ -41,4 +42,5 @@ export { RenewedWrites } from "./renewed-writes.ts";
 export { type RequestKind, type RequestMetricNames, RequestMetrics } from "./request-metrics.ts";
 export { protectedModeText, Requests, type RequestsOptions } from "./requests.ts";
 export type { SlowRequests } from "./slow-requests.ts";
+export { StateBudget, type StateOwner } from "./state-budget.ts";
 export { expectKind, succeeded } from "./results.ts";

@@ -9,6 +9,7 @@ import { bcryptCostDefault, BcryptHasher, type PasswordHasher } from "./password
 import { QuotaGate } from "./quota.ts";
 import { RequestRates } from "./request-rates.ts";
 import { SlowRequests } from "./slow-requests.ts";
+import { StateBudget } from "./state-budget.ts";
 
 /** What a client that protected mode refuses is told, behind its protocol's word for an error. */
 export const protectedModeText: string =
@@ -29,6 +30,8 @@ export interface RequestsOptions {
   readonly slowRequestMs?: number | undefined;
   /** Of one client (--max-requests-per-second); 0 or absent = any number. */
   readonly requestsPerSecondMax?: number | undefined;
+  /** For what all connections keep between their requests; 1 GiB when not given. */
+  readonly stateBytesMax?: number | undefined;
   /** Signed tokens instead of simple ones (--auth-token). */
   readonly jwt?: JwtTokens | undefined;
   /** Whether the name in a client's certificate is its user (--client-cert-auth). */
@@ -53,6 +56,7 @@ export class Requests {
   /** Undefined where clients may send any number. */
   readonly rates: RequestRates | undefined;
   readonly slow: SlowRequests;
+  readonly state: StateBudget;
 
   constructor(options: RequestsOptions) {
     const { handle, clock, logger, jwt, requestsPerSecondMax = 0 } = options;
@@ -68,6 +72,7 @@ export class Requests {
     this.rates =
       requestsPerSecondMax === 0 ? undefined : new RequestRates(requestsPerSecondMax, this.callers);
     this.slow = new SlowRequests(clock, logger, options.slowRequestMs);
+    this.state = new StateBudget(options.stateBytesMax);
   }
 
   /** Whether Redis and Memcached clients must be local or have a trusted certificate now. */

@@ -2,6 +2,7 @@
 
 import { type Clock, type MetricsRegistry, WaitMeter } from "../base/index.ts";
 import { BufferedTotal, LargeReplies, unreadLimits } from "../port/index.ts";
+import type { StateBudget } from "../requests/index.ts";
 
 export interface ClientMemory {
   readonly buffered: BufferedTotal;
@@ -9,7 +10,17 @@ export interface ClientMemory {
   readonly requestWaits: WaitMeter;
 }
 
-export function makeClientMemory(registry: MetricsRegistry, clock: Clock): ClientMemory {
+export function makeClientMemory(
+  registry: MetricsRegistry,
+  clock: Clock,
+  state: StateBudget,
+): ClientMemory {
+  const kept = registry.gauge(
+    "quorate_client_state_bytes",
+    "Watches, subscriptions, waits and open streams of all clients.",
+  );
+  registry.onCollect(() => kept.set(state.bytes));
+  registry.gauge("quorate_client_state_limit_bytes", "What these may take.").set(state.bytesMax);
   const buffered = new BufferedTotal();
   const held = registry.gauge(
     "quorate_client_buffer_bytes",

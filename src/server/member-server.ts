@@ -35,6 +35,7 @@ import { dashboardOptions } from "./dashboard.ts";
 import { warnOfExposure } from "./exposure.ts";
 import { registerGates } from "./feature-gates.ts";
 import { lastWrites, lastWritesMs } from "./last-writes.ts";
+import { clientStateBytesMax } from "./memory-budget.ts";
 import { registeredOperations } from "./operations.ts";
 import { PeerProtection } from "./peer-protection.ts";
 import { checkPorts } from "./port-check.ts";
@@ -195,7 +196,8 @@ export class MemberServer {
     this.#network = this.#makeNetwork(member, rng, registry, security);
     this.#node = this.#makeNode(member, rng, registry, fail);
     this.#requests = this.#makeRequests(security);
-    const { buffered, largeReplies, requestWaits } = makeClientMemory(registry, this.#clock);
+    const clientMemory = makeClientMemory(registry, this.#clock, this.#requests.state);
+    const { buffered, largeReplies, requestWaits } = clientMemory;
     this.#api = this.#makeApi(rng, registry, buffered);
     this.#http = createHttpDoor({
       buffered,
@@ -347,6 +349,7 @@ export class MemberServer {
       clock: this.#clock,
       logger: this.#logger,
       requestBytesMax: config.requestSizeBytesMax,
+      stateBytesMax: clientStateBytesMax(),
       slowRequestMs: config.slowRequestMs,
       requestsPerSecondMax: config.requestsPerSecondMax,
       jwt: security.jwt,

@@ -65,7 +65,7 @@ export interface World {
   readonly api: Api;
   /** A unary call; resolves with the joined reply. */
   call(path: string, request: Uint8Array, metadata?: Record<string, string>): Promise<Uint8Array>;
-  stream(path: string, metadata?: Record<string, string>): FakeStream;
+  stream(path: string, metadata?: Record<string, string>, address?: string): FakeStream;
 }
 
 export type WorldOptions = Partial<ApiOptions> &
@@ -102,12 +102,12 @@ export function makeWorld(options: WorldOptions = {}): World {
       }
       return joined(await handler.handle(request, new FakeCall(path, metadata)));
     },
-    stream: (path, metadata = {}) => {
+    stream: (path, metadata = {}, address) => {
       const handler = handlerOf(api, path);
       if (handler.kind !== "stream") {
         throw new Error(`${path} is unary`);
       }
-      const call = new FakeStream(path, metadata);
+      const call = new FakeStream(path, metadata, address);
       void handler.handle(call);
       return call;
     },

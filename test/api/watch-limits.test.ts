@@ -3,18 +3,20 @@
 import { expect, it } from "vitest";
 import { utf8 } from "../../src/base/index.ts";
 import {
+  LeaderRequest,
   LeaseGrantRequest,
   LeaseRevokeRequest,
+  LockRequest,
   WatchCreateRequest,
   WatchRequest,
   WatchResponse,
 } from "../../src/wire/index.ts";
 import { type FakeStream, makeWorld, type World } from "./harness.ts";
 
-const limits = { streamWatchesMax: 5, memberWatchesMax: 12, memberKeyBytesMax: 2_000 };
+const limits = { streamWatchesMax: 5, memberWatchesMax: 12 };
 
-function open(world: World): FakeStream {
-  return world.stream("/etcdserverpb.Watch/Watch");
+function open(world: World, address?: string): FakeStream {
+  return world.stream("/etcdserverpb.Watch/Watch", {}, address);
 }
 
 /** The response to one more watch. */
@@ -45,7 +47,8 @@ it("refuses a watch too many on one stream, until another has gone", () => {
 it("refuses a watch too many on the member, until a stream has gone", () => {
   const world = makeWorld({ watchLimits: limits });
   const streams = [open(world), open(world), open(world)];
-  const answers = streams.flatMap((stream) => [1, 2, 3, 4, 5].map(() => create(stream)));
+  const key = "k".repeat(20_000);
+  const answers = streams.flatMap((stream) => [1, 2, 3, 4, 5].map(() => create(stream, key)));
   expect(answers.map(({ canceled }) => canceled)).toEqual(answers.map((_, n) => n >= 12));
   const cancelReason = "etcdserver: too many watches on this member, 12 at most";
   expect(answers.at(-1)).toMatchObject({ ...refused, cancelReason });
@@ -53,14 +56,38 @@ it("refuses a watch too many on the member, until a stream has gone", () => {
   expect(create(open(world))).toMatchObject({ canceled: false });
 });
 
-it("refuses watches whose keys are too large together", () => {
-  const stream = open(makeWorld({ watchLimits: limits }));
-  expect(create(stream, "a".repeat(1_500))).toMatchObject({ canceled: false });
-  const cancelReason = "etcdserver: too many bytes in keys of watches, 2000 at most";
-  expect(create(stream, "b".repeat(501))).toMatchObject({ ...refused, cancelReason });
-  expect(create(stream, "b".repeat(500))).toMatchObject({ canceled: false });
-  cancel(stream, 0n);
-  expect(create(stream, "b".repeat(1_500))).toMatchObject({ canceled: false });
+it("gives a connection with few watches its own when the member has too many", () => {
+  const world = makeWorld({ watchLimits: { ...limits, memberWatchesMax: 3 } });
+  const greedy = open(world);
+  const answers = [1, 2, 3, 4].map(() => create(greedy, "k".repeat(100_000)).canceled);
+  expect(answers).toEqual([false, false, false, true]);
+  expect(create(open(world, "127.0.0.1:2"))).toMatchObject({ canceled: false });
+});
+
+it("refuses watches and streams beyond the memory for them, and serves others", () => {
+  const world = makeWorld({ stateBytesMax: 1024 * 1024 });
+  const stream = open(world);
+  expect(create(stream, "a".repeat(200_000))).toMatchObject({ canceled: false });
+  const cancelReason = "etcdserver: this member has no memory for further watches";
+  expect(create(stream, "b".repeat(200_000))).toMatchObject({ ...refused, cancelReason });
+  const streams = Array.from({ length: 100 }, () => open(world));
+  expect(streams[0]?.ended).toBeUndefined();
+  expect(streams.at(-1)?.ended).toMatchObject({ status: 8 });
+  const other = open(world, "127.0.0.1:2");
+  expect(create(other)).toMatchObject({ canceled: false });
+  [stream, other, ...streams].forEach((each) => each.cancel());
+  expect(world.requests.state.bytes).toBe(0);
+});
+
+it("counts the requests of calls that wait", async () => {
+  const world = makeWorld({ stateBytesMax: 1024 * 1024 });
+  const name = new Uint8Array(200_000);
+  const lock = world.call("/v3lockpb.Lock/Lock", LockRequest.encode({ name, lease: 1n }));
+  await expect(lock).rejects.toMatchObject({ status: 8, message: /no memory/ });
+  const observing = world.stream("/v3electionpb.Election/Observe");
+  observing.send(LeaderRequest.encode({ name }));
+  expect(observing.ended).toMatchObject({ status: 8 });
+  expect(world.requests.state.bytes).toBe(0);
 });
 
 it("refuses a lease too many before it is proposed, until another has gone", async () => {

@@ -17,6 +17,7 @@ import { RangeRequest } from "../../wire/index.ts";
 import { type ApiContext, clientOf } from "./context.ts";
 import { toRpcError } from "./errors.ts";
 import { GatedStream } from "./gated-stream.ts";
+import { countedWhileWaiting, countStream } from "./lasting-calls.ts";
 import type { LeaderMonitor } from "./leader-monitor.ts";
 import type { RpcMetrics } from "./rpc-metrics.ts";
 import {
@@ -58,7 +59,9 @@ export class Gate {
     }
   }
 
-  #guardUnary(rpc: Rpc, handle: UnaryHandler): UnaryHandler {
+  #guardUnary(rpc: Rpc, written: UnaryHandler): UnaryHandler {
+    const { state } = this.#api.requests;
+    const handle = waitsForOthers(rpc.method) ? countedWhileWaiting(state, written) : written;
     const { started, messages } = this.#metrics.countersOf(rpc);
     const mustBeCurrent = changesMembers(rpc);
     return (request, call) => {
@@ -140,6 +143,10 @@ export class Gate {
       if (isEndless(rpc) && !stream.cancelled) {
         this.#endless.add(stream);
         stream.onOver(() => this.#endless.delete(stream));
+        countStream(this.#api.requests.state, rpc, stream);
+        if (stream.cancelled) {
+          return undefined;
+        }
       }
       const fail = (error: unknown): void => stream.end(toRpcError(error, this.#api.logger));
       const go = (): void | Promise<void> => {

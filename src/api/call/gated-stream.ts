@@ -18,6 +18,7 @@ export class GatedStream implements StreamCall {
   #held: Uint8Array[] = [];
   #onMessage: ((message: Uint8Array) => void) | undefined;
   #onHalfClose: (() => void) | undefined;
+  #keep: ((request: Uint8Array) => Uint8Array) | undefined;
   #isHalfClosed = false;
   #isAborted = false;
   #isOver = false;
@@ -55,8 +56,15 @@ export class GatedStream implements StreamCall {
     return this.#call.metadata(name);
   }
 
-  #receive(message: Uint8Array): void {
+  /** The service gets what `keep` makes of the first message, unless that ends the call. */
+  keepRequest(keep: (request: Uint8Array) => Uint8Array): void {
+    this.#keep = keep;
+  }
+
+  #receive(received: Uint8Array): void {
     this.#counters.received.inc();
+    const message = this.#isOver ? received : (this.#keep?.(received) ?? received);
+    this.#keep = undefined;
     if (this.#isOver) {
       return;
     }

@@ -1,19 +1,18 @@
 // The watches of one stream: what responses need to know of them, and how many there may be.
 
 import type { WatchOptions } from "../../node/handle.ts";
+import type { StateBudget, StateOwner } from "../../requests/index.ts";
 
 export interface WatchLimits {
   readonly streamWatchesMax: number;
+  /** Each takes time when its key changes. Connections with few watches get theirs all the same. */
   readonly memberWatchesMax: number;
-  /** Of the keys and range ends of all watches, bytes. */
-  readonly memberKeyBytesMax: number;
 }
 
 /** Far above what clients need: Kubernetes has a few hundred watches. */
 export const watchLimits: WatchLimits = {
   streamWatchesMax: 10_000,
   memberWatchesMax: 100_000,
-  memberKeyBytesMax: 64 * 1024 * 1024,
 };
 
 export interface Watch {
@@ -25,34 +24,37 @@ export interface Watch {
 /** What the watches of all streams of a member take. */
 export class WatchTotals {
   readonly limits: WatchLimits;
+  readonly budget: StateBudget;
   watches = 0;
-  keyBytes = 0;
 
-  constructor(limits: WatchLimits = watchLimits) {
+  constructor(budget: StateBudget, limits: WatchLimits = watchLimits) {
+    this.budget = budget;
     this.limits = limits;
   }
 }
 
 export class WatchTable {
   readonly #totals: WatchTotals;
+  readonly #owner: StateOwner;
   readonly #watches = new Map<bigint, Watch>();
 
-  constructor(totals: WatchTotals) {
+  constructor(totals: WatchTotals, owner: StateOwner) {
+    this.#owner = owner;
     this.#totals = totals;
   }
 
   /** Why there may not be another watch; undefined when there may. */
   refusal(options: WatchOptions): string | undefined {
-    const { limits, watches, keyBytes } = this.#totals;
+    const { limits, watches, budget } = this.#totals;
     if (this.#watches.size >= limits.streamWatchesMax) {
       return `etcdserver: too many watches on one stream, ${limits.streamWatchesMax} at most`;
     }
-    if (watches >= limits.memberWatchesMax) {
+    if (watches >= limits.memberWatchesMax && !budget.isModest(this.#owner)) {
       return `etcdserver: too many watches on this member, ${limits.memberWatchesMax} at most`;
     }
-    return keyBytes + keyBytesOf(options) > limits.memberKeyBytesMax
-      ? `etcdserver: too many bytes in keys of watches, ${limits.memberKeyBytesMax} at most`
-      : undefined;
+    return budget.hasRoomFor(this.#owner, bytesOf(options))
+      ? undefined
+      : "etcdserver: this member has no memory for further watches";
   }
 
   get isEmpty(): boolean {
@@ -66,7 +68,7 @@ export class WatchTable {
   set(watchId: bigint, watch: Watch): void {
     this.#watches.set(watchId, watch);
     this.#totals.watches++;
-    this.#totals.keyBytes += keyBytesOf(watch.options);
+    this.#totals.budget.add(this.#owner, bytesOf(watch.options));
   }
 
   /** False when there was none. */
@@ -77,7 +79,7 @@ export class WatchTable {
     }
     this.#watches.delete(watchId);
     this.#totals.watches--;
-    this.#totals.keyBytes -= keyBytesOf(watch.options);
+    this.#totals.budget.add(this.#owner, -bytesOf(watch.options));
     return true;
   }
 
@@ -88,6 +90,7 @@ export class WatchTable {
   }
 }
 
-function keyBytesOf({ key, rangeEnd }: WatchOptions): number {
-  return key.length + rangeEnd.length;
+/** About what a watch takes, here and in the node. */
+function bytesOf({ key, rangeEnd }: WatchOptions): number {
+  return 2_000 + 2 * (key.length + rangeEnd.length);
 }

@@ -63,13 +63,14 @@ const fragmentField = new Uint8Array([0x38, 0x01]);
 
 export function watchService(api: ApiContext): Service {
   const bodies = new BodyEncoder(api);
-  const totals = new WatchTotals(api.options.watchLimits);
+  const totals = new WatchTotals(api.requests.state, api.options.watchLimits);
   return {
     name: "etcdserverpb.Watch",
     methods: {
       Watch: {
         kind: "stream",
-        handle: (call) => new WatchCall(api, bodies, new WatchTable(totals), call).start(),
+        handle: (call) =>
+          new WatchCall(api, bodies, new WatchTable(totals, call.peer.address), call).start(),
       },
     },
   };
