@@ -83,11 +83,12 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
   return {
     isOnData: true,
     touch: (trial, request, part) => tryOut(() => tryOnData(operation, trial, request, part)),
-    execute({ data, features }, request, sink, { part = 0, clockAgeMs, rights }) {
+    execute({ data, features, bumps }, request, sink, { part = 0, clockAgeMs, rights }) {
       const featureLevel = features.value;
       const context = {
         featureLevel,
         clockAgeMs,
+        casOffset: bumps.casOffset,
         rights: featureLevel >= exactRightsLevel ? rights : undefined,
       };
       const { value, next } = transactInParts(

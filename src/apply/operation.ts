@@ -102,6 +102,8 @@ export interface OperationParts {
 export interface OperationContext {
   /** It is so much later than the clock of the store tells. */
   readonly clockAgeMs: number;
+  /** As in `RevisionBumps`; 0 if it is left out. */
+  readonly casOffset?: number;
   /** The operation does what it did in the versions that know no higher one. */
   readonly featureLevel: number;
   /**

@@ -15,7 +15,7 @@
 //   session/          what a connection remembers, logging in, and statistics
 //   data-access.ts    what connections need of the member behind them; member-data.ts gives it
 //
-// The `cas` of a key is the revision at which its value was written.
+// The `cas` of a key is the revision at which its value was written, plus an offset after a restore.
 //
 // Limits: statistics are about one member, not about the cluster.
 

@@ -88,7 +88,8 @@ export class MemberData implements DataAccess {
       const keySpace = new KeySpace(data);
       const scanned = keySpace.database(commonDatabase).scan(cursor, limit);
       const items = scanned.keys.flatMap((key) => {
-        const item = read(keySpace, MemcachedCommand.create({ key, returnsCas: true }), nowMs);
+        const command = MemcachedCommand.create({ key, returnsCas: true });
+        const item = read(keySpace, command, nowMs, this.#handle.data.casOffset);
         return item instanceof Item ? [{ key, item }] : [];
       });
       return { cursor: scanned.cursor, items };
@@ -172,7 +173,7 @@ export class MemberData implements DataAccess {
       const places = this.#places.at(data, handle.revision);
       const keySpace = new KeySpace(data, undefined, handle.noteRead, places);
       const laterMs = Math.max(nowMs, keySpace.clockMs);
-      const found = commands.map((command) => read(keySpace, command, laterMs));
+      const found = commands.map((command) => read(keySpace, command, laterMs, handle.casOffset));
       const sizeBytes = data.missingBytes === undefined ? sizeOfValues(found) : 0;
       return large?.admits(sizeBytes) === false ? sizeBytes : found;
     };
@@ -210,7 +211,7 @@ export class MemberData implements DataAccess {
       const { value: results, revision } = done;
       for (const result of results) {
         if (result instanceof Item && result.cas === 0) {
-          result.cas = revision;
+          result.cas = this.#handle.data.casOffset + revision;
         }
       }
       // What is read between writes must not be evicted either.

@@ -235,6 +235,8 @@ export interface DataHandle {
   advanceFeatureLevel(): Promise<void> | undefined;
   /** Of the last change that listeners were told of. */
   readonly revision: Revision;
+  /** Is added to a revision to make a cas token; it grows with each revision bump. */
+  readonly casOffset: number;
   /** Whether that much more stays within the limits of this data. */
   hasRoomFor(sizeBytes: number): boolean;
   /** There may be room again soon, since keys are evicted or removed. */

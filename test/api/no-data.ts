@@ -22,6 +22,7 @@ export function noDataOf(memberId: MemberId): DataHandle {
     follow: () => () => undefined,
     keepAlive: () => undefined,
     revision: toRevision(1),
+    casOffset: 0,
     hasRoomFor: () => true,
     isMakingRoom: false,
     areRightsExact: true,

@@ -18,7 +18,7 @@ function run({ store, nowMs }: CommandWorld, fields: Partial<MemcachedCommand>):
   return store.transact((transaction) => {
     const value = vi.spyOn(transaction, "value");
     const keySpace = new KeySpace(transaction, transaction);
-    const result = execute(keySpace, command, nowMs);
+    const result = execute(keySpace, command, nowMs, 0);
     keySpace.flush();
     const count = value.mock.calls.filter(([record]) => isHead(record)).length;
     value.mockRestore();
@@ -42,7 +42,7 @@ it.each(rows)("%s reads the old value only to use it", (_, fields, result, value
     const world = new CommandWorld();
     run(world, { action: SET, value: utf8("1"), expirySeconds });
     expect(run(world, { value: utf8("2"), ...fields })).toEqual([result, valuesRead]);
-    const found = read(new KeySpace(world.store), MemcachedCommand.create({ key }), world.nowMs);
+    const found = read(new KeySpace(world.store), MemcachedCommand.create({ key }), world.nowMs, 0);
     expect(found instanceof Item ? fromUtf8(found.value) : found).toBe(left);
   }
 });

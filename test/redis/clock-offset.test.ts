@@ -87,7 +87,7 @@ it.each(offsetsMs)("takes the dates of Memcached clients as Unix time, %i ms off
   store.transact((transaction) => {
     const keySpace = new KeySpace(transaction, transaction);
     const run = (command: Partial<MemcachedCommand>) =>
-      execute(keySpace, MemcachedCommand.create({ key: utf8("k"), ...command }), nowMs);
+      execute(keySpace, MemcachedCommand.create({ key: utf8("k"), ...command }), nowMs, 0);
     run({ action: SET, expirySeconds: atSeconds });
     expect(run({ action: GET })).toMatchObject({ secondsLeft: 60 });
   });

@@ -1,5 +1,6 @@
-// The cas of a value is the revision that wrote it, unless its client has chosen one. That may have
-// 64 bits, so a command has two fields for the cas that it compares with.
+// The cas of a value is the revision that wrote it plus an offset (apply/revision-bumps.ts), unless
+// its client has chosen one. That may have 64 bits, so a command has two fields for the cas that
+// it compares with.
 
 import type { Cas } from "../../types/index.ts";
 import type { MemcachedCommand } from "../../wire/index.ts";

@@ -46,7 +46,12 @@ export function hasLaterFlags({ action, chosenCas, empties, creates }: Memcached
 }
 
 /** A GET that changes nothing yet. */
-export function read(keySpace: KeySpace, command: MemcachedCommand, nowMs: number): Result {
+export function read(
+  keySpace: KeySpace,
+  command: MemcachedCommand,
+  nowMs: number,
+  casOffset: number,
+): Result {
   const database = keySpace.database(commonDatabase);
   const { key, returnsCas, renews, renewedBelowSeconds } = command;
   const value = database.string(key);
@@ -62,7 +67,7 @@ export function read(keySpace: KeySpace, command: MemcachedCommand, nowMs: numbe
   return new Item(
     value,
     flags,
-    returnsCas ? database.casOf(key) : 0,
+    returnsCas ? casOfItem(database, key, casOffset) : 0,
     secondsLeft(deadlineMs, nowMs),
     isStale,
     isClaimed,
@@ -70,15 +75,20 @@ export function read(keySpace: KeySpace, command: MemcachedCommand, nowMs: numbe
   );
 }
 
-export function execute(keySpace: KeySpace, command: MemcachedCommand, nowMs: number): Result {
+export function execute(
+  keySpace: KeySpace,
+  command: MemcachedCommand,
+  nowMs: number,
+  casOffset: number,
+): Result {
   const { action } = command;
   if (action === FLUSH) {
     return flush(keySpace, command, nowMs);
   }
   if (action === GET) {
-    return fetch(keySpace, command, nowMs);
+    return fetch(keySpace, command, nowMs, casOffset);
   }
-  return new Change(keySpace, command, nowMs).run();
+  return new Change(keySpace, command, nowMs, casOffset).run();
 }
 
 function flush(keySpace: KeySpace, { expirySeconds }: MemcachedCommand, nowMs: number): Result {
@@ -92,7 +102,12 @@ function flush(keySpace: KeySpace, { expirySeconds }: MemcachedCommand, nowMs: n
 }
 
 /** A GET that may touch the key, make it, or tell its client to renew it. */
-function fetch(keySpace: KeySpace, command: MemcachedCommand, nowMs: number): Result {
+function fetch(
+  keySpace: KeySpace,
+  command: MemcachedCommand,
+  nowMs: number,
+  casOffset: number,
+): Result {
   const { key, changesExpiry, expirySeconds, creates, createdExpirySeconds } = command;
   const database = keySpace.database(commonDatabase);
   if (!database.has(key)) {
@@ -106,16 +121,22 @@ function fetch(keySpace: KeySpace, command: MemcachedCommand, nowMs: number): Re
     removeExpired(database, key, nowMs);
     return new Item(emptyBytes, 0, cas, secondsLeft(deadlineMs, nowMs), false, false, true);
   }
-  const cas = database.casOf(key);
+  const cas = casOfItem(database, key, casOffset);
   if (changesExpiry) {
     touch(database, key, cas, deadlineOf(keySpace, expirySeconds, nowMs));
   }
-  const item = read(keySpace, command, nowMs);
+  const item = read(keySpace, command, nowMs, casOffset);
   if (item instanceof Item && item.isWon) {
     database.setMarks(key, { ...database.marksOf(key), cas, isClaimed: true });
   }
   removeExpired(database, key, nowMs);
   return item;
+}
+
+/** One in the marks is whole. A revision gets the offset, unless it is not known yet. */
+function casOfItem(database: Database, key: Uint8Array, casOffset: number): Cas {
+  const cas = database.casOf(key);
+  return cas === 0 || database.marksOf(key).cas !== 0 ? cas : Number(cas) + casOffset;
 }
 
 /** The key keeps its cas. */
@@ -137,16 +158,18 @@ class Change {
   readonly #keySpace: KeySpace;
   readonly #database: Database;
   readonly #nowMs: number;
+  readonly #casOffset: number;
   readonly #command: MemcachedCommand;
   /** Its value is read only where it is used: it may be on the disk. */
   readonly #exists: boolean;
   /** Of what is written; 0 for the revision. */
   readonly #newCas: Cas;
 
-  constructor(keySpace: KeySpace, command: MemcachedCommand, nowMs: number) {
+  constructor(keySpace: KeySpace, command: MemcachedCommand, nowMs: number, casOffset: number) {
     this.#database = keySpace.database(commonDatabase);
     this.#keySpace = keySpace;
     this.#nowMs = nowMs;
+    this.#casOffset = casOffset;
     this.#command = command;
     this.#exists = this.#database.has(command.key);
     this.#newCas = casOf(command.chosenCas);
@@ -178,7 +201,9 @@ class Change {
 
   get #hasOtherCas(): boolean {
     const { key, comparesCas } = this.#command;
-    return comparesCas && this.#database.casOf(key) !== comparedCas(this.#command);
+    return (
+      comparesCas && casOfItem(this.#database, key, this.#casOffset) !== comparedCas(this.#command)
+    );
   }
 
   #stored(value: Uint8Array): Result {
@@ -212,7 +237,7 @@ class Change {
       return this.#store();
     }
     const database = this.#database;
-    if (!takesStale || comparedCas(this.#command) > database.casOf(key)) {
+    if (!takesStale || comparedCas(this.#command) > casOfItem(database, key, this.#casOffset)) {
       return "exists";
     }
     const { isClaimed } = database.marksOf(key);
@@ -305,7 +330,7 @@ class Change {
       return "done";
     }
     if (empties) {
-      const cas = this.#newCas === 0 ? database.casOf(key) : this.#newCas;
+      const cas = this.#newCas === 0 ? casOfItem(database, key, this.#casOffset) : this.#newCas;
       this.#write(emptyBytes, this.#command.flags, this.#deadlineOf(expirySeconds), cas);
     }
     if (action !== DELETE) {

@@ -30,11 +30,11 @@ export const memcachedTransaction: DataOperation<MemcachedTransaction, readonly 
     }
     return undefined;
   },
-  execute(transaction, { commands }, parts, { clockAgeMs }) {
+  execute(transaction, { commands }, parts, { clockAgeMs, casOffset = 0 }) {
     const keySpace = new KeySpace(transaction, transaction);
     const nowMs = keySpace.clockMs + clockAgeMs;
     const results = commands.map((command) =>
-      parts.begin() === undefined ? execute(keySpace, command, nowMs) : internalError,
+      parts.begin() === undefined ? execute(keySpace, command, nowMs, casOffset) : internalError,
     );
     parts.end();
     keySpace.flush();

@@ -182,7 +182,10 @@ async function join(place: MemberDisk, name: string, founding: Founding, rng: Rn
   });
 }
 
-/** The members are this one; what its log holds beyond what is applied is taken as committed. */
+/**
+ * The members are this one; what its log holds beyond what is applied is taken as committed. The
+ * others may have had more, so a revision bump follows that.
+ */
 async function standAlone(
   disk: DataDirectory,
   { state, applied }: OpenedState,
@@ -193,7 +196,9 @@ async function standAlone(
     .filter(({ index, kind }) => kind === "confChange" && index > applied.index)
     .flatMap(({ data }) => decodeConfChange(data) ?? []);
   const alone = state.membership.reducedTo(self, pending);
-  await disk.engine.write(alone.collectDirty(), { sync: true });
+  const lastIndex = disk.recovered.entries.at(-1)?.index ?? applied.index;
+  state.bumps.request(lastIndex, { keepsRevision: false });
+  await disk.engine.write([...alone.collectDirty(), ...state.bumps.collectDirty()], { sync: true });
   return openState(disk.engine, options);
 }
 

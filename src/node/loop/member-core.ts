@@ -4,7 +4,6 @@
 
 import {
   applyBacklogEntriesMax,
-  idToHex,
   noMember,
   QuorateError,
   release03Level,
@@ -16,9 +15,10 @@ import type { Message, RaftNode, RaftStatus } from "../../raft/index.ts";
 import type { Engine, EngineView } from "../../storage/engine.ts";
 import { streamSnapshot } from "../../storage/index.ts";
 import { Checkpointer } from "../state/checkpointer.ts";
-import { decodeConfChange, toRaftChange } from "../members/conf-change.ts";
 import type { NodeConfig, NodeDevices } from "../devices.ts";
+import { bumpProposer } from "./bump-proposer.ts";
 import { CommandProposer } from "./command-proposer.ts";
+import { applyConfChange } from "./committed-conf-change.ts";
 import { compactionWork } from "./compaction-work.ts";
 import { Cooldown } from "./cooldown.ts";
 import { CurrentReads } from "./current-reads.ts";
@@ -82,6 +82,7 @@ export class MemberCore {
   readonly #cooldown: Cooldown;
   readonly #standstills = new Standstills();
   readonly #catchUp: SteppedWork;
+  readonly #proposeBump = bumpProposer(this, () => this.#devices.clock.wallMs());
   #opened: OpenedState;
   #readers: StateReaders;
   #status: RaftStatus;
@@ -114,11 +115,11 @@ export class MemberCore {
     this.proposals = new Proposals(rng.next64());
     this.reads = new PendingReads(1 + rng.below(0x1000_0000) * 0x1_0000);
     this.driver = this.#makeDriver(raft);
-    raft.onHeldProposals((held) => hooks.beforeCommands(held));
+    raft.onHeldProposals((held) => this.#beforeCommands(held));
     const proposing = {
       ...node,
       propose: (data: Uint8Array) => {
-        hooks.beforeCommands([data]);
+        this.#beforeCommands([data]);
         return this.driver.propose(data);
       },
       status: () => this.#status,
@@ -188,7 +189,7 @@ export class MemberCore {
   /** Takes a message of another member, which may bring commands to a leader. */
   step(message: Message): void {
     if (message.kind === "proposeForward") {
-      this.#hooks.beforeCommands(message.proposals);
+      this.#beforeCommands(message.proposals);
     }
     this.driver.step(message);
   }
@@ -388,7 +389,13 @@ export class MemberCore {
     return level > 0 ? this.#devices.disk.raiseFormat?.(level) : undefined;
   }
 
+  #beforeCommands(commands: readonly Uint8Array[]): void {
+    this.#proposeBump();
+    this.#hooks.beforeCommands(commands);
+  }
+
   #beforePump(): void {
+    this.#proposeBump();
     if (this.#status.leader === noMember) {
       return;
     }
@@ -429,27 +436,8 @@ export class MemberCore {
   }
 
   #onConfChange(entry: Entry): void {
-    const { membership } = this.machine.state;
-    const change = decodeConfChange(entry.data);
-    // Checked again here, where every member sees the same: what was proposed may not fit any more.
-    const code = change && membership.check(change, { learnersMax: Number.POSITIVE_INFINITY });
-    if (change !== undefined && code !== undefined) {
-      this.driver.applyConfChange({ steps: [] });
-      this.proposals.applied(change.origin, change.sequence, { kind: "error", code });
-      return;
-    }
-    const conf = this.driver.applyConfChange(change && toRaftChange(change));
-    membership.applyConfChange(change, conf);
-    this.followMembership();
-    if (change !== undefined) {
-      const { revision } = this.machine.state.store;
-      this.proposals.applied(change.origin, change.sequence, { kind: "done", revision });
-      this.#devices.logger.info(
-        { members: membership.members().map((member) => idToHex(member.id)) },
-        "the members have changed",
-      );
-    }
-    if (membership.isRemoved(this.#config.memberId)) {
+    const isApplied = applyConfChange(this, entry, this.#devices.logger);
+    if (isApplied && this.machine.state.membership.isRemoved(this.#config.memberId)) {
       this.#hooks.onRemoved();
     }
   }

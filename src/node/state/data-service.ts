@@ -274,6 +274,10 @@ export class DataService implements DataHandle {
     return this.#parts.proposer.advanceFeatureLevel();
   }
 
+  get casOffset(): number {
+    return this.#core.machine.state.bumps.casOffset;
+  }
+
   get revision(): Revision {
     return this.#core.machine.state.data.revision;
   }
