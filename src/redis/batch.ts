@@ -18,6 +18,11 @@ import { takeTransaction } from "./session/transaction.ts";
 export const batchCommandsMax = 256;
 /** Beyond so many records the next commands wait, and others have their turn. */
 const batchRecordsMax = 4_096;
+/**
+ * A dump of that size may have to be restored in steps, which is possible only while no later
+ * command of its connection is on its way to the log.
+ */
+const largeDumpBytesMin = 32 * 1024;
 const turnsMax = 1_024;
 
 /** They never wait, and neither depend on the commands before them nor change what these do. */
@@ -43,7 +48,7 @@ export class Batch {
   constructor(first?: DataCommand) {
     // A list that is begun with its first command takes a third of the memory.
     this.commands = first === undefined ? [] : [first];
-    this.#recordCount = first === undefined ? 0 : recordsOf(first);
+    this.#recordCount = first === undefined ? 0 : weightOf(first);
   }
 
   get isFull(): boolean {
@@ -56,7 +61,7 @@ export class Batch {
 
   add(command: DataCommand): void {
     this.commands.push(command);
-    this.#recordCount += recordsOf(command);
+    this.#recordCount += weightOf(command);
   }
 
   /** False for a turn that must wait until the commands before it are answered. */
@@ -92,6 +97,11 @@ export class Batch {
     this.turns ??= [];
     this.turns.push(turn);
   }
+}
+
+function weightOf(command: DataCommand): number {
+  const dump = command.name === "restore" ? command.args[2] : undefined;
+  return (dump?.length ?? 0) >= largeDumpBytesMin ? batchRecordsMax : recordsOf(command);
 }
 
 function answerOf({ execute }: Turn): Answer {

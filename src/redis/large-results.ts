@@ -16,9 +16,11 @@ import { rangesOf } from "./commands/rights.ts";
 import type { DataAccess, DataCommand, OnExecuted } from "./data-access.ts";
 import { errorReplyOf } from "./errors.ts";
 import { firstDenialOf } from "./gate.ts";
+import { restoreInParts } from "./large-restores.ts";
 import type { MemberReads, Read } from "./member-reads.ts";
 import { ErrorReply, type Reply } from "./reply.ts";
 import { partsOf } from "./result-rows.ts";
+import { runWith } from "./step-size.ts";
 
 /** Of a command whose target is changed each time. */
 const attemptsMax = 4;
@@ -61,7 +63,8 @@ export class LargeResults {
     onExecuted: OnExecuted | undefined,
     runWhole: () => Promise<Reply>,
   ): Promise<Reply> | undefined {
-    if (loggedCommands.get(command.name)?.result === undefined) {
+    const isRestore = command.name === "restore";
+    if (!isRestore && loggedCommands.get(command.name)?.result === undefined) {
       return undefined;
     }
     // Those of a client that gives up and tries again would pile up. One that has begun goes on.
@@ -69,6 +72,9 @@ export class LargeResults {
     const done = this.#last.then(async () => {
       if (isAbandoned?.() === true) {
         return cancelled;
+      }
+      if (isRestore) {
+        return this.#restore(caller, command, onExecuted);
       }
       for (let attempt = 1; ; attempt++) {
         const reply = await this.#attempt(caller, command, onExecuted);
@@ -85,13 +91,35 @@ export class LargeResults {
     return done;
   }
 
+  async #restore(
+    caller: Caller,
+    command: DataCommand,
+    onExecuted: OnExecuted | undefined,
+  ): Promise<Reply> {
+    const draft = this.#newDraftName();
+    const run = runWith(async (name, args) => {
+      const [reply] = await this.#data.run(caller, [{ ...command, name, args }], onExecuted);
+      return reply as Reply;
+    });
+    try {
+      return await restoreInParts(run, command.args, draft, this.#partBytesMax);
+    } finally {
+      // Without effect on one that has taken the place of the key.
+      this.#drop(draft).catch(errorReplyOf);
+    }
+  }
+
+  #newDraftName(): string {
+    return `${this.#data.memberStart}.${++this.#draftCount}`;
+  }
+
   /** Undefined, with nothing done, if the command has no result now. */
   async #attempt(
     caller: Caller,
     command: DataCommand,
     onExecuted: OnExecuted | undefined,
   ): Promise<Reply | undefined> {
-    const name = `${this.#data.memberStart}.${++this.#draftCount}`;
+    const name = this.#newDraftName();
     let hasDraft = false;
     try {
       const result = await this.#read(caller, command);

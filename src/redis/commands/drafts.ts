@@ -17,7 +17,7 @@ type Args = readonly Uint8Array[];
 export const targetChanged: ErrorReply = new ErrorReply(
   "TRYAGAIN the destination was changed while its large new value was made, so that was not stored",
 );
-const draftExpired = new ErrorReply(
+export const draftExpired: ErrorReply = new ErrorReply(
   "TRYAGAIN storing a large value was interrupted for too long, and nothing was changed",
 );
 
@@ -37,7 +37,7 @@ export function versionOf(
   return `${context.database.space}.${database.space}.${database.revisionOf(target)}`;
 }
 
-function draftKey(name: Uint8Array): Uint8Array {
+export function draftKey(name: Uint8Array): Uint8Array {
   return concatBytes([draftPrefix, name]);
 }
 

@@ -91,11 +91,16 @@ function dump(context: CommandContext, args: Args): Reply {
   return dumpOf(bytes, versionOf(value));
 }
 
-/** No version is too new: forms that are not known are refused. */
-function parseDump(dumped: Uint8Array, work: Work): RdbValue {
+export const wrongChecksum: ErrorReply = new ErrorReply(
+  "ERR DUMP payload version or checksum are wrong",
+);
+export const badDump: ErrorReply = new ErrorReply("ERR Bad data format");
+
+/** No version is too new: forms that are not known are refused. Throws ErrorReply. */
+export function parseDump(dumped: Uint8Array, work: Work): RdbValue {
   const content = contentOfDump(dumped);
   if (content === undefined) {
-    throw new ErrorReply("ERR DUMP payload version or checksum are wrong");
+    throw wrongChecksum;
   }
   try {
     const reader = new ByteReader(content, work);
@@ -108,10 +113,16 @@ function parseDump(dumped: Uint8Array, work: Work): RdbValue {
       throw error;
     }
   }
-  throw new ErrorReply("ERR Bad data format");
+  throw badDump;
 }
 
-function store(context: CommandContext, key: Uint8Array, value: RdbValue): void {
+/** The key does not exist, unless `value` is a part of what it becomes. */
+export function storeValue(
+  context: CommandContext,
+  key: Uint8Array,
+  value: RdbValue,
+  isPart = false,
+): void {
   const { database, keySpace, work, nowMs } = context;
   switch (value.type) {
     case "string":
@@ -140,6 +151,7 @@ function store(context: CommandContext, key: Uint8Array, value: RdbValue): void 
         streamOf(database, key),
         value,
         work.featureLevel >= laterDumpsLevel ? nowMs : Infinity,
+        isPart,
       );
       return;
     default: {
@@ -185,12 +197,15 @@ function parseOptions(args: Args, isStrict: boolean): RestoreOptions {
 }
 
 function restore(context: CommandContext, args: Args): Reply {
-  const [key, time, dumped, ...rest] = args as [
-    Uint8Array,
-    Uint8Array,
-    Uint8Array,
-    ...Uint8Array[],
-  ];
+  return restoreWith(context, args, () => {
+    const value = parseDump(args[2] as Uint8Array, context.work);
+    return () => storeValue(context, args[0] as Uint8Array, value);
+  });
+}
+
+/** `prepare` checks the value before anything is changed, and gives what stores it. */
+export function restoreWith(context: CommandContext, args: Args, prepare: () => () => void): Reply {
+  const [key, time, , ...rest] = args as [Uint8Array, Uint8Array, ...Args];
   const { database, keySpace, nowMs, notify } = context;
   const isStrict = context.featureLevel >= portableDumpsLevel;
   const { mayReplace, isAbsolute } = parseOptions(rest, isStrict);
@@ -204,7 +219,7 @@ function restore(context: CommandContext, args: Args): Reply {
   if (isStrict && !isAbsolute && parseInteger(time) + BigInt(nowMs) > integerMax) {
     throw new ErrorReply(invalidExpireTime("restore"));
   }
-  const value = parseDump(dumped, context.work);
+  const store = prepare();
   const deadlineMs = timeMs === 0 || isAbsolute ? fromUnixMs(keySpace, timeMs) : timeMs + nowMs;
   const existed = database.delete(key);
   if (deadlineMs !== 0 && deadlineMs <= nowMs) {
@@ -213,7 +228,7 @@ function restore(context: CommandContext, args: Args): Reply {
     }
     return "OK";
   }
-  store(context, key, value);
+  store();
   database.setDeadline(key, Math.min(deadlineMs, Number.MAX_SAFE_INTEGER));
   notify("g", "restore", key);
   return "OK";

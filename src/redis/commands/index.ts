@@ -19,6 +19,7 @@ import { listMoveCommands } from "./lists-moves.ts";
 import { listInsertionCommand, listRemovalCommand } from "./lists-search.ts";
 import { publishingCommands } from "./publishing.ts";
 import { release02CommandsOf } from "./release-0-2/index.ts";
+import { restoreDraftCommand, restorePartCommand } from "./restore-parts.ts";
 import { returnCommands } from "./returns.ts";
 import { scriptCommands, storeScriptCommand } from "./scripts.ts";
 import { setCommands } from "./sets.ts";
@@ -78,6 +79,8 @@ export const loggedCommands: ReadonlyMap<string, Command> = new Map(
     storeDraftCommand,
     dropDraftCommand,
     ...returnCommands,
+    restorePartCommand,
+    restoreDraftCommand,
   ].map((command) => [command.name, command]),
 );
 

@@ -125,14 +125,16 @@ export function dumpLongStream(
 }
 
 /**
- * The stream does not exist. No delivery counts as later than `deliveredMsMax`: the dump may come
- * from a server whose clock is ahead, and an entry with a negative idle time would not be found.
+ * The stream does not exist, unless `value` is a part of it. No delivery counts as later than
+ * `deliveredMsMax`: the dump may come from a server whose clock is ahead, and an entry with a
+ * negative idle time would not be found.
  */
 export function storeStream(
   clock: ClockOffset,
   { entries, groups }: Stream,
   value: RdbStream,
   deliveredMsMax: number,
+  isPart: boolean,
 ): void {
   for (const entry of value.entries) {
     entries.add(entry);
@@ -141,14 +143,18 @@ export function storeStream(
   entries.update({ lastId, maxDeletedId, added });
   const counter = new ReadCounter(entries);
   for (const { name, lastId: groupLastId, read, pending, consumers } of value.groups) {
-    groups.create(name, {
-      lastId: groupLastId,
-      read: value.hasCounters ? read : counter.countUpTo(groupLastId),
-    });
+    if (!isPart || groups.get(name) === undefined) {
+      groups.create(name, {
+        lastId: groupLastId,
+        read: value.hasCounters ? read : counter.countUpTo(groupLastId),
+      });
+    }
     const group = groups.get(name) as StreamGroup;
     const entryOf = new Map(pending.map((entry) => [formatStreamId(entry.id), entry]));
     for (const { name: consumerName, seenMs, activeMs, pending: ids } of consumers) {
-      const consumer = group.addConsumer(consumerName, fromUnixMs(clock, seenMs));
+      const consumer =
+        (isPart ? group.consumer(consumerName) : undefined) ??
+        group.addConsumer(consumerName, fromUnixMs(clock, seenMs));
       group.updateConsumer({ ...consumer, activeMs: fromUnixMs(clock, activeMs) });
       for (const id of ids) {
         const entry = entryOf.get(formatStreamId(id)) as RdbPending;

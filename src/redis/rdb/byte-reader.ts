@@ -9,6 +9,8 @@ export class RdbFormatError extends Error {
 export interface UnpackingMeter {
   /** Lower ones know fewer formats, and call `unpack` for impossible lengths too. */
   readonly featureLevel: number;
+  /** Elements are unpacked and checked as they are walked, which is possible once. */
+  readonly isLazy?: boolean;
   unpack(elements: number, bytes: number): void;
 }
 

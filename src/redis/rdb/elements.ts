@@ -21,6 +21,13 @@ export function readElements<T>(
   read: (reader: ByteReader) => Iterable<T>,
   check?: (element: T) => void,
 ): Elements<T> {
+  if (reader.meter?.isLazy === true) {
+    const checked = Iterator.from(read(reader)).map((element) => {
+      check?.(element);
+      return element;
+    });
+    return { length: Number.POSITIVE_INFINITY, [Symbol.iterator]: () => checked };
+  }
   const bytes = reader.rest;
   const kept: T[] = [];
   let length = 0;

@@ -1,5 +1,5 @@
 // Small collections as Redis packs them into one string: listpacks (since 7.0), ziplists (before),
-// and sets of integers.
+// zipmaps (hashes before 2.6), and sets of integers.
 
 import { newestFeatureLevel, portableDumpsLevel, utf8 } from "../../base/index.ts";
 import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
@@ -178,5 +178,21 @@ export function* readIntegerSet(reader: ByteReader): Generator<Uint8Array, void>
   reader.meter?.unpack(length, 0);
   while (reader.left > 0) {
     yield textOf(reader.signed(width));
+  }
+}
+
+/**
+ * The number of fields (1 byte), which is not needed; fields and values in turn, each behind its
+ * length; and an end mark. The length of a value is followed by that of the unused bytes behind it.
+ */
+export function* readZipmap(reader: ByteReader): Generator<Uint8Array, void> {
+  const lengthOf = (code: number): number => (code === 254 ? reader.unsigned(4) : code);
+  reader.byte();
+  for (let code = reader.byte(); code !== end; code = reader.byte()) {
+    reader.meter?.unpack(2, 0);
+    yield reader.bytes(lengthOf(code));
+    const [valueBytes, unusedBytes] = [lengthOf(reader.byte()), reader.byte()];
+    yield reader.bytes(valueBytes);
+    reader.bytes(unusedBytes);
   }
 }

@@ -13,7 +13,7 @@ import { libraryMark } from "./libraries.ts";
 import { PieceReader, type ReadPiece } from "./piece-reader.ts";
 import { streamKinds } from "./stream.ts";
 import { readAnyLength, readString } from "./strings.ts";
-import { isKindOfVersion, isOfValkey, kinds, otherKinds } from "./value.ts";
+import { isOfValkey, kindIn, kinds, otherKinds } from "./value.ts";
 
 export { ByteReader, RdbFormatError } from "./byte-reader.ts";
 export { readLibraries } from "./libraries.ts";
@@ -137,7 +137,7 @@ class SavedFile {
 
   #value(kind: number, key: Uint8Array): Uint8Array | undefined {
     const [reader, templates] = [this.#reader, this.#templates];
-    switch (isKindOfVersion(kind, this.#version) ? kind : undefined) {
+    switch (kindIn(this.#version, kind)) {
       case templateKinds.packedInFile: {
         const values = reader.keep(() => this.#skipStrings(1));
         return (
@@ -225,12 +225,14 @@ class SavedFile {
 
   #skipValue(kind: number, key: Uint8Array): void {
     const reader = this.#reader;
-    switch (isKindOfVersion(kind, this.#version) ? kind : undefined) {
+    switch (kindIn(this.#version, kind)) {
       case kinds.string:
       case kinds.listAsZiplist:
       case kinds.setOfIntegers:
       case kinds.setAsListpack:
+      case kinds.hashAsZipmap:
       case kinds.hashAsZiplist:
+      case kinds.earlyHashAsListpackWithDeadlines:
       case kinds.hashAsListpack:
       case kinds.zsetAsZiplist:
       case kinds.zsetAsListpack:
@@ -265,10 +267,9 @@ class SavedFile {
         });
       case kinds.hashWithDeadlines:
         reader.skip(8);
-        return this.#repeat(() => {
-          this.#skipLengths(1);
-          this.#skipStrings(2);
-        });
+        return this.#skipFieldsWithDeadlines();
+      case kinds.earlyHashWithDeadlines:
+        return this.#skipFieldsWithDeadlines();
       case kinds.hashAsListpackWithDeadlines:
       case kinds.setAsListpackWithDeadlines:
         reader.skip(8);
@@ -287,10 +288,15 @@ class SavedFile {
     }
   }
 
+  #skipFieldsWithDeadlines(): void {
+    this.#repeat(() => {
+      this.#skipLengths(1);
+      this.#skipStrings(2);
+    });
+  }
+
   #skipOtherValue(kind: number, key: Uint8Array): void {
-    switch (isKindOfVersion(kind, this.#version) ? kind : undefined) {
-      case otherKinds.hashAsZipmap:
-        return this.#skipStrings(1);
+    switch (kindIn(this.#version, kind)) {
       case otherKinds.setWithDeadlines:
         this.#reader.skip(8);
         return this.#repeat(() => {

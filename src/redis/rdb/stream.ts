@@ -225,34 +225,56 @@ function skipProducers(reader: ByteReader): void {
   readLong(reader);
 }
 
-/** Behind the kind. Throws RdbFormatError. */
-export function readRdbStream(reader: ByteReader, kind: number): RdbStream {
-  let before = 0n;
-  const checkEntry = ({ id, fields }: StreamEntry): void => {
-    if (id <= before || fields.length === 0) {
+/** Reads a stream behind its kind: the entries, then the rest. Throws RdbFormatError. */
+export class StreamReader {
+  readonly #reader: ByteReader;
+  readonly #kind: number;
+  #lastId = 0n;
+  #count = 0;
+
+  constructor(reader: ByteReader, kind: number) {
+    this.#reader = reader;
+    this.#kind = kind;
+  }
+
+  entries(): Elements<StreamEntry> {
+    const check = ({ id, fields }: StreamEntry): void => {
+      if (id <= this.#lastId || fields.length === 0) {
+        throw new RdbFormatError(outOfOrder);
+      }
+      this.#lastId = id;
+      this.#count++;
+    };
+    return readElements(this.#reader, (from) => readNodes(from, readNode), check);
+  }
+
+  rest(): Omit<RdbStream, "entries"> {
+    const [reader, kind] = [this.#reader, this.#kind];
+    readLong(reader);
+    const lastId = readId(reader);
+    if (this.#lastId > lastId) {
       throw new RdbFormatError(outOfOrder);
     }
-    before = id;
-  };
-  const entries = readElements(reader, (from) => readNodes(from, readNode), checkEntry);
-  readLong(reader);
-  const lastId = readId(reader);
-  if (before > lastId) {
-    throw new RdbFormatError(outOfOrder);
+    const hasCounters = kind !== streamKinds.first;
+    const state = { lastId, maxDeletedId: 0n, added: this.#count };
+    if (hasCounters) {
+      readId(reader);
+      state.maxDeletedId = readId(reader);
+      state.added = countOf(readLong(reader), reader);
+    }
+    const groups = [...readMany(reader, () => readGroup(reader, kind))];
+    checkGroups(groups);
+    if (kind >= streamKinds.withProducers) {
+      skipProducers(reader);
+    }
+    return { type: "stream", state, groups, hasCounters };
   }
-  const hasCounters = kind !== streamKinds.first;
-  const state = { lastId, maxDeletedId: 0n, added: entries.length };
-  if (hasCounters) {
-    readId(reader);
-    state.maxDeletedId = readId(reader);
-    state.added = countOf(readLong(reader), reader);
-  }
-  const groups = [...readMany(reader, () => readGroup(reader, kind))];
-  checkGroups(groups);
-  if (kind >= streamKinds.withProducers) {
-    skipProducers(reader);
-  }
-  return { type: "stream", entries, state, groups, hasCounters };
+}
+
+/** Behind the kind. Throws RdbFormatError. */
+export function readRdbStream(reader: ByteReader, kind: number): RdbStream {
+  const stream = new StreamReader(reader, kind);
+  return { entries: stream.entries(), ...stream.rest() };
 }
 
 /** What the stream relies on. */

@@ -7,10 +7,12 @@ import {
   writeU32,
   writeU64,
 } from "../../base/index.ts";
+import { stringBytesMaxAt } from "../commands/limits.ts";
 import { ByteReader, RdbFormatError } from "./byte-reader.ts";
-import { decompress, isPossibleLength } from "./compression.ts";
+import { decompress, decompressInChunks, isPossibleLength } from "./compression.ts";
 
 const longMark = 0x81;
+const compressedMark = 0xc3;
 
 export interface Length {
   readonly value: number;
@@ -66,6 +68,19 @@ export function readString(reader: ByteReader): Uint8Array {
     reader.meter?.unpack(0, length);
   }
   return decompress(packed, length);
+}
+
+/** The same for one of up to 512 MiB. A chunk is good until the next one is asked for. */
+export function readStringInChunks(reader: ByteReader): Iterable<Uint8Array> {
+  if (reader.rest[0] !== compressedMark) {
+    return [readString(reader)];
+  }
+  reader.byte();
+  const [packedLength, length] = [readLength(reader), readLength(reader)];
+  if (length === 0 || length > stringBytesMaxAt(newestFeatureLevel)) {
+    throw new RdbFormatError("no string has that length");
+  }
+  return decompressInChunks(reader.bytes(packedLength), length);
 }
 
 /** A string that has elements packed into it. */

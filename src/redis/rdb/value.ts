@@ -21,7 +21,7 @@ import { ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { Checksum, checksumOf } from "./checksum.ts";
 import { type Elements, readElements } from "./elements.ts";
 import { readTemplateHash, templateKinds } from "./hash-templates.ts";
-import { readIntegerSet, readListpack, readZiplist } from "./packed-elements.ts";
+import { readIntegerSet, readListpack, readZiplist, readZipmap } from "./packed-elements.ts";
 import { readRoaringBitmap } from "./roaring-bitmap.ts";
 import { type RdbStream, rdbStreamBytes, readRdbStream, streamKinds } from "./stream.ts";
 import {
@@ -49,6 +49,7 @@ export const kinds = {
   zsetWithTexts: 3,
   hash: 4,
   zset: 5,
+  hashAsZipmap: 9,
   listAsZiplist: 10,
   setOfIntegers: 11,
   zsetAsZiplist: 12,
@@ -63,13 +64,15 @@ export const kinds = {
   hashAsListpackWithDeadlines: 25,
   bitmap: 33,
   setAsListpackWithDeadlines: 34,
+  // The release candidates of Redis 7.4 write these with the numbers 22 and 23.
+  earlyHashWithDeadlines: -22,
+  earlyHashAsListpackWithDeadlines: -23,
 } as const;
 
 /** Those that are not read. */
 export const otherKinds = {
   earlyModuleValue: 6,
   moduleValue: 7,
-  hashAsZipmap: 9,
   valkeyPathHash: 23,
   array: 28,
   setWithDeadlines: 35,
@@ -88,24 +91,28 @@ export function isOfValkey(version: number): boolean {
   return version >= firstValkeyVersion;
 }
 
-/** Whether the number means in that version of the format what it means here. */
-export function isKindOfVersion(kind: number, version: number): boolean {
-  return kind <= lastSharedKind || isOfValkey(version) === valkeyKinds.includes(kind);
+/** What the number means in that version of the format; undefined for nothing that is known. */
+export function kindIn(version: number, kind: number): number | undefined {
+  if (kind <= lastSharedKind || isOfValkey(version) === valkeyKinds.includes(kind)) {
+    return kind;
+  }
+  return version === versions.withFieldDeadlines ? -kind : undefined;
 }
 
-function isReadable(kind: number, version: number, { meter }: ByteReader): boolean {
+function readableKind(kind: number, version: number, { meter }: ByteReader): number | undefined {
   const featureLevel = meter?.featureLevel ?? newestFeatureLevel;
   if (featureLevel < laterDumpsLevel) {
-    return kind !== kinds.valkeyHashWithDeadlines && kind < streamKinds.withProducers;
+    const isKnown = kind !== kinds.valkeyHashWithDeadlines && kind < streamKinds.withProducers;
+    return isKnown ? kind : undefined;
   }
   const isKnown = featureLevel >= portableDumpsLevel || kind <= streamKinds.withReleased;
-  return isKnown && isKindOfVersion(kind, version);
+  return isKnown ? kindIn(version, kind) : undefined;
 }
 
 /** What a dump that was refused is one of. Undefined if its kind does not tell. */
 export function unreadableValues(dumped: Uint8Array): string | undefined {
   const [kind = -1] = dumped;
-  switch (isKindOfVersion(kind, versionOfDump(dumped)) ? kind : undefined) {
+  switch (kindIn(versionOfDump(dumped), kind)) {
     case otherKinds.earlyModuleValue:
     case otherKinds.moduleValue:
       return "values of Redis modules";
@@ -210,6 +217,21 @@ function readNode(reader: ByteReader): Iterable<Uint8Array> {
   return readLength(reader) === 1 ? [readString(reader)] : listpack(reader);
 }
 
+const listpackWithDeadlines: Read<HashField> = (reader) => fieldsOf(listpack(reader), 3);
+
+const hashForms = new Map<number, Read<HashField>>([
+  [templateKinds.packed, (from) => readTemplateHash(from, templateKinds.packed)],
+  [templateKinds.plain, (from) => readTemplateHash(from, templateKinds.plain)],
+  [kinds.hash, (from) => readMany(from, readField)],
+  [kinds.hashAsZipmap, (from) => fieldsOf(readZipmap(readPacked(from)))],
+  [kinds.hashAsZiplist, (from) => fieldsOf(ziplist(from))],
+  [kinds.hashAsListpack, (from) => fieldsOf(listpack(from))],
+  [kinds.valkeyHashWithDeadlines, (from) => readMany(from, readValkeyField)],
+  [kinds.hashWithDeadlines, readFieldsWithDeadlines],
+  [kinds.earlyHashWithDeadlines, (from) => readMany(from, () => readField(from, readLength(from)))],
+  [kinds.earlyHashAsListpackWithDeadlines, listpackWithDeadlines],
+]);
+
 function readHash(reader: ByteReader, read: Read<HashField>): RdbValue {
   const fields = readElements(reader, read, ({ deadlineMs }) => {
     if (deadlineMs < 0 || !Number.isSafeInteger(deadlineMs)) {
@@ -235,7 +257,12 @@ function scoredBy(readScore: (reader: ByteReader) => number): Read<ScoredMember>
 
 function readAll(reader: ByteReader, version: number): RdbValue {
   const kind = reader.byte();
-  switch (isReadable(kind, version, reader) ? kind : undefined) {
+  const known = readableKind(kind, version, reader);
+  const fields = known === undefined ? undefined : hashForms.get(known);
+  if (fields !== undefined) {
+    return readHash(reader, fields);
+  }
+  switch (known) {
     case kinds.string:
       return { type: "string", text: readString(reader) };
     case kinds.bitmap:
@@ -263,22 +290,9 @@ function readAll(reader: ByteReader, version: number): RdbValue {
         type: "set",
         elements: readElements(reader, (from) => lastingMembersOf(listpack(from))),
       };
-    case templateKinds.packed:
-    case templateKinds.plain:
-      return readHash(reader, (from) => readTemplateHash(from, kind));
-    case kinds.hash:
-      return readHash(reader, (from) => readMany(from, readField));
-    case kinds.hashAsZiplist:
-      return readHash(reader, (from) => fieldsOf(ziplist(from)));
-    case kinds.hashAsListpack:
-      return readHash(reader, (from) => fieldsOf(listpack(from)));
-    case kinds.valkeyHashWithDeadlines:
-      return readHash(reader, (from) => readMany(from, readValkeyField));
-    case kinds.hashWithDeadlines:
-      return readHash(reader, readFieldsWithDeadlines);
     case kinds.hashAsListpackWithDeadlines:
       reader.bytes(8);
-      return readHash(reader, (from) => fieldsOf(listpack(from), 3));
+      return readHash(reader, listpackWithDeadlines);
     case kinds.zset:
       return readSortedSet(
         reader,
