@@ -179,6 +179,7 @@ export class MemberReads {
     const keySpace = new KeySpace(data, undefined, uses.add, places);
     const clockMs = Math.max(nowMs, keySpace.clockMs);
     const limits = {
+      clusterLevel: handle.featureLevel,
       rights: auth.enabled ? rightsOf(auth, caller) : undefined,
       acl: aclOf(auth, caller.user),
       elementsAtOnceMax: isLatest ? this.#limits.elementsAtOnceMax : undefined,

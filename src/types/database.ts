@@ -15,6 +15,7 @@ import { HashFields } from "./hash-fields.ts";
 import { type CollectionType, type DataType, KeyEntry, notPlain, plainText } from "./key-entry.ts";
 import type { StringPart } from "./long-string.ts";
 import {
+  cursorBehind,
   deadlineRange,
   hashEnd,
   hashOf,
@@ -394,11 +395,12 @@ export class Database {
   /**
    * Those that match of about `limit` keys from a cursor on, 0 for the first. Keys that exist from
    * the first call to the last one are returned once. Cursors stay good for ever, on every member.
+   * The next one is a multiple of `step`, which is a power of two.
    */
-  scan(cursor: number, limit: number, pattern?: NamePattern): ScannedKeys {
+  scan(cursor: number, limit: number, pattern?: NamePattern, step = 1): ScannedKeys {
     this.#flushUsed();
     if (this.#store.isReadOnly && this.#reader.visit !== undefined) {
-      return this.#scanInPlace(cursor, limit, pattern);
+      return this.#scanInPlace(cursor, limit, step, pattern);
     }
     const end = headBound(this.space, hashEnd);
     const heads = this.#reader.keys(headBound(this.space, cursor), end, limit, false);
@@ -407,8 +409,8 @@ export class Database {
     if (last === undefined) {
       return { cursor: 0, keys: [] };
     }
-    const next = hashOfHead(last) + 1;
-    // Keys of the same hash cannot be told apart by a cursor.
+    const next = cursorBehind(last, step);
+    // No cursor lies between the last key and these.
     const rest = [successor(last), headBound(this.space, next)] as const;
     const others = this.#reader.keys(...rest, Number.MAX_SAFE_INTEGER, false);
     const isEnd = heads.length < limit || next === hashEnd;
@@ -421,7 +423,7 @@ export class Database {
   }
 
   /** Copies only the names that match. It counts other records, so it is not for the log. */
-  #scanInPlace(cursor: number, limit: number, pattern: NamePattern | undefined): ScannedKeys {
+  #scanInPlace(cursor: number, limit: number, step: number, pattern?: NamePattern): ScannedKeys {
     const keys: Uint8Array[] = [];
     let count = 0;
     let last: Uint8Array | undefined;
@@ -437,7 +439,7 @@ export class Database {
     const visit = (start: Uint8Array, endHash: number, countMax: number): void =>
       this.#reader.visit?.(start, headBound(this.space, endHash), countMax, false, false, take);
     visit(headBound(this.space, cursor), hashEnd, limit);
-    const next = last === undefined ? hashEnd : hashOfHead(last) + 1;
+    const next = last === undefined ? hashEnd : cursorBehind(last, step);
     if (last !== undefined) {
       visit(successor(last), next, Number.MAX_SAFE_INTEGER);
     }

@@ -127,6 +127,11 @@ export function headBound(space: number, hash: number): Uint8Array {
   return key;
 }
 
+/** The first multiple of `step` above the hash of a key. */
+export function cursorBehind(head: Uint8Array, step: number): number {
+  return (Math.floor(hashOfHead(head) / step) + 1) * step;
+}
+
 export function isHead(key: Uint8Array): boolean {
   return key.length >= headNameAt && key[0] === headPrefix;
 }

@@ -50,6 +50,8 @@ export interface CommandContext {
   readonly streamNodeBytes: number;
   /** That of the cluster in the log, and the newest one in reads. */
   readonly featureLevel: number;
+  /** That of the cluster in reads too, for a reply that clients may take to another member. */
+  readonly clusterLevel: number;
   /**
    * A key was changed: subscribers of keyspace events hear of it, and clients that wait for the
    * key. To be called once the command has succeeded, for each key and event as Redis does.

@@ -79,6 +79,8 @@ export const usualSender: Sender = {
 interface Limits {
   /** The newest one unless given. */
   readonly featureLevel?: number;
+  /** The same unless given. */
+  readonly clusterLevel?: number;
   readonly rights?: KeyRights | undefined;
   readonly acl?: ScriptSurroundings["acl"];
   /** Given by a read that goes on with what its commands defer. */
@@ -120,6 +122,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   /** Lua's, which it counts by itself. */
   #scriptSteps = 0;
   readonly #isWorkBounded: boolean;
+  readonly #clusterLevel: number;
   readonly random: () => number;
 
   /**
@@ -132,13 +135,20 @@ export class Execution implements ScriptSurroundings, Deferring {
     seed: number,
     engine: ScriptEngine,
     sender: Sender = usualSender,
-    { featureLevel = newestFeatureLevel, rights, acl, elementsAtOnceMax }: Limits = {},
+    {
+      featureLevel = newestFeatureLevel,
+      clusterLevel,
+      rights,
+      acl,
+      elementsAtOnceMax,
+    }: Limits = {},
     uses: KeyUses = new KeyUses(),
   ) {
     this.uses = uses;
     this.rights = rights;
     this.acl = acl;
     this.elementsAtOnceMax = elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
+    this.#clusterLevel = clusterLevel ?? featureLevel;
     this.#isWorkBounded = featureLevel >= boundedWorkLevel;
     this.keySpace = keySpace;
     keySpace.work.featureLevel = featureLevel;
@@ -383,6 +393,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       streamNodeEntries: this.#sender.streamNodeEntries,
       streamNodeBytes: this.#sender.streamNodeBytes,
       featureLevel: this.work.featureLevel,
+      clusterLevel: this.#clusterLevel,
       notify,
       isInScript,
       deferring: isInScript || !Number.isFinite(this.elementsAtOnceMax) ? undefined : this,

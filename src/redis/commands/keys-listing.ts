@@ -1,6 +1,6 @@
 // Which keys there are: SCAN, KEYS, RANDOMKEY, DBSIZE.
 
-import { totalLength, utf8 } from "../../base/index.ts";
+import { release03Level, totalLength, utf8 } from "../../base/index.ts";
 import type { ReadSteps } from "../../mvcc/contract.ts";
 import type { Database } from "../../types/index.ts";
 import { Glob } from "../glob.ts";
@@ -24,12 +24,21 @@ const foundBytesMax = 256 * 1024 * 1024;
 /** Draws of RANDOMKEY, each of which may meet a key that has just expired. */
 const drawsMax = 100;
 
-function scan({ database, work }: CommandContext, args: Args): Reply {
-  const cursor = parseCursor(args[0] as Uint8Array);
+/**
+ * A cursor is the upper 31 bits of a key's hash, as Lua writes only 14 digits of a number. Members
+ * of release 0.2 give and take all 48 bits, so all do until these are upgraded.
+ */
+const cursorStep = 2 ** 17;
+/** From here on it is such a longer one, of a scan that began before. */
+const cursorEnd = 2 ** 31;
+
+function scan({ database, work, clusterLevel }: CommandContext, args: Args): Reply {
+  const cursor = Number(parseCursor(args[0] as Uint8Array));
   const { limit, pattern, type } = parseScanOptions(args.slice(1), work, true);
-  const scanned = database.scan(Number(cursor), limit, pattern);
+  const step = clusterLevel < release03Level ? 1 : cursorStep;
+  const scanned = database.scan(cursor < cursorEnd ? cursor * step : cursor, limit, pattern, step);
   const keys = scanned.keys.filter((key) => type === undefined || database.typeAlone(key) === type);
-  return [utf8(String(scanned.cursor)), keys];
+  return [utf8(String(scanned.cursor / step)), keys];
 }
 
 function keys({ database, work, deferring }: CommandContext, args: Args): Reply {
