@@ -53,6 +53,19 @@ it.each(changes)("%s", (commands, before, today) => {
   expect(lastReplyAt(release03Level, lines)).toBe(today);
 });
 
+it.each([
+  ["XTRIM x MAXLEN 2", 2, 4],
+  ["XDEL x 2 3 4", 2, 5],
+])("counts what a group has read behind %s", (removal, before, today) => {
+  const read = "XREADGROUP GROUP g c COUNT 1 STREAMS x >";
+  const adds = [1, 2, 3, 4, 5].map((id) => `XADD x ${id} f v`);
+  const lines = [...adds, "XGROUP CREATE x g 0", read, removal, read, "XINFO GROUPS x"].map(
+    (text) => text.split(" "),
+  );
+  expect(lastReplyAt(release03Level - 1, lines)).toContain(`entries-read\r\n:${before}\r\n`);
+  expect(lastReplyAt(release03Level, lines)).toContain(`entries-read\r\n:${today}\r\n`);
+});
+
 it("gives scripts the commands of their level", () => {
   const script = [["EVAL", "return redis.pcall('bitcount', 'none', 'a', 'b')", "0"]];
   expect(lastReplyAt(release03Level - 1, script)).toBe(":0");

@@ -20,7 +20,7 @@ it.each(["XDEL s 2", "XTRIM s MAXLEN 1"])(
     world.run("XGROUP CREATE s g 0");
     world.run("XREADGROUP GROUP g c COUNT 1 STREAMS s >");
     world.run(removal);
-    world.run("XREADGROUP GROUP g c STREAMS s >");
+    apply(world, { commands: [commandOf("XREADGROUP GROUP g c STREAMS s >")] }, 11);
     const lagInLog = (level: number) => {
       const { replies } = apply(world, { commands: [commandOf("XINFO GROUPS s")] }, level);
       return factOf(plain(replies[0] ?? null), "lag");

@@ -1,10 +1,15 @@
 // XREAD and XREADGROUP. Waiting with BLOCK is not done here: a command that finds nothing answers
 // as after the time. `waits` says how ../blocking runs it again.
 
-import { extendedStreamsLevel, fromUtf8, readBudgetLevel, utf8 } from "../../base/index.ts";
+import {
+  extendedStreamsLevel,
+  fromUtf8,
+  readBudgetLevel,
+  utf8,
+  release03Level,
+} from "../../base/index.ts";
 import {
   type Consumer,
-  type Database,
   GroupCosts,
   type StreamEntries,
   type StreamEntry,
@@ -16,6 +21,7 @@ import {
 import { ErrorReply, KeyedReply, MapReply, nullArray, type Reply } from "../reply.ts";
 import { latin1, noSuchKey, optionOf } from "./arguments.ts";
 import type { Command, CommandContext, Wait } from "./command.ts";
+import { Release02ReadCounter } from "./release-0-2/entries-read.ts";
 import {
   entryReply,
   idReply,
@@ -119,6 +125,7 @@ interface GroupPart {
   readonly group: StreamGroup;
   /** Undefined for new entries. */
   readonly historyFrom: StreamId | undefined;
+  readonly Counter: typeof ReadCounter;
 }
 
 export function noGroupToRead(key: Uint8Array, groupName: Uint8Array): ErrorReply {
@@ -129,7 +136,7 @@ export function noGroupToRead(key: Uint8Array, groupName: Uint8Array): ErrorRepl
 }
 
 function groupPartOf(
-  database: Database,
+  { database, featureLevel }: CommandContext,
   key: Uint8Array,
   groupName: Uint8Array,
   id: Uint8Array,
@@ -143,17 +150,19 @@ function groupPartOf(
   if (sign === "$" || sign === "+") {
     throw new ErrorReply(meaningless(sign));
   }
-  return { key, entries, group, historyFrom: sign === ">" ? undefined : parseStreamId(id) + 1n };
+  const historyFrom = sign === ">" ? undefined : parseStreamId(id) + 1n;
+  const Counter = featureLevel < release03Level ? Release02ReadCounter : ReadCounter;
+  return { key, entries, group, historyFrom, Counter };
 }
 
 function xreadgroup(context: CommandContext, args: Args): Reply {
-  const { database, nowMs, notify } = context;
+  const { nowMs, notify } = context;
   const read = parseStreamRead(args, true, context.featureLevel);
   const { name, consumer } = read.group as NonNullable<StreamRead["group"]>;
   // A stream may be named twice: the second time finds what the first one has left.
   const groups = new Map<string, StreamGroup>();
   const parts = read.keys.map((key, at) => {
-    const part = groupPartOf(database, key, name, read.ids[at] as Uint8Array);
+    const part = groupPartOf(context, key, name, read.ids[at] as Uint8Array);
     const stream = latin1(key);
     const group = groups.get(stream) ?? part.group;
     groups.set(stream, group);
@@ -242,7 +251,7 @@ function claimAndDeliver(part: GroupPart, request: DeliveryRequest, read: Stream
 
 /** Entries that no consumer of the group has got. */
 function deliver(
-  { entries, group }: GroupPart,
+  { entries, group, Counter }: GroupPart,
   { consumer, budget, limit, nowMs }: DeliveryRequest,
   isAcknowledged: boolean,
   replyOf: (entry: StreamEntry) => Reply,
@@ -254,7 +263,7 @@ function deliver(
   if (found.length === 0) {
     return [];
   }
-  const counter = new ReadCounter(entries);
+  const counter = new Counter(entries);
   group.position = found.reduce((position, { id }) => counter.next(position, id), group.position);
   if (!isAcknowledged) {
     for (const { id } of found) {

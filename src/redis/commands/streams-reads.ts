@@ -7,8 +7,8 @@ import type { GroupPosition, StreamEntries, StreamId } from "../../types/index.t
 export type LagOf = (position: GroupPosition) => number | undefined;
 
 /**
- * As in Redis 7.0, a group's count of reads misses entries that were removed before it came to
- * them. A lag that follows from it stays too high for ever, so the entries themselves are counted.
+ * A group's count of reads is what clients have set it to, and may miss entries that were removed
+ * under release 0.2. So the entries themselves are counted.
  */
 export function lagsIn(entries: StreamEntries, isCounted: boolean): LagOf {
   const counter = new ReadCounter(entries);
@@ -39,8 +39,8 @@ export class ReadCounter {
   }
 
   /** Where a group stands that is given the next entry. */
-  next({ read }: GroupPosition, id: StreamId): GroupPosition {
-    const isCounted = read !== undefined && !this.#hasGapFrom(id);
+  next({ lastId, read }: GroupPosition, id: StreamId): GroupPosition {
+    const isCounted = read !== undefined && lastId >= this.#firstId && !this.hasGapFrom(lastId);
     return { lastId: id, read: isCounted ? read + 1 : this.countUpTo(id) };
   }
 
@@ -52,11 +52,11 @@ export class ReadCounter {
     if (lastId < this.#firstId && this.#maxDeletedId < this.#firstId) {
       return this.#length;
     }
-    const count = read !== undefined && !this.#hasGapFrom(lastId) ? read : this.countUpTo(lastId);
+    const count = read !== undefined && !this.hasGapFrom(lastId) ? read : this.countUpTo(lastId);
     return count === undefined ? undefined : this.#added - count;
   }
 
-  #hasGapFrom(id: StreamId): boolean {
+  hasGapFrom(id: StreamId): boolean {
     return this.#length > 0 && this.#maxDeletedId !== 0n && id <= this.#maxDeletedId;
   }
 

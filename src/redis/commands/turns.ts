@@ -8,7 +8,6 @@ import { ErrorReply, NullArray, nullArray, type Reply } from "../reply.ts";
 import { latin1, syntaxError } from "./arguments.ts";
 import type { Wait } from "./command.ts";
 import { type Execution, wrongType } from "./execution.ts";
-import { commands } from "./index.ts";
 import { groupOf } from "./streams-access.ts";
 import { noGroupToRead } from "./streams-read.ts";
 import { untilIdleMs } from "./streams-redelivery.ts";
@@ -113,7 +112,7 @@ export class Turns {
   #take(command: RedisCommand, { member, ticket }: RedisWaiter): TurnReply {
     const { databaseIndex, name, args } = command;
     try {
-      const wait = commands.get(name)?.waits?.(args);
+      const wait = this.#execution.commandOf(name)?.waits?.(args);
       const own = wait === undefined ? [] : linesOf(databaseIndex, wait);
       if (wait === undefined || own.length === 0) {
         return [this.#execution.run(databaseIndex, name, args), 0];
