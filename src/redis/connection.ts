@@ -18,13 +18,14 @@ import { watchAbandonment } from "./abandonment.ts";
 import { Batch, batchCommandsMax } from "./batch.ts";
 import { BatchAnswers } from "./batch-answers.ts";
 import { changesData } from "./command-kinds.ts";
+import { isPublishing } from "./commands/publishing.ts";
 import type { DataCommand } from "./data-access.ts";
 import { errorReplyOf } from "./errors.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
 import { OutgoingReplies } from "./outgoing-replies.ts";
 import type { ProtocolVersion } from "./protocol/reply-writer.ts";
 import type { ErrorReply, Reply } from "./reply.ts";
-import { type Answer, Pushes } from "./session/command.ts";
+import type { Answer } from "./session/command.ts";
 import { recordAnswered, recordTurn, ScriptCalls } from "./session/answered.ts";
 import { Publishing, Turn, Waiting } from "./session/dispatch.ts";
 import { endExport } from "./session/export-command.ts";
@@ -117,7 +118,7 @@ export class Connection implements Link, Holder {
   }
 
   get unsentBytes(): number {
-    return this.#pipeline.unsentBytes;
+    return this.#pipeline.unsentBytes + this.#outgoing.heldBytes;
   }
 
   refuses(sizeBytes: number): boolean {
@@ -132,11 +133,11 @@ export class Connection implements Link, Holder {
     return information(this.#session, sections);
   }
 
-  send(encoded: Uint8Array): void {
+  send(encoded: Uint8Array, isInPlace = false): void {
     if (this.#isEnding) {
       return;
     }
-    this.#outgoing.message(encoded);
+    this.#outgoing.message(encoded, isInPlace);
     if (this.unsentBytes > unsentMessagesBytesMax) {
       this.#watched.drop("it reads its messages too slowly");
     }
@@ -297,7 +298,7 @@ export class Connection implements Link, Holder {
     const isPlain = isLoggedIn && tracked === undefined && !pause.isOn;
     const reply = isPlain ? data.replyAtOnce(command, this.#session.caller) : undefined;
     if (reply !== undefined) {
-      this.#reply(reply);
+      this.#answer(reply);
     }
     return reply !== undefined;
   }
@@ -340,6 +341,9 @@ export class Connection implements Link, Holder {
       },
       (error) => answers.end(commands.length, () => error, true),
     );
+    if (session.isSubscriber && commands.some(changesData)) {
+      this.#holdMessages();
+    }
   }
 
   #take(turn: Turn): void {
@@ -353,6 +357,16 @@ export class Connection implements Link, Holder {
     const isStopped = pause.isOn && pause.stops(mayWrite(turn, this.#session));
     const execute = turn instanceof Waiting ? () => this.#hold(turn.execute) : turn.execute;
     this.#settle<Answer>(isStopped ? () => this.#afterPause(execute) : execute, answer, answer);
+    if (turn.name === "exec" || isPublishing(turn.name)) {
+      this.#holdMessages();
+    }
+  }
+
+  /** Until what was just begun is answered, unless that waits for other clients. */
+  #holdMessages(): void {
+    if (this.#isWaiting && !this.#isHeld) {
+      this.#outgoing.holdMessages();
+    }
   }
 
   #answerTurn(turn: Turn, given: Answer, sinceMs: number): void {
@@ -381,6 +395,7 @@ export class Connection implements Link, Holder {
       (given) => given.forEach((each, at) => this.#answerTurn(turns[at] as Turn, each, sinceMs)),
       ignore,
     );
+    this.#holdMessages();
   }
 
   /** Waits for other clients, if the client is still there. */
@@ -429,6 +444,7 @@ export class Connection implements Link, Holder {
     const goOn = (answeredMs: number): void => {
       this.#isWaiting = false;
       this.#isHeld = false;
+      this.#outgoing.releaseMessages();
       const nowMs = performance.now();
       // An answer may have come without a turn of the event loop, as may those that follow.
       if (nowMs > Math.max(this.#session.lastMs, this.#resumedMs) + turnMsMax) {
@@ -449,26 +465,7 @@ export class Connection implements Link, Holder {
     );
   }
 
-  readonly #answer = (answer: Answer): void => {
-    if (answer instanceof Pushes) {
-      for (const message of answer.messages) {
-        this.#outgoing.push(message);
-      }
-      // They stand for the reply that was to be skipped.
-      this.#session.replyMode = this.#session.replyMode === "off" ? "off" : "on";
-    } else if (answer !== undefined) {
-      this.#reply(answer);
-    }
-  };
-
-  #reply(reply: Reply): void {
-    const session = this.#session;
-    if (session.replyMode === "on") {
-      this.#outgoing.reply(reply);
-    } else if (session.replyMode === "skip") {
-      session.replyMode = "on";
-    }
-  }
+  readonly #answer = (answer: Answer): void => this.#outgoing.answer(answer, this.#session);
 
   #closed(): void {
     this.share.total.leave(this);

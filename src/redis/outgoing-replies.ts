@@ -2,8 +2,9 @@
 
 import type { PipelinedSocket, Sender } from "../port/index.ts";
 import { type ProtocolVersion, ReplyWriter } from "./protocol/reply-writer.ts";
-import type { Reply } from "./reply.ts";
+import { type Answer, Pushes } from "./session/command.ts";
 import type { RedisMember } from "./session/member.ts";
+import type { Session } from "./session/session.ts";
 
 /** Given to the socket when there are so many bytes, and when all is ready. */
 const writtenBytesMax = 64 * 1024;
@@ -21,6 +22,9 @@ export class OutgoingReplies implements Sender {
    */
   #messages: Uint8Array[] = [];
   #messagesBytes = 0;
+  /** Wait for the reply to a command that may have published them. */
+  #held: Uint8Array[] | undefined;
+  #heldBytes = 0;
   #isNotified = false;
   /** Replies wait for the end of this turn. */
   #isLeaving = false;
@@ -43,22 +47,48 @@ export class OutgoingReplies implements Sender {
     return this.#writer.sizeBytes + this.#messagesBytes > writtenBytesMax;
   }
 
-  reply(reply: Reply): void {
-    this.#writeMessages();
-    this.#writer.write(reply);
+  /** Of messages that wait for a reply. */
+  get heldBytes(): number {
+    return this.#heldBytes;
   }
 
-  /** A message that is the answer to a command. */
-  push(items: readonly Reply[]): void {
-    this.#writeMessages();
-    this.#writer.push(items);
+  /** To a command, as far as its client wants replies. */
+  answer(answer: Answer, session: Pick<Session, "replyMode">): void {
+    if (answer instanceof Pushes) {
+      this.#writeMessages();
+      answer.messages.forEach((items) => this.#writer.push(items));
+      // They stand for the reply that was to be skipped.
+      session.replyMode = session.replyMode === "off" ? "off" : "on";
+    } else if (answer !== undefined && session.replyMode === "on") {
+      this.#writeMessages();
+      this.#writer.write(answer);
+    } else if (answer !== undefined && session.replyMode === "skip") {
+      session.replyMode = "on";
+    }
+  }
+
+  /** As in Redis, a client hears its own message behind the reply to the command that sent it. */
+  holdMessages(): void {
+    this.#held = [];
+  }
+
+  releaseMessages(): void {
+    const held = this.#held;
+    this.#held = undefined;
+    this.#heldBytes = 0;
+    held?.forEach((encoded) => this.message(encoded, true));
   }
 
   /**
    * It leaves when the present run of code has ended, with all that is written by then. A client
    * that caches counts on finding the news of its own write right behind the reply.
    */
-  message(encoded: Uint8Array): void {
+  message(encoded: Uint8Array, isInPlace: boolean): void {
+    if (this.#held !== undefined && !isInPlace) {
+      this.#held.push(encoded);
+      this.#heldBytes += encoded.length;
+      return;
+    }
     this.#messages.push(encoded);
     this.#messagesBytes += encoded.length;
     if (this.isFull) {

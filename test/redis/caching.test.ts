@@ -132,7 +132,7 @@ test.each(["EVAL", "EVAL_RO"])("%s tracks what each script reads, and no more", 
     client.send(`${name} return(redis.call('MGET','b','c')) 1 d`),
     client.send(`${name} return(1) 1 e`),
   );
-  expect(together).toEqual(["b", "c", "d"].map(told));
+  expect(together).toEqual(["b", "c"].map(told));
 
   const wide = "string.rep('x',50000):gsub('.',function()redis.call('GET','a')end)";
   expect(await toldAfter(client.send(`${name} ${wide} 0`))).toEqual([["invalidate", null]]);

@@ -30,8 +30,8 @@ export interface Link extends Requester {
   readonly isEnding: boolean;
   /** Whether the member has no memory now for so much of a request. */
   refuses(sizeBytes: number): boolean;
-  /** Whole messages, at once. */
-  send(encoded: Uint8Array): void;
+  /** Whole messages. Unless `isInPlace` they wait for the reply to a write that is under way. */
+  send(encoded: Uint8Array, isInPlace?: boolean): void;
   /** Ends the connection after the answer that is due. */
   end(): void;
   /** Cuts it. */

@@ -50,8 +50,8 @@ interface Place {
 interface Step {
   /** What its reply depends on, if the client may cache it. */
   keys: readonly string[] | "unknown";
-  /** Of a script whose reply may be cached: its KEYS. */
-  readonly declaredKeys: readonly string[] | undefined;
+  /** Whether it is a script whose reply may be cached. */
+  readonly tellsReads: boolean;
   /** Undefined until it is known when it was executed. */
   place: Place | undefined;
 }
@@ -120,11 +120,11 @@ export class TrackedClient {
       for (const key of keys) {
         this.#tracking.beginReading(key, this);
       }
-      const declaredKeys = isCached && isScript(command) ? keys : undefined;
-      if (declaredKeys !== undefined) {
+      const tellsReads = isCached && isScript(command);
+      if (tellsReads) {
         this.#tracking.recent.clients.add(this);
       }
-      return { keys, declaredKeys, place: undefined };
+      return { keys, tellsReads, place: undefined };
     });
     return (at, happened, index, called) => {
       const step = this.#steps[at];
@@ -132,19 +132,15 @@ export class TrackedClient {
         return;
       }
       step.place = happened === undefined ? this.#now() : this.#placeIn(happened, index);
-      if (step.declaredKeys !== undefined) {
+      if (step.tellsReads) {
         const read = called?.reads.keysOf(index);
-        step.keys = read === undefined ? [] : this.#follow(step.declaredKeys, read, step.place);
+        step.keys = read === undefined ? [] : this.#follow(read, step.place);
       }
     };
   }
 
-  /** Redis 7.0 tracks the keys that a script declares, and later versions those that it reads. */
-  #follow(
-    declaredKeys: readonly string[],
-    read: readonly Uint8Array[] | "tooMany",
-    place: Place,
-  ): Step["keys"] {
+  /** The keys that a script has read are tracked, whatever it declares. */
+  #follow(read: readonly Uint8Array[] | "tooMany", place: Place): Step["keys"] {
     if (read === "tooMany") {
       return "unknown";
     }
@@ -156,7 +152,7 @@ export class TrackedClient {
     } else if (missed.length > 0) {
       this.#waiting = this.#waiting.concat(missed).sort((a, b) => a.time - b.time || a.at - b.at);
     }
-    return [...declaredKeys, ...names];
+    return names;
   }
 
   /** Before the reply to the command that is next. */
@@ -329,13 +325,13 @@ export class TrackedClient {
     if (target === undefined || target.link.isEnding) {
       this.isRedirectBroken = redirect !== 0;
       if (this.isRedirectBroken && link.protocolVersion === 3) {
-        link.send(encodePush(3, [utf8("tracking-redir-broken"), redirect]));
+        link.send(encodePush(3, [utf8("tracking-redir-broken"), redirect]), true);
       }
       return;
     }
     const version = target.link.protocolVersion;
     if (version === 3 || (redirect !== 0 && target.isSubscriber)) {
-      target.link.send(message.encode(version));
+      target.link.send(message.encode(version), true);
     }
   }
 }
