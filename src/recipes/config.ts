@@ -30,7 +30,6 @@
 // Costs: one read and one watch (cache.ts). An update is one write, of the leaves that differ.
 //
 // Limits: one update changes at most as many leaves as a transaction takes operations (128).
-// With more than 127 leaves it does not notice that another update has just deleted other leaves.
 // After a lost answer it counts as done if its values are there, whoever wrote them: keep counters
 // elsewhere. Revisions before the store's last compaction cannot be restored.
 
@@ -358,7 +357,7 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
       const stored = storedIn(this.#cache);
       const leaves = await wanted(stored);
       await this.#checked(leaves, 0);
-      const keys = changedKeys(stored.leaves, leaves);
+      const keys = keysToWrite(stored.leaves, leaves);
       const { done, revision } = await (keys.length === 0
         ? this.#confirm(stored, options)
         : this.#write(stored, leaves, keys, options));
@@ -430,6 +429,16 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
     const { entries, revision } = await untilAnswered(() => range.list(), signal);
     return { leaves: new Map(entries.map(({ key, value }) => [key, value])), revision };
   }
+}
+
+/**
+ * Updates of a large configuration notice each other only by a put. So one that only deletes also
+ * writes a leaf again.
+ */
+function keysToWrite(before: Leaves, after: Leaves): string[] {
+  const keys = changedKeys(before, after);
+  const onlyDeletes = keys.length > 0 && !keys.some((key) => after.has(key));
+  return onlyDeletes && before.size > guardedLeavesMax ? [...keys, ...after.keys().take(1)] : keys;
 }
 
 function storedIn(cache: Cache<string>): Stored {

@@ -351,3 +351,22 @@ it("a change that the view has already is made all the same where the view is be
   await config.update((draft) => ({ ...draft, port: 80 }));
   expect(await store.get("behind/port")).toMatchObject({ value: "80", version: 3 });
 });
+
+it("an update of a large configuration notices that another has deleted a leaf", async () => {
+  await Promise.all(Array.from({ length: 130 }, (_, i) => store.put(`large/n${i}`, "1")));
+  const definition = defineConfig(z.record(z.string(), z.number()));
+  await using one = await definition.open(store, "large/");
+  await using other = await definition.open(store, "large/");
+  const txn = store.client.txn.bind(store.client);
+  const spy = vi.spyOn(store.client, "txn").mockImplementationOnce(async (request, call) => {
+    await other.update((draft) => {
+      delete draft["n99"];
+    });
+    return txn(request, call);
+  });
+  await one.update((draft) => {
+    draft["count"] = Object.keys(draft).length;
+  });
+  spy.mockRestore();
+  expect(one.value["count"]).toBe(129);
+});
