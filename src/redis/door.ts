@@ -9,6 +9,7 @@ import { Connection } from "./connection.ts";
 import { sessionCommands } from "./session/commands.ts";
 import { idleQuestion } from "./session/key-use.ts";
 import { RedisMember, type RedisMemberParts } from "./session/member.ts";
+import { listenersQuestion } from "./session/member-listeners.ts";
 import { clientQuestions } from "./session/other-clients.ts";
 import { answererOf } from "./session/other-members.ts";
 
@@ -42,7 +43,7 @@ export class RedisDoor implements ProtocolDoor {
 
   constructor(parts: RedisMemberParts) {
     this.#member = new RedisMember(parts, sessionCommands);
-    const questions = [...clientQuestions, idleQuestion];
+    const questions = [...clientQuestions, idleQuestion, listenersQuestion];
     parts.requests.handle.data.peers.answerer = answererOf(this.#member, questions);
   }
 

@@ -12,6 +12,7 @@ import {
 import { MemberData, RedisDoor } from "../redis/index.ts";
 import type { Requests } from "../requests/index.ts";
 import type { ServerConfig } from "./config.ts";
+import { isUnixSocket, type ServerUrl } from "./urls.ts";
 
 export interface DataDoorParts {
   readonly node: QuorateNode;
@@ -33,6 +34,17 @@ export interface DataDoors {
 /** Redis' clients know this error, and try again. */
 const loading = "-LOADING the member has not received the data of its cluster yet\r\n";
 
+function redisListenersOf({ redisOnClientUrls, listenClientUrls, listenRedisUrls }: ServerConfig) {
+  const listenersOf = (urls: readonly ServerUrl[], isShared: boolean) =>
+    urls
+      .filter((url) => !isUnixSocket(url))
+      .map(({ host, port, scheme }) => ({ host, port, isEncrypted: scheme === "https", isShared }));
+  return [
+    ...listenersOf(redisOnClientUrls ? listenClientUrls : [], true),
+    ...listenersOf(listenRedisUrls, false),
+  ];
+}
+
 export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataDoors {
   const { node, requests, clock, rng, registry, buffered, largeReplies } = parts;
   const { requestSizeBytesMax: bytesMax } = config;
@@ -45,6 +57,7 @@ export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataD
         ...shared,
         data: new MemberData(node, rng, clock, bytesMax, undefined, largeReplies),
         isStandalone: config.redisStandalone,
+        listeners: redisListenersOf(config),
       })
     : undefined;
   const memcached = servesMemcached

@@ -9,7 +9,7 @@ import { get } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Redis } from "ioredis";
+import { Cluster, Redis } from "ioredis";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { Quorate } from "../../src/sdk/index.ts";
@@ -237,4 +237,68 @@ test("the command of the systemd unit starts a protected member", async () => {
   const member = await start(args.map((arg) => arg.replace("/etc/quorate/quorate.yml", file)));
   await expectProtected(folder, "node1", ports);
   await stop(member);
+}, 90_000);
+
+test("cluster and sentinel clients of a second container stay with it", async () => {
+  const image = [...(await read("../Dockerfile")).matchAll(/^(?:ENV)? +(QUORATE_\w+)=(\S+)/gm)];
+  const [port = 0, peerPort] = await freePorts(2);
+  // Each container has an address of its own, and the same ports.
+  const hosts = ["127.0.0.1", "127.0.0.2"];
+  const containers = hosts.map((host) => {
+    const variables = image.map(([, name = "", value = ""]) => [
+      name,
+      (name.includes("LISTEN") ? value.replace("0.0.0.0", host) : value)
+        .replace(":2379", `:${port}`)
+        .replace(":2380", `:${peerPort}`)
+        .replace("/data", join(directory, host)),
+    ]);
+    return start([], Object.fromEntries(variables) as Record<string, string>);
+  });
+  const members = await Promise.all(containers);
+  const second = [{ host: "127.0.0.2", port }];
+  const clients = [new Cluster(second), new Redis({ sentinels: second, name: "mymaster" })];
+  const direct = hosts.map((host) => new Redis({ host, port }));
+  try {
+    await Promise.all(clients.map((client) => client.incr("writes")));
+    expect(await Promise.all(direct.map((client) => client.get("writes")))).toEqual([null, "2"]);
+  } finally {
+    [...clients, ...direct].forEach((client) => client.disconnect());
+  }
+  await Promise.all(members.map(stop));
+}, 90_000);
+
+test("cluster and sentinel clients are sent to the addresses that take Redis clients", async () => {
+  const ports = await freePorts(9);
+  const url = (index: number): string => `http://127.0.0.1:${ports[index]}`;
+  const members = await Promise.all(
+    [0, 1, 2].map((i) =>
+      start([
+        ...[`--name=m${i}`, `--data-dir=${join(directory, `m${i}`)}`, "--redis=false"],
+        ...[`--listen-client-urls=${url(i)}`, `--advertise-client-urls=${url(i)}`],
+        ...[`--listen-peer-urls=${url(3 + i)}`, `--initial-advertise-peer-urls=${url(3 + i)}`],
+        `--initial-cluster=m0=${url(3)},m1=${url(4)},m2=${url(5)}`,
+        // The last one serves none at all.
+        ...(i < 2 ? [`--listen-redis-urls=${url(6 + i)}`] : []),
+      ]),
+    ),
+  );
+  for (const port of ports.slice(6, 8)) {
+    const seeds = [{ host: "127.0.0.1", port }];
+    const direct = new Redis({ host: "127.0.0.1", port });
+    const clients = [new Cluster(seeds), new Redis({ sentinels: seeds, name: "mymaster" })];
+    try {
+      const told = async () =>
+        String(await direct.cluster("NODES"))
+          .match(/(?<=:)\d+(?=@)/g)
+          ?.sort();
+      await expect.poll(told).toEqual(ports.slice(6, 8).map(String).sort());
+      expect(await Promise.all(clients.map((client) => client.set("a", "1")))).toEqual([
+        "OK",
+        "OK",
+      ]);
+    } finally {
+      [direct, ...clients].forEach((client) => client.disconnect());
+    }
+  }
+  await Promise.all(members.map(stop));
 }, 90_000);

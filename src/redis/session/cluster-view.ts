@@ -1,8 +1,9 @@
 // The members of the cluster as Redis clients want to see them: the leader as the master of all
-// slots, the others as its replicas. In truth every member takes every command.
+// slots, the others as its replicas. In truth every member takes every command. Members that
+// serve no Redis clients are left out.
 
 import { type MemberId, system } from "../../base/index.ts";
-import type { Member } from "../../node/handle.ts";
+import { addressFor } from "./client-routes.ts";
 import type { Session } from "./session.ts";
 
 export const slotCount = 16_384;
@@ -25,7 +26,10 @@ export interface ClusterMember {
 
 export interface ClusterView {
   readonly self: ClusterMember;
-  /** The member itself while no leader is known: it holds requests until there is one. */
+  /**
+   * The member itself while no leader is known, since it holds requests until there is one, and if
+   * the leader serves no Redis clients.
+   */
   readonly leader: ClusterMember;
   readonly followers: readonly ClusterMember[];
   /** Whether a leader is known, and is this member or has a link to it. */
@@ -40,6 +44,8 @@ export interface ClusterView {
 
 export async function viewCluster(session: Session): Promise<ClusterView> {
   const { handle } = session.member.requests;
+  const { listeners } = session.member;
+  await listeners.refresh();
   const members = await handle.read(system, false, (state) => state.members());
   const { memberId, leader: leaderId, term, applied } = handle.status();
   const isLeaderKnown = members.some(({ id }) => id === leaderId);
@@ -47,11 +53,16 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
   const reached = [memberId, ...peers.connected()];
   const voters = members.filter(({ isLearner }) => !isLearner);
   const offset = Number(applied);
-  const shown = members.map((member): ClusterMember => {
-    const isSelf = member.id === memberId;
-    const isLeader = isLeaderKnown ? member.id === leaderId : isSelf;
+  const serving = members.flatMap((member) => {
+    const its = listeners.of(member.id);
+    return its === "none" ? [] : [{ ...member, listeners: its, isSelf: member.id === memberId }];
+  });
+  const isLeaderShown = serving.some(({ id }) => id === leaderId);
+  const shown = serving.map((member): ClusterMember => {
+    const { isSelf } = member;
+    const isLeader = isLeaderShown ? member.id === leaderId : isSelf;
     return {
-      ...placeOf(member, session),
+      ...addressFor({ link: session.link, ownListeners: listeners.own, to: member }),
       id: hexIdOf(member.id),
       isLeader,
       isSelf,
@@ -101,16 +112,4 @@ export async function viewReplication(session: Session): Promise<ClusterView> {
 
 export function hexIdOf(id: MemberId): string {
   return id.toString(16).padStart(40, "0");
-}
-
-/** The address that the member advertises to clients; with TLS for those that use it. */
-function placeOf({ clientUrls }: Member, { link }: Session): { host: string; port: number } {
-  const scheme = link.isEncrypted ? "https:" : "http:";
-  const urls = clientUrls.map((text) => new URL(text));
-  const url = urls.find(({ protocol }) => protocol === scheme) ?? urls[0];
-  if (url === undefined) {
-    return { host: "", port: 0 };
-  }
-  const port = url.port === "" ? (url.protocol === "https:" ? 443 : 80) : Number(url.port);
-  return { host: url.hostname.replace(/^\[|\]$/g, ""), port };
 }

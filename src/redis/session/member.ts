@@ -22,6 +22,7 @@ import { LatencyMonitor } from "../statistics/latency-monitor.ts";
 import { SlowLog } from "../statistics/slow-log.ts";
 import { Tracking } from "../tracking/tracking.ts";
 import { clientIdBaseOf } from "./client-ids.ts";
+import type { Listener } from "./client-routes.ts";
 import type { SessionCommand } from "./command.ts";
 import { CommandMetrics } from "./command-metrics.ts";
 import { CommandTable } from "./command-table.ts";
@@ -29,6 +30,7 @@ import { DatabaseSwaps } from "./database-swaps.ts";
 import { Denials } from "./denials.ts";
 import { FailoverNews } from "./failover-news.ts";
 import { endLostAccess } from "./lost-access.ts";
+import { MemberListeners } from "./member-listeners.ts";
 import { Monitors } from "./monitors.ts";
 import { Outage } from "./outage.ts";
 import { Pause } from "./pause.ts";
@@ -45,6 +47,8 @@ export interface RedisMemberParts {
   readonly connections: ConnectionBound;
   /** Clients are shown a single master instead of the members. */
   readonly isStandalone?: boolean;
+  /** Where this member takes Redis clients; without any, at its advertised addresses. */
+  readonly listeners?: readonly Listener[];
 }
 
 /** What others count since the start. */
@@ -99,6 +103,7 @@ export class RedisMember {
   readonly settings: Settings;
   readonly subscriptions: Subscriptions;
   readonly failoverNews: FailoverNews;
+  readonly listeners: MemberListeners;
   readonly outage: Outage;
   readonly monitors = new Monitors();
   readonly pause = new Pause();
@@ -122,7 +127,15 @@ export class RedisMember {
   #expiredByCommands = 0;
 
   constructor(
-    { data, requests, clock, registry, connections, isStandalone = false }: RedisMemberParts,
+    {
+      data,
+      requests,
+      clock,
+      registry,
+      connections,
+      isStandalone = false,
+      listeners = [],
+    }: RedisMemberParts,
     sessionCommands: readonly SessionCommand[],
   ) {
     this.data = data;
@@ -131,6 +144,7 @@ export class RedisMember {
     this.clock = clock;
     this.connections = connections;
     this.isStandalone = isStandalone;
+    this.listeners = new MemberListeners(listeners, requests.handle.data.peers, clock);
     this.samples = new Samples(clock, {
       hasClients: () => this.sessions.size > 0,
       traffic: () => this.statistics,
