@@ -3,6 +3,7 @@
 import { createReadStream } from "node:fs";
 import { appendFile, stat } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
+import { fromUtf8 } from "../../base/index.ts";
 import type { SavedExtras } from "../../redis/rdb/saved-file.ts";
 import { type Arguments, type Context, isSet } from "../command-line/context.ts";
 import { CommandError, exitCodes } from "../command-line/failure.ts";
@@ -47,7 +48,9 @@ export async function importRedis(
     await importFile(run, source, undefined);
   } else {
     using server = await RedisConnection.open(url, timeoutsOf(context.connection));
-    const isMember = Array.isArray(await server.run(["EXPORT", "HELP"]));
+    // INFO of a member is that of Redis, and counts no writes.
+    const art = await server.run(["LOLWUT"]);
+    const isMember = art instanceof Uint8Array && fromUtf8(art).startsWith("Quorate");
     await (isMember ? importMember : importServer)(context, run, server, url);
   }
   run.finish();
@@ -114,15 +117,23 @@ async function importMember(
   url: RedisUrl,
 ): Promise<void> {
   await using spool = await createSpool();
-  {
-    using progress = context.progress("reading");
-    await exportRedis(member, run.prefixes.from, {
-      progress,
-      interruption: context.io.interruption(),
-      write: (bytes) => appendFile(spool.path, bytes),
-    });
+  using progress = context.progress("reading");
+  const exported = await exportRedis(member, run.prefixes.from, {
+    progress,
+    interruption: context.io.interruption(),
+    write: (bytes) => appendFile(spool.path, bytes),
+  });
+  progress.end();
+  if (exported === undefined) {
+    run.refuseUnless(
+      "allow-stale",
+      `${url.name} is a member of Quorate before 0.3.0, and cannot give the keys of one moment`,
+      "upgrade it; or stop its writers and give --allow-stale",
+    );
+    await importServer(context, run, member, url);
+  } else {
+    await importFile(run, spool.path, url.databaseIndex);
   }
-  await importFile(run, spool.path, url.databaseIndex);
 }
 
 /** It is read twice too, and must not change from the first key to the last. */
