@@ -198,13 +198,10 @@ export class QuorateNode implements NodeHandle {
       this.#scrubber.start();
     }
     this.#devices.disk.crashChecked?.catch((error: unknown) => this.#fail(error));
-    this.#catchUp.begin();
-    this.#published = publishAttributes(
-      this,
-      this.#config,
-      this.#devices.clock,
-      () => this.#isOver,
-    );
+    this.#catchUp.begin(() => this.#peers.features.found());
+    this.#published = this.#catchUp
+      .done()
+      .then(() => publishAttributes(this, this.#config, this.#devices.clock, () => this.#isOver));
   }
 
   /**

@@ -25,9 +25,10 @@ export class CatchUp {
     return this.#isCurrent;
   }
 
-  begin(): void {
+  /** `found` completes the state of a new cluster. */
+  begin(found: () => Promise<void> | undefined): void {
     void this.#core.proposer.pauseUntilCurrent();
-    this.#done = this.#run();
+    this.#done = this.#run(found);
   }
 
   /** Resolves when the state is current, or the node stops. */
@@ -35,10 +36,11 @@ export class CatchUp {
     return this.#done;
   }
 
-  async #run(): Promise<void> {
+  async #run(found: () => Promise<void> | undefined): Promise<void> {
     while (!this.#isOver()) {
       try {
         await this.#core.linearize();
+        await found();
         this.#core.machine.state.auth.tokens.clear();
         this.#isCurrent = true;
         return;
