@@ -1,6 +1,6 @@
 // SUBSCRIBE, PUBLISH and PUBSUB.
 
-import { utf8 } from "../../base/index.ts";
+import { system, utf8 } from "../../base/index.ts";
 import { timeoutMsMin } from "../../requests/index.ts";
 import { tooManyPatterns } from "../commands/script-queries.ts";
 import type { Message } from "../data-access.ts";
@@ -20,17 +20,21 @@ function countOf(session: Session, kind: SubscriptionKind): number {
 }
 
 /**
- * A member that lags is about to apply old messages, which a client that has reconnected may have
- * heard already. The wait ends without an error, since clients do not subscribe again after one.
+ * A member that lags is about to apply messages that were published before the subscription. The
+ * wait ends without an error, since clients do not subscribe again after one.
  */
 function pastOldMessages({ member }: Session): Promise<void> | undefined {
-  const current = member.requests.handle.data.catchUp();
+  const current = member.requests.handle.read(system, true, () => undefined);
   if (current === undefined) {
     return undefined;
   }
   return new Promise((resolve) => {
     const timer = member.clock.after(timeoutMsMin, resolve);
-    void current.then(resolve).then(() => timer.cancel());
+    const end = (): void => {
+      timer.cancel();
+      resolve();
+    };
+    current.then(end, end);
   });
 }
 
@@ -66,8 +70,7 @@ function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
       if (kind === "patterns") {
         names.forEach(checkPatternLength);
       }
-      const isUrgent = session.isSubscriber || names.some(isFailoverChannel);
-      const past = isUrgent ? undefined : pastOldMessages(session);
+      const past = names.some(isFailoverChannel) ? undefined : pastOldMessages(session);
       const addInOrder = () => inOrder(session, () => add(session, names));
       return past === undefined
         ? addInOrder()
