@@ -3,6 +3,7 @@
 import { expect, it } from "vitest";
 import { fromUtf8, noLease, type Revision, utf8 } from "../../src/base/index.ts";
 import type { ReadSteps } from "../../src/mvcc/contract.ts";
+import type { OpenRead } from "../../src/node/handle.ts";
 import type { ReplicatedState } from "../../src/node/state/replicated-state.ts";
 import { SteppedReads } from "../../src/node/state/stepped-reads.ts";
 import { emptyDataStore } from "../mvcc/data-store.ts";
@@ -26,6 +27,10 @@ class Member {
       const { data } = this;
       return { store: data, pinned: data.pin(), steps: steps() };
     });
+  }
+
+  open(steps: ReadSteps<void>): OpenRead {
+    return this.#reads.open({ store: this.data, pinned: this.data.pin(), steps });
   }
 
   /** Whether compaction has something to do once all is compacted. */
@@ -80,6 +85,25 @@ it("begins anew when a snapshot has replaced the store", async () => {
     return [first, yield* valueOfKey()];
   });
   expect(values).toEqual(["new", "new"]);
+});
+
+it("takes no step of an open read once it is closed, or its store replaced", async () => {
+  const member = new Member();
+  member.put("first");
+  let count = 0;
+  function* steps(): ReadSteps<void> {
+    for (;;) {
+      yield () => count++;
+    }
+  }
+  const closed = member.open(steps());
+  expect([await closed.step(), member.isReleased]).toEqual(["taken", false]);
+  const waiting = closed.step();
+  closed.close();
+  expect([await waiting, member.isReleased]).toEqual(["lost", true]);
+  const replaced = member.open(steps());
+  member.data = emptyDataStore();
+  expect([await replaced.step(), count]).toEqual(["lost", 1]);
 });
 
 it("goes on with the next read after one has failed, and ends when the member stops", async () => {
