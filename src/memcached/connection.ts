@@ -12,7 +12,6 @@ import {
   BufferedShare,
   bulkBytesMin,
   BulkWriter,
-  countedBytesMin,
   type Fill,
   type Holder,
   mediumRequestBytesMin,
@@ -139,7 +138,8 @@ export class Connection implements Holder, Sender {
   /** Keeps the total of what clients make the member hold. Who is gone has left it for good. */
   #count(): void {
     const sizeBytes = this.#input.sizeBytes + (this.#delayed?.commands[0]?.value.length ?? 0);
-    if (!this.#socket.destroyed && (sizeBytes > countedBytesMin || this.share.bytes > 0)) {
+    const { bytes, total } = this.share;
+    if (!this.#socket.destroyed && (sizeBytes > total.smallBytesMax || bytes > 0)) {
       this.share.set(sizeBytes);
     }
   }

@@ -5,6 +5,7 @@ import { unreadLimits } from "./unread-limits.ts";
 
 /** What a connection holds of its requests is not worth counting below this size. */
 export const countedBytesMin: number = 64 * 1024;
+const smallBytesMin = 8 * 1024;
 
 /** A connection that could be closed to make room. */
 export interface Holder {
@@ -36,9 +37,17 @@ export class BufferedTotal {
     return this.#bytesMax - this.#bytes;
   }
 
+  /**
+   * What a connection may hold of requests without counting it. That is less where thousands of
+   * them could together hold more than the total.
+   */
+  get smallBytesMax(): number {
+    return Math.min(countedBytesMin, Math.max(smallBytesMin, this.#bytesMax / this.#holders.size));
+  }
+
   /** Whether a request of this size is refused. Small ones never are: they are gone in a moment. */
   refuses(requestBytes: number): boolean {
-    return requestBytes > countedBytesMin && this.isFull;
+    return this.isFull && requestBytes > this.smallBytesMax;
   }
 
   /** Long pipelines may take more. They leave a quarter for the replies of others. */

@@ -7,7 +7,6 @@
 import type { Socket } from "node:net";
 import {
   BufferedShare,
-  countedBytesMin,
   type Holder,
   isLocalOrCertified,
   peerOf,
@@ -180,7 +179,8 @@ export class Connection implements Link, Holder {
   /** Keeps the total of what clients make the member hold. Who is gone has left it for good. */
   #count(): void {
     const { heldBytes } = this.#requests;
-    if (!this.#socket.destroyed && (heldBytes > countedBytesMin || this.share.bytes > 0)) {
+    const { bytes, total } = this.share;
+    if (!this.#socket.destroyed && (heldBytes > total.smallBytesMax || bytes > 0)) {
       this.share.set(heldBytes);
       if (this.refuses(this.#requests.unfinishedBytes)) {
         this.#requests.dropRequest();

@@ -122,6 +122,7 @@ export class DoorWorld implements AsyncDisposable {
   static async open(
     buffered: BufferedTotal = new BufferedTotal(),
     unreadLimits: Partial<UnreadLimits> = {},
+    stateBytesMax?: number,
   ): Promise<DoorWorld> {
     const data = new MemoryData();
     const requests = new Requests({
@@ -129,6 +130,7 @@ export class DoorWorld implements AsyncDisposable {
       clock: realClock,
       logger: silentLogger,
       requestBytesMax: 1024 * 1024,
+      stateBytesMax,
     });
     const registry = new MetricsRegistry();
     const connections = { max: clientPortLimits.connectionsMax, refused: () => 0 };
@@ -142,6 +144,11 @@ export class DoorWorld implements AsyncDisposable {
       only: new RedisDoor(parts),
     });
     return new DoorWorld(data, clientPort, requests, port);
+  }
+
+  /** What its connections keep. */
+  get stateBytes(): number {
+    return this.#requests.state.bytes;
   }
 
   connect(): RawClient {

@@ -12,31 +12,10 @@ function namesOf(prefix: string, count: number, lengthBytes: number): string[] {
   return Array.from({ length: count }, (_, at) => `${prefix}${at}`.padEnd(lengthBytes, "x"));
 }
 
-it("refuses subscriptions beyond the memory for them, until others end", async () => {
-  await using world = await DoorWorld.open();
-  const [first, second] = [world.connect(), world.connect()];
-  const subscribe = async (client: RawClient, patterns: readonly string[]): Promise<void> => {
-    send(client, "PSUBSCRIBE", patterns);
-    for (let line = ""; line !== `:${patterns.length}`; line = await client.line()) {
-      expect(line).not.toMatch(/^-/);
-    }
-  };
-  const [some, others] = [namesOf("a", 3_000, 4_000), namesOf("b", 3_000, 4_000)];
-  await subscribe(first, some);
-  expect(await send(second, "PSUBSCRIBE", others).line()).toBe(
-    "-ERR this member has no memory for further subscriptions",
-  );
-  await talk(second, [["PUBSUB NUMPAT", ":3000;"]]);
-  await subscribe(second, some);
-  await talk(first, [["RESET", "+RESET;"]]);
-  await talk(second, [["RESET", "+RESET;"]]);
-  await subscribe(second, others);
-});
-
 it("refuses to watch too much, and then does not execute the transaction", async () => {
   await using world = await DoorWorld.open();
   const client = world.connect();
-  const watch = (prefix: string) => send(client, "WATCH", namesOf(prefix, 2_000, 10_000)).line();
+  const watch = (prefix: string) => send(client, "WATCH", namesOf(prefix, 2_500, 10_000)).line();
   expect([await watch("a"), await watch("a"), await watch("b")]).toEqual([
     "+OK",
     "+OK",

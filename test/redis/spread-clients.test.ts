@@ -4,6 +4,7 @@ import { Cluster } from "ioredis";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { SeededRng, toMemberId, utf8 } from "../../src/base/index.ts";
 import { connect } from "../../src/client/index.ts";
+import { StateBudget } from "../../src/requests/index.ts";
 import { RemoteSubscribers } from "../../src/redis/pubsub/remote-subscribers.ts";
 import { SubscriberNews } from "../../src/redis/pubsub/subscriber-news.ts";
 import { startTestCluster, type TestMember } from "../../src/testing/index.ts";
@@ -210,7 +211,7 @@ it(`comes to the right counts after lost and late calls, and restarts (SEED=${se
       await Promise.resolve();
     }
   };
-  let remote = new RemoteSubscribers(clock);
+  let remote = new RemoteSubscribers(clock, new StateBudget());
   let isFaulty = true;
   let callBytesMax = 0;
   const tell = (_to: unknown, bytes: Uint8Array): Promise<boolean> =>
@@ -240,7 +241,7 @@ it(`comes to the right counts after lost and late calls, and restarts (SEED=${se
         }
         news.changed("channels", name);
       }
-      remote = rng.below(15) === 0 ? new RemoteSubscribers(clock) : remote;
+      remote = rng.below(15) === 0 ? new RemoteSubscribers(clock, new StateBudget()) : remote;
       await pass(rng.below(200));
     }
     isFaulty = false;

@@ -5,6 +5,7 @@ import type { DataAccess, Happened } from "../../src/redis/data-access.ts";
 import { waitingBytesMax } from "../../src/redis/pubsub/delivery-queue.ts";
 import { Subscriptions } from "../../src/redis/pubsub/subscriptions.ts";
 import type { Session } from "../../src/redis/session/session.ts";
+import { StateBudget } from "../../src/requests/index.ts";
 import { memberId } from "../api/fake-node.ts";
 import { noDataOf } from "../api/no-data.ts";
 import { ManualLoop } from "../support/manual-loop.ts";
@@ -20,7 +21,7 @@ it("looks at no pattern for a write unless it is one for changes of keys", () =>
   } as Partial<DataAccess> as DataAccess;
   const subscriptions = new Subscriptions(
     data,
-    { data: noDataOf(memberId) },
+    { handle: { data: noDataOf(memberId) }, state: new StateBudget() },
     { eventClasses: undefined },
     realClock,
   );
@@ -70,7 +71,7 @@ function slowDeliveries() {
   };
   const subscriptions = new Subscriptions(
     { follow } as Partial<DataAccess> as DataAccess,
-    { data: noDataOf(memberId) },
+    { handle: { data: noDataOf(memberId) }, state: new StateBudget() },
     { eventClasses: undefined },
     clock,
   );

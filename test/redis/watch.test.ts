@@ -7,6 +7,7 @@ import { lookAt } from "../../src/redis/commands/watching.ts";
 import { unknownChanges } from "../../src/redis/happened.ts";
 import { MemberData } from "../../src/redis/index.ts";
 import { LogEntries } from "../../src/redis/log-entries.ts";
+import { StateBudget } from "../../src/requests/index.ts";
 import { DatabaseSwaps } from "../../src/redis/session/database-swaps.ts";
 import { MissingKeys, WatchedKeys } from "../../src/redis/session/watched-keys.ts";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
@@ -153,7 +154,7 @@ test("a missing key may have been there while a member was behind a snapshot", a
     },
   });
   const watching = async (revision: number): Promise<WatchedKeys> => {
-    const watched = new WatchedKeys(missing, new DatabaseSwaps());
+    const watched = new WatchedKeys(missing, new DatabaseSwaps(), new StateBudget(), "client");
     const key = utf8(`k${revision}`);
     await watched.add(0, [key], async () => [{ databaseIndex: 0, key, revision, spaceMark: 0 }]);
     return watched;

@@ -1,4 +1,5 @@
-// How many subscribers the other members have, as they tell it (subscriber-news.ts).
+// How many subscribers the other members have, as they tell it (subscriber-news.ts). Their names
+// cannot be refused, but they count against this member's budget as against that of their own.
 
 import { NameMap } from "../name-map.ts";
 import type { Clock, Timer } from "../../base/index.ts";
@@ -7,7 +8,13 @@ import { latin1 } from "../commands/arguments.ts";
 import type { Message } from "../data-access.ts";
 import { PatternIndex } from "./pattern-index.ts";
 import { newsIntervalMs } from "./subscriber-news.ts";
-import { type SubscriptionKind, subscriptionKinds } from "./subscription-kinds.ts";
+import type { StateBudget } from "../../requests/index.ts";
+import {
+  nameBytes,
+  subscriberBytes,
+  type SubscriptionKind,
+  subscriptionKinds,
+} from "./subscription-kinds.ts";
 
 /** The subscribers of a member that is silent for so long are taken to be gone, milliseconds. */
 const silenceMsMax = 3 * newsIntervalMs;
@@ -23,8 +30,28 @@ class MemberCounts {
   } as const satisfies Record<SubscriptionKind, unknown>;
   readonly patterns = new PatternIndex();
 
+  readonly #budget: StateBudget;
+  #bytes = 0;
+
+  constructor(budget: StateBudget) {
+    this.#budget = budget;
+  }
+
+  /** They are replaced or forgotten. */
+  close(): void {
+    this.timer?.cancel();
+    this.#count(-this.#bytes);
+  }
+
+  #count(bytes: number): void {
+    this.#bytes += bytes;
+    this.#budget.add(this, bytes);
+  }
+
   set(kind: SubscriptionKind, name: Uint8Array, count: number): void {
     const text = latin1(name);
+    const added = Number(count > 0) - Number(this.counts[kind].has(text));
+    this.#count(added * (kind === "patterns" ? nameBytes(kind, text) : subscriberBytes(text)));
     if (count === 0) {
       this.counts[kind].delete(text);
     } else {
@@ -42,7 +69,10 @@ export class RemoteSubscribers {
   readonly #clock: Pick<Clock, "after">;
   readonly #members = new Map<bigint, MemberCounts>();
 
-  constructor(clock: Pick<Clock, "after">) {
+  readonly #budget: StateBudget;
+
+  constructor(clock: Pick<Clock, "after">, budget: StateBudget) {
+    this.#budget = budget;
     this.#clock = clock;
   }
 
@@ -54,9 +84,15 @@ export class RemoteSubscribers {
       return false;
     }
     known?.timer?.cancel();
-    const heard = previous === 0 || known === undefined ? new MemberCounts() : known;
+    const heard = previous === 0 || known === undefined ? new MemberCounts(this.#budget) : known;
+    if (heard !== known) {
+      known?.close();
+    }
     heard.sequence = sequence;
-    heard.timer = this.#clock.after(silenceMsMax, () => this.#members.delete(member));
+    heard.timer = this.#clock.after(silenceMsMax, () => {
+      heard.close();
+      this.#members.delete(member);
+    });
     this.#members.set(member, heard);
     for (const { kind, name, count } of counts) {
       const named = subscriptionKinds[kind];
@@ -68,7 +104,7 @@ export class RemoteSubscribers {
   }
 
   stop(): void {
-    this.#members.forEach(({ timer }) => timer?.cancel());
+    this.#members.forEach((counts) => counts.close());
     this.#members.clear();
   }
 

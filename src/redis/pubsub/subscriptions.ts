@@ -18,21 +18,20 @@ import { FanOut } from "./fan-out.ts";
 import { isKeyspaceChannel, type KeyspaceEvents, keyspaceMessages } from "./keyspace-events.ts";
 import { PatternIndex } from "./pattern-index.ts";
 import { RemoteSubscribers } from "./remote-subscribers.ts";
+import type { StateBudget } from "../../requests/index.ts";
 import { SubscriberNews } from "./subscriber-news.ts";
-import { type SubscriptionKind, subscriptionKinds } from "./subscription-kinds.ts";
+import {
+  nameBytes,
+  subscriberBytes,
+  type SubscriptionKind,
+  subscriptionKinds,
+} from "./subscription-kinds.ts";
 
 interface Audience {
   readonly name: Uint8Array;
   readonly sessions: Set<Session>;
-}
-
-/** For all subscriptions on a member. */
-const memoryBytesMax = 1024 * 1024 * 1024;
-const subscriberOverheadBytes = 100;
-
-/** About what a name takes, with the tables of a pattern that has been tried. */
-function audienceBytes(kind: SubscriptionKind, nameBytes: number): number {
-  return kind === "patterns" ? 3_000 + 48 * nameBytes : 600 + nameBytes;
+  /** The one of them for whom the name itself is counted. */
+  payer: Session;
 }
 
 /** About what the objects of an event or a message take. */
@@ -65,18 +64,18 @@ export class Subscriptions {
   readonly #askerPatterns = new PatternIndex();
   readonly #fanOut = new FanOut();
   readonly #deliveries: DeliveryQueue;
-  #memoryBytes = 0;
+  readonly #budget: StateBudget;
   #stopFollowing: (() => void) | undefined;
-  /** Of users and roles, when subscribers were last checked; 0 while there are none. */
 
   constructor(
     data: DataAccess,
-    handle: Pick<NodeHandle, "data">,
+    { handle, state }: { readonly handle: Pick<NodeHandle, "data">; readonly state: StateBudget },
     keyspaceEvents: KeyspaceEvents,
     clock: Pick<Clock, "after" | "monotonicMs" | "soon">,
   ) {
     this.#data = data;
     this.#handle = handle;
+    this.#budget = state;
     this.#keyspaceEvents = keyspaceEvents;
     this.#deliveries = new DeliveryQueue(clock, {
       end: () => this.#fanOut.flush(),
@@ -85,7 +84,7 @@ export class Subscriptions {
         this.disconnectAll();
       },
     });
-    this.remote = new RemoteSubscribers(clock);
+    this.remote = new RemoteSubscribers(clock, state);
     this.#news = new SubscriberNews(this.#audiences, handle.data.peers, clock);
     handle.data.peers.listener = (news) => this.remote.hear(news);
     data.followMisses?.((keys) => this.#deliverMisses(keys));
@@ -97,13 +96,14 @@ export class Subscriptions {
     this.#news.stop();
   }
 
-  hasRoomFor(kind: SubscriptionKind, names: readonly Uint8Array[]): boolean {
-    let bytes = this.#memoryBytes;
-    for (const name of names) {
-      bytes += subscriberOverheadBytes + name.length;
-      bytes += this.count(kind, name) === 0 ? audienceBytes(kind, name.length) : 0;
+  hasRoomFor(session: Session, kind: SubscriptionKind, names: readonly Uint8Array[]): boolean {
+    let bytes = 0;
+    for (const text of names.map(latin1)) {
+      const audience = this.#audiences[kind].get(text);
+      bytes += audience === undefined ? nameBytes(kind, text) : 0;
+      bytes += audience?.sessions.has(session) === true ? 0 : subscriberBytes(text);
     }
-    return bytes <= memoryBytesMax;
+    return this.#budget.hasRoomFor(session, bytes);
   }
 
   add(session: Session, kind: SubscriptionKind, name: Uint8Array): void {
@@ -112,9 +112,9 @@ export class Subscriptions {
     let audience = audiences.get(text);
     if (audience === undefined) {
       const own = new Uint8Array(name);
-      audience = { name: own, sessions: new Set() };
+      audience = { name: own, sessions: new Set(), payer: session };
       audiences.set(text, audience);
-      this.#memoryBytes += audienceBytes(kind, text.length);
+      this.#budget.add(session, nameBytes(kind, text));
       if (isKeyspaceChannel(own)) {
         this.#askers.add(audience);
       }
@@ -122,7 +122,7 @@ export class Subscriptions {
         this.#indexOf(audience).add(text);
       }
     }
-    this.#memoryBytes += audience.sessions.has(session) ? 0 : subscriberOverheadBytes + text.length;
+    this.#budget.add(session, audience.sessions.has(session) ? 0 : subscriberBytes(text));
     audience.sessions.add(session);
     session[kind].add(text);
     this.#news.changed(kind, text);
@@ -232,11 +232,18 @@ export class Subscriptions {
     const audience = this.#audiences[kind].get(text);
     session[kind].delete(text);
     if (audience?.sessions.delete(session) === true) {
-      this.#memoryBytes -= subscriberOverheadBytes + text.length;
+      this.#budget.add(session, -subscriberBytes(text));
       this.#news.changed(kind, text);
     }
+    if (audience?.payer === session) {
+      this.#budget.add(session, -nameBytes(kind, text));
+      const [heir] = audience.sessions;
+      if (heir !== undefined) {
+        audience.payer = heir;
+        this.#budget.add(heir, nameBytes(kind, text));
+      }
+    }
     if (audience?.sessions.size === 0) {
-      this.#memoryBytes -= audienceBytes(kind, text.length);
       this.#audiences[kind].delete(text);
       if (kind === "patterns") {
         this.#indexOf(audience).delete(text);

@@ -18,6 +18,7 @@ import { ErrorReply } from "../reply.ts";
 import type { SentCommand } from "./answered.ts";
 import { type Answer, fitsArity, notPermitted, wrongArity } from "./command.ts";
 import type { CommandEntry } from "./command-table.ts";
+import { waitWithinBudget } from "./counted-waits.ts";
 import { executeOnSession } from "./execute.ts";
 import { asksForUse, useOfKey } from "./key-use.ts";
 import { isScriptDebug, refusalWithoutDebugger, scriptDebug } from "./script-debugger.ts";
@@ -151,11 +152,7 @@ function turnOfWaiting(
     }
     return wait === undefined
       ? command
-      : new Waiting(
-          command.name,
-          () => session.member.blocked.run(session, command, wait),
-          command,
-        );
+      : new Waiting(command.name, () => waitWithinBudget(session, command, wait), command);
   } catch (error) {
     return new Refusal(command.name, () => errorReplyOf(error));
   }

@@ -174,9 +174,11 @@ export class RedisMember {
     this.input.isBehind = () =>
       this.writeBacklog.isFull || this.mediumRequests.hasWaiting || this.largeRequests.hasWaiting;
     this.blocked = new BlockedClients(data, clock, () => this.pause.forWrites());
-    this.tracking = new Tracking(data, requests.handle, this.settings, clock);
+    // Beside the budget: what is too much of this is forgotten, not refused.
+    const trackedBytesMax = requests.state.bytesMax / 8;
+    this.tracking = new Tracking(data, requests.handle, this.settings, clock, trackedBytesMax);
     this.missingKeys = new MissingKeys(data);
-    this.subscriptions = new Subscriptions(data, requests.handle, this.settings, clock);
+    this.subscriptions = new Subscriptions(data, requests, this.settings, clock);
     data.useSubscribers?.(this.subscriptions);
     this.outage = new Outage(requests.handle, clock, (refusal) => this.#sendListenersAway(refusal));
     this.failoverNews = new FailoverNews(requests.handle, clock);

@@ -57,8 +57,10 @@ export class Monitors {
   #send({ clock }: RedisMember, origin: string, words: readonly Uint8Array[]): void {
     const seconds = (clock.wallMs() / 1_000).toFixed(6);
     const line = `+${seconds} [${origin}] ${words.map(quoted).join(" ")}\r\n`;
+    // All monitors share it while they have not read it.
+    const encoded = Buffer.from(line, "latin1");
     for (const monitor of this.#sessions) {
-      monitor.link.send(Buffer.from(line, "latin1"));
+      monitor.link.send(encoded);
     }
   }
 }

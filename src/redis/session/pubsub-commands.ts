@@ -51,7 +51,7 @@ function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
     if (!names.every((each) => session.mayHear(kind, each))) {
       throw new ErrorReply(channelRefused);
     }
-    if (!session.member.subscriptions.hasRoomFor(kind, names)) {
+    if (!session.member.subscriptions.hasRoomFor(session, kind, names)) {
       throw new ErrorReply("ERR this member has no memory for further subscriptions");
     }
     const confirmations = names.map((each) => {

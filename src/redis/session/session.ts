@@ -85,7 +85,7 @@ export class Session {
     this.id = id;
     this.member = member;
     this.link = link;
-    this.watched = new WatchedKeys(member.missingKeys, member.swaps);
+    this.watched = new WatchedKeys(member.missingKeys, member.swaps, member.requests.state, this);
     this.#client = this.#stranger();
   }
 

@@ -3,7 +3,7 @@
 import { utf8 } from "../../base/index.ts";
 import { latin1, notAnInteger, optionOf, parseCount, syntaxError } from "../commands/arguments.ts";
 import { ErrorReply, MapReply, SetReply } from "../reply.ts";
-import { TrackedClient, type TrackingOptions } from "../tracking/tracked-client.ts";
+import { prefixBytes, TrackedClient, type TrackingOptions } from "../tracking/tracked-client.ts";
 import type { Answer, Subcommand } from "./command.ts";
 import type { Session } from "./session.ts";
 
@@ -107,6 +107,10 @@ function track(session: Session, [mode, ...args]: readonly Uint8Array[]): Answer
   const { tracked } = session;
   checkOptions({ ...options, prefixes }, tracked?.options);
   checkPrefixes(prefixes, tracked?.prefixes ?? new Set());
+  const addedBytes = prefixes.reduce((sum, prefix) => sum + prefixBytes(prefix), 0);
+  if (!session.member.requests.state.hasRoomFor(session, addedBytes)) {
+    throw new ErrorReply("ERR this member has no memory for further prefixes");
+  }
   session.tracked = tracked ?? new TrackedClient(session, session.member.tracking, options);
   session.tracked.options = options;
   session.tracked.isRedirectBroken = false;

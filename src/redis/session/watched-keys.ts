@@ -6,14 +6,15 @@
 
 import { NameMap } from "../name-map.ts";
 import { totalLength } from "../../base/index.ts";
+import type { StateBudget, StateOwner } from "../../requests/index.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { DataAccess, Happened, WatchedKey } from "../data-access.ts";
 import { ErrorReply } from "../reply.ts";
 import type { DatabaseSwaps } from "./database-swaps.ts";
 
-/** Of one client. A key counts twice, as bytes and as a name. */
-const memoryBytesMax = 64 * 1024 * 1024;
-const keyOverheadBytes = 500;
+/** Of one client: EXEC checks all in one step. A key counts twice, as bytes and as a name. */
+const memoryBytesMax = 80 * 1024 * 1024;
+const keyOverheadBytes = 650;
 
 function nameOf(databaseIndex: number, key: Uint8Array): string {
   return `${databaseIndex} ${latin1(key)}`;
@@ -70,6 +71,8 @@ export class MissingKeys {
 export class WatchedKeys {
   readonly #missing: MissingKeys;
   readonly #swaps: DatabaseSwaps;
+  readonly #budget: StateBudget;
+  readonly #owner: StateOwner;
   /** For each database with watched keys, the number of swaps at the first look. */
   readonly #swapCounts = new Map<number, number>();
   readonly #seen = new Map<string, WatchedKey>();
@@ -81,7 +84,9 @@ export class WatchedKeys {
   /** The client may have sent EXEC before it reads the refusal. */
   #hasRefused = false;
 
-  constructor(missing: MissingKeys, swaps: DatabaseSwaps) {
+  constructor(missing: MissingKeys, swaps: DatabaseSwaps, budget: StateBudget, owner: StateOwner) {
+    this.#budget = budget;
+    this.#owner = owner;
     this.#missing = missing;
     this.#swaps = swaps;
   }
@@ -153,10 +158,14 @@ export class WatchedKeys {
         .filter(([name]) => !this.#seen.has(name)),
     );
     const addedBytes = 2 * totalLength([...unseen.values()]) + unseen.size * keyOverheadBytes;
-    if (this.#memoryBytes + addedBytes > memoryBytesMax) {
+    if (
+      this.#memoryBytes + addedBytes > memoryBytesMax ||
+      !this.#budget.hasRoomFor(this.#owner, addedBytes)
+    ) {
       this.#hasRefused = true;
       throw new ErrorReply("ERR too many watched keys");
     }
+    this.#count(addedBytes);
     // Before the look, so that nothing is made unheard after it.
     unseen.forEach((_, name) => this.#await(name));
     try {
@@ -168,11 +177,17 @@ export class WatchedKeys {
       });
       this.#swapCounts.set(databaseIndex, this.#swapCounts.get(databaseIndex) ?? swapCount);
       found.forEach((key) => this.#see(key));
-      this.#memoryBytes += addedBytes;
     } catch (error) {
       unseen.forEach((_, name) => this.#forget(name));
+      // Nothing if the client has gone meanwhile.
+      this.#count(-Math.min(addedBytes, this.#memoryBytes));
       throw error;
     }
+  }
+
+  #count(bytes: number): void {
+    this.#memoryBytes += bytes;
+    this.#budget.add(this.#owner, bytes);
   }
 
   #see(key: WatchedKey): void {
@@ -198,7 +213,7 @@ export class WatchedKeys {
   }
 
   clear(): void {
-    this.#memoryBytes = 0;
+    this.#count(-this.#memoryBytes);
     this.#hasRefused = false;
     this.#seen.clear();
     this.#swapCounts.clear();

@@ -58,10 +58,11 @@ export class KeyHolders<Holder extends object> {
     }
     this.#keys.set(holder, keys.add(key));
     this.#pairs++;
+    // Each holder has a string of its own.
+    this.#nameBytes += key.length;
     const held = this.#holders.get(key);
     if (held === undefined) {
       this.#holders.set(key, holder);
-      this.#nameBytes += key.length;
     } else if (held instanceof Set) {
       held.add(holder);
     } else {
@@ -80,12 +81,12 @@ export class KeyHolders<Holder extends object> {
       this.#keys.delete(holder);
     }
     this.#pairs--;
+    this.#nameBytes -= key.length;
     const held = this.#holders.get(key);
     if (held instanceof Set && held.size > 1) {
       held.delete(holder);
     } else {
       this.#holders.delete(key);
-      this.#nameBytes -= key.length;
     }
     return true;
   }

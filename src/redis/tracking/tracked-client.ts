@@ -56,6 +56,11 @@ interface Step {
   place: Place | undefined;
 }
 
+/** About what a prefix of a client takes. */
+export function prefixBytes(prefix: string): number {
+  return 400 + prefix.length;
+}
+
 export class TrackedClient {
   options: TrackingOptions;
   readonly prefixes = new Set<string>();
@@ -95,6 +100,9 @@ export class TrackedClient {
   }
 
   addPrefix(prefix: string): void {
+    if (!this.prefixes.has(prefix)) {
+      this.#session.member.requests.state.add(this.#session, prefixBytes(prefix));
+    }
     this.prefixes.add(prefix);
     this.#tracking.addPrefix(prefix, this);
   }
@@ -104,6 +112,7 @@ export class TrackedClient {
     this.end();
     this.#isClosed = true;
     for (const prefix of this.prefixes) {
+      this.#session.member.requests.state.add(this.#session, -prefixBytes(prefix));
       this.#tracking.removePrefix(prefix, this);
     }
     this.#tracking.leave(this);

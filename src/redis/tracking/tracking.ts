@@ -19,8 +19,6 @@ import { KeyHolders } from "./key-holders.ts";
 import { RecentChanges } from "./recent-changes.ts";
 import type { Change, TrackedClient } from "./tracked-client.ts";
 
-/** For what clients have read, whatever the number of keys. */
-const rememberedBytesMax = 128 * 1024 * 1024;
 /** When there is too much, one of so many parts is dropped at once. */
 const droppedParts = 100;
 /** Forgotten in one turn of the event loop when a client leaves. */
@@ -32,6 +30,8 @@ export class Tracking {
   readonly #settings: Pick<Settings, "get">;
   readonly #clock: Pick<Clock, "soon" | "after">;
   readonly #member: WatchedMember;
+  /** For what clients have read, whatever the number of keys. */
+  readonly #rememberedBytesMax: number;
   readonly #clients = new Set<TrackedClient>();
   /** What clients have read before. */
   readonly #remembered = new KeyHolders<TrackedClient>();
@@ -52,7 +52,9 @@ export class Tracking {
     member: WatchedMember,
     settings: Pick<Settings, "get">,
     clock: Pick<Clock, "soon" | "after">,
+    rememberedBytesMax: number,
   ) {
+    this.#rememberedBytesMax = rememberedBytesMax;
     this.recent = new RecentChanges(clock);
     this.#member = member;
     this.#data = data;
@@ -146,7 +148,7 @@ export class Tracking {
   limit(): void {
     const keysMax = Number(this.#settings.get("tracking-table-max-keys")) || Infinity;
     const remembered = this.#remembered;
-    while (remembered.size > keysMax || remembered.sizeBytes > rememberedBytesMax) {
+    while (remembered.size > keysMax || remembered.sizeBytes > this.#rememberedBytesMax) {
       for (const key of remembered.oldest(Math.ceil(remembered.size / droppedParts))) {
         for (const client of remembered.of(key)) {
           client.invalidate(key);
