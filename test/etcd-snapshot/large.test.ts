@@ -178,7 +178,7 @@ async function backAgain(directory: string, from: string): Promise<void> {
     `--initial-advertise-peer-urls=http://127.0.0.1:${peerPort}`,
   ];
   await refusesDamaged(directory, file, restore, dataDirectory);
-  await printed(restore(file));
+  await printed([...restore(file), "--keep-revisions"]);
   await member.start();
   expect(await show(member.endpoint, revision)).toEqual(shown);
   // What raised the alarm is judged anew, so writing is allowed.
