@@ -270,11 +270,14 @@ export class Client extends RecipeCalls implements AsyncDisposable {
   }
 
   /** A backup of the member at `endpoint`, which takes its time; the blobs joined are the file. */
-  async *snapshot(endpoint: string): AsyncGenerator<SnapshotResponse, undefined> {
+  async *snapshot(
+    endpoint: string,
+    { requireLeader = false }: { requireLeader?: boolean } = {},
+  ): AsyncGenerator<SnapshotResponse, undefined> {
     const { channel, own } = this.channels.channelTo(endpoint);
     try {
       const request = SnapshotRequest.encode({});
-      const call = { path: snapshotPath, request, requireLeader: false, channel };
+      const call = { path: snapshotPath, request, requireLeader, channel };
       for await (const bytes of messagesOf(this.channels, call)) {
         yield SnapshotResponse.decode(bytes);
       }

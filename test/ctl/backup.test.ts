@@ -13,7 +13,8 @@ import { Client } from "../../src/client/index.ts";
 import { Quorate } from "../../src/sdk/index.ts";
 import { AlarmRequestAlarmAction, AlarmType } from "../../src/wire/index.ts";
 import { control, printed, RunningControl } from "../support/control.ts";
-import { ClusterProcesses, type MemberProcess } from "../support/processes.ts";
+import { ClusterProcesses, MemberProcess } from "../support/processes.ts";
+import { freePorts } from "../support/ports.ts";
 import { commandOf } from "./running.ts";
 
 let directory: string;
@@ -185,6 +186,27 @@ test("after a majority has died, the survivor's older state is saved only if a f
   expect(await printed(["snapshot", "status", file, "-w=json"])).toContain('"revision":2,');
   await printed([...rescue, "--without-quorum"]);
   expect(await printed(["snapshot", "status", file, "-w=json"])).toContain('"revision":0,');
+}, 120_000);
+
+test("a learner gives backups while it has a leader", async () => {
+  await using one = await ClusterProcesses.start(1);
+  const [voter] = one.members as [MemberProcess];
+  const [clientPort = 0, peerPort = 0] = await freePorts(2);
+  const url = `http://127.0.0.1:${peerPort}`;
+  const atVoter = `--endpoints=${voter.endpoint}`;
+  await printed([atVoter, "member", "add", "learner", "--learner", `--peer-urls=${url}`]);
+  const members = `${voter.options.name}=http://127.0.0.1:${voter.options.peerPort},learner=${url}`;
+  const learner = new MemberProcess({
+    ...{ name: "learner", clientPort, peerPort, dataDirectory: join(directory, "learner") },
+    flags: [`--initial-cluster=${members}`, "--initial-cluster-state=existing"],
+  });
+  onTestFinished(() => learner.stop("SIGKILL"));
+  await learner.start();
+  await printed([atVoter, "put", "latest", "write"]);
+  const save = [`--endpoints=${learner.endpoint}`, "backup", "save", join(directory, "learned")];
+  expect(await printed(save)).toContain("revision 2,");
+  await voter.stop("SIGKILL");
+  expect(await control(save)).toMatchObject({ exit: 1, out: "" });
 }, 120_000);
 
 test("neither a member with a CORRUPT alarm nor endpoints of two clusters give a backup", async () => {

@@ -11,6 +11,7 @@ import type { Backup } from "../../node/handle.ts";
 import { SnapshotRequest, SnapshotResponse } from "../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
 import { toRpcError } from "../call/errors.ts";
+import { requiresLeader } from "../call/gate.ts";
 import { onRequest } from "../call/one-request.ts";
 import { cancelSignal } from "../recipes/recipes.ts";
 import type { Turns } from "./turns.ts";
@@ -36,7 +37,7 @@ export function snapshot(api: ApiContext, turns: Turns, call: StreamCall): Promi
 async function send(api: ApiContext, call: StreamCall, bytes: Uint8Array): Promise<void> {
   SnapshotRequest.decode(bytes);
   const startedMs = api.clock.monotonicMs();
-  await catchUp(api);
+  await catchUp(api, call);
   const backup = await api.handle.backup(
     api.callerOf(call),
     api.options.storageVersion,
@@ -54,15 +55,16 @@ async function send(api: ApiContext, call: StreamCall, bytes: Uint8Array): Promi
 
 /**
  * A member that lags first applies what was acknowledged. One that is cut off gives what it has, as
- * in etcd: that is how data is rescued after a majority has died.
+ * in etcd: that is how data is rescued after a majority has died. Not to a client that requires a
+ * leader, though.
  */
-async function catchUp({ handle, logger }: ApiContext): Promise<void> {
+async function catchUp({ handle, logger }: ApiContext, call: StreamCall): Promise<void> {
   try {
-    if (handle.standing.leader !== noMember) {
+    if (handle.standing.leader !== noMember || requiresLeader(call)) {
       return await handle.read(system, true, () => {});
     }
   } catch (error) {
-    if (!(error instanceof QuorateError)) {
+    if (!(error instanceof QuorateError) || requiresLeader(call)) {
       throw error;
     }
   }

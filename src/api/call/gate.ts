@@ -217,7 +217,7 @@ function servedByLearner(rpc: Rpc, request: Uint8Array | undefined): boolean {
   return request !== undefined && RangeRequest.decode(request).serializable;
 }
 
-function requiresLeader(call: CallContext): boolean {
+export function requiresLeader(call: CallContext): boolean {
   return call.metadata("hasleader") === "true";
 }
 

@@ -2,7 +2,7 @@
 
 import { grpcStatus, utf8 } from "../../base/index.ts";
 import { type Client, ClientError } from "../../client/index.ts";
-import { AlarmRequestAlarmAction, AlarmType, type ResponseHeader } from "../../wire/index.ts";
+import type { StatusResponse } from "../../wire/index.ts";
 import type { Context } from "../command-line/context.ts";
 import { CommandError, exitCodes, isUnanswered, systemText } from "../command-line/failure.ts";
 
@@ -10,25 +10,31 @@ const rescue = "`snapshot save --without-quorum` saves what a member has, which 
 
 /**
  * Resolves once the member has applied all that was acknowledged before, which a linearizable read
- * shows. `client` knows no other endpoint.
+ * shows. A learner serves none, so its snapshot must require a leader. `client` knows no other
+ * endpoint.
  */
-export async function confirmCurrent(
-  client: Client,
-  endpoint: string,
-): Promise<ResponseHeader | undefined> {
+export async function confirmCurrent(client: Client, endpoint: string): Promise<StatusResponse> {
   // First, so that a member that is down is not taken for one without a quorum.
-  const { header } = await client.status(endpoint);
+  const status = await client.status(endpoint);
+  if (!(status.isLearner ? status.leader !== 0n : await answersRead(client))) {
+    throw new CommandError(exitCodes.error, "the member is not in touch with a majority", rescue);
+  }
+  return status;
+}
+
+async function answersRead(client: Client): Promise<boolean> {
   try {
     await client.range({ key: utf8("health"), countOnly: true });
+    return true;
   } catch (error) {
-    const isCutOff =
+    if (
       error instanceof ClientError &&
-      (isUnanswered(error) || error.status === grpcStatus.unavailable);
-    throw isCutOff
-      ? new CommandError(exitCodes.error, "the member is not in touch with a majority", rescue)
-      : error;
+      (isUnanswered(error) || error.status === grpcStatus.unavailable)
+    ) {
+      return false;
+    }
+    throw error;
   }
-  return header;
 }
 
 /** The endpoints that may give a backup, in their order. Throws if there is none. */
@@ -67,11 +73,9 @@ async function probe(
 ): Promise<Attempt & { clusterId?: string }> {
   const client = context.connectTo([endpoint]);
   try {
-    const header = await confirmCurrent(client, endpoint);
-    const { alarms } = await client.alarm({ action: AlarmRequestAlarmAction.GET });
-    const isCorrupt = alarms.some(
-      ({ alarm, memberId }) => alarm === AlarmType.CORRUPT && memberId === header?.memberId,
-    );
+    const { header, errors } = await confirmCurrent(client, endpoint);
+    const ownAlarm = new RegExp(`memberID:${header?.memberId} +alarm:CORRUPT`);
+    const isCorrupt = errors.some((text) => ownAlarm.test(text));
     return isCorrupt
       ? { endpoint, failure: new Error("the member has a CORRUPT alarm") }
       : { endpoint, clusterId: (header?.clusterId ?? 0n).toString(16) };

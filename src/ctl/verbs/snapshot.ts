@@ -79,10 +79,8 @@ export async function saveSnapshot(
   stop.addEventListener("abort", giveUp);
   try {
     checkStop(stop);
-    if (needsQuorum) {
-      await confirmCurrent(client, endpoint);
-    }
-    await download(client.snapshot(endpoint), file, progress);
+    const requireLeader = needsQuorum && (await confirmCurrent(client, endpoint)).isLearner;
+    await download(client.snapshot(endpoint, { requireLeader }), file, progress);
     await file.sync();
   } catch (error) {
     checkStop(stop);
