@@ -29,7 +29,7 @@ export interface AuthConfig {
 
 /** TLS, and who may connect. */
 export interface SecurityConfig {
-  /** Without users, Redis and Memcached clients must be local or have a trusted certificate. */
+  /** Keeps strangers from Redis and Memcached without users, and from the peer port with them. */
   readonly protectedMode: boolean;
   /** Of the ports of clients; undefined when no certificate was asked for. */
   readonly clientTls: TlsSettings | undefined;

@@ -65,7 +65,7 @@ export interface NodeOptions {
     | undefined;
   /**
    * True by default: without users, Redis and Memcached clients are served only on loopback or with
-   * a trusted certificate.
+   * a trusted certificate. With users, members that have no certificates are verified by dialback.
    */
   readonly protectedMode?: boolean | undefined;
   /** Origins of foreign web pages that may call over HTTP; none by default, `["*"]` for all. */

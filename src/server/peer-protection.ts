@@ -5,6 +5,7 @@
 import {
   type Clock,
   type Logger,
+  type MemberId,
   type MetricsRegistry,
   release03Level,
   system,
@@ -12,7 +13,6 @@ import {
 } from "../base/index.ts";
 import { askForPeerUrls, type QuorateNode } from "../node/index.ts";
 import type { DialbackRules, PeerTransport, TcpPeerNetwork } from "../peer/index.ts";
-import type { MemberId } from "../base/index.ts";
 import type { ServerConfig } from "./config.ts";
 import { asksForCertificate } from "./exposure.ts";
 

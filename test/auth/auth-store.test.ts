@@ -207,3 +207,14 @@ describe("callers", () => {
     expect(auth.checkRoot(forged)).toBe("userNotFound");
   });
 });
+
+it("forgets sign-outs only with a new revision, which ends every signed token", () => {
+  const auth = new AuthStore();
+  const { revision } = auth;
+  for (let i = 0; i < 1_024; i++) {
+    auth.signOut(`token ${i}`);
+  }
+  expect([auth.signedOut.size, auth.revision]).toEqual([1_024, revision]);
+  auth.signOut("last");
+  expect([[...auth.signedOut], auth.revision]).toEqual([["last"], revision + 1]);
+});

@@ -151,6 +151,12 @@ const cases: [string, Draft[], Partial<ClusterFacts>, RegExp][] = [
     /^warning: m2 is low on disk space$/,
   ],
   [
+    "a peer port that is open past the users",
+    [{}, { metrics: 'quorate_peers_without_certificates{verification="none"} 1' }, {}],
+    {},
+    /^warning: the peer port of m2 is open to anybody/,
+  ],
+  [
     "a checkpoint that hangs",
     [{}, { metrics: "quorate_disk_state_pending_seconds 9" }, {}],
     {},

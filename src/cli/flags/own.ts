@@ -32,7 +32,7 @@ export const ownFlags: readonly Flag[] = [
     "bool",
     "true",
     "works",
-    "Without users, refuse Redis and Memcached clients that are not local and have no certificate.",
+    "Without users, refuse remote Redis and Memcached clients; with users, unverified members.",
   ),
   row(
     "max-connections",
