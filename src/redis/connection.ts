@@ -149,7 +149,10 @@ export class Connection implements Link, Holder {
     queueMicrotask(() => this.#finish());
   }
 
-  drop(): void {
+  drop(cause?: string): void {
+    if (cause !== undefined) {
+      this.#watched.drop(cause);
+    }
     this.#socket.destroy();
   }
 

@@ -5,7 +5,7 @@
 
 import { encodePush, type ProtocolVersion } from "../protocol/reply-writer.ts";
 import type { Reply } from "../reply.ts";
-import type { Link } from "../session/session.ts";
+import type { Reader, UnreadMessages } from "./unread-messages.ts";
 
 /** Messages that are gathered at a time. */
 const messagesMax = 1024;
@@ -13,10 +13,8 @@ const joinedBytesMax = 64 * 1024;
 /** Each group has a copy of what it joins, which stays for as long as one of them does not read. */
 const joiningSizeMin = 16;
 
-type Receiver = Pick<Link, "protocolVersion" | "send">;
-
 /** Those of one channel or pattern. */
-export type Subscribers = ReadonlySet<{ readonly link: Receiver }>;
+export type Subscribers = ReadonlySet<{ readonly link: Reader }>;
 
 interface Delivery {
   readonly to: Subscribers;
@@ -26,6 +24,11 @@ interface Delivery {
 export class FanOut {
   #deliveries: Delivery[] = [];
   #mayJoin = false;
+  readonly #unread: UnreadMessages;
+
+  constructor(unread: UnreadMessages) {
+    this.#unread = unread;
+  }
 
   add(to: Subscribers, items: readonly Reply[]): void {
     this.#mayJoin ||= to.size >= joiningSizeMin;
@@ -44,36 +47,42 @@ export class FanOut {
     this.#mayJoin = false;
     // Forming the groups costs as much as some messages to each audience.
     if (audiences === undefined || deliveries.length < 4 * audiences.size) {
-      deliveries.forEach(({ to, items }) => send(to, items));
+      for (const { to, items } of deliveries) {
+        const encodedFor = encoderOf(items);
+        to.forEach(({ link }) => this.#unread.send(link, encodedFor(link), to.size));
+      }
       return;
     }
-    const groups = groupsOf(audiences);
-    deliveries.forEach(({ to, items }) => send(groups.get(to) ?? [], items));
-    groups.forEach((own) => own.forEach(({ link }) => link.flush()));
+    const groups = groupsOf(audiences, this.#unread);
+    for (const { to, items } of deliveries) {
+      const encodedFor = encoderOf(items);
+      groups.get(to)?.forEach((group) => group.send(encodedFor(group), to.size));
+    }
+    groups.forEach((own) => own.forEach((group) => group.flush()));
   }
 }
 
 /** Encodes a message once for all who speak the same version. */
-function send(to: Iterable<{ readonly link: Receiver }>, items: readonly Reply[]): void {
+function encoderOf(items: readonly Reply[]): (to: Pick<Reader, "protocolVersion">) => Uint8Array {
   const encoded: Partial<Record<ProtocolVersion, Uint8Array>> = {};
-  for (const { link } of to) {
-    link.send((encoded[link.protocolVersion] ??= encodePush(link.protocolVersion, items)));
-  }
+  return ({ protocolVersion }) => (encoded[protocolVersion] ??= encodePush(protocolVersion, items));
 }
 
-class Group implements Receiver {
+class Group {
   readonly protocolVersion: ProtocolVersion;
-  readonly receivers: Receiver[] = [];
+  readonly receivers: Reader[] = [];
+  readonly #unread: UnreadMessages;
   #parts: Uint8Array[] = [];
   #sizeBytes = 0;
 
-  constructor(protocolVersion: ProtocolVersion) {
+  constructor(protocolVersion: ProtocolVersion, unread: UnreadMessages) {
+    this.#unread = unread;
     this.protocolVersion = protocolVersion;
   }
 
-  send(encoded: Uint8Array): void {
+  send(encoded: Uint8Array, sharerCount: number): void {
     if (this.receivers.length < joiningSizeMin) {
-      this.#sendToAll(encoded);
+      this.#sendToAll(encoded, sharerCount);
       return;
     }
     if (this.#sizeBytes + encoded.length > joinedBytesMax) {
@@ -86,35 +95,38 @@ class Group implements Receiver {
   flush(): void {
     const [first, second] = this.#parts;
     if (first !== undefined) {
-      this.#sendToAll(second === undefined ? first : Buffer.concat(this.#parts));
+      const joined = second === undefined ? first : Buffer.concat(this.#parts);
+      this.#sendToAll(joined, this.receivers.length);
       this.#parts = [];
       this.#sizeBytes = 0;
     }
   }
 
-  #sendToAll(bytes: Uint8Array): void {
+  #sendToAll(bytes: Uint8Array, sharerCount: number): void {
     for (const receiver of this.receivers) {
-      receiver.send(bytes);
+      this.#unread.send(receiver, bytes, sharerCount);
     }
   }
 }
 
 /** By partition refinement: each audience splits the groups so far into its part and the rest. */
-function groupsOf(audiences: ReadonlySet<Subscribers>): Map<Subscribers, { link: Group }[]> {
-  const groupOf = new Map<Receiver, Group>();
+function groupsOf(
+  audiences: ReadonlySet<Subscribers>,
+  unread: UnreadMessages,
+): Map<Subscribers, Group[]> {
+  const groupOf = new Map<Reader, Group>();
   for (const audience of audiences) {
     const parts = new Map<Group | ProtocolVersion, Group>();
     for (const { link } of audience) {
       const before = groupOf.get(link) ?? link.protocolVersion;
-      const part = parts.get(before) ?? new Group(link.protocolVersion);
+      const part = parts.get(before) ?? new Group(link.protocolVersion, unread);
       parts.set(before, part);
       groupOf.set(link, part);
     }
   }
   groupOf.forEach((group, receiver) => group.receivers.push(receiver));
-  const groupsIn = (audience: Subscribers): { link: Group }[] => {
-    const own = new Set(Array.from(audience, ({ link }) => groupOf.get(link) as Group));
-    return Array.from(own, (link) => ({ link }));
-  };
+  const groupsIn = (audience: Subscribers): Group[] => [
+    ...new Set(Array.from(audience, ({ link }) => groupOf.get(link) as Group)),
+  ];
   return new Map(Array.from(audiences, (audience) => [audience, groupsIn(audience)]));
 }

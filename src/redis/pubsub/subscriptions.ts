@@ -6,6 +6,7 @@
 import { NameMap } from "../name-map.ts";
 import { type Clock, type Steps, utf8 } from "../../base/index.ts";
 import type { NodeHandle } from "../../node/handle.ts";
+import type { StateBudget } from "../../requests/index.ts";
 import { latin1 } from "../commands/arguments.ts";
 import type { KeyEvent } from "../commands/execution.ts";
 import type { MissedKey } from "../commands/key-uses.ts";
@@ -18,7 +19,6 @@ import { FanOut } from "./fan-out.ts";
 import { isKeyspaceChannel, type KeyspaceEvents, keyspaceMessages } from "./keyspace-events.ts";
 import { PatternIndex } from "./pattern-index.ts";
 import { RemoteSubscribers } from "./remote-subscribers.ts";
-import type { StateBudget } from "../../requests/index.ts";
 import { SubscriberNews } from "./subscriber-news.ts";
 import {
   nameBytes,
@@ -26,6 +26,7 @@ import {
   type SubscriptionKind,
   subscriptionKinds,
 } from "./subscription-kinds.ts";
+import { UnreadMessages } from "./unread-messages.ts";
 
 interface Audience {
   readonly name: Uint8Array;
@@ -62,7 +63,8 @@ export class Subscriptions {
   readonly #askers = new Set<Audience>();
   readonly #patterns = new PatternIndex();
   readonly #askerPatterns = new PatternIndex();
-  readonly #fanOut = new FanOut();
+  readonly #unread: UnreadMessages;
+  readonly #fanOut: FanOut;
   readonly #deliveries: DeliveryQueue;
   readonly #budget: StateBudget;
   #stopFollowing: (() => void) | undefined;
@@ -76,6 +78,9 @@ export class Subscriptions {
     this.#data = data;
     this.#handle = handle;
     this.#budget = state;
+    // Beside the budget, so that what others keep disconnects nobody.
+    this.#unread = new UnreadMessages(state.bytesMax);
+    this.#fanOut = new FanOut(this.#unread);
     this.#keyspaceEvents = keyspaceEvents;
     this.#deliveries = new DeliveryQueue(clock, {
       end: () => this.#fanOut.flush(),
@@ -136,6 +141,7 @@ export class Subscriptions {
 
   /** Of a connection that is closed or reset. */
   forget(session: Session): void {
+    this.#unread.forget(session.link);
     for (const kind of subscriptionKinds) {
       for (const text of session[kind]) {
         this.#remove(session, kind, text);

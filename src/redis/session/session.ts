@@ -34,8 +34,8 @@ export interface Link extends Requester {
   send(encoded: Uint8Array, isInPlace?: boolean): void;
   /** Ends the connection after the answer that is due. */
   end(): void;
-  /** Cuts it. */
-  drop(): void;
+  /** Cuts it. A `cause` is logged. */
+  drop(cause?: string): void;
 }
 
 /** Whether the client wants replies; "skip": not to its next command. */
