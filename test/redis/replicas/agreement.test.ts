@@ -58,7 +58,7 @@ class Pair {
     }
     this.#disturb(line);
     // What is refused anyway has no counts that would be just enough.
-    const enough = expected.reply === refusal ? undefined : expected;
+    const enough = expected.reply === refusal || expected.records === 0 ? undefined : expected;
     expect(this.cold.apply(line, enough), shown).toEqual(expected);
   }
 
