@@ -121,6 +121,11 @@ export function isOperation(data: Uint8Array): boolean {
   return commandFieldOf(data) === operationField;
 }
 
+/** Whether a command is one on the settings of the data store, which also probes the log. */
+export function isDataSettings(data: Uint8Array): boolean {
+  return commandFieldOf(data) === commands.dataSettings.field;
+}
+
 /** The request of a registered operation, as a command of the kind `operation` carries it. */
 export function encodeOperation<Request>(
   { number, request: format }: AnyOperation<Request>,

@@ -30,6 +30,7 @@ export {
   clockAgeMsMax,
   encodeCommand,
   encodeOperation,
+  isDataSettings,
   isOperation,
   setClockAge,
 } from "./command-table.ts";

@@ -188,6 +188,10 @@ export function makeDataService(
     linearize: () => core.linearize(),
     state: () => core.machine.state,
     read: (read) => core.machine.read(read),
+    isCaughtUp: () => {
+      const { commit, term } = core.driver.raft.status();
+      return core.machine.applied >= commit && core.machine.appliedTerm === term;
+    },
     append: (kind, encoded) => core.append(kind, encoded),
     fault: (error) => metrics.fault("DataMaintenance", error, devices.clock.monotonicMs()),
   };

@@ -27,6 +27,7 @@ import {
   walkedRows,
 } from "./collection-rows.ts";
 import type { DataReader, DataWriter, TakePart } from "./data-store.ts";
+import type { ExpiryHorizon } from "./expiry-horizon.ts";
 import { PackedMap, packedElementsMax } from "./packed-map.ts";
 import { recordKeys } from "./passing-keys.ts";
 import { abandonedKey, droppedKey, elementBound } from "./records.ts";
@@ -42,6 +43,8 @@ export interface CollectionStore {
   /** Whether nothing will be written, so that whoever asks for a key mostly wants its value. */
   readonly isReadOnly: boolean;
   readonly work: Work;
+  /** Of a linearizable read. */
+  horizon?: ExpiryHorizon | undefined;
   /** An id for a collection that becomes large. */
   nextId(): number;
   /** Hears of a key that has expired, and whose record is now replaced or removed. */

@@ -11,12 +11,13 @@ import type { RowVisitor } from "../mvcc/contract.ts";
 import type { Collection, CollectionStore } from "./collection.ts";
 import { copyElements } from "./collection-copy.ts";
 import type { DataReader } from "./data-store.ts";
+import { dueHashes, expiredCount } from "./due-keys.ts";
 import { HashFields } from "./hash-fields.ts";
-import { type CollectionType, type DataType, KeyEntry, notPlain, plainText } from "./key-entry.ts";
+import { type CollectionType, type DataType, KeyEntry } from "./key-entry.ts";
 import type { StringPart } from "./long-string.ts";
+import { notPlain, plainText } from "./plain-text.ts";
 import {
   cursorBehind,
-  deadlineRange,
   hashEnd,
   hashOf,
   hashOfHead,
@@ -24,7 +25,6 @@ import {
   headKey,
   headNameAt,
   nameOfHead,
-  parseDeadline,
 } from "./records.ts";
 import type { Cas, StringMarks } from "./string-marks.ts";
 
@@ -45,9 +45,6 @@ export interface ScannedKeys {
   readonly cursor: number;
   readonly keys: readonly Uint8Array[];
 }
-
-/** Expired keys that a scan looks up, rather than reading each key that it finds. */
-const expiredMax = 1000;
 
 export class Database {
   /** What its keys are stored under. */
@@ -223,7 +220,7 @@ export class Database {
   plainString(key: Uint8Array): Uint8Array | undefined | typeof notPlain {
     const hash = hashOf(key);
     const record = this.#reader.value(headKey(this.space, hash, key));
-    const text = record && plainText(record, this.#expiredMs);
+    const text = record && plainText(record, this.#expiredMs, this.#store.horizon);
     if (text !== notPlain) {
       this.#onUse?.(hash, text !== undefined, key, this.#index);
     }
@@ -378,6 +375,10 @@ export class Database {
     return this.#reader.count(headBound(this.space, 0), headBound(this.space, hashEnd));
   }
 
+  get liveKeyCount(): number {
+    return this.keyCount - expiredCount(this.#store, this.#expiredMs, this.space);
+  }
+
   /** The key of a rank below `keyCount`, in the order of `scan`; undefined when it has expired. */
   keyAt(rank: number): Uint8Array | undefined {
     const [start, end] = [headBound(this.space, 0), headBound(this.space, hashEnd)];
@@ -414,7 +415,7 @@ export class Database {
     const rest = [successor(last), headBound(this.space, next)] as const;
     const others = this.#reader.keys(...rest, Number.MAX_SAFE_INTEGER, false);
     const isEnd = heads.length < limit || next === hashEnd;
-    const expired = this.#expiredHashes();
+    const expired = dueHashes(this.#store, this.#expiredMs);
     const keys = [...heads, ...others]
       .filter((head) => expired?.has(hashOfHead(head)) === false || this.#alive(head) !== undefined)
       .map(nameOfHead)
@@ -443,22 +444,10 @@ export class Database {
     if (last !== undefined) {
       visit(successor(last), next, Number.MAX_SAFE_INTEGER);
     }
-    const expired = this.#expiredHashes();
+    const expired = dueHashes(this.#store, this.#expiredMs);
     const isAlive = (key: Uint8Array): boolean =>
       expired?.has(hashOf(key)) === false || this.typeAlone(key) !== undefined;
     return { cursor: next % hashEnd, keys: expired?.size === 0 ? keys : keys.filter(isAlive) };
-  }
-
-  /**
-   * Of keys that have expired and are still stored: mostly none. So what is scanned need not be
-   * read. Undefined when there are many.
-   */
-  #expiredHashes(): ReadonlySet<number> | undefined {
-    const range = deadlineRange(Math.max(0, this.#expiredMs + 1));
-    const rows = this.#reader.keys(...range, expiredMax, false);
-    return rows.length === expiredMax
-      ? undefined
-      : new Set(rows.map((row) => hashOfHead(parseDeadline(row).head)));
   }
 
   /** Before the stored keys are read, which a script may do between all its calls. */

@@ -26,7 +26,7 @@ export * from "./eviction.ts";
 export * from "./expiring-keys.ts";
 export type { DataReader, DataWriter, TakePart } from "./data-store.ts";
 export type { HashField, HashFields, PlacedField } from "./hash-fields.ts";
-export { type CollectionType, type DataType, dataTypes, notPlain } from "./key-entry.ts";
+export { type CollectionType, type DataType, dataTypes } from "./key-entry.ts";
 export {
   roundingMs,
   commonDatabase,
@@ -71,6 +71,8 @@ export {
 export * from "./stream-producers.ts";
 export type { Visit } from "./visit.ts";
 export { removedBytesMax } from "./removal-budget.ts";
+export { ClockBehind, type ExpiryHorizon } from "./expiry-horizon.ts";
 export { Abort } from "./abort.ts";
 export { TooMuchWork, Work } from "./work.ts";
 export { type Cas, casOf, noMarks, type StringMarks, readCas, writeCas } from "./string-marks.ts";
+export { notPlain } from "./plain-text.ts";

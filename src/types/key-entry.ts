@@ -13,6 +13,7 @@
 import { CorruptionError, emptyBytes, noLease, readU64, writeU64 } from "../base/index.ts";
 import { numberMark } from "../mvcc/index.ts";
 import { Collection, type CollectionStore } from "./collection.ts";
+import { checkDeadline } from "./expiry-horizon.ts";
 import { isHuge, LongString, type StringPart } from "./long-string.ts";
 import { deadlineKey, droppedKey, fieldDeadlineKey, isHeadOf, newRecord } from "./records.ts";
 import { readDeadline } from "./stored-deadline.ts";
@@ -25,7 +26,7 @@ export type DataType = (typeof dataTypes)[number];
 export type CollectionType = Exclude<DataType, "string">;
 
 /** A string that has only a deadline begins with this byte, and the store knows the deadline. */
-const deadlineFlag = numberMark;
+export const deadlineFlag = numberMark;
 const largeFlag = 0x20;
 const dueFlag = 0x40;
 const marksFlag = 0x80;
@@ -35,24 +36,6 @@ const wholeBytesMax = 8 * 1024;
 
 /** A copy that is dropped again costs an eighth of one that is stored. */
 const copyShareBits = 3;
-
-/** Of a record that has more than a string and its deadline. */
-export const notPlain = "notPlain";
-
-/** The string in a record, as its `KeyEntry` has it; undefined once it has expired. */
-export function plainText(
-  record: Uint8Array,
-  expiredMs: number,
-): Uint8Array | undefined | typeof notPlain {
-  const flags = record[0];
-  if (flags === 0) {
-    return record.subarray(1);
-  }
-  if (flags !== deadlineFlag || record.length < 9) {
-    return notPlain;
-  }
-  return readDeadline(record, 1) <= expiredMs ? undefined : record.subarray(9);
-}
 
 export class KeyEntry {
   /** The key of its record. */
@@ -107,6 +90,9 @@ export class KeyEntry {
     if (this.#deadlineMs !== 0 && this.#deadlineMs <= expiredMs) {
       this.#clear();
       this.#isExpired = true;
+    } else {
+      checkDeadline(this.#deadlineMs, store.horizon);
+      checkDeadline(this.#storedDueMs, store.horizon);
     }
     this.#wasThere = this.#type !== undefined;
   }

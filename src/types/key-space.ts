@@ -8,6 +8,7 @@ import { readClock, type StateClock } from "./clock.ts";
 import type { CollectionStore } from "./collection.ts";
 import type { DataReader, DataWriter } from "./data-store.ts";
 import { Database, type OnUse } from "./database.ts";
+import { checkDeadline, type ExpiryHorizon } from "./expiry-horizon.ts";
 import {
   deadlineKey,
   emptiedKey,
@@ -71,6 +72,8 @@ export class KeySpace implements StateClock {
   readonly #writer: DataWriter;
   readonly #store: CollectionStore;
   readonly #databases: (Database | undefined)[] = [];
+  /** Of databases in use that are to be cleared later. */
+  readonly #clearsAtMs: number[] = [];
   readonly #onUse: OnUse | undefined;
   readonly #known: KeySpace | undefined;
 
@@ -92,6 +95,7 @@ export class KeySpace implements StateClock {
       writer,
       isReadOnly,
       work: this.work,
+      horizon: undefined,
       nextId: () => this.takeId(),
       onExpired: isReadOnly ? undefined : (head) => this.#tellExpired(head),
       onDiscarded: isReadOnly ? undefined : (index, hash) => this.discard(index, hash),
@@ -131,6 +135,12 @@ export class KeySpace implements StateClock {
     return id;
   }
 
+  /** For a linearizable read, before it begins: it may throw ClockBehind from then on. */
+  within(horizon: ExpiryHorizon | undefined): this {
+    this.#store.horizon = horizon;
+    return this;
+  }
+
   get isReadOnly(): boolean {
     return this.#store.isReadOnly;
   }
@@ -140,6 +150,7 @@ export class KeySpace implements StateClock {
     let database = this.#databases[index];
     if (database === undefined) {
       const space = this.#known?.database(index).space ?? this.#spaceOf(index);
+      checkDeadline((this.#known ?? this).#clearsAtMs[index] ?? 0, this.#store.horizon);
       const expiredMs = this.clockMs - roundingMs;
       database = new Database(this.#store, index, space, expiredMs, this.#onUse);
       this.#databases[index] = database;
@@ -155,6 +166,9 @@ export class KeySpace implements StateClock {
     }
     const clearedMs = record === undefined || record.length === 6 ? 0 : readDeadline(record, 6);
     const isCleared = clearedMs !== 0 && clearedMs + roundingMs <= this.clockMs;
+    if (clearedMs !== 0 && !isCleared) {
+      this.#clearsAtMs[index] = clearedMs;
+    }
     return isCleared ? this.#leave(index, space) : space;
   }
 

@@ -3,6 +3,8 @@
 //
 // - The leader puts the time into the log when the next key expires. Then expired keys are removed
 //   as well, and what deleted keys have left behind.
+// - It also does so before a command, if a key is due. Reads that meet a key which may be due send
+//   a command for that.
 // - A command tells how much later it was when the leader took it, since deadlines are counted from
 //   then. It is a byte, so the time itself need not be in the log before each command.
 // - Between entries each member counts on by itself (data-clock.ts), and the next leader continues
@@ -23,6 +25,7 @@ import {
   type CommandResult,
   correctedDateMs,
   type DataMaintenanceResult,
+  isDataSettings,
   isOperation,
   readTogether,
   setClockAge,
@@ -82,6 +85,8 @@ export interface DataUpkeepNode extends TimeExchangeNode {
   /** Resolves when everything is applied that the leader has committed by now. */
   linearize(): Promise<void>;
   state(): ReplicatedState;
+  /** Whether this leader has applied all that any member may have. */
+  isCaughtUp(): boolean;
   read<T>(read: (state: ReplicatedState) => T): T | Promise<T>;
   /**
    * Appends a command to the leader's log; false when it is refused. Nobody waits for its result.
@@ -121,8 +126,6 @@ export class DataUpkeep {
   #toldMs = 0;
   /** The latest time at which a command was executed. */
   #executedMs = 0;
-  /** When the next key expires, as of the last look; a command behind that finds it gone. */
-  #expiryMs = Number.POSITIVE_INFINITY;
   #timer: Timer | undefined;
   #timerMs = Number.POSITIVE_INFINITY;
   #isStopped = false;
@@ -168,15 +171,28 @@ export class DataUpkeep {
   /** To be called before the leader appends commands to its log. */
   beforeCommands(commands: readonly Uint8Array[]): void {
     const operations = commands.filter(isOperation);
-    const term = operations.length === 0 ? undefined : this.#node.leadingTerm();
+    const isOnData = operations.length > 0 || commands.some(isDataSettings);
+    const term = isOnData ? this.#node.leadingTerm() : undefined;
     if (term === undefined) {
       return;
     }
-    if (term !== this.#toldTerm || this.#untoldMs >= tellAgainMs || this.nowMs >= this.#expiryMs) {
+    const untoldMs = this.#untoldMs;
+    if (term !== this.#toldTerm || untoldMs >= tellAgainMs || (untoldMs > 0 && this.#mayBeDue)) {
       this.#tell(term, {});
     }
     const clockAgeMs = Math.max(0, Math.min(clockAgeMsMax, this.#untoldMs));
     operations.forEach((operation) => setClockAge(operation, clockAgeMs));
+  }
+
+  /** Whether the time may be up for a key that a client has been told of. */
+  get #mayBeDue(): boolean {
+    try {
+      const isKnown = this.#node.isCaughtUp();
+      return !isKnown || (nextExpiryMs(this.#node.state().data) ?? Infinity) <= this.nowMs;
+    } catch {
+      // `#look` loads what is not in memory, and reports what is wrong.
+      return true;
+    }
   }
 
   get #untoldMs(): number {
@@ -371,7 +387,6 @@ export class DataUpkeep {
       this.#eviction.found(evicted.length);
     }
     const { nowMs } = this;
-    this.#expiryMs = expiryMs;
     const compact = this.#isCompactionDue();
     const isEvictionDue = evicted !== undefined && evicted.length > 0;
     if (expiryMs <= nowMs || isSweepDue || compact || isEvictionDue) {
@@ -423,7 +438,6 @@ export class DataUpkeep {
     if (isAppended) {
       this.#toldTerm = term;
       this.#toldMs = clockMs;
-      this.#expiryMs = Number.POSITIVE_INFINITY;
     }
     return isAppended;
   }

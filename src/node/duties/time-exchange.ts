@@ -4,6 +4,7 @@
 //   keys would live longer by as much. An answer is late by one way through the network only.
 // - While nothing is written, or a member is cut off, a fast clock gains on the leader's. If that
 //   member led next, new keys would expire early by as much. So followers take the leader's answer.
+// - A follower learns how late it may be on the leader, so that its reads see no expired key.
 // - The leader learns between which bounds a majority of the wall clocks is. The log takes these to
 //   the state, which corrects its date by them (apply/data-maintenance.ts).
 
@@ -17,6 +18,8 @@ import type { DataClock } from "./data-clock.ts";
 
 /** An answer counts for so long after it was asked for. */
 const validMs = 3_000;
+/** By so much the leader's clock is taken to be faster than this member's, at most. */
+const driftMax = 0.001;
 
 export interface TimeExchangeNode {
   readonly self: MemberId;
@@ -37,12 +40,27 @@ export class TimeExchange {
   readonly #time: DataClock;
   readonly #clock: Clock;
   readonly #samples = new Map<MemberId, Sample>();
+  /** The last answer of a leader: at `askedMs` its clock was not beyond `clockMs`. */
+  #ofLeader: { id: MemberId; askedMs: number; clockMs: number } | undefined;
 
   constructor(node: TimeExchangeNode, time: DataClock, clock: Clock) {
     this.#node = node;
     this.#time = time;
     this.#clock = clock;
   }
+
+  /** As `ExpiryHorizon`. Without a recent answer of the leader any deadline may have passed. */
+  readonly horizon = (): number => {
+    const leader = this.#node.leader();
+    if (leader === this.#node.self) {
+      return Math.floor(this.#time.nowMs);
+    }
+    const answer = this.#ofLeader;
+    const ageMs = this.#clock.monotonicMs() - (answer?.askedMs ?? 0);
+    return answer?.id === leader && answer.clockMs > 0 && ageMs < validMs
+      ? Math.floor(answer.clockMs + ageMs * (1 + driftMax))
+      : Number.MAX_SAFE_INTEGER;
+  };
 
   ask(): void {
     for (const { id, connected } of this.#node.network.links()) {
@@ -67,6 +85,7 @@ export class TimeExchange {
     const source = timeSource ?? { ...this.#time.told.timeSource, index };
     const leader = this.#node.leader();
     if (leader === id) {
+      this.#ofLeader = { id, askedMs, clockMs };
       this.#time.adopt(clockMs, source);
     } else if (leader === noMember) {
       this.#time.catchUp(clockMs, source);

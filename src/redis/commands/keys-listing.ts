@@ -123,6 +123,6 @@ export const listingCommands: readonly Command[] = [
     group,
     flags: ["readonly", "fast"],
     keys: none,
-    execute: ({ database }) => database.keyCount,
+    execute: ({ database }) => database.liveKeyCount,
   },
 ];

@@ -6,11 +6,12 @@ import type { Command } from "../command.ts";
 import { argumentChecks } from "./argument-checks.ts";
 import { dumps } from "./dumps.ts";
 import { floats } from "./floats.ts";
+import { keyCount } from "./key-count.ts";
 import type { Overrides } from "./override.ts";
 import { waitingInScripts } from "./waiting-in-scripts.ts";
 
 /** Several may override one command: a later one wraps the earlier ones. */
-const subjects: readonly Overrides[] = [waitingInScripts, argumentChecks, dumps, floats];
+const subjects: readonly Overrides[] = [keyCount, waitingInScripts, argumentChecks, dumps, floats];
 
 /** Only the commands that differ. */
 export function release02CommandsOf(
