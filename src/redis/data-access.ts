@@ -28,6 +28,7 @@ export interface Subscribers {
   allNameCount(kind: SubscriptionKind): number;
   distinctNameCount(kind: SubscriptionKind): number;
   allReceivers(message: Omit<Message, "text">): number;
+  countInTurn(count: () => number): number | Promise<number>;
 }
 
 /** What a user of ACL SETUSER has sent was checked when it came, but its rules may change. */

@@ -31,6 +31,7 @@ export const noSubscribers: Subscribers = {
   allCount: () => 0,
   allNameCount: () => 0,
   allReceivers: () => 0,
+  countInTurn: (count) => count(),
   distinctNameCount: () => 0,
 };
 
@@ -62,7 +63,12 @@ export class QueryAnswers {
     const others = [...long, ...queries.filter(({ kind }) => !longKinds.has(kind))];
     const isLast = retry >= retriesMax;
     for (const query of others.filter(({ kind }) => kind !== "info")) {
-      answers.add(query, this.#resultOf(query));
+      const count = (): number => this.#resultOf(query).count as number;
+      const result =
+        query.kind === "publish"
+          ? { count: await this.subscribers.countInTurn(count) }
+          : this.#resultOf(query);
+      answers.add(query, result);
     }
     if (!isLast && answers.list.length === queries.length) {
       return { answers: answers.list, mayQuery: true };

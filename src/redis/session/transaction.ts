@@ -198,7 +198,7 @@ async function execute(session: Session): Promise<Answer> {
     return nullArray;
   }
   for (const [queued, { message }] of published) {
-    const count = subscriptions.allReceivers(message);
+    const count = await subscriptions.countInTurn(() => subscriptions.allReceivers(message));
     session.member.metrics.started(queued.command.name);
     recordAnswered(session, { name: queued.command.name, args: queued.args }, count, elapsedMs);
     chosen.set(queued, count);
