@@ -219,8 +219,6 @@ export interface DataHandle {
    * the log. `isLate` if this member has proposed it and given up on it. Returns what ends it.
    */
   follow(listener: (result: DataResult, isLate?: boolean) => void): () => void;
-  /** To be called often while many clients are told of a command: sends overdue heartbeats. */
-  keepAlive(): void;
   /** Whether members check each key that a command uses, named or not (base/feature-levels.ts). */
   readonly areRightsExact: boolean;
   /** Whether members know transactions and messages within a pipeline. */

@@ -31,6 +31,7 @@ export function makePeerExchange(parts: ServiceParts, services: PeerServices): P
       busy: (from) => {
         core.driver.keepAlive.onSignOfLife(from);
         core.driver.availableTime.onOtherBusy();
+        core.standstills.onOtherBusy(devices.clock.monotonicMs());
       },
       unreachable: (to) => {
         core.driver.reportUnreachable(to);

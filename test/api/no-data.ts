@@ -20,7 +20,6 @@ export function noDataOf(memberId: MemberId): DataHandle {
     },
     current: () => undefined,
     follow: () => () => undefined,
-    keepAlive: () => undefined,
     revision: toRevision(1),
     casOffset: 0,
     hasRoomFor: () => true,

@@ -47,11 +47,15 @@ async function stall(cluster: VirtualCluster, forMs: number, meanwhile: () => vo
 }
 
 async function keepBusy(cluster: VirtualCluster, member: SimMember, forMs: number): Promise<void> {
-  const { leader, world } = cluster;
+  const { members, network } = cluster.world;
+  const { leader } = cluster;
+  const listeners = member === leader ? members.filter((each) => each !== leader) : [leader];
   member.process?.pause();
   for (let ms = 0; ms < forMs; ms += 100) {
     await cluster.run(100);
-    world.network.carry(member.id, leader.id, (handlers) => handlers.onBusy(member.id));
+    for (const { id } of listeners) {
+      network.carry(member.id, id, (handlers) => handlers.onBusy(member.id));
+    }
   }
 }
 
@@ -129,4 +133,18 @@ test("a lease outlasts a renewal that takes longer to be confirmed than the leas
   const answers = renew(leader);
   await cluster.run(7_000);
   expect(answers).toEqual([3]);
+});
+
+test("requests at a follower wait for a leader that is busy beyond their timeout", async () => {
+  const cluster = await clusterWithLeases(3);
+  const { leader, follower } = cluster;
+  const term = leader.status()?.term;
+  await keepBusy(cluster, leader, 100);
+  const answers = renew(follower);
+  cluster.put(follower, "key", (outcome) => answers.push(outcome));
+  await keepBusy(cluster, leader, 12_000);
+  leader.process?.resume();
+  await cluster.run(500);
+  expect(new Set(answers)).toEqual(new Set([3, "put"]));
+  expect(leader.status()).toMatchObject({ isLeader: true, term });
 });

@@ -25,3 +25,10 @@ test("whoever is late at every check gives those up who wait all the same", () =
   const times = Array.from({ length: 20 }, (_, at) => at * 2_500);
   expect(check(...times).filter((isRecent) => !isRecent).length).toBeGreaterThan(5);
 });
+
+test("while another member is busy, only what is long overdue is given up", () => {
+  const standstills = new Standstills();
+  standstills.onOtherBusy(100_000);
+  const times = [100_000, 101_500, 103_000];
+  expect(times.map((nowMs) => standstills.overdueMs(nowMs))).toEqual([70_000, 71_500, 103_000]);
+});

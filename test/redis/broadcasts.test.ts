@@ -1,7 +1,6 @@
 // CLIENT TRACKING ON BCAST: who hears which keys and when, and what many such clients cost.
 
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { DataService } from "../../src/node/state/data-service.ts";
 import { Session } from "../../src/redis/session/session.ts";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
 import { Resp3Client } from "./resp3-client.ts";
@@ -69,15 +68,13 @@ test("beyond the changes that may wait, all keys are invalid before each reply",
   expect(await send("SET x 3")).toBe("OK <x>");
 });
 
-test("many clients share the work for each key, and heartbeats may leave between them", async () => {
+test("many clients share the work for each key", async () => {
   const clients = await Promise.all(Array.from({ length: 20 }, () => connect(tracking)));
   const writer = await connect("PING");
   const checks = vi.spyOn(Session.prototype, "mayRead");
-  const keepAlive = vi.spyOn(DataService.prototype, "keepAlive");
   await writer(mset(100));
   for (const send of clients) {
     expect((await send()).split(",")).toHaveLength(100);
   }
   expect(checks).toHaveBeenCalledTimes(100);
-  expect(keepAlive).toHaveBeenCalledTimes(20);
 });

@@ -74,13 +74,13 @@ export class MemberCore {
   readonly machine: StateMachine;
   readonly checkpointer: Checkpointer;
   readonly compaction: SteppedWork;
+  readonly standstills = new Standstills();
   readonly #config: NodeConfig;
   readonly #devices: NodeDevices;
   readonly #hooks: MemberCoreHooks;
   readonly #raft: RaftNode;
   readonly #former: FormerLeadership;
   readonly #cooldown: Cooldown;
-  readonly #standstills = new Standstills();
   readonly #catchUp: SteppedWork;
   readonly #proposeBump = bumpProposer(this, () => this.#devices.clock.wallMs());
   #opened: OpenedState;
@@ -236,15 +236,16 @@ export class MemberCore {
     const { metrics } = this.#hooks;
     this.proposer.tick(nowMs);
     metrics.slowReadIndexes.inc(this.reads.retryStale(nowMs, readRetryMs) ? 1 : 0);
-    if (this.#standstills.isRecent(nowMs)) {
+    const dueMs = this.standstills.overdueMs(nowMs);
+    if (dueMs === Number.NEGATIVE_INFINITY) {
       return;
     }
     const isLeaderless = this.#status.leader === noMember;
     const overdue = isLeaderless ? "timeoutLeaderFailure" : "timeout";
     const lost = this.#former.lostUpTo(this.machine.appliedTerm, nowMs);
     const failed = this.proposals.giveUp(lost, "timeoutLeaderFailure");
-    metrics.proposalsFailed.inc(failed + this.proposer.expire(nowMs, overdue));
-    metrics.readIndexesFailed.inc(this.reads.expire(nowMs, isLeaderless ? "noLeader" : "timeout"));
+    metrics.proposalsFailed.inc(failed + this.proposer.expire(dueMs, overdue));
+    metrics.readIndexesFailed.inc(this.reads.expire(dueMs, isLeaderless ? "noLeader" : "timeout"));
   }
 
   /** The other members' addresses, as the member list has them. */

@@ -27,6 +27,8 @@ export interface LeaderCallsNode {
   leader(): MemberId;
   /** When a request that comes in now is given up. */
   deadlineMs(): number;
+  /** Calls with this deadline or an earlier one are given up now. */
+  overdueMs(): number;
   /** This member has stopped, or is about to. */
   isOver(): boolean;
 }
@@ -84,7 +86,7 @@ export class LeaderCalls {
             return earlier;
           }
         }
-        if (!passes || this.#node.isOver() || this.#clock.monotonicMs() >= deadlineMs) {
+        if (!passes || this.#node.isOver() || this.#node.overdueMs() >= deadlineMs) {
           throw error;
         }
       }

@@ -246,10 +246,6 @@ export class DataService implements DataHandle {
     return () => this.#listeners.delete(listener);
   }
 
-  keepAlive(): void {
-    this.#core.driver.keepAlive.onWork();
-  }
-
   get areRightsExact(): boolean {
     return this.#core.machine.state.features.value >= exactRightsLevel;
   }
