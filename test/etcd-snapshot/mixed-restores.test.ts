@@ -25,7 +25,7 @@ async function restore({ options }: MemberProcess, backup: string): Promise<void
     `--name=${options.name}`,
     `--data-dir=${options.dataDirectory}`,
     `--initial-advertise-peer-urls=http://127.0.0.1:${options.peerPort}`,
-    ...options.flags,
+    ...options.flags.filter((flag) => flag.startsWith("--initial-")),
   ]);
 }
 
@@ -116,7 +116,7 @@ test("doctor finds members that were each restored as a cluster of one", async (
 }, 90_000);
 
 test("a restored cluster is a new one: its leader reads under a lease", async () => {
-  await using cluster = await ClusterProcesses.create(2);
+  await using cluster = await ClusterProcesses.create(2, ["--lease-reads"]);
   await Promise.all(cluster.members.map((member) => restore(member, "newer")));
   await Promise.all(cluster.members.map((member) => member.start()));
   const metrics = (): Promise<string[]> =>
