@@ -10,8 +10,7 @@ export const wrongPassword = "WRONGPASS invalid username-password pair or user i
 /** Clients act on the first word. All other codes are told in our words. */
 const texts: Partial<Record<ErrorCode, string>> = {
   noSpace: "OOM command not allowed when used memory > 'maxmemory'.",
-  permissionDenied:
-    "NOPERM this user has no permissions to access one of the keys used as arguments",
+  permissionDenied: "NOPERM No permissions to access a key",
   invalidAuthToken: notLoggedIn,
   authOldRevision: notLoggedIn,
   userEmpty: notLoggedIn,

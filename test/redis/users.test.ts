@@ -102,7 +102,7 @@ test.each([
 ])("ACL DRYRUN foretells whether %s is denied", async (line, lack) => {
   const [app, root] = [await loggedIn("app"), await loggedIn("root")];
   expect(await root.send(`ACL DRYRUN root ${line}`)).toBe("OK");
-  const foretold = lack === "" ? "OK" : `This user has no permissions to ${lack}`;
+  const foretold = lack === "" ? "OK" : `User app has no permissions to ${lack}`;
   expect(await root.send(`ACL DRYRUN app ${line}`)).toBe(foretold);
   expect(String(await app.send(line)).startsWith("NOPERM")).toBe(lack !== "");
   expect(await root.send("EXISTS app:dry")).toBe(0);

@@ -22,7 +22,7 @@ const passwordBitsMax = 4_096;
 async function currentUsers(session: Session, subcommand: string): Promise<AuthReader> {
   const users = await session.member.requests.handle.read(nobody, true, ({ auth }) => auth);
   if (!session.mayAdminister("acl", [utf8(subcommand)])) {
-    throw notPermitted(`acl|${subcommand}`);
+    throw notPermitted(session, `acl|${subcommand}`);
   }
   return users;
 }
@@ -58,8 +58,7 @@ async function dryRun(session: Session, words: readonly Uint8Array[]): Promise<A
     return "OK";
   }
   const verb = missing.reason === "command" ? "run" : "access";
-  const subject = acl === undefined ? "This user" : `User ${user}`;
-  const head = utf8(`${subject} has no permissions to ${verb} the '`);
+  const head = utf8(`User ${user} has no permissions to ${verb} the '`);
   return concatBytes([head, missing.name, utf8(`' ${missing.reason}`)]);
 }
 

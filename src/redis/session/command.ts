@@ -70,8 +70,8 @@ export function wrongArity(name: string): ErrorReply {
   return new ErrorReply(`ERR wrong number of arguments for '${name}' command`);
 }
 
-export function notPermitted(name: string): ErrorReply {
-  return new ErrorReply(`NOPERM this user has no permissions to run the '${name}' command`);
+export function notPermitted({ user }: Session, name: string): ErrorReply {
+  return new ErrorReply(`NOPERM User ${user} has no permissions to run the '${name}' command`);
 }
 
 /** Whether `count` arguments, with the name, are as many as the arity asks for. */
@@ -111,7 +111,7 @@ export function container(
         throw wrongArity(`${name}|${subcommand.name}`);
       }
       if (subcommand.isForRoot === true && !session.mayAdminister(name, [first])) {
-        throw notPermitted(`${name}|${subcommand.name}`);
+        throw notPermitted(session, `${name}|${subcommand.name}`);
       }
       session.lastCommand = `${name}|${subcommand.name}`;
       return subcommand.execute(session, rest);

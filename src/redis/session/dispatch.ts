@@ -223,7 +223,7 @@ function refusalOf(
     return denial;
   }
   if (onSession?.flags.includes("admin") === true && !session.mayAdminister(name, request.args)) {
-    return notPermitted(name);
+    return notPermitted(session, name);
   }
   if (session.transaction !== undefined && onSession?.flags.includes("no_multi") === true) {
     return new ErrorReply("ERR Command not allowed inside a transaction");

@@ -16,7 +16,7 @@ export function executeOnSession(
 ): Answer | Promise<Answer> {
   // The right may have ended while the command waited, as in a transaction.
   if (command.flags.includes("admin") && !session.mayAdminister(command.name, args)) {
-    throw notPermitted(command.name);
+    throw notPermitted(session, command.name);
   }
   const fail = (error: unknown): never => {
     if (passedOn.some((kind) => error instanceof kind)) {

@@ -11,8 +11,7 @@ import { type Answer, container, Pushes, type SessionCommand } from "./command.t
 import { isFailoverChannel } from "./failover-news.ts";
 import type { Session } from "./session.ts";
 
-const channelRefused =
-  "NOPERM this user has no permissions to access one of the channels used as arguments";
+const channelRefused = "NOPERM No permissions to access a channel";
 
 /** Shard channels are counted apart. */
 function countOf(session: Session, kind: SubscriptionKind): number {
