@@ -31,7 +31,7 @@ import { endExport } from "./session/export-command.ts";
 import { information } from "./session/information.ts";
 import type { RedisMember } from "./session/member.ts";
 import { type Link, Session } from "./session/session.ts";
-import { isPausedWrite, mayWrite } from "./session/writes.ts";
+import { isPausedTurn, isPausedWrite } from "./session/writes.ts";
 
 /** Others have their turn after so long, milliseconds. */
 const turnMsMax = 10;
@@ -357,7 +357,7 @@ export class Connection implements Link, Holder {
       this.#publish(turn, sinceMs);
       return;
     }
-    const isStopped = pause.isOn && pause.stops(mayWrite(turn, this.#session));
+    const isStopped = isPausedTurn(turn, this.#session);
     const execute = turn instanceof Waiting ? () => this.#hold(turn.execute) : turn.execute;
     this.#settle<Answer>(isStopped ? () => this.#afterPause(execute) : execute, answer, answer);
     if (turn.name === "exec" || isPublishing(turn.name)) {

@@ -10,6 +10,7 @@ import type { MissedKey } from "./commands/key-uses.ts";
 import type { Popped } from "./commands/turns.ts";
 import type { LineNews } from "./commands/waiting-lines.ts";
 import type { WatchedKey } from "./commands/watching.ts";
+import type { Pause } from "./pause.ts";
 import type { SubscriptionKind } from "./pubsub/subscription-kinds.ts";
 import type { ErrorReply, Reply } from "./reply.ts";
 
@@ -126,6 +127,8 @@ export interface DataAccess {
   streamNodeBytes: number;
   /** Writes are refused unless the cluster has so many other members. */
   followersMin: number;
+  /** No write is executed while it lasts. */
+  readonly pause: Pause;
   /** Scripts are told of these from now on. */
   useSubscribers?(subscribers: Subscribers): void;
   /** There is one listener. */

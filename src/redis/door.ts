@@ -12,6 +12,7 @@ import { RedisMember, type RedisMemberParts } from "./session/member.ts";
 import { listenersQuestion } from "./session/member-listeners.ts";
 import { clientQuestions } from "./session/other-clients.ts";
 import { answererOf } from "./session/other-members.ts";
+import { pauseQuestion } from "./session/pause-commands.ts";
 
 const star = 0x2a;
 
@@ -43,7 +44,7 @@ export class RedisDoor implements ProtocolDoor {
 
   constructor(parts: RedisMemberParts) {
     this.#member = new RedisMember(parts, sessionCommands);
-    const questions = [...clientQuestions, idleQuestion, listenersQuestion];
+    const questions = [...clientQuestions, idleQuestion, listenersQuestion, pauseQuestion];
     parts.requests.handle.data.peers.answerer = answererOf(this.#member, questions);
   }
 
@@ -78,6 +79,7 @@ export class RedisDoor implements ProtocolDoor {
     this.#member.failoverNews.stop();
     this.#member.samples.stop();
     this.#member.outage.stop();
+    this.#member.pause.stop();
     if (this.#connections.size > 0) {
       await new Promise<void>((resolve) => {
         this.#onEmpty = resolve;

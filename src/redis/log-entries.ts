@@ -6,7 +6,8 @@ import { RenewedWrites } from "../requests/index.ts";
 import { RedisTransaction, type RedisWaiter } from "../wire/index.ts";
 import { isJoined, isScript } from "./command-kinds.ts";
 import { aclOf } from "./commands/acl.ts";
-import { type RedisOutcome, Unanswered } from "./commands/transaction.ts";
+import { isPausable } from "./commands/client-pause.ts";
+import { Paused, type RedisOutcome, Unanswered } from "./commands/transaction.ts";
 import type { DataAccess, DataCommand, Message } from "./data-access.ts";
 import { errorReplyOf } from "./errors.ts";
 import { firstDenialOf, type Gate, noPermission } from "./gate.ts";
@@ -29,7 +30,10 @@ interface Parts {
   readonly handle: NodeHandle;
   readonly rng: Rng;
   readonly requestBytesMax: number;
-  readonly member: Pick<DataAccess, "memberStart" | "streamNodeEntries" | "streamNodeBytes">;
+  readonly member: Pick<
+    DataAccess,
+    "memberStart" | "pause" | "streamNodeEntries" | "streamNodeBytes"
+  >;
   readonly gate: Gate;
   readonly reads: MemberReads;
   readonly answers: QueryAnswers;
@@ -126,8 +130,22 @@ export class LogEntries {
     return { mayQuery, countedWords, receivers: scriptReceivers(answers.subscribers, commands) };
   }
 
-  /** One entry. If it has scripts, its outcome may be `Unanswered`. */
+  /** One entry, once no pause holds it. If it has scripts, its outcome may be `Unanswered`. */
   async execute(caller: Caller, request: Request, onPart?: OnOutcome): Promise<RedisOutcome> {
+    const { pause } = this.#parts.member;
+    for (;;) {
+      while (pause.isOn && isPausable({ ...noTransaction, ...request })) {
+        await pause.over();
+      }
+      const outcome = await this.#propose(caller, request, onPart);
+      if (!(outcome instanceof Paused)) {
+        return outcome;
+      }
+      pause.heed(outcome.state);
+    }
+  }
+
+  async #propose(caller: Caller, request: Request, onPart?: OnOutcome): Promise<RedisOutcome> {
     const { handle, requestBytesMax, member, gate, reads } = this.#parts;
     const { commands = [], seed = this.#newSeed() } = request;
     if (hasTooManyWords(commands, requestBytesMax)) {
@@ -137,7 +155,12 @@ export class LogEntries {
     const { streamNodeEntries, streamNodeBytes } = member;
     const { lacksFollowers } = gate;
     const own = { seed, isFull, streamNodeEntries, streamNodeBytes, lacksFollowers };
-    const transaction = { ...noTransaction, ...request, ...own };
+    const transaction = {
+      ...noTransaction,
+      ...request,
+      ...own,
+      pauseNumber: member.pause.heededNumber,
+    };
     const hasScripts = commands.some(isScript);
     if (hasScripts) {
       Object.assign(transaction, this.#forScripts(request));

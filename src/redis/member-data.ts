@@ -7,6 +7,7 @@ import {
   isUnavailable,
   nobody,
   PassingMap,
+  release03Level,
   type Rng,
   system,
 } from "../base/index.ts";
@@ -51,6 +52,7 @@ import { happenedIn } from "./happened.ts";
 import { LargeResults } from "./large-results.ts";
 import { LogEntries } from "./log-entries.ts";
 import { MemberReads, type Read, type Replies, runAll } from "./member-reads.ts";
+import { Pause } from "./pause.ts";
 import { writeToEnd } from "./postponed-writes.ts";
 import { QueryAnswers } from "./query-answers.ts";
 import { reachOf } from "./reach.ts";
@@ -80,6 +82,7 @@ export class MemberData implements DataAccess {
   followersMin = 0;
   /** A command that reads more keys or elements does it in steps. */
   elementsAtOnceMax = 8_192;
+  readonly pause: Pause;
   readonly #gate: Gate;
   readonly #reads: MemberReads;
   readonly #handle: NodeHandle;
@@ -116,6 +119,7 @@ export class MemberData implements DataAccess {
     this.#answers = new QueryAnswers(requestBytesMax, () => handle.status().safeFollowerCount);
     this.#gate = new Gate(handle, this);
     this.#reads = new MemberReads(handle, this, rng, scripts, large);
+    this.pause = new Pause(clock, (command) => this.#runAlone(command));
     this.#entries = new LogEntries({
       handle,
       rng,
@@ -213,6 +217,13 @@ export class MemberData implements DataAccess {
       return this.#read(caller, commands, onExecuted, readsMsMax);
     }
     return this.#addWrites(caller, commands, onExecuted, onReplies);
+  }
+
+  /** A command of the member itself that must not share an entry with those of clients. */
+  async #runAlone(command: DataCommand): Promise<readonly Reply[]> {
+    return changesData(command) && this.#handle.data.featureLevel >= release03Level
+      ? ((await this.#entries.execute(system, { commands: [command] })).replies ?? [])
+      : this.run(system, [command]);
   }
 
   #addWrites(

@@ -3,6 +3,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import type { Caller } from "../../src/base/index.ts";
+import { realClock } from "../../src/node/real-clock.ts";
 import type { Command } from "../../src/redis/commands/command.ts";
 import type { KeyEvent } from "../../src/redis/commands/execution.ts";
 import { commands } from "../../src/redis/commands/index.ts";
@@ -19,6 +20,7 @@ import type {
 } from "../../src/redis/data-access.ts";
 import { usageOf } from "../../src/redis/commands/memory-usage.ts";
 import type { LineNews } from "../../src/redis/commands/waiting-lines.ts";
+import { Pause } from "../../src/redis/pause.ts";
 import type { Reply } from "../../src/redis/reply.ts";
 import { type ExpiringKeys, expiringKeys, KeySpace, notPlain } from "../../src/types/index.ts";
 import type { RedisPlace, RedisTransaction } from "../../src/wire/index.ts";
@@ -29,6 +31,9 @@ export class MemoryData implements DataAccess {
   readonly world = new CommandWorld();
   readonly memberStart = "1.1";
   followersMin = 0;
+  readonly pause = new Pause(realClock, async ({ name, args }) => [
+    this.world.execute(0, name, args),
+  ]);
   readonly mixesPipelines = false;
   /** How many commands were executed together, time after time. */
   readonly batches: number[] = [];

@@ -4,6 +4,7 @@ import { release03Level } from "../../base/index.ts";
 import { bitfieldCommands } from "./bitfield.ts";
 import { bitmapCommands } from "./bitmaps.ts";
 import { blockingCommands } from "./blocking.ts";
+import { clientPauseCommand } from "./client-pause.ts";
 import type { Command } from "./command.ts";
 import { addToDraftCommand, dropDraftCommand, storeDraftCommand } from "./drafts.ts";
 import { dumpCommands } from "./dump.ts";
@@ -69,6 +70,7 @@ export const loggedCommands: ReadonlyMap<string, Command> = new Map(
   [
     ...commands.values(),
     ...publishingCommands,
+    clientPauseCommand,
     storeScriptCommand,
     limitedRemovalCommand,
     listRemovalCommand,

@@ -10,6 +10,7 @@ import { Abort, databasesMax, KeySpace, TooMuchWork } from "../../types/index.ts
 import { RedisTransaction, sharedWriter } from "../../wire/index.ts";
 import type { Reply } from "../reply.ts";
 import { Acl } from "./acl.ts";
+import { isPausable, type PauseState, pauseStateOf } from "./client-pause.ts";
 import type { Command } from "./command.ts";
 import type { CalledCommands } from "./called-commands.ts";
 import { Execution, type KeyEvent, type PlacedMessage } from "./execution.ts";
@@ -80,6 +81,16 @@ export class Unanswered extends RedisOutcome {
   }
 }
 
+/** Nothing was executed: its member must heed this pause first. */
+export class Paused extends RedisOutcome {
+  readonly state: PauseState;
+
+  constructor(state: PauseState) {
+    super([], [], [], []);
+    this.state = state;
+  }
+}
+
 const zero = (): number => 0;
 
 /** Every member must have the same engine for scripts. */
@@ -108,10 +119,17 @@ export const redisTransactionWith = (
     const seed = (request.seed + first) >>> 0;
     const uses = new KeyUses();
     const keySpace = new KeySpace(transaction, transaction, uses.add);
+    const nowMs = keySpace.clockMs + context.clockAgeMs;
+    if (first === 0 && context.featureLevel >= release03Level && isPausable(request)) {
+      // In a key space of its own, so that it is no work of the commands.
+      const pause = pauseStateOf(new KeySpace(transaction), nowMs);
+      if (pause[0] !== request.pauseNumber) {
+        return new Paused(pause);
+      }
+    }
     if (!areUnchanged(keySpace, watched, context.featureLevel)) {
       return new RedisOutcome(undefined, [], [], []);
     }
-    const nowMs = keySpace.clockMs + context.clockAgeMs;
     const acl = Acl.decode(request.aclRules);
     const limits = acl === undefined ? context : { acl, ...context };
     const execution = new Execution(keySpace, nowMs, seed, engine, request, limits, uses);

@@ -1,30 +1,15 @@
 // CLIENT: what connections there are, and how the member treats them.
 
 import { fromUtf8, utf8 } from "../../base/index.ts";
-import { optionOf, parseCount, syntaxError } from "../commands/arguments.ts";
+import { optionOf, syntaxError } from "../commands/arguments.ts";
 import { ErrorReply, VerbatimReply } from "../reply.ts";
 import { describeClient } from "./client-list.ts";
 import { parseClientName } from "./client-name.ts";
 import { type Answer, container, type Subcommand } from "./command.ts";
 import { killClients, listClients, unblockClient } from "./other-clients.ts";
+import { pauseClients, unpauseClients } from "./pause-commands.ts";
 import type { Session } from "./session.ts";
 import { trackingSubcommands } from "./tracking-commands.ts";
-
-function pause(session: Session, [time, mode]: readonly Uint8Array[]): Answer {
-  const durationMs = parseCount(
-    time ?? new Uint8Array(0),
-    "ERR timeout is not an integer or out of range",
-  );
-  if (durationMs < 0) {
-    throw new ErrorReply("ERR timeout is negative");
-  }
-  const chosen = mode === undefined ? "ALL" : optionOf(mode);
-  if (chosen !== "ALL" && chosen !== "WRITE") {
-    throw new ErrorReply("ERR CLIENT PAUSE mode must be WRITE or ALL");
-  }
-  session.member.pause.begin(durationMs, chosen === "ALL");
-  return "OK";
-}
 
 function setReplies(session: Session, [mode]: readonly Uint8Array[]): Answer {
   switch (optionOf(mode)) {
@@ -121,18 +106,15 @@ const subcommands: readonly Subcommand[] = [
     isForRoot: true,
     arity: -3,
     usage: "<timeout> [WRITE|ALL]",
-    doc: "Let the clients of this member wait for <timeout> milliseconds.",
-    execute: pause,
+    doc: "Let the clients of all members wait for <timeout> milliseconds.",
+    execute: pauseClients,
   },
   {
     name: "unpause",
     isForRoot: true,
     arity: 2,
     doc: "End such a pause.",
-    execute: ({ member }) => {
-      member.pause.end();
-      return "OK";
-    },
+    execute: unpauseClients,
   },
   {
     name: "reply",

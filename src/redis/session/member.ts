@@ -15,6 +15,7 @@ import { BlockedClients } from "../blocking/blocked-clients.ts";
 import { commands } from "../commands/index.ts";
 import { streamNodeBytesMax } from "../commands/streams-trimming.ts";
 import type { DataAccess, Happened } from "../data-access.ts";
+import type { Pause } from "../pause.ts";
 import { Subscriptions } from "../pubsub/subscriptions.ts";
 import type { ErrorReply } from "../reply.ts";
 import { CommandStatistics } from "../statistics/command-statistics.ts";
@@ -33,7 +34,6 @@ import { endLostAccess } from "./lost-access.ts";
 import { MemberListeners } from "./member-listeners.ts";
 import { Monitors } from "./monitors.ts";
 import { Outage } from "./outage.ts";
-import { Pause } from "./pause.ts";
 import { Samples } from "./samples.ts";
 import type { Session } from "./session.ts";
 import { Settings } from "./settings.ts";
@@ -106,7 +106,7 @@ export class RedisMember {
   readonly listeners: MemberListeners;
   readonly outage: Outage;
   readonly monitors = new Monitors();
-  readonly pause = new Pause();
+  readonly pause: Pause;
   readonly departures = new Departures();
   readonly input = new InputQueue();
   readonly largeRequests: LargeRequests;
@@ -139,6 +139,7 @@ export class RedisMember {
     sessionCommands: readonly SessionCommand[],
   ) {
     this.data = data;
+    this.pause = data.pause;
     this.requests = requests;
     this.renewed = new RenewedWrites(requests.handle);
     this.clock = clock;

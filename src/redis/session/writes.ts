@@ -1,9 +1,10 @@
 // Whether what a client has sent may change anything.
 
 import { changesData } from "../command-kinds.ts";
+import { optionOf } from "../commands/arguments.ts";
 import { isPublishing } from "../commands/publishing.ts";
 import type { DataCommand } from "../data-access.ts";
-import { Queuing, type Turn } from "./dispatch.ts";
+import { Queuing, type Turn, Waiting } from "./dispatch.ts";
 import type { Session } from "./session.ts";
 
 /** Whether a pause of writes stops it. As in Redis it also stops PFCOUNT, which may write there. */
@@ -12,15 +13,26 @@ export function isPausedWrite(command: DataCommand): boolean {
 }
 
 /** As in Redis, a message counts as a write. */
-export function mayWrite(turn: Turn, { transaction }: Session): boolean {
+function mayWrite(turn: Turn, { transaction }: Session): boolean {
   if (turn instanceof Queuing) {
     return false;
   }
   const queued = turn.name === "exec" ? (transaction?.commands ?? []) : [];
   return (
     isPublishing(turn.name) ||
+    (turn instanceof Waiting && turn.name !== "xread") ||
     queued.some((each) =>
       "command" in each ? isPublishing(each.command.name) : isPausedWrite(each),
     )
   );
+}
+
+/** Unlike in Redis a restart does not end a pause, so there is always a way to CLIENT UNPAUSE. */
+export function isPausedTurn(turn: Turn, session: Session): boolean {
+  const { pause } = session.member;
+  if (!pause.isOn || !pause.stops(mayWrite(turn, session))) {
+    return false;
+  }
+  const isUnpause = turn.name === "client" && optionOf(turn.sent.args[0]) === "UNPAUSE";
+  return !isUnpause && turn.name !== "auth" && turn.name !== "hello";
 }

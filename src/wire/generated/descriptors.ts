@@ -921,6 +921,7 @@ export const messageDescriptors: Readonly<Record<string, MessageDescriptor>> = {
       { number: 17, name: "may_query", jsonName: "mayQuery", property: "mayQuery", type: "bool", repeated: false },
       { number: 18, name: "counted_words", jsonName: "countedWords", property: "countedWords", type: "uint32", repeated: false },
       { number: 19, name: "stream_node_bytes", jsonName: "streamNodeBytes", property: "streamNodeBytes", type: "uint32", repeated: false },
+      { number: 20, name: "pause_number", jsonName: "pauseNumber", property: "pauseNumber", type: "uint64", repeated: false, asNumber: true },
     ],
   },
   "quoratepb.RedisAnswer": {

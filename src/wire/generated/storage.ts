@@ -931,6 +931,7 @@ export interface RedisTransaction {
   readonly mayQuery: boolean;
   readonly countedWords: number;
   readonly streamNodeBytes: number;
+  readonly pauseNumber: number;
 }
 
 const redisTransactionFields: KnownFields = {
@@ -955,6 +956,7 @@ const redisTransactionFields: KnownFields = {
     17: "MayQuery",
     18: "CountedWords",
     19: "StreamNodeBytes",
+    20: "PauseNumber",
   },
 };
 
@@ -980,6 +982,7 @@ export const RedisTransaction = {
       mayQuery: partial.mayQuery ?? false,
       countedWords: partial.countedWords ?? 0,
       streamNodeBytes: partial.streamNodeBytes ?? 0,
+      pauseNumber: partial.pauseNumber ?? 0,
     };
   },
   encode(message: RedisTransaction): Uint8Array {
@@ -988,6 +991,10 @@ export const RedisTransaction = {
     return sharedWriter.finish();
   },
   encodeTo(message: RedisTransaction, writer: Writer): void {
+    if (message.pauseNumber !== 0) {
+      writer.uint64(message.pauseNumber);
+      writer.tag(160);
+    }
     if (message.streamNodeBytes !== 0) {
       writer.uint64(message.streamNodeBytes);
       writer.tag(152);
@@ -1109,6 +1116,7 @@ export const RedisTransaction = {
     let mayQuery: RedisTransaction["mayQuery"] = false;
     let countedWords: RedisTransaction["countedWords"] = 0;
     let streamNodeBytes: RedisTransaction["streamNodeBytes"] = 0;
+    let pauseNumber: RedisTransaction["pauseNumber"] = 0;
     while (reader.offset < reader.limit) {
       const tag = reader.tag();
       switch (tag) {
@@ -1201,11 +1209,14 @@ export const RedisTransaction = {
         case 152:
           streamNodeBytes = reader.uint32();
           break;
+        case 160:
+          pauseNumber = reader.uint64();
+          break;
         default:
           reader.unknown(tag, redisTransactionFields);
       }
     }
-    return { commands, watched, seed, messages, isFull, waiters, left, passed, isPipeline, mayEndEarly, streamNodeEntries, lacksFollowers, joined, receivers, aclRules, answers, mayQuery, countedWords, streamNodeBytes };
+    return { commands, watched, seed, messages, isFull, waiters, left, passed, isPipeline, mayEndEarly, streamNodeEntries, lacksFollowers, joined, receivers, aclRules, answers, mayQuery, countedWords, streamNodeBytes, pauseNumber };
   },
 };
 

@@ -53,6 +53,7 @@ const furtherTexts = [
   "DRAFTADD new 0 0.0.0 {a|b} {0|0|1} list {<member> <value>}+",
   "DRAFTSTORE new 0 0.0.0 {a|b} {0|1} l sortstore 0 0 0",
   "DRAFTDROP {a|b}",
+  "CLIENTPAUSE",
   "POPRESERVE {<list>|<zset>}",
   "POPRETURN <list> <count> {0|1800000000000} {lpush|rpush} <value>",
   "POPRELEASE <list> <count>",
