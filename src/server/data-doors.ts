@@ -56,6 +56,7 @@ export function makeDataDoors(config: ServerConfig, parts: DataDoorParts): DataD
     ? new RedisDoor({
         ...shared,
         data: new MemberData(node, rng, clock, bytesMax, undefined, largeReplies),
+        writeBytesMax: config.operationSizeBytesMax,
         isStandalone: config.redisStandalone,
         listeners: redisListenersOf(config),
       })

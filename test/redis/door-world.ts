@@ -134,7 +134,14 @@ export class DoorWorld implements AsyncDisposable {
     });
     const registry = new MetricsRegistry();
     const connections = { max: clientPortLimits.connectionsMax, refused: () => 0 };
-    const parts = { data, requests, clock: realClock, registry, connections };
+    const parts = {
+      data,
+      requests,
+      clock: realClock,
+      registry,
+      connections,
+      writeBytesMax: 1024 * 1024,
+    };
     const clientPort = new ClientPort({ ...clientPortLimits, doors: [], buffered, unreadLimits });
     const { port } = await clientPort.listen({
       host: "127.0.0.1",

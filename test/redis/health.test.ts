@@ -70,8 +70,8 @@ it("counts the connections that were refused, for Redis and Memcached clients", 
   const memcached = new RawClient(portOf(url)).send("version\r\n");
   onTestFinished(() => void memcached.socket.destroy());
   await memcached.line();
-  expect(await client.send("CONFIG GET maxclients")).toContain("2");
   await client.send("CONFIG SET maxclients 50");
+  expect(await client.send("CONFIG GET maxclients")).toContain("2");
   expect(await field(client, "clients", "maxclients")).toBe("2");
   await once(connect(portOf(url), "127.0.0.1").resume(), "close");
   expect(await field(client, "stats", "rejected_connections")).toBe("1");

@@ -36,7 +36,7 @@ import { Monitors } from "./monitors.ts";
 import { Outage } from "./outage.ts";
 import { Samples } from "./samples.ts";
 import type { Session } from "./session.ts";
-import { Settings } from "./settings.ts";
+import { Settings, valueBytesMaxOf } from "./settings.ts";
 import { MissingKeys } from "./watched-keys.ts";
 
 export interface RedisMemberParts {
@@ -45,6 +45,8 @@ export interface RedisMemberParts {
   readonly clock: Clock;
   readonly registry: MetricsRegistry;
   readonly connections: ConnectionBound;
+  /** Of one write or transaction, as it is in the log. */
+  readonly writeBytesMax: number;
   /** Clients are shown a single master instead of the members. */
   readonly isStandalone?: boolean;
   /** Where this member takes Redis clients; without any, at its advertised addresses. */
@@ -135,6 +137,7 @@ export class RedisMember {
       connections,
       isStandalone = false,
       listeners = [],
+      writeBytesMax,
     }: RedisMemberParts,
     sessionCommands: readonly SessionCommand[],
   ) {
@@ -153,10 +156,11 @@ export class RedisMember {
     });
     this.#lastId = clientIdBaseOf(requests.handle.status().memberId);
     this.slowLog = new SlowLog(clock);
-    this.settings = new Settings(requests.handle.data.limits);
-    this.settings.remember(
+    this.settings = new Settings(
+      requests.handle.data.limits,
       new Map([
         ["maxclients", String(connections.max)],
+        ["proto-max-bulk-len", String(valueBytesMaxOf(writeBytesMax))],
         ["protected-mode", requests.protectedMode ? "yes" : "no"],
       ]),
     );

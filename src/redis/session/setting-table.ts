@@ -29,6 +29,7 @@ const intMax = 2 ** 31 - 1;
 const count = integer(0, intMax);
 const size = integer(0, Number.MAX_SAFE_INTEGER);
 const signed = integer(-intMax - 1, intMax);
+const outputLimits = "normal 0 0 0 slave 0 0 0 pubsub 33554432 0 0";
 
 const rows: readonly (readonly [names: string, defaultText: string, kind: SettingKind])[] = [
   ["acllog-max-len", "128", size],
@@ -42,8 +43,8 @@ const rows: readonly (readonly [names: string, defaultText: string, kind: Settin
   ["auto-aof-rewrite-percentage", "100", count],
   ["bind", "", kept("")],
   ["busy-reply-threshold lua-time-limit", "5000", size],
-  ["client-output-buffer-limit", "normal 0 0 0 slave 0 0 0 pubsub 33554432 0 0", text],
-  ["client-query-buffer-limit", "1073741824", memory],
+  ["client-output-buffer-limit", outputLimits, kept(outputLimits)],
+  ["client-query-buffer-limit", String(requestBytesMax), kept(String(requestBytesMax))],
   ["cluster-enabled", "no", fixed],
   ["daemonize", "no", fixed],
   ["databases", "16", fixed],
@@ -67,7 +68,7 @@ const rows: readonly (readonly [names: string, defaultText: string, kind: Settin
   ["list-compress-depth", "0", count],
   ["list-max-listpack-size list-max-ziplist-size", "-2", signed],
   ["loglevel", "notice", oneOf("debug", "verbose", "notice", "warning", "nothing")],
-  ["maxclients", "10000", integer(1, intMax)],
+  ["maxclients", "", integer(1, intMax)],
   ["maxmemory", "0", memory],
   ["maxmemory-clients", "0", memoryOrPercentage],
   ["maxmemory-policy", "noeviction", oneOf(...evictionPolicies)],
@@ -77,7 +78,7 @@ const rows: readonly (readonly [names: string, defaultText: string, kind: Settin
   ["notify-keyspace-events", "", eventClasses],
   ["port", "0", noPort],
   ["protected-mode", "yes", elsewhere("it is set by the flag --protected-mode")],
-  ["proto-max-bulk-len", String(requestBytesMax), kept(String(requestBytesMax))],
+  ["proto-max-bulk-len", "", memory],
   ["rdbchecksum", "yes", fixed],
   ["rdbcompression", "yes", yesNo],
   ["repl-backlog-size", "1048576", memory],

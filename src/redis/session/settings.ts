@@ -7,6 +7,7 @@ import type { DataLimitsReader, DataStoreSettings } from "../../node/handle.ts";
 import type { EvictionPolicy } from "../../types/index.ts";
 import { lowerCase } from "../commands/arguments.ts";
 import { checkPatternLength, Glob } from "../glob.ts";
+import { requestBytesMax } from "../protocol/request-parser.ts";
 import { ErrorReply } from "../reply.ts";
 import { SettingError } from "./setting-kinds.ts";
 import { type Setting, settingNames, settingTable } from "./setting-table.ts";
@@ -18,9 +19,12 @@ export class Settings {
   readonly #limits: DataLimitsReader;
   /** By their newer names. */
   readonly #values = new Map<string, string>();
+  readonly #fromFlags: ReadonlyMap<string, string>;
 
-  constructor(limits: DataLimitsReader) {
+  /** `fromFlags` are told whatever a client has set, since they hold. */
+  constructor(limits: DataLimitsReader, fromFlags: ReadonlyMap<string, string>) {
     this.#limits = limits;
+    this.#fromFlags = fromFlags;
   }
 
   /** As `notify-keyspace-events` has them; undefined until it is set. */
@@ -37,7 +41,12 @@ export class Settings {
       case "maxmemory-policy":
         return this.#limits.evictionPolicy;
       default:
-        return this.#values.get(newer) ?? settingTable[newer]?.default ?? "";
+        return (
+          this.#fromFlags.get(newer) ??
+          this.#values.get(newer) ??
+          settingTable[newer]?.default ??
+          ""
+        );
     }
   }
 
@@ -81,6 +90,12 @@ export class Settings {
       this.#values.set(name, value);
     }
   }
+}
+
+/** The longest value that a write may have, with room for its key and the rest of the request. */
+export function valueBytesMaxOf(writeBytesMax: number): number {
+  const bytesMax = Math.min(writeBytesMax, requestBytesMax);
+  return bytesMax - Math.min(64 * 1024, Math.ceil(bytesMax / 16));
 }
 
 /** What is to be changed for the whole cluster; undefined for nothing. */
