@@ -195,12 +195,12 @@ test("messages reach subscribers of channels, patterns and changed keys", async 
   const second = await dialog([
     ["CLIENT REPLY OFF;HELLO 3;CLIENT REPLY ON", "+OK;"],
     ["SSUBSCRIBE a;PSUBSCRIBE __key*", ">3;$10;ssubscribe;$1;a;:1;>3;$10;psubscribe;$6;__key*;:1;"],
-    ["SPUBLISH a 1", ">3;$8;smessage;$1;a;$1;1;:1;"],
+    ["SPUBLISH a 1", ":1;>3;$8;smessage;$1;a;$1;1;"],
     ["PUBLISH a 2;PUBSUB NUMSUB a;PUBSUB NUMPAT", ":2;*2;$1;a;:1;:2;"],
     // Until notify-keyspace-events is set, whoever asks by name hears all events.
-    ["SET k 1", ">4;$8;pmessage;$6;__key*;$16;__keyspace@0__:k;$3;set;"],
+    ["SET k 1", "+OK;>4;$8;pmessage;$6;__key*;$16;__keyspace@0__:k;$3;set;"],
   ]);
-  const event = ">4;$8;pmessage;$6;__key*;$18;__keyevent@0__:set;$1;k;+OK;".replaceAll(";", "\r\n");
+  const event = ">4;$8;pmessage;$6;__key*;$18;__keyevent@0__:set;$1;k;".replaceAll(";", "\r\n");
   expect(await second.reads(event)).toBe(event);
   await dialog([["CONFIG SET notify-keyspace-events Kl;SET k 2", "+OK;+OK;"]], second);
   const messages = "*3;$7;message;$1;a;$1;2;*4;$8;pmessage;$1;?;$1;a;$1;2;".replaceAll(";", "\r\n");
