@@ -115,11 +115,17 @@ it("sets, reads and deletes fields together with their deadlines", () => {
   expect(world.run("HTTL none FIELDS 1 x")).toEqual([-2]);
 
   for (const [line, fault] of [
-    ["HEXPIRE a 10 one two three", "unknown argument: one"],
+    [
+      "HEXPIRE a 10 one two three",
+      "Mandatory argument FIELDS is missing or not at the right position",
+    ],
     ["HEXPIRE a -1 FIELDS 1 one", "invalid expire time, must be >= 0"],
     ["HEXPIRE a 99999999999999 FIELDS 1 one", "invalid expire time in 'hexpire' command"],
-    ["HEXPIRE a 1 NX XX FIELDS 1 one", "Multiple condition flags specified"],
-    ["HEXPIRE a 1 FIELDS 2 one", "wrong number of arguments"],
+    [
+      "HEXPIRE a 1 NX XX FIELDS 1 one",
+      "Mandatory argument FIELDS is missing or not at the right position",
+    ],
+    ["HEXPIRE a 1 FIELDS 2 one", "The `numfields` parameter must match the number of arguments"],
     ["HTTL a one 1 one", "Mandatory argument FIELDS is missing or not at the right position"],
     ["HTTL a FIELDS 2 one", "The `numfields` parameter must match the number of arguments"],
     ["HGETDEL a FIELDS 0 one", "Number of fields must be a positive integer"],

@@ -32,6 +32,11 @@ const changes: readonly (readonly [commands: string, before: string, today: stri
   ["RPUSH n 1e400; SORT n STORE o", ":1", "-ERR One or more scores can't be converted into double"],
   ["SET n 0x10; INCRBYFLOAT n 0x.8", notAFloat, "$4\r\n16.5"],
   ["HINCRBYFLOAT h f 1e-5000", "$1\r\n0", notAFloat],
+  [
+    "HPEXPIRE h 100 NX FIELDS 4 a b",
+    "-ERR wrong number of arguments",
+    "-ERR The `numfields` parameter must match the number of arguments",
+  ],
   ["BLPOP none 1e300", "_", "-ERR timeout is out of range"],
   [
     "XREAD STREAMS a b 0",

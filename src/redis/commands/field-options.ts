@@ -36,13 +36,16 @@ export function fieldDeadlineOf(
 }
 
 /** FIELDS, the number of fields, and nothing but them. */
-export function parseFields(args: Args): Args {
+export function parseFields(
+  args: Args,
+  badCount = "ERR Number of fields must be a positive integer",
+): Args {
   if (optionOf(args[0]) !== "FIELDS") {
     throw new ErrorReply(misplacedFields);
   }
   const count = integerOf(args[1] as Uint8Array) ?? 0n;
   if (count <= 0n) {
-    throw new ErrorReply("ERR Number of fields must be a positive integer");
+    throw new ErrorReply(badCount);
   }
   if (count !== BigInt(args.length - 2)) {
     throw new ErrorReply(miscounted);

@@ -2,11 +2,13 @@
 
 import { type HashField, type HashFields, toUnixMs } from "../../types/index.ts";
 import type { Reply } from "../reply.ts";
+import { optionOf } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
 import { type TimeUnit, timeOptions } from "./deadline.ts";
 import {
   type ChoiceSyntax,
   fieldDeadlineOf,
+  type FieldOptions,
   type FieldSyntax,
   parseFieldOptions,
   parseFields,
@@ -84,17 +86,35 @@ const conditions: ChoiceSyntax = {
   fault: "ERR Multiple condition flags specified",
 };
 
+export const expireSyntax: Omit<FieldSyntax, "command"> = {
+  choices: [conditions],
+  hasTime: false,
+  argsPerField: 1,
+  badCount: "ERR Parameter `numFields` should be greater than 0",
+};
+
+/** Takes them in any order, as Redis 8 does, and refuses others in the words of 7.4. */
+function parseExpireOptions(
+  args: Args,
+  syntax: FieldSyntax,
+  context: CommandContext,
+): FieldOptions {
+  try {
+    return parseFieldOptions(args, syntax, context);
+  } catch (error) {
+    parseFields(
+      args.slice(conditions.options.includes(optionOf(args[0])) ? 1 : 0),
+      syntax.badCount,
+    );
+    throw error;
+  }
+}
+
 function expire(name: string, unit: TimeUnit): Command {
-  const syntax: FieldSyntax = {
-    command: name,
-    choices: [conditions],
-    hasTime: false,
-    argsPerField: 1,
-    badCount: "ERR Parameter `numFields` should be greater than 0",
-  };
+  const syntax: FieldSyntax = { command: name, ...expireSyntax };
   const execute = (context: CommandContext, [key, time, ...rest]: Args): Reply => {
     const deadlineMs = fieldDeadlineOf(time as Uint8Array, unit, context, name);
-    const { chosen, fields } = parseFieldOptions(rest, syntax, context);
+    const { chosen, fields } = parseExpireOptions(rest, syntax, context);
     const hash = changedHash(context, key as Uint8Array);
     const changes = new FieldChanges(context, key as Uint8Array, hash);
     const replies = fields.map((name) => {

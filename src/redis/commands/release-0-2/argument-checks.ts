@@ -6,6 +6,8 @@ import { ErrorReply, type Reply } from "../../reply.ts";
 import { integerMin, parseCount, syntaxError } from "../arguments.ts";
 import { parseBit } from "../bitmaps.ts";
 import type { Command, CommandContext } from "../command.ts";
+import { parseFieldOptions } from "../field-options.ts";
+import { expireSyntax } from "../hashes-expiry.ts";
 import type { Overrides } from "./override.ts";
 
 type Args = readonly Uint8Array[];
@@ -59,6 +61,16 @@ function refusedStreamRead(_context: CommandContext, _args: Args, refusal: Error
     : refusal;
 }
 
+/** HEXPIRE and its kin refused their options in the words of Redis 8. */
+function withLaterWords(current: Command): Partial<Command> {
+  return onRefusal(current, (context, args, refusal) => {
+    if (/FIELDS|numfields/i.test(refusal.message)) {
+      parseFieldOptions(args.slice(2), { command: current.name, ...expireSyntax }, context);
+    }
+    throw refusal;
+  });
+}
+
 const [leastInteger, nextInteger] = [utf8(String(integerMin)), utf8(String(integerMin + 1n))];
 
 /** Arguments at these places may be the least integer, which does what the next one does. */
@@ -71,6 +83,10 @@ function withLeastInteger(current: Command, isCount: (at: number) => boolean): P
 export const argumentChecks: Overrides = {
   bitcount: (current) => onRefusal(current, refusedBitcount),
   bitpos: (current) => onRefusal(current, refusedBitpos),
+  hexpire: withLaterWords,
+  hexpireat: withLaterWords,
+  hpexpire: withLaterWords,
+  hpexpireat: withLaterWords,
   lpos: (current) => withLeastInteger(current, (at) => at > 1),
   lrem: (current) => withLeastInteger(current, (at) => at === 1),
   xread: (current) => onRefusal(current, refusedStreamRead),
