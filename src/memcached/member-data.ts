@@ -1,10 +1,10 @@
 // The data of Memcached clients in the replicated state of a member.
 
 import { type Caller, type Clock, laterMetaFlagsLevel, system } from "../base/index.ts";
-import type { NodeHandle } from "../node/handle.ts";
+import type { DataRead, NodeHandle } from "../node/handle.ts";
 import type { LargeReplies } from "../port/index.ts";
 import { GatheredWrites, RenewedWrites } from "../requests/index.ts";
-import { commonDatabase, type DataReader, hashOf, KeySpace, KnownPlaces } from "../types/index.ts";
+import { commonDatabase, hashOf, KeySpace, KnownPlaces } from "../types/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../wire/index.ts";
 import { makeCasSeparation } from "./cas-separation.ts";
 import {
@@ -84,8 +84,8 @@ export class MemberData implements DataAccess {
     cursor: number,
     limit: number,
   ): Promise<{ readonly cursor: number; readonly items: readonly StoredItem[] }> {
-    return this.#handle.data.read(caller, [everything], true, (data, nowMs) => {
-      const keySpace = new KeySpace(data);
+    return this.#handle.data.read(caller, [everything], true, (data, nowMs, horizon) => {
+      const keySpace = new KeySpace(data).within(horizon);
       const scanned = keySpace.database(commonDatabase).scan(cursor, limit);
       const items = scanned.keys.flatMap((key) => {
         const command = MemcachedCommand.create({ key, returnsCas: true });
@@ -169,9 +169,9 @@ export class MemberData implements DataAccess {
             () => commands.map(() => noRoom),
           )
         : this.#finishReads(caller, commands, found);
-    const readAll = (data: DataReader, nowMs: number): readonly Result[] | number => {
+    const readAll: DataRead<readonly Result[] | number> = (data, nowMs, horizon) => {
       const places = this.#places.at(data, handle.revision);
-      const keySpace = new KeySpace(data, undefined, handle.noteRead, places);
+      const keySpace = new KeySpace(data, undefined, handle.noteRead, places).within(horizon);
       const laterMs = Math.max(nowMs, keySpace.clockMs);
       const found = commands.map((command) => read(keySpace, command, laterMs, handle.casOffset));
       const sizeBytes = data.missingBytes === undefined ? sizeOfValues(found) : 0;

@@ -30,7 +30,7 @@ import type { AnyOperation } from "../apply/operation.ts";
 import type { AuthReader } from "../auth/index.ts";
 import type { Member } from "../membership/index.ts";
 import type { KeyRange, PinnedReader, ReadSteps, StoreReader } from "../mvcc/contract.ts";
-import type { DataReader, EvictionPolicy } from "../types/index.ts";
+import type { DataReader, ExpiryHorizon, EvictionPolicy } from "../types/index.ts";
 import type { WatchNotice, WatchOptions, WatchStream } from "../watch/contract.ts";
 
 export type {
@@ -178,16 +178,19 @@ export interface OpenRead {
   close(): void;
 }
 
+/** `nowMs` is the time by which deadlines count. `horizon` is for `KeySpace.within`. */
+export type DataRead<T> = (data: DataReader, nowMs: number, horizon?: ExpiryHorizon) => T;
+
 export interface DataHandle {
   /**
-   * As `NodeHandle.read`. `caller` must be permitted to read all of `ranges`. `nowMs` is the time
-   * by which keys expire. `isOfOneKey` makes it cheaper where that key is not in memory.
+   * As `NodeHandle.read`. `caller` must be permitted to read all of `ranges`. `isOfOneKey` makes
+   * it cheaper where that key is not in memory.
    */
   read<T>(
     caller: Caller,
     ranges: readonly KeyRange[],
     linearizable: boolean,
-    read: (data: DataReader, nowMs: number) => T,
+    read: DataRead<T>,
     isOfOneKey?: boolean,
   ): T | Promise<T>;
   /** Logs and counts an error that nobody expected of `operation`. */
@@ -200,7 +203,7 @@ export interface DataHandle {
     caller: Caller,
     ranges: readonly KeyRange[],
     elementCount: number,
-    begin: (data: DataReader, nowMs: number) => (pinned: PinnedReader) => ReadSteps<T>,
+    begin: DataRead<(pinned: PinnedReader) => ReadSteps<T>>,
   ): Promise<T>;
   /** The same for a reader that takes the steps itself, and cannot begin anew. */
   openRead(
@@ -214,6 +217,8 @@ export interface DataHandle {
    * asked first, and where `caller` may not read `range`.
    */
   current(caller: Caller, range: KeyRange): DataReader | undefined;
+  /** For such a read. */
+  readonly horizon: ExpiryHorizon;
   /**
    * Tells `listener` what every command has done, whichever member it came from, in the order of
    * the log. `isLate` if this member has proposed it and given up on it. Returns what ends it.

@@ -13,6 +13,7 @@ import { Leadership } from "./loop/leadership.ts";
 import type { DataClock } from "./duties/data-clock.ts";
 import { DataUpkeep, type DataUpkeepNode } from "./duties/data-upkeep.ts";
 import { Eviction } from "./duties/eviction.ts";
+import { ClockRefresh } from "./state/clock-refresh.ts";
 import { DataLimits } from "./state/data-limits.ts";
 import { RemovalDebt } from "./state/removal-debt.ts";
 import { RoomQueue } from "./state/room-queue.ts";
@@ -170,6 +171,11 @@ export function makeLearnerPromotion(
   );
 }
 
+function isCaughtUp({ driver, machine }: MemberCore): boolean {
+  const { commit, term } = driver.raft.status();
+  return machine.applied >= commit && machine.appliedTerm === term;
+}
+
 export function makeDataService(
   config: NodeConfig,
   devices: NodeDevices,
@@ -190,10 +196,7 @@ export function makeDataService(
     linearize: () => core.linearize(),
     state: () => core.machine.state,
     read: (read) => core.machine.read(read),
-    isCaughtUp: () => {
-      const { commit, term } = core.driver.raft.status();
-      return core.machine.applied >= commit && core.machine.appliedTerm === term;
-    },
+    isCaughtUp: () => isCaughtUp(core),
     append: (kind, encoded) => core.append(kind, encoded),
     fault: (error) => metrics.fault("DataMaintenance", error, devices.clock.monotonicMs()),
   };
@@ -230,6 +233,7 @@ export function makeDataService(
     reads,
     evictedRoom,
     removedRoom: new RoomQueue(devices.clock, probeLog),
+    refresh: new ClockRefresh(probeLog),
     debt,
     metrics,
     clock,

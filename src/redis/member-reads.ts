@@ -1,9 +1,15 @@
 // Executes commands that only read, on the state of this member.
 
 import type { Caller, Rng } from "../base/index.ts";
-import type { KeyRange, NodeHandle } from "../node/handle.ts";
+import type { DataRead, KeyRange, NodeHandle } from "../node/handle.ts";
 import { type LargeReplies, noRoomForReply } from "../port/index.ts";
-import { type DataReader, KeySpace, KnownPlaces, notPlain } from "../types/index.ts";
+import {
+  type DataReader,
+  type ExpiryHorizon,
+  KeySpace,
+  KnownPlaces,
+  notPlain,
+} from "../types/index.ts";
 import { aclOf } from "./commands/acl.ts";
 import { Execution, usualSender } from "./commands/execution.ts";
 import { KeyUses, type MissedKey } from "./commands/key-uses.ts";
@@ -72,11 +78,11 @@ export class MemberReads {
       return undefined;
     }
     try {
-      const keySpace = this.#places.at(reader, data.revision);
+      const keySpace = this.#places.at(reader, data.revision).within(data.horizon);
       const text = keySpace.database(databaseIndex).plainString(key);
       return text === notPlain ? undefined : (text ?? null);
     } catch {
-      // `run` loads what is not in memory, and reports what is wrong.
+      // `run` loads what is not in memory, waits for the clock, and reports what is wrong.
       return undefined;
     }
   }
@@ -129,8 +135,8 @@ export class MemberReads {
     const { data: handle } = this.#handle;
     const seed = this.#rng.below(0x1_0000_0000);
     let uses: KeyUses | undefined;
-    const execute = (data: DataReader, nowMs: number): T => {
-      const execution = this.#execution(caller, data, nowMs, seed, true);
+    const execute: DataRead<T> = (data, nowMs, horizon) => {
+      const execution = this.#execution(caller, data, nowMs, horizon, seed, true);
       // Where it has been called before, something was not in memory.
       uses = execution.uses;
       return read(execution);
@@ -152,14 +158,14 @@ export class MemberReads {
   ): Promise<T> {
     const isAbandoned = requester?.watchAbandonment();
     const seed = this.#rng.below(0x1_0000_0000);
-    return this.#handle.data.readInSteps(caller, ranges, elementCount, (data, nowMs) => {
-      const execution = this.#execution(caller, data, nowMs, seed, true);
+    return this.#handle.data.readInSteps(caller, ranges, elementCount, (data, nowMs, horizon) => {
+      const execution = this.#execution(caller, data, nowMs, horizon, seed, true);
       const replies = read(execution);
       return (pinned) =>
         completeReplies(execution, replies, {
           pinned,
           isAbandoned,
-          executionOn: (reader) => this.#execution(caller, reader, nowMs, seed, false),
+          executionOn: (reader) => this.#execution(caller, reader, nowMs, horizon, seed, false),
           onUsed: (uses) => this.note(uses),
         });
     });
@@ -170,13 +176,14 @@ export class MemberReads {
     caller: Caller,
     data: DataReader,
     nowMs: number,
+    horizon: ExpiryHorizon | undefined,
     seed: number,
     isLatest: boolean,
   ): Execution {
     const { auth, data: handle } = this.#handle;
     const uses = new KeyUses();
     const places = isLatest ? this.#places.at(data, handle.revision) : undefined;
-    const keySpace = new KeySpace(data, undefined, uses.add, places);
+    const keySpace = new KeySpace(data, undefined, uses.add, places).within(horizon);
     const clockMs = Math.max(nowMs, keySpace.clockMs);
     const limits = {
       clusterLevel: handle.featureLevel,

@@ -18,6 +18,7 @@ export function noDataOf(memberId: MemberId): DataHandle {
     noteFault: (_operation, error) => {
       throw error;
     },
+    horizon: () => 0,
     current: () => undefined,
     follow: () => () => undefined,
     revision: toRevision(1),

@@ -32,9 +32,11 @@ import {
 import type { KeyRange, PinnedReader, ReadSteps } from "../../mvcc/contract.ts";
 import { MissingRecords } from "../../mvcc/index.ts";
 import {
+  ClockBehind,
   commonDatabase,
   type DataReader,
   evictsByFrequency,
+  type ExpiryHorizon,
   hasLeftovers,
   readClock,
 } from "../../types/index.ts";
@@ -44,9 +46,17 @@ import type { PeerNetwork } from "../../peer/contract.ts";
 import type { DoorExchange } from "../peers/door-exchange.ts";
 import { forwardedCall } from "../peers/forwarding.ts";
 import type { DataUpkeep } from "../duties/data-upkeep.ts";
-import type { CommandKind, CommandResult, DataHandle, DataResult, OpenRead } from "../handle.ts";
+import type {
+  CommandKind,
+  CommandResult,
+  DataHandle,
+  DataRead,
+  DataResult,
+  OpenRead,
+} from "../handle.ts";
 import type { MemberCore } from "../loop/member-core.ts";
 import type { NodeMetrics } from "../node-metrics.ts";
+import type { ClockRefresh } from "./clock-refresh.ts";
 import type { DataLimits } from "./data-limits.ts";
 import { IdleTimes } from "./idle-times.ts";
 import { KeyFrequencies } from "./key-frequencies.ts";
@@ -81,6 +91,7 @@ export interface DataServiceParts {
   readonly evictedRoom: RoomQueue;
   /** Writes that wait for what has expired or was deleted to be removed. */
   readonly removedRoom: RoomQueue;
+  readonly refresh: ClockRefresh;
   readonly debt: RemovalDebt;
   readonly metrics: Pick<NodeMetrics, "fault" | "evictedKeys">;
   readonly clock: Pick<Clock, "monotonicMs" | "soon" | "after">;
@@ -104,6 +115,7 @@ export class DataService implements DataHandle {
   readonly upkeep: DataUpkeep;
   readonly limits: DataLimits;
   readonly peers: DoorExchange;
+  readonly horizon: ExpiryHorizon;
   readonly noteRead = (hash: number): void => {
     this.#idleTimes.note(hash);
     this.#parts.reads.note(hash);
@@ -118,6 +130,7 @@ export class DataService implements DataHandle {
     this.#parts = parts;
     this.#core = parts.core;
     this.upkeep = parts.upkeep;
+    this.horizon = parts.upkeep.exchange.horizon;
     this.limits = parts.limits;
     this.peers = parts.peers;
     this.#idleTimes = new IdleTimes(parts.clock.monotonicMs());
@@ -161,23 +174,28 @@ export class DataService implements DataHandle {
     caller: Caller,
     ranges: readonly KeyRange[],
     linearizable: boolean,
-    read: (data: DataReader, nowMs: number) => T,
+    read: DataRead<T>,
     isOfOneKey = false,
   ): T | Promise<T> {
     // A key's page names its block, so a trial run would find nothing to load with them.
     let plainRuns = isOfOneKey ? 2 : 0;
-    const permitted = ({ auth, data }: ReplicatedState): T => {
+    let horizon = linearizable ? this.horizon : undefined;
+    const permitted = ({ auth, data }: ReplicatedState): T | Promise<T> => {
       permitRanges(auth, caller, ranges);
       try {
         return plainRuns-- > 0
-          ? read(data, this.upkeep.readMs)
-          : readTogether(data, (reader) => read(reader, this.upkeep.readMs));
+          ? read(data, this.upkeep.readMs, horizon)
+          : readTogether(data, (reader) => read(reader, this.upkeep.readMs, horizon));
       } catch (error) {
+        if (error instanceof ClockBehind) {
+          horizon = undefined;
+          return this.#parts.refresh.wait().then(readHere);
+        }
         throw this.#failureOf(error);
       }
     };
     const { machine } = this.#core;
-    const readHere = (): T | Promise<T> => machine.read(permitted);
+    const readHere = (): T | Promise<T> => machine.read(permitted) as T | Promise<T>;
     return linearizable ? this.#core.currentReads.read("data", readHere) : readHere();
   }
 
@@ -186,7 +204,7 @@ export class DataService implements DataHandle {
   }
 
   #failureOf(error: unknown): unknown {
-    if (isOfThisMember(error)) {
+    if (isOfThisMember(error) || error instanceof ClockBehind) {
       return error;
     }
     // As for commands that write, it concerns nobody but the client.
@@ -194,23 +212,36 @@ export class DataService implements DataHandle {
     return new InternalError("a read has failed", { cause: error });
   }
 
-  readInSteps<T>(
+  async readInSteps<T>(
     caller: Caller,
     ranges: readonly KeyRange[],
     elementCount: number,
-    begin: (data: DataReader, nowMs: number) => (pinned: PinnedReader) => ReadSteps<T>,
+    begin: DataRead<(pinned: PinnedReader) => ReadSteps<T>>,
   ): Promise<T> {
+    // Keys that expire while it is under way do not concern it.
+    const horizonMs = this.horizon();
+    let horizon: ExpiryHorizon | undefined = () => horizonMs;
     const pin = ({ auth, data }: ReplicatedState): PinnedRead<T> => {
       permitRanges(auth, caller, ranges);
       const { readMs } = this.upkeep;
-      const stepsOf = this.#guard(() => readTogether(data, (reader) => begin(reader, readMs)));
+      const stepsOf = this.#guard(() =>
+        readTogether(data, (reader) => begin(reader, readMs, horizon)),
+      );
       const pinned = data.pin();
       return { store: data, pinned, steps: stepsOf(pinned) };
     };
     const { currentReads, machine } = this.#core;
-    return this.#steppedReads.run(elementCount, () =>
-      currentReads.read("data", () => machine.read(pin)),
-    );
+    const start = () => currentReads.read("data", () => machine.read(pin));
+    try {
+      return await this.#steppedReads.run(elementCount, start);
+    } catch (error) {
+      if (!(error instanceof ClockBehind)) {
+        throw error;
+      }
+      horizon = undefined;
+      await this.#parts.refresh.wait();
+      return this.#steppedReads.run(elementCount, start);
+    }
   }
 
   async openRead(
