@@ -189,7 +189,9 @@ test("the StatefulSet is protected, and its rolling restart fails no write", asy
 
   const endpoints = [0, 3, 6].map((index) => `https://127.0.0.1:${ports[index]}`);
   const { ca, cert, key } = credentialsOf(folder);
-  const store = new Quorate({ endpoints, tls: { ca, certificate: cert, privateKey: key } });
+  const tls = { ca, certificate: cert, privateKey: key };
+  // grpc-js drops the calls of a draining connection if a ping falls due then, whatever the server.
+  const store = new Quorate({ endpoints, tls, pingIntervalMs: 600_000 });
   let isOver = false;
   let written = 0;
   const writers = Array.from({ length: 6 }, async (_, writer) => {
