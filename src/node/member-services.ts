@@ -60,7 +60,7 @@ function makeFeatureAgreement(
 ): FeatureAgreement {
   return new FeatureAgreement(
     config.featureLevel ?? newestFeatureLevel,
-    config.isNewCluster === true || config.leaseReads === true,
+    config.leaseReads === true,
     {
       level: () => core.machine.state.features.value,
       others: () =>

@@ -40,7 +40,6 @@ export function noDataOf(memberId: MemberId): DataHandle {
     noteWrite: () => undefined,
     frequencyOf: () => undefined,
     idleSeconds: () => 0,
-    catchUp: () => undefined,
     expectCommands: () => undefined,
     evictedKeys: [],
     expiredKeys: [],

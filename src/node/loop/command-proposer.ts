@@ -114,17 +114,11 @@ export class CommandProposer {
    * Pauses operations until this member is current again. The others would execute them while their
    * clients here get timeouts, and each pop would lose an element.
    */
-  pauseUntilCurrent(): Promise<void> {
+  pauseUntilCurrent(): void {
     if (this.#catchingUp === undefined) {
       this.#catchingUp = this.#catchUp();
       this.#window.pause(this.#catchingUp);
     }
-    return this.#catchingUp;
-  }
-
-  /** While operations are paused for that. */
-  get catchingUp(): Promise<void> | undefined {
-    return this.#catchingUp;
   }
 
   async #catchUp(): Promise<void> {
@@ -142,7 +136,7 @@ export class CommandProposer {
     const queued = this.#window.expire(nowMs, code);
     const proposed = this.#proposals.expire(nowMs, code);
     if (proposed > 0 && this.#core.status().role !== "leader") {
-      void this.pauseUntilCurrent();
+      this.pauseUntilCurrent();
     }
     return queued + proposed;
   }

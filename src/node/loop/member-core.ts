@@ -110,7 +110,7 @@ export class MemberCore {
       applied: () => this.machine.applied,
       onRoundSaved: () => hooks.metrics.agreements.readsWithoutRound.inc(),
     };
-    this.currentReads = new CurrentReads(current, clock, config.leaseReads ?? true);
+    this.currentReads = new CurrentReads(current, clock, config.leaseReads === true);
     this.#status = raft.status();
     this.proposals = new Proposals(rng.next64());
     this.reads = new PendingReads(1 + rng.below(0x1000_0000) * 0x1_0000);
