@@ -241,6 +241,7 @@ export class MemberServer {
   }
 
   async start(): Promise<void> {
+    this.#peerProtection.start();
     const { advertiseClientUrls, listenClientUrls, featureGates: gates } = this.#config;
     // Clients come only when the check, if one is asked for, is over.
     const isChecked = gates.get("InitialCorruptCheck") === true;
@@ -250,7 +251,6 @@ export class MemberServer {
     }
     // While the member looks for its leader; once more when all of the log is applied.
     this.#requests.expectLogins();
-    this.#peerProtection.start();
     await this.#node.start();
     this.#compaction?.start();
     await this.#node.untilReady();

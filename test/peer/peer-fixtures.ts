@@ -7,6 +7,7 @@ import { expect, onTestFinished, vi } from "vitest";
 import { SeededRng, fromUtf8, silentLogger, utf8 } from "../../src/base/index.ts";
 import type { Clock, ClusterId, MemberId } from "../../src/base/index.ts";
 import type {
+  DialbackRules,
   OutgoingFrame,
   PeerHandlers,
   PeerMetrics,
@@ -64,6 +65,7 @@ export async function startMember(
     port?: number;
     scheme?: "http" | "https";
     transport?: PeerTransport;
+    dialback?: DialbackRules;
     clock?: Clock;
   } = {},
 ): Promise<TestMember> {
@@ -75,6 +77,7 @@ export async function startMember(
     memberId,
     listenUrls: [`${scheme}://127.0.0.1:${options.port ?? 0}`],
     transport: options.transport,
+    dialback: options.dialback,
     clock: options.clock ?? testClock,
     rng: new SeededRng(id),
     logger: silentLogger,

@@ -96,8 +96,13 @@ it("follows auth enable and auth disable, also on open connections", async () =>
   const memcached = await connectFrom(remote, node);
   expect(await redis.send(command("AUTH root secret")).line()).toBe("+OK");
   expect(await memcached.send("set k 0 0 11\r\nroot secret\r\n").line()).toBe("STORED");
+  const monitor = (await connectFrom(remote, node)).send(
+    command("AUTH root secret") + command("MONITOR"),
+  );
+  expect([await monitor.line(), await monitor.line()]).toEqual(["+OK", "+OK"]);
 
   await disableUsers();
+  expect(await monitor.reads("<closed>")).toBe("<closed>");
   await expectDenied(redis.send(command("GET k")), "-DENIED");
   await expectDenied(memcached.send("get k\r\n"), "CLIENT_ERROR");
 });
