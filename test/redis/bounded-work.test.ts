@@ -112,10 +112,12 @@ describe("what Lua does within one instruction", () => {
     expect(engines.map((engine) => run(engine, `${call} return 1`)[0])).toEqual([1, stopped]);
   });
 
-  const numbers = (value: string): string => `local t = {} for i = 1, 100 do t[i] = ${value} end`;
+  const numbers = (value: string, count = 100): string =>
+    `local t = {} for i = 1, ${count} do t[i] = ${value} end`;
 
   it.each([
     ["fractions as JSON", `${numbers("i + 0.5")} for i = 1, 400 do cjson.encode(t) end`],
+    ["fractions as strings", "for i = 1, 3e4 do tostring(i + 0.1234567) end"],
     ["numbers from JSON", "cjson.decode('[' .. ('1,'):rep(5e4) .. '1]')"],
     ["strings as numbers", "local s, n = '12' for i = 1, 2e5 do n = s + s end"],
     ["numbers in other bases", "for i = 1, 3000 do tonumber(('z'):rep(64), 36) end"],
@@ -126,7 +128,7 @@ describe("what Lua does within one instruction", () => {
     ["formats of struct", "struct.size(('l'):rep(5e4))"],
     [
       "numbers as arguments",
-      `${numbers("i + 0.5")} for i = 1, 2500 do redis.call('x', unpack(t)) end`,
+      `${numbers("i + 0.5", 1000)} for i = 1, 250 do redis.call('x', unpack(t)) end`,
     ],
     ["searching a text", "local s = ('a'):rep(1e5) for i = 1, 50 do s:find('aab', 1, true) end"],
   ])("counts what it takes from feature level 32 on: %s", (_, work) => {

@@ -109,12 +109,15 @@ const wordAt = (address: number): number[] => [...zero, ...access(opcodes.load, 
 
 /** A call counts one iteration for so many operations on 64 bits that its function has. */
 const longInstructionsPerIteration = 8;
-/** The greatest constant that takes one byte. */
 const callIterationsMax = 63;
 
+/** Signed LEB128, of a number from 0 to 8,191. */
+const constantBytes = (value: number): number[] =>
+  value < 0x40 ? [value] : [(value & 0x7f) | 0x80, value >> 7];
+
 /** `iterations += count` */
-const adding = (count: number): number[] => [
-  ...[...zero, ...wordAt(iterationsAt), opcodes.constant, count, opcodes.add],
+export const adding = (count: number): number[] => [
+  ...[...zero, ...wordAt(iterationsAt), opcodes.constant, ...constantBytes(count), opcodes.add],
   ...access(opcodes.store, iterationsAt),
 ];
 

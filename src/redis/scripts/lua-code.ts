@@ -8,7 +8,7 @@ import { createRequire } from "node:module";
 import { AssertionError, StorageError } from "../../base/index.ts";
 import { LoopCounter, withLoopCounter } from "./loop-counter.ts";
 import { heapBytesMax } from "./lua-heap.ts";
-import { luaPatches, withMemory } from "./lua-patches.ts";
+import { luaPatches, weightedLuaPatches, withMemory } from "./lua-patches.ts";
 import type { StateOptions } from "./state-options.ts";
 import { asWasmFunction, wasm, type WasmMemory, type WasmTable } from "./web-assembly.ts";
 
@@ -71,7 +71,7 @@ function compile({ isPatched, isWeighted }: Variant): object {
       throw new StorageError(`${file} is not the file that all members use`);
     }
     const whole = withMemory(bytes, belowHeapBytesMax + heapBytesMax);
-    const patches = isPatched ? luaPatches : undefined;
+    const patches = isWeighted ? weightedLuaPatches : isPatched ? luaPatches : undefined;
     compiled = new wasm.Module(withLoopCounter(whole, isWeighted, patches));
     modules.set(key, compiled);
   }

@@ -1,7 +1,7 @@
 // Corrections to the code of Lua 5.1.5 (docs/decisions/lua.md). Positions are those in the file,
 // which is always the same (lua-code.ts); `wasm-objdump -d` shows them.
 
-import { type Insertions, opcodes } from "./loop-counter.ts";
+import { adding, type Insertions, opcodes } from "./loop-counter.ts";
 
 const { add, constant, doubleUnequal, drop, loadByte, localGet, or } = opcodes;
 
@@ -23,6 +23,12 @@ export function withMemory(module: Uint8Array, sizeBytes: number): Uint8Array {
   return copy;
 }
 
+/** In printf's fmt_fp, where it looks at the sign of the number (local 1). */
+const signCheckAt = 0x28ac5;
+const nanHasSign = [localGet, 1, localGet, 1, doubleUnequal, or];
+/** What writing a number takes beyond its loops, as so many iterations. */
+const iterationsPerNumber = 200;
+
 export const luaPatches: Insertions = new Map([
   // CVE-2025-46817, in luaB_unpack. It checks that last - first (local 2) is not negative, but the
   // count, which is one more, may overflow. Now the sign of both is checked.
@@ -32,6 +38,12 @@ export const luaPatches: Insertions = new Map([
   [0xadcc, Uint8Array.of(localGet, 11, loadByte, 0, parameterCountAt, add)],
   // In f_parser, "the first byte is that of bytecode" becomes false.
   [0xbcfa, Uint8Array.of(drop, constant, 0)],
-  // In printf's fmt_fp, "the number (local 1) has a sign" becomes true for every NaN.
-  [0x28ac5, Uint8Array.of(localGet, 1, localGet, 1, doubleUnequal, or)],
+  // "The number has a sign" becomes true for every NaN.
+  [signCheckAt, Uint8Array.from(nanHasSign)],
+]);
+
+/** From feature level 32 on. */
+export const weightedLuaPatches: Insertions = new Map([
+  ...luaPatches,
+  [signCheckAt, Uint8Array.of(...nanHasSign, ...adding(iterationsPerNumber))],
 ]);
