@@ -456,9 +456,9 @@ export class MemberData implements DataAccess {
   ): Promise<readonly WatchedKey[]> {
     const ranges = keys.map((key) => rangeOfKey(databaseIndex, key));
     const look = async (linearizable: boolean): Promise<readonly WatchedKey[]> =>
-      this.#handle.data.read(caller, ranges, linearizable, (data) => {
+      this.#handle.data.read(caller, ranges, linearizable, (data, _, horizon) => {
         onLook?.();
-        const keySpace = new KeySpace(data);
+        const keySpace = new KeySpace(data).within(horizon);
         return keys.map((key) => lookAt(keySpace, databaseIndex, key));
       });
     // Clients that do not wait for this reply would go on unguarded. An old revision is safe: it
