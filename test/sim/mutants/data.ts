@@ -34,6 +34,13 @@ export const dataMutants: readonly Mutant[] = [
     replace: "joined?.has(-1) === true",
   },
   {
+    name: "refused-transaction-kept",
+    bug: "a transaction goes on behind a refusal that Redis would not have made",
+    file: "src/redis/commands/limits.ts",
+    find: "throw new Abort(reply);",
+    replace: "void Abort;",
+  },
+  {
     name: "guess-kept",
     bug: "a script that has run on a guess is sent again, but not rolled back",
     file: "src/redis/commands/transaction.ts",

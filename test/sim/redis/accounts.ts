@@ -12,6 +12,9 @@ const longAuditTimes = 100;
 /** Behind it a pipeline lets others have their turn. */
 const slowScript = "EVAL for\tat=1,200000\tdo\tend 0";
 
+/** Its second call meets a limit that Redis does not have. */
+const refusedScript = "EVAL redis.call('DECR',KEYS[1])redis.pcall('SRANDMEMBER','s',-2e6) 1";
+
 export class Accounts {
   readonly #marks: Marks;
 
@@ -29,6 +32,10 @@ export class Accounts {
     const second = (first + 1 + rng.below(accounts.length - 1)) % accounts.length;
     const from = accounts[first] as string;
     const to = accounts[second] as string;
+    if (client.transactInVain !== undefined && rng.below(8) === 0) {
+      await client.transactInVain(0, [`DECR ${from}`, `${refusedScript} ${to}`]).done;
+      return;
+    }
     const watched = await client.watch(0, [from, to]);
     const look = client.run(0, `GET ${from}`, `GET ${to}`);
     await look.done;

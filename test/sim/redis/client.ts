@@ -62,6 +62,8 @@ export interface RedisClient {
   wait(databaseIndex: number, line: string): Asked;
   /** MULTI, the commands, and EXEC. `watched` is what `watch` has returned. */
   transact(databaseIndex: number, lines: readonly string[], watched?: object): Asked;
+  /** One that is to be aborted, for clients that can tell whether release 0.2 is gone. */
+  transactInVain?(databaseIndex: number, lines: readonly string[]): Asked;
   /** Several of them in one pipeline. The replies are those of all their commands. */
   transactEach(databaseIndex: number, ...transactions: readonly (readonly string[])[]): Asked;
   /** Undefined without an answer. */

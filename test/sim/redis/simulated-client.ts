@@ -4,6 +4,7 @@
 import {
   newestFeatureLevel,
   QuorateError,
+  release03Level,
   StorageError,
   system,
   utf8,
@@ -170,6 +171,13 @@ export class SimulatedClient implements RedisClient {
   ): Asked {
     const commands = commandsOf(databaseIndex, lines);
     return this.ask(lines, ({ data }) => data.transact(system, commands, watched));
+  }
+
+  transactInVain(databaseIndex: number, lines: readonly string[]): Asked {
+    const commands = commandsOf(databaseIndex, lines);
+    return this.ask(lines, ({ data, node }) =>
+      node.data.featureLevel < release03Level ? undefined : data.transact(system, commands, []),
+    );
   }
 
   transactEach(databaseIndex: number, ...transactions: readonly (readonly string[])[]): Asked {
