@@ -293,6 +293,13 @@ export class Database {
     return existed;
   }
 
+  /** For a removal of elements that leaves none: to its client that is a deletion of the key. */
+  discardIfEmpty(key: Uint8Array, { size }: { readonly size: number }): void {
+    if (size === 0) {
+      this.#store.onDiscarded?.(this.#index, hashOf(key));
+    }
+  }
+
   /** By the clock of the state; 0 for none, and for a key that does not exist. */
   deadlineOf(key: Uint8Array): number {
     const entry = this.#entry(key);

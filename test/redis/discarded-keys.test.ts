@@ -82,6 +82,9 @@ describe.each(moments)("others act: %s", (moment) => {
     [ofTwo, ["MOVE k 1"], []],
     [ofTwo, ["EXPIRE k -1"], []],
     [ofTwo, ["SWAPDB 0 1", "SWAPDB 0 1"], ["w"]],
+    [last, ["LREM k 0 v"], []],
+    [last, ["LTRIM k 1 0"], []],
+    [ofTwo, ["LTRIM k 1 0"], []],
     // These do not discard it.
     [last, ["DEL other", "SWAPDB 1 2"], ["v"]],
     [last, ["RPUSH k x y", "LPOP k"], ["v", "y"]],
@@ -94,6 +97,9 @@ describe.each(moments)("others act: %s", (moment) => {
   it.each([
     [["ZPOPMIN k"], ["v"]],
     [["DEL k"], []],
+    [["ZREM k v w"], []],
+    [["ZREMRANGEBYRANK k 0 -1"], []],
+    [["ZPOPMIN k", "ZREMRANGEBYSCORE k -inf +inf"], []],
     [["ZPOPMIN k", "ZUNIONSTORE k 1 none"], []],
   ])("a sorted set, %j: %j", async (meanwhile, left) => {
     const story = { fill: ["ZADD k 1 v 2 w"], pop: "BZPOPMIN k 0", look: ["ZRANGE k 0 -1"] };

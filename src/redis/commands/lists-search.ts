@@ -144,12 +144,13 @@ function lremsome(context: CommandContext, args: Args): Reply {
 }
 
 function remove(
-  { notify }: CommandContext,
+  { database, notify }: CommandContext,
   key: Uint8Array,
   list: ListElements,
   positions: readonly Uint8Array[],
 ): number {
   list.delete(positions);
+  database.discardIfEmpty(key, list);
   const removed = positions.length;
   if (removed > 0) {
     notify("l", "lrem", key);

@@ -99,6 +99,7 @@ function ltrim(context: CommandContext, [key, ...bounds]: Args): Reply {
     list.keep(...boundsOf(bounds, list.size));
     notifyRemoval(context, "ltrim", key as Uint8Array, list);
   }
+  context.database.discardIfEmpty(key as Uint8Array, list);
   return "OK";
 }
 

@@ -120,6 +120,7 @@ function removalCommand(name: string, kind: RangeKind): Command {
       const part = find(members);
       const count = Math.min(countMax, countPart(members, part));
       if (count <= 0) {
+        context.database.discardIfEmpty(key, members);
         return 0;
       }
       if (count === members.size) {

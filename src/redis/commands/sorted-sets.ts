@@ -159,6 +159,7 @@ function zrem(context: CommandContext, [key, ...names]: Args): Reply {
       removed++;
     }
   }
+  context.database.discardIfEmpty(key as Uint8Array, members);
   if (removed > 0) {
     notifyRemoval(context, key as Uint8Array, "zrem");
   }
