@@ -15,3 +15,11 @@ it("takes a value of proto-max-bulk-len, and none much longer", async () => {
   expect(await client.send(["SET", "key", "v".repeat(bytes * 1.1)])).toMatch(/too large/);
   client.close();
 });
+
+it("lets a setting of a flag be set to what it is, and to nothing else", async () => {
+  await using member = await startTestNode();
+  const client = await Resp3Client.connect(portOf(member));
+  expect(await client.send("CONFIG SET protected-mode yes")).toBe("OK");
+  expect(await client.send("CONFIG SET protected-mode no")).toMatch(/--protected-mode$/);
+  client.close();
+});

@@ -79,7 +79,9 @@ export class Settings {
       if (checked.has(newer)) {
         throw new SettingError(failure(name, "duplicate parameter"));
       }
-      checked.set(newer, valueOf(name, setting, value));
+      // Tools set back what they have read.
+      const isSame = value === this.#fromFlags.get(newer);
+      checked.set(newer, isSame ? value : valueOf(name, setting, value));
     }
     return checked;
   }
