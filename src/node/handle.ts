@@ -276,6 +276,11 @@ export interface DataHandle {
    * execute commands then. They get to the disk in the same turn, not in the next.
    */
   expectCommands(): void;
+  /**
+   * Undefined unless this member probably lags: it has just started or lost its leader, or its
+   * commands time out. Else resolves when it is current, before further operations are proposed.
+   */
+  catchUp(): Promise<void> | undefined;
   /** How many keys of each database were evicted, and have expired, since this member started. */
   readonly evictedKeys: readonly number[];
   readonly expiredKeys: readonly number[];

@@ -40,6 +40,7 @@ export function noDataOf(memberId: MemberId): DataHandle {
     noteWrite: () => undefined,
     frequencyOf: () => undefined,
     idleSeconds: () => 0,
+    catchUp: () => undefined,
     expectCommands: () => undefined,
     evictedKeys: [],
     expiredKeys: [],

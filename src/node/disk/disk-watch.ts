@@ -78,7 +78,7 @@ export class DiskWatch {
     this.#read.tick(machine.pendingRead);
     this.#slowLeader.tick();
     if (this.isStalled) {
-      proposer.pauseUntilCurrent();
+      void proposer.pauseUntilCurrent();
     }
   }
 }

@@ -27,7 +27,7 @@ export class CatchUp {
 
   /** `found` completes the state of a new cluster. */
   begin(found: () => Promise<void> | undefined): void {
-    this.#core.proposer.pauseUntilCurrent();
+    void this.#core.proposer.pauseUntilCurrent();
     this.#done = this.#run(found);
   }
 

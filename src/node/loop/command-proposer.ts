@@ -114,11 +114,17 @@ export class CommandProposer {
    * Pauses operations until this member is current again. The others would execute them while their
    * clients here get timeouts, and each pop would lose an element.
    */
-  pauseUntilCurrent(): void {
+  pauseUntilCurrent(): Promise<void> {
     if (this.#catchingUp === undefined) {
       this.#catchingUp = this.#catchUp();
       this.#window.pause(this.#catchingUp);
     }
+    return this.#catchingUp;
+  }
+
+  /** While operations are paused for that. */
+  get catchingUp(): Promise<void> | undefined {
+    return this.#catchingUp;
   }
 
   async #catchUp(): Promise<void> {
@@ -136,7 +142,7 @@ export class CommandProposer {
     const queued = this.#window.expire(nowMs, code);
     const proposed = this.#proposals.expire(nowMs, code);
     if (proposed > 0 && this.#core.status().role !== "leader") {
-      this.pauseUntilCurrent();
+      void this.pauseUntilCurrent();
     }
     return queued + proposed;
   }

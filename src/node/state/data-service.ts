@@ -162,6 +162,14 @@ export class DataService implements DataHandle {
     this.#core.driver.schedule();
   }
 
+  catchUp(): Promise<void> | undefined {
+    const { machine, proposer, status } = this.#core;
+    const hasLeader = status.role === "leader" || this.peers.connected().includes(status.leader);
+    return hasLeader && machine.appliedTerm === status.term
+      ? proposer.catchingUp
+      : proposer.pauseUntilCurrent();
+  }
+
   read<T>(
     caller: Caller,
     ranges: readonly KeyRange[],

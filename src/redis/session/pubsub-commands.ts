@@ -1,6 +1,6 @@
 // SUBSCRIBE, PUBLISH and PUBSUB.
 
-import { system, utf8 } from "../../base/index.ts";
+import { utf8 } from "../../base/index.ts";
 import { timeoutMsMin } from "../../requests/index.ts";
 import { tooManyPatterns } from "../commands/script-queries.ts";
 import type { Message } from "../data-access.ts";
@@ -19,21 +19,17 @@ function countOf(session: Session, kind: SubscriptionKind): number {
 }
 
 /**
- * A member that lags is about to apply messages that were published before the subscription. The
- * wait ends without an error, since clients do not subscribe again after one.
+ * A member that lags is about to apply old messages, which a client that has reconnected may have
+ * heard already. The wait ends without an error, since clients do not subscribe again after one.
  */
 function pastOldMessages({ member }: Session): Promise<void> | undefined {
-  const current = member.requests.handle.read(system, true, () => undefined);
+  const current = member.requests.handle.data.catchUp();
   if (current === undefined) {
     return undefined;
   }
   return new Promise((resolve) => {
     const timer = member.clock.after(timeoutMsMin, resolve);
-    const end = (): void => {
-      timer.cancel();
-      resolve();
-    };
-    current.then(end, end);
+    void current.then(resolve).then(() => timer.cancel());
   });
 }
 
@@ -69,7 +65,8 @@ function subscribe(name: string, kind: SubscriptionKind): SessionCommand {
       if (kind === "patterns") {
         names.forEach(checkPatternLength);
       }
-      const past = names.some(isFailoverChannel) ? undefined : pastOldMessages(session);
+      const isUrgent = session.isSubscriber || names.some(isFailoverChannel);
+      const past = isUrgent ? undefined : pastOldMessages(session);
       const addInOrder = () => inOrder(session, () => add(session, names));
       return past === undefined
         ? addInOrder()
