@@ -89,6 +89,7 @@ describe("defaults", () => {
       keepAliveTimeoutMs: 20_000,
       watchProgressNotifyIntervalMs: 600_000,
       learnersMax: 1,
+      leaseReads: false,
       strictReconfiguration: true,
       corruptCheckMs: 0,
       compactHashCheckMs: 60_000,

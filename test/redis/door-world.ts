@@ -36,6 +36,7 @@ const members = [1n, 2n, 3n].map((id) => ({
   id,
   name: `m${id}`,
   clientUrls: [`http://10.0.0.${id}:2379`],
+  peerUrls: [`http://10.0.0.${id}:2380`],
   isLearner: false,
 }));
 

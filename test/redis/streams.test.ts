@@ -245,7 +245,7 @@ it("reads several streams", () => {
      XREAD BLOCK 10 STREAMS a b $ $ -> null
      XGROUP CREATE a g 0 -> "OK"
      XREADGROUP GROUP g alice STREAMS a a > > -> ["a",[["1-0",["f","1"]]]]
-     XREAD STREAMS a b 0 -> "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified."
+     XREAD STREAMS a b 0 -> "ERR Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified."
      XREAD BLOCK -1 STREAMS a 0 -> "ERR timeout is negative"
      XREAD GROUP g c STREAMS a 0 -> "ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead."`,
   );
