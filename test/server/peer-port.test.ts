@@ -92,13 +92,13 @@ describe("a cluster with users", () => {
 });
 
 it("a member that was away takes the link of a leader that has joined since", async () => {
-  const urls = (await freePorts(4)).map((port) => `http://127.0.0.1:${port}`);
+  const urls = (await freePorts(5)).map((port) => `http://127.0.0.1:${port}`);
   const folder = mkdtempSync(join(tmpdir(), "quorate-peer-port-"));
   await using nodes = new AsyncDisposableStack();
   nodes.defer(() => rmSync(folder, { recursive: true }));
   const start = async (at: number, count: number): Promise<EmbeddedNode> => {
     const members = Object.fromEntries(urls.slice(0, count).map((url, i) => [`m${i}`, url]));
-    const cluster = { members, state: count === 3 ? "new" : "existing" } as const;
+    const cluster = { members, state: count === 4 ? "new" : "existing" } as const;
     const options = {
       name: `m${at}`,
       dataDir: join(folder, `m${at}`),
@@ -107,7 +107,13 @@ it("a member that was away takes the link of a leader that has joined since", as
     };
     return nodes.use(await startNode(options));
   };
-  const [first, second, away] = await Promise.all([start(0, 3), start(1, 3), start(2, 3)]);
+  // Three would take no new member while one is down.
+  const [first, second, third, away] = await Promise.all([
+    start(0, 4),
+    start(1, 4),
+    start(2, 4),
+    start(3, 4),
+  ]);
   await enableUsers(first.clientUrl);
   const asRoot = async (node: EmbeddedNode, path: string, body: object): Promise<number> => {
     const login = { method: "POST", body: '{"name":"root","password":"rootpass"}' };
@@ -119,14 +125,14 @@ it("a member that was away takes the link of a leader that has joined since", as
   await expect.poll(() => verificationOf(away.clientUrl)).toBe("dialback");
   await away.close();
 
-  const added = { peerURLs: [urls[3]], isLearner: true };
+  const added = { peerURLs: [urls[4]], isLearner: true };
   await expect.poll(() => asRoot(first, "cluster/member/add", added)).toBe(200);
-  const joined = await start(3, 4);
+  const joined = await start(4, 5);
   const id = String(joined.status().memberId);
   await expect.poll(() => asRoot(first, "cluster/member/promote", { ID: id })).toBe(200);
-  const leader = first.status().isLeader ? first : second;
+  const leader = [second, third].find((node) => node.status().isLeader) ?? first;
   expect(await asRoot(leader, "maintenance/transfer-leadership", { targetID: id })).toBe(200);
 
-  expect(await asRoot(await start(2, 3), "kv/put", { key: "aw==" })).toBe(200);
+  expect(await asRoot(await start(3, 4), "kv/put", { key: "aw==" })).toBe(200);
   expect(joined.status().isLeader).toBe(true);
 });
