@@ -2,6 +2,7 @@
 // client port hands connections to it.
 
 import { createServer, IncomingMessage, type Server, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
 import type { Logger } from "../base/index.ts";
@@ -73,6 +74,7 @@ export function createHttpServer(
   );
   const connections = new HttpConnections(server, bounds, logger);
   server.maxHeadersCount = limits.headersMax;
+  server.on("timeout", closeIfIdle);
   if (openWebSocket === undefined) {
     return server;
   }
@@ -91,6 +93,16 @@ export function createHttpServer(
     }
   });
   return server;
+}
+
+/** After a stall of the process timers come first, while a request may be waiting unread. */
+function closeIfIdle(socket: Socket): void {
+  const { bytesRead } = socket;
+  setImmediate(() => {
+    if (socket.bytesRead === bytesRead) {
+      socket.destroy();
+    }
+  });
 }
 
 /**
