@@ -16,6 +16,7 @@ import {
 } from "../../wire/index.ts";
 import type { Member, ResponseHeader } from "../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
+import { clientUrlsOf } from "./client-urls.ts";
 
 export function clusterService(api: ApiContext): Service {
   const unary = (
@@ -65,7 +66,7 @@ async function memberPromote(api: ApiContext, bytes: Uint8Array): Promise<ReplyB
 function memberList(api: ApiContext, bytes: Uint8Array): ReplyBytes | Promise<ReplyBytes> {
   const { linearizable } = MemberListRequest.decode(bytes);
   return api.handle.read<ReplyBytes>(nobody, linearizable, (state) =>
-    MemberListResponse.encode({ header: api.headerMessage(0), members: sorted(state.members()) }),
+    MemberListResponse.encode({ header: api.headerMessage(0), members: listed(state.members()) }),
   );
 }
 
@@ -73,12 +74,14 @@ function memberList(api: ApiContext, bytes: Uint8Array): ReplyBytes | Promise<Re
 async function changed(
   api: ApiContext,
 ): Promise<{ readonly header: ResponseHeader; readonly members: readonly Member[] }> {
-  const members = await api.handle.read(nobody, false, (state) => sorted(state.members()));
+  const members = await api.handle.read(nobody, false, (state) => listed(state.members()));
   return { header: api.headerMessage(0), members };
 }
 
-function sorted(members: readonly Member[]): Member[] {
-  return [...members].sort((a, b) => compareIds(a.id, b.id));
+function listed(members: readonly Member[]): Member[] {
+  return members
+    .map((member) => ({ ...member, clientUrls: clientUrlsOf(member) }))
+    .sort((a, b) => compareIds(a.id, b.id));
 }
 
 /** etcd's rules for the URLs of a member: a scheme, a host and a port, and nothing behind. */
