@@ -65,11 +65,14 @@ export class Leaderboard implements AsyncDisposable {
    */
   readonly #changing = new Map<string, Promise<unknown>>();
 
-  /** Throws RangeError for a name with "/order/", whose keys would count among another's scores. */
+  /** Throws RangeError for a name with "/order/" or "/members/", or that ends in "/members". */
   constructor(store: AnyStore, name: string, options: LeaderboardOptions = {}) {
     checkOptions(options);
-    if (`${name}`.includes("/order/")) {
-      throw new RangeError(`a leaderboard's name must not contain "/order/" (${name})`);
+    const [part] = /\/order\/|\/members(?:\/|$)/.exec(name) ?? [];
+    if (part !== undefined) {
+      throw new RangeError(
+        `with "${part}", the keys of the leaderboard "${name}" would lie among those of another`,
+      );
     }
     this.#store = store.namespace(`${name}/`).withCodec(text);
     this.#sign = options.order === "ascending" ? 1 : -1;

@@ -190,7 +190,7 @@ it.each(["messages", "messages/0", "messages/42"])(
   },
 );
 
-it.each(["members", "order"])("a leaderboard has nobody of its nested one %s", async (name) => {
+it.each(["daily", "order"])("a leaderboard has nobody of its nested one %s", async (name) => {
   await using board = new Leaderboard(store, "game");
   await using nested = new Leaderboard(store, `game/${name}`);
   await Promise.all([board.set("ada", 1), nested.set("bob", 2)]);
@@ -198,8 +198,15 @@ it.each(["members", "order"])("a leaderboard has nobody of its nested one %s", a
     1,
     [{ member: "ada", score: 1, rank: 1 }],
   ]);
-  expect(() => new Leaderboard(store, "game/order/daily")).toThrow('must not contain "/order/"');
 });
+
+// "ada" of "game/members" would have the key of "members/ada" of "game".
+it.each(["game/order/daily", "game/members", "game/members/daily"])(
+  "a leaderboard may not be named %s",
+  (name) => {
+    expect(() => new Leaderboard(store, name)).toThrow("among those of another");
+  },
+);
 
 it("a flag is not set by a nested prefix", async () => {
   await using staging = await FeatureFlags.open(store, { prefix: "flags/staging/" });
