@@ -102,8 +102,14 @@ export class Sessions<D = Record<string, unknown>> {
     await this.#untilSettled(this.#undecoded, id, async (entry) => {
       const grantedSeconds = entry === undefined ? 0 : await this.#renew(entry);
       return entry !== undefined && grantedSeconds > 0
-        ? this.#overwrite(entry, data, grantedSeconds, ttlSeconds)
-        : this.#putLeased(id, entry?.modRevision ?? 0, data, ttlSeconds ?? this.ttlSeconds);
+        ? this.#overwrite(this.#store, entry, data, grantedSeconds, ttlSeconds)
+        : this.#putLeased(
+            this.#store,
+            id,
+            entry?.modRevision ?? 0,
+            data,
+            ttlSeconds ?? this.ttlSeconds,
+          );
     });
   }
 
@@ -134,11 +140,11 @@ export class Sessions<D = Record<string, unknown>> {
   /** As `touch`, and a shorter time to live becomes `ttlSeconds`. */
   async extend(id: string, ttlSeconds: number | undefined): Promise<boolean> {
     return await this.#whileAlive(
-      this.#store,
+      this.#undecoded,
       id,
       async (entry, grantedSeconds) =>
         grantedSeconds >= (ttlSeconds ?? 0) ||
-        this.#overwrite(entry, entry.value, grantedSeconds, ttlSeconds),
+        this.#overwrite(this.#undecoded, entry, entry.value, grantedSeconds, ttlSeconds),
     );
   }
 
@@ -179,7 +185,9 @@ export class Sessions<D = Record<string, unknown>> {
     let data: D | undefined;
     const exists = await this.#whileAlive(store, id, async (entry, grantedSeconds) => {
       data = change(entry.value);
-      return data === undefined || this.#overwrite(entry, data, grantedSeconds, ttlSeconds);
+      return (
+        data === undefined || this.#overwrite(this.#store, entry, data, grantedSeconds, ttlSeconds)
+      );
     });
     return exists && data !== undefined;
   }
@@ -229,14 +237,15 @@ export class Sessions<D = Record<string, unknown>> {
    * False if the session was changed or deleted meanwhile. The write requires the previous data, so
    * a delayed request cannot restore old data.
    */
-  async #overwrite(
+  async #overwrite<V>(
+    store: Quorate<V>,
     { key, modRevision, leaseId }: Entry<unknown>,
-    data: D,
+    data: V,
     grantedSeconds: number,
     ttlSeconds = grantedSeconds,
   ): Promise<boolean> {
     if (Math.ceil(ttlSeconds) !== grantedSeconds) {
-      const isMoved = await this.#putLeased(key, modRevision, data, ttlSeconds);
+      const isMoved = await this.#putLeased(store, key, modRevision, data, ttlSeconds);
       if (isMoved && leaseId !== undefined) {
         await this.#revoke(leaseId, {}).catch(() => undefined);
       }
@@ -246,14 +255,20 @@ export class Sessions<D = Record<string, unknown>> {
       this.#store
         .txn()
         .if(this.#store.when(key).modRevision("=", modRevision))
-        .do(this.#store.op.put(key, data, { keepLease: true }))
+        .do(store.op.put(key, data, { keepLease: true }))
         .commit(call),
     );
     return done.succeeded;
   }
 
   /** With a new lease. False if the session is not at `modRevision` any more; 0 is for none. */
-  async #putLeased(id: string, modRevision: number, data: D, ttlSeconds: number): Promise<boolean> {
+  async #putLeased<V>(
+    store: Quorate<V>,
+    id: string,
+    modRevision: number,
+    data: V,
+    ttlSeconds: number,
+  ): Promise<boolean> {
     const lease = await this.#patiently((call) =>
       this.#store.client.leaseGrant({ ttl: Math.ceil(ttlSeconds) }, call),
     );
@@ -262,7 +277,7 @@ export class Sessions<D = Record<string, unknown>> {
       this.#store
         .txn()
         .if(this.#store.when(id).modRevision("=", modRevision))
-        .do(this.#store.op.put(id, data, { lease: lease.id }))
+        .do(store.op.put(id, data, { lease: lease.id }))
         .else(this.#undecoded.op.get(id))
         .commit(call)
         .catch((error: unknown) => {

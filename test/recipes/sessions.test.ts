@@ -166,6 +166,17 @@ describe("sessions", () => {
     expect((await sessions.get("s"))?.user).toBe("ada");
   });
 
+  it("are extended as they are stored, whatever their schema makes of that", async () => {
+    const untyped = new Sessions(store, { prefix: "changed/", ttlSeconds: 60 });
+    const codec = schema(z.object({ user: z.string() }));
+    const sessions = new Sessions(store, { prefix: "changed/", codec });
+    await untyped.set("s", { name: "ada" });
+    expect(await sessions.extend("s", 120)).toBe(true);
+    expect(await untyped.get("s")).toEqual({ name: "ada" });
+    await sessions.setAndExtend("s", { user: "ada" }, 180);
+    expect(await sessions.get("s")).toEqual({ user: "ada" });
+  });
+
   it("lose nothing that was set, under faults", async () => {
     // The faults leave it little time: one call may need many attempts.
     const sessions = new Sessions<number>(store, {
