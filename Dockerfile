@@ -26,7 +26,7 @@ USER node
 VOLUME /data
 EXPOSE 2379 2380
 # A flag or a QUORATE_* variable can set all of these anew, but not both at once.
-# With 0.0.0.0 advertised, cluster and sentinel clients are told the address at which they came in.
+# With 0.0.0.0 advertised, clients that ask for the members are told the container's address.
 ENV QUORATE_DATA_DIR=/data \
     QUORATE_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 \
     QUORATE_ADVERTISE_CLIENT_URLS=http://0.0.0.0:2379 \
