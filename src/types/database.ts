@@ -4,6 +4,7 @@ import {
   copyOfPart,
   emptyBytes,
   linearCommandsLevel,
+  release03Level,
   successor,
   totalLength,
 } from "../base/index.ts";
@@ -294,8 +295,9 @@ export class Database {
   }
 
   /** For a removal of elements that leaves none: to its client that is a deletion of the key. */
-  discardIfEmpty(key: Uint8Array, { size }: { readonly size: number }): void {
-    if (size === 0) {
+  discardIfEmpty(key: Uint8Array, elements: { readonly size: number }): void {
+    // Asking for the size is work, which release 0.2 does not count.
+    if (this.#store.work.featureLevel >= release03Level && elements.size === 0) {
       this.#store.onDiscarded?.(this.#index, hashOf(key));
     }
   }

@@ -13,6 +13,7 @@ import {
   partOf,
   putBytes,
   readU32,
+  release03Level,
   successor,
   writeU32,
 } from "../base/index.ts";
@@ -251,12 +252,17 @@ export class ScoredMembers {
   }
 
   /** What `list` gives is to be deleted here, and added to another one. */
-  expectMove(range: ScoreRange, limit: number): void {
+  expectMove(range: ScoreRange, limit: number, target: ScoredMembers): void {
     if (this.#collection.isWorthCounting(limit)) {
       const count = Math.min(limit, this.count(range));
       // Each is looked up in the target, which counts once that is large.
       const reads = 2 * count - packedElementsMax;
-      this.#collection.expect(reads, (count === this.size ? 2 : 4) * count);
+      // The target may have them already, or stay small. Release 0.2 expects all to be written.
+      const additions =
+        this.#collection.work.featureLevel < release03Level
+          ? 2 * count
+          : Math.max(0, 2 * (count - target.size) - packedElementsMax);
+      this.#collection.expect(reads, (count === this.size ? 0 : 2 * count) + additions);
     }
   }
 

@@ -18,6 +18,7 @@ beforeAll(() => {
   for (const line of [
     "SADD few 1 2",
     "COPY l words",
+    "COPY z twin",
     "RPUSH words word",
     "XGROUP CREATE x behind 0",
     "XGROUP CREATE x g 0",
@@ -105,6 +106,8 @@ it.each([
   "LPOP l 2001",
   "SPOP s 2000",
   "ZPOPMIN z 2000",
+  "ZMOVE z twin MAX COUNT 1500",
+  "ZMOVE z d BYSCORE 1 60",
   "SORT l ALPHA LIMIT 1990 1000 STORE d",
   "SORT z BY nosort LIMIT 0 10 STORE d",
   "SINTERSTORE d s few",

@@ -47,8 +47,8 @@ function move(context: CommandContext, keys: Args, event: string, take: Take): R
 
 /** The first members of a range, or the last ones beginning with the very last. */
 function takeRange(range: ScoreRange, limit: number, isReverse: boolean): Take {
-  return (source) => {
-    source.expectMove(range, limit);
+  return (source, target) => {
+    source.expectMove(range, limit, target);
     const members = source.list(range, 0, limit, isReverse);
     source.deleteListed(members);
     return members;
