@@ -142,6 +142,8 @@ export class LogEntries {
         return outcome;
       }
       pause.heed(outcome.state);
+      // Also where this has ended the pause: the entries that have waited for that go first.
+      await pause.forWrites();
     }
   }
 

@@ -231,6 +231,8 @@ export class GatheredWrites<Command, Reply> {
       next += count;
       entry.isContinued = next < commands.length;
     }
+    // With those before it: if they are refused (redis/pause.ts), a later one might not be.
+    this.#close(caller);
     return (await Promise.all(parts)).flat();
   }
 

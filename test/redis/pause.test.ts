@@ -1,7 +1,9 @@
 // CLIENT PAUSE holds for the clients of all members.
 
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { nobody } from "../../src/base/index.ts";
+import { must, nobody } from "../../src/base/index.ts";
+import { Paused } from "../../src/redis/commands/transaction.ts";
+import type { MemberData } from "../../src/redis/index.ts";
 import { pauseQuestion } from "../../src/redis/session/pause-commands.ts";
 import { startTestCluster, type TestCluster, type TestMember } from "../../src/testing/index.ts";
 import { portOf } from "../requests/secured-cluster.ts";
@@ -110,4 +112,35 @@ it("holds on a member that starts during it", async () => {
   });
   expect(tookMs).toBeGreaterThan(2_900);
   expect(await redis.run(leader, "GET key")).toEqual(["value"]);
+});
+
+/** Two writes of one connection that take an entry each, on a member that has heeded no pause. */
+async function lastOfTwoWrites(prepare: (redis: RedisCluster) => (data: MemberData) => void) {
+  const redis = await RedisCluster.start(1);
+  const { leader } = redis.cluster;
+  await redis.on(leader, ({ pause }) => pause.begin("WRITE", 1).then(() => pause.end()));
+  const meanwhile = prepare(redis);
+  const writes = ["1", "2"].map((digit) => commandOf(`SET key ${digit.repeat(600_000)}`));
+  await redis.on(leader, (data) => {
+    const replies = data.run(nobody, writes);
+    meanwhile(data);
+    return replies;
+  });
+  return redis.run(leader, "GETRANGE key 0 0");
+}
+
+it("keeps a pipeline in order when the entry of another one is refused", async () => {
+  expect(await lastOfTwoWrites(() => (data) => data.pause.heed([2, 0, 0]))).toEqual(["2"]);
+});
+
+it("keeps a pipeline in order when a pause ends between its entries", async () => {
+  const refusal = (number: number, leftMs: number) =>
+    ({ kind: "operation", value: new Paused([number, leftMs, 0]) }) as never;
+  const last = await lastOfTwoWrites((redis) => {
+    vi.spyOn(must(redis.cluster.leader.node), "execute")
+      .mockResolvedValueOnce(refusal(1, 100_000))
+      .mockResolvedValueOnce(refusal(2, 0));
+    return () => undefined;
+  });
+  expect(last).toEqual(["2"]);
 });
