@@ -108,6 +108,10 @@ export class Membership {
   }
 
   /** An id that was a member may never be one again: its log is not to be trusted. */
+  get hasRemovedAny(): boolean {
+    return this.#removed.size > 0;
+  }
+
   isRemoved(id: MemberId): boolean {
     return this.#removed.has(id);
   }

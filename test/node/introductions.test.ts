@@ -42,7 +42,14 @@ async function restart(): Promise<void> {
   const progress = new Map([[started, { match }]]);
   introductions = new Introductions(
     {
-      raft: () => ({ term: 5, applied, progress }) as unknown as RaftStatus,
+      raft: () =>
+        ({
+          term: 5,
+          role: "leader",
+          applied,
+          lastIndex: applied,
+          progress,
+        }) as unknown as RaftStatus,
       membership: () => membership,
       isRemoved: (id) => removed.has(id),
       introduced: () => {},
@@ -215,4 +222,11 @@ test("a leader knows what was acknowledged to it", async () => {
   expect(await judge(started, { term: 4 })).toBe("diskSetBack");
   // It has followed another leader since, who may have cut its log.
   expect(await judge(started, { lastIndex: 94, term: 6 })).toBeUndefined();
+});
+
+test("a survivor that was forced to go on alone need not know who calls it", async () => {
+  membership = membership.reducedTo(newcomer, []);
+  expect(await judge(stranger, {})).toBeUndefined();
+  membership = Membership.bootstrap(toClusterId(9n), [{ ...common, id: newcomer, name: "" }]);
+  await expect(judge(stranger, {})).rejects.toThrow("already been bootstrapped");
 });

@@ -176,7 +176,10 @@ export class Introductions {
     }
   }
 
-  /** No member is added without the only voter, so that one knows all once its log is applied. */
+  /**
+   * No member is added without the only voter, so that one knows all once its log is applied. But
+   * one that has removed others may be a survivor (--force-new-cluster) that has missed additions.
+   */
   #hasForgotten(id: MemberId): boolean {
     const { role, applied, lastIndex } = this.#node.raft();
     const membership = this.#node.membership();
@@ -185,7 +188,7 @@ export class Introductions {
       applied === lastIndex &&
       membership.confState.voters.length === 1 &&
       membership.member(id) === undefined &&
-      !membership.isRemoved(id)
+      !membership.hasRemovedAny
     );
   }
 
