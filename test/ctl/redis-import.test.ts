@@ -296,7 +296,7 @@ describe.skipIf(!isInstalled)("import --redis", () => {
         "it is an append-only file: load it in Redis, and SAVE there",
       ],
       [
-        fileOf("REDIS0012", { k: hashOfValkey91 }),
+        fileOf("REDIS0011", { k: hashOfValkey91 }),
         'the value of "k" is of kind 22, which is not known',
       ],
       [Buffer.from("REDIS0015\u00f3", "latin1"), "parts of kind 243 are not known"],
