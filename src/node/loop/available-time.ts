@@ -4,8 +4,8 @@
 // machine that has no time for it. While another member says that it is busy, it passes slowly,
 // since renewals of that one's clients wait there.
 //
-// It never stops for good, so a lease that nobody renews ends under any load: each turn of the
-// event loop is a chance to renew, and counts.
+// It never stops for good, so a lease that nobody renews ends under any load: where stalls
+// follow each other, each turn of the event loop between them is a chance to renew, and counts.
 
 import type { Clock } from "../../base/index.ts";
 
@@ -21,9 +21,7 @@ export class AvailableTime {
   #nowMs: number;
   #readAtMs: number;
   #otherBusyUntilMs = Number.NEGATIVE_INFINITY;
-  /** What counts of the stalls since the last tick, and of those before it. */
-  #newStallsMs = 0;
-  #oldStallsMs = 0;
+  #ticksSinceStall = Number.POSITIVE_INFINITY;
 
   constructor(clock: Pick<Clock, "monotonicMs">, tickMs: number) {
     this.#clock = clock;
@@ -32,13 +30,14 @@ export class AvailableTime {
     this.#nowMs = this.#readAtMs;
   }
 
-  /** Never faster than the member's clock. */
+  /** Never faster than the member's clock, or a lease would end early after its renewal. */
   readonly nowMs = (): number => {
     const sinceMs = this.#readAtMs;
     this.#readAtMs = this.#clock.monotonicMs();
     const gapMs = this.#readAtMs - sinceMs;
     if (gapMs > this.#gapMsMax) {
-      this.#newStallsMs += this.#gapMsMax;
+      this.#nowMs += this.#ticksSinceStall > 1 ? 0 : this.#gapMsMax;
+      this.#ticksSinceStall = 0;
     } else {
       const slowMs = Math.min(gapMs, Math.max(0, this.#otherBusyUntilMs - sinceMs));
       this.#nowMs += gapMs - slowMs * (1 - rateWhileOtherIsBusy);
@@ -46,12 +45,9 @@ export class AvailableTime {
     return this.#nowMs;
   };
 
-  /** A stall counts a tick later: timers run first, while what has come meanwhile is unread. */
   tick(): void {
     this.nowMs();
-    this.#nowMs += this.#oldStallsMs;
-    this.#oldStallsMs = this.#newStallsMs;
-    this.#newStallsMs = 0;
+    this.#ticksSinceStall++;
   }
 
   /** Another member has said that it is busy. It does so once a tick. */
