@@ -186,11 +186,12 @@ describe.each(releases)("a data directory of %s", (release) => {
     });
   });
 
-  if (hasDataStore) {
-    it("answers Redis and Memcached clients as the release did before it was killed", async () => {
+  it.each(withDataStore.filter((each) => each === release))(
+    "answers Redis and Memcached clients as %s did before it was killed",
+    async () => {
       await expectDataStoreOf(release, node);
-    });
-  }
+    },
+  );
 
   it("has it all when this version has written it again", async () => {
     await node.close();
