@@ -5,22 +5,49 @@ tests:
     input_series:
       # Of three members, one has ended and one has never answered.
       - { series: 'up{job="pods", namespace="shop", instance="q0"}', values: 1x20 }
-      - { series: 'quorate_version{job="pods", namespace="shop", instance="q0", version="1"}', values: 1x20 }
-      - { series: 'etcd_server_has_leader{job="pods", namespace="shop", instance="q0"}', values: 0x20 }
+      - {
+          series: 'quorate_version{job="pods", namespace="shop", instance="q0", version="1"}',
+          values: 1x20,
+        }
+      - {
+          series: 'etcd_server_has_leader{job="pods", namespace="shop", instance="q0"}',
+          values: 0x20,
+        }
       - { series: 'up{job="pods", namespace="shop", instance="q1"}', values: 1 0x19 }
-      - { series: 'quorate_version{job="pods", namespace="shop", instance="q1", version="1"}', values: 1 stale }
-      - { series: 'up{job="pods", namespace="shop", instance="q2", app_kubernetes_io_name="quorate"}', values: 0x20 }
+      - {
+          series: 'quorate_version{job="pods", namespace="shop", instance="q1", version="1"}',
+          values: 1 stale,
+        }
+      - {
+          series: 'up{job="pods", namespace="shop", instance="q2", app_kubernetes_io_name="quorate"}',
+          values: 0x20,
+        }
       # Another cluster is well.
       - { series: 'up{job="pods", namespace="blog", instance="q3"}', values: 1x20 }
-      - { series: 'quorate_version{job="pods", namespace="blog", instance="q3", version="1"}', values: 1x20 }
+      - {
+          series: 'quorate_version{job="pods", namespace="blog", instance="q3", version="1"}',
+          values: 1x20,
+        }
       - { series: 'up{job="pods", namespace="blog", instance="q4"}', values: 1x20 }
-      - { series: 'quorate_version{job="pods", namespace="blog", instance="q4", version="1"}', values: 1x20 }
+      - {
+          series: 'quorate_version{job="pods", namespace="blog", instance="q4", version="1"}',
+          values: 1x20,
+        }
       # etcd is not.
       - { series: 'up{job="pods", namespace="shop", instance="e0"}', values: 0x20 }
       - { series: 'up{job="pods", namespace="shop", instance="e1"}', values: 1x20 }
-      - { series: 'etcd_server_has_leader{job="pods", namespace="shop", instance="e1"}', values: 0x20 }
-      - { series: 'etcd_network_active_peers{job="pods", namespace="shop", instance="e1"}', values: 0x20 }
-      - { series: 'etcd_debugging_server_alarms{job="pods", namespace="shop", instance="e1"}', values: 1x20 }
+      - {
+          series: 'etcd_server_has_leader{job="pods", namespace="shop", instance="e1"}',
+          values: 0x20,
+        }
+      - {
+          series: 'etcd_network_active_peers{job="pods", namespace="shop", instance="e1"}',
+          values: 0x20,
+        }
+      - {
+          series: 'etcd_debugging_server_alarms{job="pods", namespace="shop", instance="e1"}',
+          values: 1x20,
+        }
     promql_expr_test:
       - expr: count by (alertname, namespace, instance) (ALERTS{alertstate="firing"})
         eval_time: 15m
