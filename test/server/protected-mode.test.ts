@@ -83,7 +83,8 @@ it.each([
     const client = (await connectFrom(from, node)).send(command("CONFIG GET protected-mode"));
     const expected = command(`protected-mode ${shown}`);
     expect(await client.reads(expected)).toBe(expected);
-    expect(await client.send(command("CONFIG SET protected-mode no")).line()).toMatch(
+    const change = command(`CONFIG SET protected-mode ${protectedMode ? "no" : "yes"}`);
+    expect(await client.send(change).line()).toMatch(
       /^-ERR CONFIG SET failed .* --protected-mode$/,
     );
   },
