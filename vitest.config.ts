@@ -8,24 +8,12 @@ import { defineConfig, type Plugin } from "vitest/config";
  * the limits allow.
  */
 const system = [
-  "test/{chaos,conformance,dashboard,etcd-snapshot,examples,fuzz,maintenance}/**/*.test.ts",
-  "test/{package,recipes,terminal}/**/*.test.ts",
-  "test/cli/{check-data,offline}.test.ts",
-  "test/client/{security,users}.test.ts",
-  "test/ctl/{backup*,cluster,etcdctl-beside,redis-import*,secure,terminal,tls,users,waiting}.test.ts",
-  "test/grpc/{fuzz,interop,soak}.test.ts",
-  "test/mvcc/{altered-records,bounds,corruption,model}.test.ts",
-  "test/{apply/differential,node/fault-matrix,sdk/faults,sim/checkers,watch/model}.test.ts",
-  "test/{port/pipelines,types/removal-steps}.test.ts",
-  "test/redis/{bounded-work,large-requests,long-keys,long-reads,unpacking,wide-commands}.test.ts",
-  "test/raft/{cluster,search}.test.ts",
-  "test/{memcached,redis}/compare*.test.ts",
-  "test/redis/replicas/agreement.test.ts",
-  "test/storage/{deleted-rows,level-engine,value-log,wal-crash,wal-power}.test.ts",
-  "test/tls/{cluster,documented}.test.ts",
+  "test/**/*.system.test.ts",
+  "test/{chaos,conformance,examples,fuzz,maintenance,package,terminal}/**/*.test.ts",
+  "test/{client/recipes,storage/etcd-snapshot}/**/*.test.ts",
 ];
 /** A system test whose client and member keep both cores busy. */
-const busy = "test/sdk/busy-connection.test.ts";
+const busy = "test/client/sdk/busy-connection.test.ts";
 /** Members killed, stopped, added and removed. */
 const cluster = "test/cluster/**/*.test.ts";
 /** Of these, what measures how soon a killed member serves again. */

@@ -1,7 +1,7 @@
 // npm run bench:bursts: hundreds of large requests at once, to three members.
 
 import { randomBytes } from "node:crypto";
-import { type Client, connect } from "../src/client/index.ts";
+import { type Client, connect } from "../src/client/transport/index.ts";
 import { median, systemNames } from "./measure.ts";
 import { System, type SystemName } from "./systems.ts";
 import { keyOf } from "./workloads.ts";

@@ -4,7 +4,7 @@
 //   npm run bench:commands -- --rows=SCAN,PFCOUNT --rounds=5 --seconds=1
 
 import { parseArgs } from "node:util";
-import { RedisServer } from "../test/redis/compare/redis-server.ts";
+import { RedisServer } from "../test/protocols/redis/compare/redis-server.ts";
 import { ClusterProcesses, type MemberProcess } from "../test/support/processes.ts";
 import { measureCost, sendPipelines, type Server } from "./command-cost.ts";
 import { commandRows, filling, isStoring } from "./command-rows.ts";

@@ -9,8 +9,11 @@
 
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { isMemcachedInstalled, MemcachedServer } from "../test/memcached/compare/peers.ts";
-import { isRedisInstalled, RedisServer } from "../test/redis/compare/redis-server.ts";
+import {
+  isMemcachedInstalled,
+  MemcachedServer,
+} from "../test/protocols/memcached/compare/peers.ts";
+import { isRedisInstalled, RedisServer } from "../test/protocols/redis/compare/redis-server.ts";
 import { ClusterProcesses } from "../test/support/processes.ts";
 import { measureConnecting, reconnectingClients } from "./connecting.ts";
 import { type JobStep, jobSteps, measureJobs } from "./job-queues.ts";

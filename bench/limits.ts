@@ -11,9 +11,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { emptyBytes, type LogIndex, noMember, type Term } from "../src/base/index.ts";
-import { createGrpcServer } from "../src/grpc/index.ts";
-import { Http1Door } from "../src/http/index.ts";
-import { ClientPort, clientPortLimits } from "../src/port/index.ts";
+import { createGrpcServer } from "../src/net/http2/index.ts";
+import { Http1Door } from "../src/net/http/index.ts";
+import { ClientPort, clientPortLimits } from "../src/net/listener/index.ts";
 import { createWal, openWal } from "../src/storage/index.ts";
 import { RangeRequest } from "../src/wire/index.ts";
 import { median, systemNames } from "./measure.ts";
@@ -183,7 +183,9 @@ async function ceiling(directory: string): Promise<number> {
   }
 }
 
-/** The gRPC server of src/grpc with nothing behind it. It runs here: only h2load is beside it. */
+/**
+ * The gRPC server of src/net/http2 with nothing behind it. It runs here: only h2load is beside it.
+ */
 async function echo(request: string): Promise<number> {
   const grpc = createGrpcServer("direct", {
     receiveMessageBytesMax: 1 << 20,

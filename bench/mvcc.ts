@@ -4,10 +4,15 @@
 //   node bench/mvcc.ts [keys = 100000]
 
 import { noLease, utf8 } from "../src/base/index.ts";
-import { decodeMeta } from "../src/mvcc/checkpoint.ts";
-import type { RangeQuery, Store } from "../src/mvcc/contract.ts";
-import { mainRecords, MissingRecords, Recovery, storeConfigDefault } from "../src/mvcc/index.ts";
-import type { BatchOperation, Row } from "../src/storage/engine.ts";
+import { decodeMeta } from "../src/state/mvcc/recovery/checkpoint.ts";
+import type { RangeQuery, Store } from "../src/state/mvcc/contract.ts";
+import {
+  mainRecords,
+  MissingRecords,
+  Recovery,
+  storeConfigDefault,
+} from "../src/state/mvcc/index.ts";
+import type { BatchOperation, Row } from "../src/storage/engine/engine.ts";
 
 const keyCount = Number.parseInt(process.argv[2] ?? "100000", 10);
 const rounds = Math.max(100_000, keyCount);

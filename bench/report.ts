@@ -100,7 +100,7 @@ function limits({ limits: { log, h2load } }: Results): string {
   );
   const measured = [
     ["nghttpd, a small file (its own ceiling)", whole(ownCeilingPerSecond)],
-    ["echo over src/grpc", whole(echoPerSecond)],
+    ["echo over src/net/http2", whole(echoPerSecond)],
     ...ranges,
   ];
   return `${text}\n\n${table(["h2load, 100 in flight", "per s"], measured)}`;

@@ -3,7 +3,7 @@
 
 import { createSecureContext } from "node:tls";
 import { prefixEnd, utf8 } from "../src/base/index.ts";
-import { methods, type UnaryMethod } from "../src/client/methods.ts";
+import { methods, type UnaryMethod } from "../src/client/transport/methods.ts";
 import { AuthUserAddRequest, PermissionType } from "../src/wire/index.ts";
 import { CertificateFolder } from "../test/support/certificates.ts";
 import { type Effort, measure, type RowFigures, withSystems } from "./measure.ts";

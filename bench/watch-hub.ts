@@ -4,9 +4,9 @@
 
 import { SeededRng, noLease, utf8 } from "../src/base/index.ts";
 import type { Revision } from "../src/base/index.ts";
-import type { Commit, StoreReader } from "../src/mvcc/contract.ts";
-import type { WatchNotice, WatchOptions } from "../src/watch/contract.ts";
-import { WatchHub } from "../src/watch/hub.ts";
+import type { Commit, StoreReader } from "../src/state/mvcc/contract.ts";
+import type { WatchNotice, WatchOptions } from "../src/state/watch/contract.ts";
+import { WatchHub } from "../src/state/watch/hub.ts";
 
 const message = new Uint8Array(300);
 

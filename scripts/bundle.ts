@@ -1,7 +1,7 @@
 // `npm run bundle`: joins the modules of `quorate` into one file in dist/cli, those of `quoratectl`
 // into a few (docs/decisions/bundled-commands.md), and those of the dashboard's page into one. It
 // also writes dist/cli/callers.json, a table with the place of each log call in these files and in
-// the sources, which src/cli/caller.ts reads, and the server's bytecode to dist/code-cache.
+// the sources, which src/cli/log/caller.ts reads, and the server's bytecode to dist/code-cache.
 
 import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
@@ -81,8 +81,8 @@ execFileSync(process.execPath, [join(folder, "code-cache.js")]);
 
 await build({
   absWorkingDir: root,
-  entryPoints: ["src/http/dashboard/browser/main.ts"],
-  outfile: "dist/http/dashboard/browser/main.js",
+  entryPoints: ["src/dashboard/browser/main.ts"],
+  outfile: "dist/dashboard/browser/main.js",
   bundle: true,
   minify: true,
   format: "esm",

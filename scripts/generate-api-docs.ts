@@ -114,7 +114,7 @@ function pages(): Map<string, string> {
       throw new Error(`${entry}: cannot read ${unknown.map(({ name }) => name).join(", ")}`);
     }
     const name = entry === "." ? "quorate" : `quorate${entry.slice(1)}`;
-    const main = entry === "." ? join(root, "dist/sdk/index.d.ts") : path;
+    const main = entry === "." ? join(root, "dist/client/sdk/index.d.ts") : path;
     all.set(`${name.replace("/", "-")}.md`, page(name, chapterOf(main), exported));
   }
   return all;

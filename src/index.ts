@@ -8,7 +8,7 @@ export {
   type CallOptions,
   type TlsOptions,
   type UserOptions,
-} from "./client/index.ts";
-export * from "./client/errors.ts";
-export * from "./recipes/index.ts";
-export * from "./sdk/index.ts";
+} from "./client/transport/index.ts";
+export * from "./client/transport/errors.ts";
+export * from "./client/recipes/index.ts";
+export * from "./client/sdk/index.ts";

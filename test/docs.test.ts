@@ -52,7 +52,7 @@ describe("documents", () => {
     const overview = pages.find(({ path }) => path === "docs/architecture/01-overview.md");
     const told: Record<string, number> = {};
     for (const [, level, names = ""] of overview?.text.matchAll(/^\| (\d) \| (.+?) \|/gm) ?? []) {
-      for (const [, name = ""] of names.matchAll(/`([\w-]+)`/g)) {
+      for (const [, name = ""] of names.matchAll(/`([\w/-]+)`/g)) {
         told[name] = Number(level);
       }
     }

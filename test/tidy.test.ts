@@ -7,12 +7,12 @@ import { dirname, join, normalize } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import {
+  contracts,
   deterministicZone,
+  directImports,
   impure,
   type Layer,
   layers,
-  lazyDoors,
-  typeDoors,
 } from "./tidy/layers.ts";
 import { blank, functionSpans, importsOf, readSources, type SourceFile } from "./tidy/source.ts";
 
@@ -28,8 +28,10 @@ const others = ["test", "bench", "scripts", "cluster", "examples"]
 const docs = readSources(root, "docs", [".md"]);
 const handWritten = [...src, ...others].filter((file) => !file.path.includes("/generated/"));
 
-function folderOf(file: SourceFile): string {
-  return file.path.split("/")[1] ?? "";
+/** The innermost layer around a file, or "". */
+function folderOf({ path }: { readonly path: string }): string {
+  const [, top = "", second = ""] = path.split("/");
+  return [`${top}/${second}`, top].find((name) => Object.hasOwn(layers, name)) ?? "";
 }
 
 /** What is wrong with `file` importing `specifier`, or undefined. */
@@ -51,35 +53,33 @@ function importBreach(
   const target = normalize(join(dirname(file.path), specifier))
     .split("\\")
     .join("/");
-  const [top, folder = "", ...rest] = target.split("/");
-  if (top !== "src") {
+  const folder = folderOf({ path: target });
+  if (!target.startsWith("src/")) {
     return `${specifier} leaves src`;
   }
   if (folder === folderOf(file)) {
     return undefined;
   }
-  const inside = `${folder}/${rest.join("/")}`;
+  const inside = target.slice("src/".length);
   const below = layers[folder];
-  if (typeDoors.includes(inside) && below !== undefined && below.level <= layer.level) {
-    return typeOnly ? undefined : `${specifier} is a door for types only`;
+  if (contracts.includes(inside) && below !== undefined && below.level <= layer.level) {
+    return typeOnly ? undefined : `${specifier} may be imported for types only`;
   }
-  if (!layer.folders.includes(folder)) {
+  if (folder !== "base" && !layer.folders.includes(folder)) {
     return `${specifier} points up or sideways`;
   }
-  return rest.join("/") === "index.ts" || lazyDoors.includes(inside)
+  return inside === `${folder}/index.ts` || directImports.includes(inside)
     ? undefined
     : `${specifier} passes by ${folder}/index.ts`;
 }
 
 describe("layers", () => {
   it("has a row for every folder of src", () => {
-    const folders = readdirSync(join(root, "src"), { withFileTypes: true })
-      .filter((entry) => entry.isDirectory())
-      .map((entry) => entry.name);
-    expect(folders.filter((name) => layers[name] === undefined)).toEqual([]);
+    const outside = src.filter((file) => folderOf(file) === "");
+    expect(outside.map((file) => file.path)).toEqual(["src/index.ts"]);
   });
 
-  it("lets imports point down only, through a door", () => {
+  it("lets imports point down only, through a layer's index", () => {
     const breaches: string[] = [];
     let imports = 0;
     for (const file of src) {
@@ -164,10 +164,8 @@ describe("text", () => {
   it("opens every folder of src with its chapter", () => {
     const breaches: string[] = [];
     for (const folder of Object.keys(layers)) {
-      const files = src.filter((file) => folderOf(file) === folder);
-      const index = files.find((file) => file.path === `src/${folder}/index.ts`);
-      const onlyDoors = files.every((file) => typeDoors.includes(file.path.slice(4)));
-      if (index === undefined ? !onlyDoors : !/^\/\/ .+\n\/\/.*\n\/\/ /.test(index.text)) {
+      const index = src.find((file) => file.path === `src/${folder}/index.ts`);
+      if (!/^\/\/ .+\n\/\/.*\n\/\/ /.test(index?.text ?? "")) {
         breaches.push(`src/${folder}/index.ts`);
       }
     }
@@ -182,9 +180,9 @@ describe("text", () => {
       [...text.matchAll(/[\w./-]*\w\.c?ts\b/g)].map(([name]) => ({ file, name })),
     );
     const lost = named.filter(({ file, name }) => {
-      // A bare name is that of a neighbour.
-      const above = name.includes("/") ? [`src/${folderOf(file)}`, "src", "."] : [];
-      return ![dirname(file.path), ...above].some((place) => existsSync(join(root, place, name)));
+      // A bare name is that of a neighbour; a longer one may be the end of any path.
+      const isEnd = () => [...src, ...others].some(({ path }) => `/${path}`.endsWith(`/${name}`));
+      return !existsSync(join(root, dirname(file.path), name)) && !(name.includes("/") && isEnd());
     });
     expect(lost.map(({ file, name }) => `${file.path}: ${name}`)).toEqual([]);
     expect(named.length).toBeGreaterThan(100);
@@ -229,7 +227,7 @@ describe("text", () => {
     const skip = /\b(?:it|test|describe|bench)\s*\.\s*(?:skip|only|todo|fails)\b/;
     // Only where the other program may not be installed; with CI=true it must be.
     const besideOthers =
-      /^test\/(?:(?:conformance|ctl|dashboard|deploy|etcd-snapshot|terminal)\/|\w+\/compare)/;
+      /^test\/(?:conformance|ctl|dashboard|deploy|terminal|.+\/(?:etcd-snapshot|compare))/;
     const conditional = /\b(?:it|test|describe)\s*\.\s*(?:skipIf|runIf)\b/;
     const breaches = others.filter(
       ({ code, path }) => skip.test(code) || (conditional.test(code) && !besideOthers.test(path)),
@@ -279,15 +277,15 @@ describe("the checks themselves", () => {
   it("refuse a breach of each kind", () => {
     const file = (path: string): SourceFile => ({ path, text: "", code: "" });
     const breach = (path: string, specifier: string, typeOnly = false): string | undefined =>
-      importBreach(file(path), layers[path.split("/")[1] ?? ""] as Layer, specifier, typeOnly);
-    expect(breach("src/raft/log.ts", "../storage/index.ts", true)).toContain("points up");
-    expect(breach("src/raft/log.ts", "node:fs")).toContain("package node:fs");
-    expect(breach("src/mvcc/a.ts", "../storage/engine.ts")).toContain("types only");
-    expect(breach("src/mvcc/a.ts", "../storage/engine.ts", true)).toBeUndefined();
-    expect(breach("src/raft/log.ts", "../mvcc/contract.ts", true)).toContain("points up");
+      importBreach(file(path), layers[folderOf({ path })] as Layer, specifier, typeOnly);
+    expect(breach("src/raft/a.ts", "../storage/index.ts", true)).toContain("points up");
+    expect(breach("src/raft/a.ts", "node:fs")).toContain("package node:fs");
+    expect(breach("src/state/mvcc/a.ts", "../../storage/engine/engine.ts")).toContain("types only");
+    expect(breach("src/state/mvcc/a.ts", "../../storage/engine/engine.ts", true)).toBeUndefined();
+    expect(breach("src/raft/a.ts", "../state/mvcc/contract.ts", true)).toContain("points up");
     expect(breach("src/node/a.ts", "../raft/log.ts")).toContain("passes by");
-    expect(breach("src/api/a.ts", "../node/index.ts")).toContain("points up");
-    expect(breach("src/api/a.ts", "../node/handle.ts", true)).toBeUndefined();
+    expect(breach("src/protocols/etcd/a.ts", "../../node/index.ts")).toContain("points up");
+    expect(breach("src/protocols/etcd/a.ts", "../../node/handle.ts", true)).toBeUndefined();
     expect(breach("src/ctl/get.ts", "../node/index.ts")).toContain("points up");
   });
 

@@ -4,7 +4,7 @@
 /** Envelope allowed on top of a request, bytes (etcd's grpcOverheadBytes). */
 export const requestOverheadBytes = 512 * 1024;
 /**
- * Longest key, bytes. Offsets within a page of the index have 24 bits (mvcc/page.ts), and until a
+ * Longest key, bytes. Offsets within a page of the index have 24 bits (tree/page.ts), and until a
  * page is split other entries lie beside that of such a key.
  */
 export const storedKeyBytesMax: number = 15 * 1024 * 1024;

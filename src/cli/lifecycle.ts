@@ -4,7 +4,7 @@
 // second signal cut the stop short.
 
 import type { Logger } from "../base/index.ts";
-import type { ServerConfig } from "./config.ts";
+import type { ServerConfig } from "./config/config.ts";
 import { onStopSignals } from "./signals.ts";
 import { causesOf, describeStartFailure } from "./start-failure.ts";
 

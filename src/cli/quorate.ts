@@ -1,16 +1,16 @@
 // The server's main module. quorate.cts loads it after it has set the size of the thread pool.
 
-import { buildConfig } from "./build-config.ts";
+import { buildConfig } from "./config/build-config.ts";
 import { runCheckData } from "./check-data.ts";
-import type { ServerConfig } from "./config.ts";
-import { ConfigError } from "./config-error.ts";
+import type { ServerConfig } from "./config/config.ts";
+import { ConfigError } from "./config/config-error.ts";
 import { lookUpFlag } from "./flags/index.ts";
 import { letBuffersGrow, letHeapGrow, letYoungGenerationGrow } from "./heap-growth.ts";
 import { helpText } from "./help.ts";
 import { runServer } from "./lifecycle.ts";
-import { createLogger } from "./logger.ts";
+import { createLogger } from "./log/logger.ts";
 import { serve } from "./serve.ts";
-import { collectSettings, type Notice, parseArguments } from "./settings.ts";
+import { collectSettings, type Notice, parseArguments } from "./config/settings.ts";
 import { runGateway } from "./tcp-gateway.ts";
 import { versionText } from "./version.ts";
 

@@ -4,7 +4,7 @@
 import type { Logger } from "../base/index.ts";
 import type { InitialMember } from "../server/index.ts";
 import { startServer } from "../server/index.ts";
-import type { ServerConfig } from "./config.ts";
+import type { ServerConfig } from "./config/config.ts";
 import { optimiseEarly } from "./early-optimisation.ts";
 import type { Serve } from "./lifecycle.ts";
 import { joinByDiscovery } from "./service-discovery.ts";

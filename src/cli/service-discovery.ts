@@ -11,11 +11,11 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fromUtf8, type Logger, utf8 } from "../base/index.ts";
-import type * as Clients from "../client/index.ts";
+import type * as Clients from "../client/transport/index.ts";
 import { deriveMemberId } from "../node/index.ts";
 import { type InitialMember, parseInitialCluster } from "../server/index.ts";
-import { ConfigError } from "./config-error.ts";
-import type { ServiceDiscovery } from "./discovery-config.ts";
+import { ConfigError } from "./config/config-error.ts";
+import type { ServiceDiscovery } from "./config/discovery-config.ts";
 
 const registry = "/_etcd/registry";
 /** While other members are awaited, milliseconds. */

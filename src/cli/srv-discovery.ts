@@ -8,8 +8,8 @@
 import { lookup, resolveSrv } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { InitialMember } from "../server/index.ts";
-import type { SrvDiscovery } from "./discovery-config.ts";
-import { ConfigError, quoted } from "./config-error.ts";
+import type { SrvDiscovery } from "./config/discovery-config.ts";
+import { ConfigError, quoted } from "./config/config-error.ts";
 
 export interface SrvRecord {
   readonly name: string;

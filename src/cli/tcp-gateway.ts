@@ -6,11 +6,11 @@ import { connect, createServer } from "node:net";
 import type { Server, Socket } from "node:net";
 import { parseArgs } from "node:util";
 import type { Logger } from "../base/index.ts";
-import { ConfigError, quoted } from "./config-error.ts";
-import { createLogger } from "./logger.ts";
+import { ConfigError, quoted } from "./config/config-error.ts";
+import { createLogger } from "./log/logger.ts";
 import { onStopSignals } from "./signals.ts";
 import { type SrvResolver, systemSrvResolver } from "./srv-discovery.ts";
-import { parseDurationMs, parseList, withOrigin } from "./values.ts";
+import { parseDurationMs, parseList, withOrigin } from "./config/values.ts";
 
 const dialTimeoutMs = 5_000;
 

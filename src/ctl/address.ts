@@ -2,7 +2,7 @@
 
 import { connect as connectPlain, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
-import { type TlsOptions, usesTls } from "../client/index.ts";
+import { type TlsOptions, usesTls } from "../client/transport/index.ts";
 
 export interface Address {
   readonly host: string;

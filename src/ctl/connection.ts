@@ -3,7 +3,7 @@
 import { resolveSrv } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { toUtf8 } from "../base/index.ts";
-import type { ClientOptions, TlsOptions, UserOptions } from "../client/index.ts";
+import type { ClientOptions, TlsOptions, UserOptions } from "../client/transport/index.ts";
 import { CommandError, exitCodes, textOf } from "./command-line/failure.ts";
 import { goQuoteText } from "./output/go-text.ts";
 import type { Io } from "./terminal/io.ts";

@@ -2,7 +2,7 @@
 
 import { inspect } from "node:util";
 import { ConfigError, DecodeError, StorageError } from "../base/index.ts";
-import { ClientError } from "../client/index.ts";
+import { ClientError } from "../client/transport/index.ts";
 import { type Arguments, Context } from "./command-line/context.ts";
 import { diagnose } from "./doctor/diagnosis.ts";
 import {

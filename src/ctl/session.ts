@@ -12,7 +12,7 @@ import {
   type Moment,
   momentNow,
   timerMs,
-} from "../client/index.ts";
+} from "../client/transport/index.ts";
 import { Compare, CompareTarget, PutRequest, RangeRequest, RequestOp } from "../wire/index.ts";
 import { CommandError, exitCodes, orFail } from "./command-line/failure.ts";
 import { bytesOf } from "./terminal/raw-text.ts";

@@ -3,11 +3,11 @@
 // node.
 
 import type { Clock, ClusterId, Logger, MemberId, Rng } from "../base/index.ts";
-import type { StoreConfig } from "../mvcc/index.ts";
+import type { StoreConfig } from "../state/mvcc/index.ts";
 import type { PeerNetwork } from "../peer/contract.ts";
-import type { CorruptionCheckConfig } from "./duties/corruption-check.ts";
+import type { CorruptionCheckConfig } from "./integrity/corruption-check.ts";
 import type { DataDirectory } from "../storage/index.ts";
-import type { EvictionPolicy } from "../types/index.ts";
+import type { EvictionPolicy } from "../state/keyspace/index.ts";
 
 /** An opened data directory, as storage gives it or the simulator models it. */
 export type NodeDisk = DataDirectory;

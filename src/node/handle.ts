@@ -25,13 +25,13 @@ import type {
   ErrorResult,
   OperationResult,
   TxnResult,
-} from "../apply/command.ts";
-import type { AnyOperation } from "../apply/operation.ts";
-import type { AuthReader } from "../auth/index.ts";
-import type { Member } from "../membership/index.ts";
-import type { KeyRange, PinnedReader, ReadSteps, StoreReader } from "../mvcc/contract.ts";
-import type { DataReader, ExpiryHorizon, EvictionPolicy } from "../types/index.ts";
-import type { WatchNotice, WatchOptions, WatchStream } from "../watch/contract.ts";
+} from "../state/apply/command.ts";
+import type { AnyOperation } from "../state/apply/operation.ts";
+import type { AuthReader } from "../state/auth/index.ts";
+import type { Member } from "../state/membership/index.ts";
+import type { KeyRange, PinnedReader, ReadSteps, StoreReader } from "../state/mvcc/contract.ts";
+import type { DataReader, ExpiryHorizon, EvictionPolicy } from "../state/keyspace/index.ts";
+import type { WatchNotice, WatchOptions, WatchStream } from "../state/watch/contract.ts";
 
 export type {
   Commit,
@@ -43,9 +43,9 @@ export type {
   StoredEvent,
   StoredKeyValue,
   StoreReader,
-} from "../mvcc/contract.ts";
-export type * from "../watch/contract.ts";
-export type { AuthReader } from "../auth/index.ts";
+} from "../state/mvcc/contract.ts";
+export type * from "../state/watch/contract.ts";
+export type { AuthReader } from "../state/auth/index.ts";
 export type {
   Alarm,
   CommandKind,
@@ -55,10 +55,10 @@ export type {
   OperationResult,
   TxnOpResult,
   TxnResult,
-} from "../apply/command.ts";
-export type * from "../apply/operation.ts";
-export type { EvictionPolicy } from "../types/index.ts";
-export type { Member } from "../membership/index.ts";
+} from "../state/apply/command.ts";
+export type * from "../state/apply/operation.ts";
+export type { EvictionPolicy } from "../state/keyspace/index.ts";
+export type { Member } from "../state/membership/index.ts";
 
 export interface NodeStatus {
   readonly clusterId: ClusterId;

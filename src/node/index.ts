@@ -2,14 +2,14 @@
 //
 // A write takes this way:
 // 1. A front door calls `NodeHandle.propose`. The command gets an envelope and goes into the raft
-//    core (loop/command-proposer.ts).
+//    core (proposals/command-proposer.ts).
 // 2. Once per turn of the event loop, loop/raft-driver.ts sends the new entries to the other
 //    members and writes them to the log, in parallel.
 // 3. Committed commands are applied in one synchronous run (state/state-machine.ts). Their callers
-//    get the results (loop/proposals.ts), and watchers get the events.
+//    get the results (proposals/proposals.ts), and watchers get the events.
 // 4. History and pages are written to the engine in the background (state/checkpointer.ts).
 //
-// Linearizable reads are collected (loop/pending-reads.ts), and one ReadIndex round serves all of
+// Linearizable reads are collected (reads/pending-reads.ts), and one ReadIndex round serves all of
 // them. Then each reads the applied state and loads what is not in memory.
 //
 // Rules:
@@ -23,12 +23,12 @@
 //
 // Limits: a transaction that reads very many keys blocks the loop while it is applied. Proposals
 // wait at most five seconds and two election timeouts, or less if they were sent to a former leader
-// (loop/former-leadership.ts). After that their outcome is unknown.
+// (proposals/former-leadership.ts). After that their outcome is unknown.
 //
 // Read next: node.ts, then loop/member-core.ts and loop/raft-driver.ts.
 
-export { AutoCompaction } from "./duties/auto-compaction.ts";
-export type { AutoCompactionPolicy } from "./duties/auto-compaction.ts";
+export { AutoCompaction } from "./compaction/auto-compaction.ts";
+export type { AutoCompactionPolicy } from "./compaction/auto-compaction.ts";
 export { checkData } from "./files/check-data.ts";
 export type { CheckedData, CheckOptions, LogSummary, StateSummary } from "./files/check-data.ts";
 export type { NodeConfig, NodeDevices, NodeDisk } from "./devices.ts";

@@ -1,14 +1,14 @@
 // Hands what other members send to the part of this member that it is for.
 
 import type { DiskWatch } from "./disk/disk-watch.ts";
-import type { ComparedStore } from "./duties/compared-stores.ts";
-import type { LeaseService } from "./duties/lease-service.ts";
+import type { ComparedStore } from "./integrity/compared-stores.ts";
+import type { LeaseService } from "./leases/lease-service.ts";
 import type { Leadership } from "./loop/leadership.ts";
 import { makeIntroductions, type ServiceParts } from "./member-services.ts";
 import type { MembershipService } from "./members/membership-service.ts";
 import { forwardedCall } from "./peers/forwarding.ts";
 import { PeerExchange } from "./peers/peer-exchange.ts";
-import type { SnapshotExchange } from "./peers/snapshot-exchange.ts";
+import type { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
 import type { DataService } from "./state/data-service.ts";
 
 export interface PeerServices {

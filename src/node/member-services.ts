@@ -1,6 +1,6 @@
 // Creates the services around the core of a member and gives each only what it needs.
 
-import { encodeSettings } from "../apply/index.ts";
+import { encodeSettings } from "../state/apply/index.ts";
 import {
   idToHex,
   type MemberId,
@@ -10,35 +10,35 @@ import {
 } from "../base/index.ts";
 import { ElectionPromise } from "./loop/election-promise.ts";
 import { Leadership } from "./loop/leadership.ts";
-import type { DataClock } from "./duties/data-clock.ts";
-import { DataUpkeep, type DataUpkeepNode } from "./duties/data-upkeep.ts";
-import { Eviction } from "./duties/eviction.ts";
-import { ClockRefresh } from "./state/clock-refresh.ts";
+import type { DataClock } from "./expiry/data-clock.ts";
+import { DataUpkeep, type DataUpkeepNode } from "./expiry/data-upkeep.ts";
+import { Eviction } from "./expiry/eviction.ts";
+import { ClockRefresh } from "./expiry/clock-refresh.ts";
 import { DataLimits } from "./state/data-limits.ts";
-import { RemovalDebt } from "./state/removal-debt.ts";
-import { RoomQueue } from "./state/room-queue.ts";
+import { RemovalDebt } from "./expiry/removal-debt.ts";
+import { RoomQueue } from "./expiry/room-queue.ts";
 import { DataService, type DataServiceParts } from "./state/data-service.ts";
-import { KeyReads } from "./state/key-reads.ts";
+import { KeyReads } from "./expiry/key-reads.ts";
 import { DoorExchange } from "./peers/door-exchange.ts";
 import { Introductions, isPublished } from "./peers/introductions.ts";
 import { LaggingMembers } from "./peers/lagging-members.ts";
-import { SnapshotExchange } from "./peers/snapshot-exchange.ts";
-import { FeatureAgreement } from "./duties/feature-agreement.ts";
+import { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
+import { FeatureAgreement } from "./members/feature-agreement.ts";
 import { FeatureLevelRecord } from "../wire/index.ts";
-import type { ComparedStore } from "./duties/compared-stores.ts";
-import { CorruptionCheck } from "./duties/corruption-check.ts";
+import type { ComparedStore } from "./integrity/compared-stores.ts";
+import { CorruptionCheck } from "./integrity/corruption-check.ts";
 import type { NodeConfig, NodeDevices } from "./devices.ts";
 import type { CommandKind, CommandResult } from "./handle.ts";
-import type { Hasher } from "./state/hasher.ts";
-import { checkInitialHashes } from "./duties/initial-check.ts";
-import { LearnerPromotion } from "./duties/learner-promotion.ts";
-import { LeaseService, type LeaseServiceNode } from "./duties/lease-service.ts";
+import type { Hasher } from "./integrity/hasher.ts";
+import { checkInitialHashes } from "./integrity/initial-check.ts";
+import { LearnerPromotion } from "./members/learner-promotion.ts";
+import { LeaseService, type LeaseServiceNode } from "./leases/lease-service.ts";
 import type { MemberCore } from "./loop/member-core.ts";
 import { MembershipService } from "./members/membership-service.ts";
 import type { NodeMetrics } from "./node-metrics.ts";
-import { QuotaCompaction } from "./duties/quota-compaction.ts";
-import { Scrubber } from "./duties/scrubber.ts";
-import { SpaceWatch } from "./duties/space-watch.ts";
+import { QuotaCompaction } from "./compaction/quota-compaction.ts";
+import { Scrubber } from "./integrity/scrubber.ts";
+import { SpaceWatch } from "./compaction/space-watch.ts";
 
 export interface ServiceParts {
   readonly config: NodeConfig;
@@ -320,7 +320,7 @@ export function makeScrubber({ devices, core, onFatal }: ServiceParts): Scrubber
   );
 }
 
-/** See duties/initial-check.ts. */
+/** See integrity/initial-check.ts. */
 export async function checkAgainstOthers(
   { config, devices, core }: ServiceParts,
   stores: readonly ComparedStore[],

@@ -11,14 +11,14 @@ import type {
   MetricFamily,
   MetricsRegistry,
 } from "../base/index.ts";
-import type { ApplyOutcome, TxnResult } from "../apply/index.ts";
-import type { Store } from "../mvcc/contract.ts";
-import type { WatchHubStats } from "../watch/index.ts";
+import type { ApplyOutcome, TxnResult } from "../state/apply/index.ts";
+import type { Store } from "../state/mvcc/contract.ts";
+import type { WatchHubStats } from "../state/watch/index.ts";
 import type { ApplyMetrics } from "./state/apply-metrics.ts";
 import { type DataMetricsSource, registerDataMetrics } from "./state/data-metrics.ts";
 import type { Alarm, Member, NodeStatus } from "./handle.ts";
-import { LeaseMetrics } from "./duties/lease-metrics.ts";
-import { WorkMetrics } from "./duties/work-metrics.ts";
+import { LeaseMetrics } from "./leases/lease-metrics.ts";
+import { WorkMetrics } from "./work-metrics.ts";
 
 /** etcd's disk buckets: 1 ms doubling to 8 s. */
 const diskBuckets = exponentialBuckets(0.001, 2, 14);

@@ -14,13 +14,13 @@ import {
   system,
 } from "../base/index.ts";
 import type { Caller, LeaseId, MemberId, MetricsRegistry, Revision } from "../base/index.ts";
-import { encodeOperation } from "../apply/index.ts";
+import { encodeOperation } from "../state/apply/index.ts";
 import type { RaftStatus } from "../raft/index.ts";
 import { AccessChanges } from "./state/access-changes.ts";
-import { makeBackup } from "./state/backup.ts";
+import { makeBackup } from "./snapshots/backup.ts";
 import { CatchUp } from "./loop/catch-up.ts";
-import { type ComparedStore, makeComparedStores } from "./duties/compared-stores.ts";
-import type { CorruptionCheck } from "./duties/corruption-check.ts";
+import { type ComparedStore, makeComparedStores } from "./integrity/compared-stores.ts";
+import type { CorruptionCheck } from "./integrity/corruption-check.ts";
 import type { NodeConfig, NodeDevices } from "./devices.ts";
 import type {
   AnyOperation,
@@ -41,11 +41,11 @@ import type {
   StateReader,
 } from "./handle.ts";
 import { DiskWatch } from "./disk/disk-watch.ts";
-import { Hasher } from "./state/hasher.ts";
+import { Hasher } from "./integrity/hasher.ts";
 import { makeLatch } from "./loop/latch.ts";
 import type { Leadership } from "./loop/leadership.ts";
-import type { LearnerPromotion } from "./duties/learner-promotion.ts";
-import type { LeaseService } from "./duties/lease-service.ts";
+import type { LearnerPromotion } from "./members/learner-promotion.ts";
+import type { LeaseService } from "./leases/lease-service.ts";
 import { MemberCore } from "./loop/member-core.ts";
 import { Ticker } from "./loop/ticker.ts";
 import { makePeerExchange } from "./member-peers.ts";
@@ -66,17 +66,17 @@ import { RemovedError } from "./members/member-errors.ts";
 import type { MembershipService } from "./members/membership-service.ts";
 import type { NodeMetrics } from "./node-metrics.ts";
 import { makeMetrics, statusOf } from "./loop/node-status.ts";
-import type { OnPart } from "./loop/proposals.ts";
+import type { OnPart } from "./proposals/proposals.ts";
 import type { PeerExchange } from "./peers/peer-exchange.ts";
-import { publishAttributes } from "./duties/publish.ts";
+import { publishAttributes } from "./members/publish.ts";
 import { CallerWatches } from "./state/caller-watches.ts";
 import type { DataService } from "./state/data-service.ts";
 import type { OpenedState } from "./state/replicated-state.ts";
 import { TokenUsers } from "./state/token-users.ts";
-import type { Scrubber } from "./duties/scrubber.ts";
-import type { SnapshotExchange } from "./peers/snapshot-exchange.ts";
-import type { SpaceWatch } from "./duties/space-watch.ts";
-import { timed } from "./duties/work-metrics.ts";
+import type { Scrubber } from "./integrity/scrubber.ts";
+import type { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
+import type { SpaceWatch } from "./compaction/space-watch.ts";
+import { timed } from "./work-metrics.ts";
 
 /** A removed member that nobody refuses stops after this many election timeouts. */
 const removedStayElections = 30;

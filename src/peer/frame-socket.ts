@@ -4,7 +4,7 @@
 
 import type { Socket } from "node:net";
 import { DecodeError, writeU32 } from "../base/index.ts";
-import { onChunk, Output } from "../port/index.ts";
+import { onChunk, Output } from "../net/listener/index.ts";
 import { takeFrame } from "./framing.ts";
 import type { ByteQueue } from "./framing.ts";
 

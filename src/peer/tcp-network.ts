@@ -16,7 +16,7 @@ import type {
   PeerNetwork,
   RefusalReason,
 } from "./contract.ts";
-import { closeSocket, filesLeftFree, leavesFilesFree } from "../port/index.ts";
+import { closeSocket, filesLeftFree, leavesFilesFree } from "../net/listener/index.ts";
 import { Dialback, type DialbackRules } from "./dialback.ts";
 import { protocolVersion } from "./framing.ts";
 import type { Hello } from "./framing.ts";

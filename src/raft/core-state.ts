@@ -8,7 +8,7 @@ import { isVoter } from "./confchange.ts";
 import { resolveLimits } from "./config.ts";
 import type { RaftConfig, RaftLimits } from "./config.ts";
 import { Forwards } from "./forwards.ts";
-import { RaftLog } from "./log.ts";
+import { RaftLog } from "./log/log.ts";
 import type { Message, SnapshotRequest } from "./message.ts";
 import { Persistence } from "./persistence.ts";
 import type { RaftCounters, ReadReady } from "./ready.ts";

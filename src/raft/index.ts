@@ -36,7 +36,7 @@
 //   - A leader counts acknowledgements only for entries of its own term.            leader.ts
 //   - Before it has committed one, it answers no read and changes no member.        leader.ts
 //   - There is one membership change at a time, in force once it is *applied*.      leader.ts
-//   - Committed entries are never cut off, nor does a late append cut anything.     log.ts
+//   - Committed entries are never cut off, nor does a late append cut anything.     log/log.ts
 //   - An acknowledgement of a read round confirms this round and earlier ones of
 //     the same leadership. An answer belongs only to the request that it names.     read-index.ts
 //   - A snapshot never replaces the state while entries are being applied.          follower.ts

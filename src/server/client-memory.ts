@@ -1,8 +1,8 @@
 // What bounds the memory for the clients of all ports, with its metrics.
 
 import { type Clock, type MetricsRegistry, WaitMeter } from "../base/index.ts";
-import { BufferedTotal, LargeReplies, unreadLimits } from "../port/index.ts";
-import type { StateBudget } from "../requests/index.ts";
+import { BufferedTotal, LargeReplies, unreadLimits } from "../net/listener/index.ts";
+import type { StateBudget } from "../admission/index.ts";
 
 export interface ClientMemory {
   readonly buffered: BufferedTotal;

@@ -1,9 +1,10 @@
 // The ports for clients: one for all protocols, or separate ones for gRPC and HTTP, and further
 // ones for monitoring, and for Redis or Memcached clients alone.
 
-import { createGrpcServer, type GrpcServer, type GrpcServerOptions } from "../grpc/index.ts";
+import { createGrpcServer, type GrpcServer, type GrpcServerOptions } from "../net/http2/index.ts";
 import type { Logger } from "../base/index.ts";
-import { Http1Door, type HttpDoor, type HttpEntrance } from "../http/index.ts";
+import { Http1Door } from "../net/http/index.ts";
+import type { HttpDoor, HttpEntrance } from "./http/routes.ts";
 import {
   type BufferedTotal,
   ClientPort,
@@ -14,7 +15,7 @@ import {
   type ListenAddress,
   openFilesMax,
   type ProtocolDoor,
-} from "../port/index.ts";
+} from "../net/listener/index.ts";
 import type { ServerConfig } from "./config.ts";
 import { isUnixSocket, type ServerUrl } from "./urls.ts";
 

@@ -1,7 +1,7 @@
 // ServerConfig: the complete, validated configuration of a server. The command line creates it
 // from flags and node-options.ts from an embedder's options.
 
-import type { JwtOptions } from "../requests/index.ts";
+import type { JwtOptions } from "../admission/index.ts";
 import { ConfigError, memoryBudgetBytesDefault } from "../base/index.ts";
 import type { EvictionPolicy } from "../node/handle.ts";
 import type { TlsSettings } from "../tls/index.ts";

@@ -1,10 +1,10 @@
 // What the dashboard needs of the member behind it.
 
 import { type Clock, nobody, type Rng } from "../base/index.ts";
-import type { DashboardOptions } from "../http/index.ts";
+import type { DashboardOptions } from "../dashboard/index.ts";
 import type { NodeHandle } from "../node/index.ts";
-import { Inspection, MemberData } from "../redis/index.ts";
-import type { Requests } from "../requests/index.ts";
+import { Inspection, MemberData } from "../protocols/redis/index.ts";
+import type { Requests } from "../admission/index.ts";
 import type { ServerConfig } from "./config.ts";
 
 /** Undefined where it is switched off. */

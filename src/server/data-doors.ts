@@ -1,16 +1,16 @@
 // The doors for clients of the data store: Redis and Memcached.
 
 import { type Clock, type MetricsRegistry, nobody, type Rng } from "../base/index.ts";
-import { MemcachedData, MemcachedDoor } from "../memcached/index.ts";
+import { MemcachedData, MemcachedDoor } from "../protocols/memcached/index.ts";
 import type { QuorateNode } from "../node/index.ts";
 import {
   type BufferedTotal,
   type LargeReplies,
   type ProtocolDoor,
   waitingDoor,
-} from "../port/index.ts";
-import { MemberData, RedisDoor } from "../redis/index.ts";
-import type { Requests } from "../requests/index.ts";
+} from "../net/listener/index.ts";
+import { MemberData, RedisDoor } from "../protocols/redis/index.ts";
+import type { Requests } from "../admission/index.ts";
 import type { ServerConfig } from "./config.ts";
 import { isUnixSocket, type ServerUrl } from "./urls.ts";
 

@@ -2,7 +2,7 @@
 // on the network, through etcd's API, and with --cors=* any web page, through somebody's browser.
 
 import type { Logger } from "../base/index.ts";
-import { isLoopback } from "../port/index.ts";
+import { isLoopback } from "../net/listener/index.ts";
 import type { TlsSettings } from "../tls/index.ts";
 import type { ServerConfig } from "./config.ts";
 import { isUnixSocket, type ServerUrl } from "./urls.ts";

@@ -1,8 +1,8 @@
 // Files of other packages that a member needs only for its first script or password. By then an
 // upgrade may have removed or replaced them.
 
-import { readLuaFile } from "../redis/index.ts";
-import { readBcryptFile } from "../requests/index.ts";
+import { readLuaFile } from "../protocols/redis/index.ts";
+import { readBcryptFile } from "../admission/index.ts";
 
 export function readLateFiles(): void {
   for (const read of [readLuaFile, readBcryptFile]) {

@@ -3,7 +3,7 @@
 
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Api, createApi } from "../api/index.ts";
+import { type Api, createApi } from "../protocols/etcd/index.ts";
 import {
   ConfigError,
   MetricsRegistry,
@@ -14,16 +14,17 @@ import {
   system,
 } from "../base/index.ts";
 import type { Logger, Rng } from "../base/index.ts";
-import { createGrpcServer } from "../grpc/index.ts";
-import type { GrpcServer, GrpcServerOptions } from "../grpc/index.ts";
-import { createHttpDoor, createPeerHttpServer } from "../http/index.ts";
-import type { HttpDoor, HttpVersions } from "../http/index.ts";
+import { createGrpcServer } from "../net/http2/index.ts";
+import type { GrpcServer, GrpcServerOptions } from "../net/http2/index.ts";
+import { createPeerHttpServer } from "./http/peer-routes.ts";
+import { createHttpDoor, type HttpDoor } from "./http/routes.ts";
+import type { HttpVersions } from "./http/versions.ts";
 import { AutoCompaction, openMember, peerMetrics, QuorateNode } from "../node/index.ts";
 import type { NodeConfig, NodeStatus, OpenedMember } from "../node/index.ts";
 import { TcpPeerNetwork } from "../peer/index.ts";
 import type { PeerTransport } from "../peer/index.ts";
-import { type BufferedTotal } from "../port/index.ts";
-import { Requests } from "../requests/index.ts";
+import { type BufferedTotal } from "../net/listener/index.ts";
+import { Requests } from "../admission/index.ts";
 import { diskAt, type MemberDisk, MemoryDisk } from "../storage/index.ts";
 import { type HeldPeerPort, holdPeerPort, withBoundPorts } from "./bound-urls.ts";
 import { makeClientMemory } from "./client-memory.ts";

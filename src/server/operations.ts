@@ -1,9 +1,9 @@
 // The commands that front doors add to the log. All members of a cluster know the same, and so do
 // the tools that read a data directory.
 
-import { memcachedTransaction } from "../memcached/index.ts";
+import { memcachedTransaction } from "../protocols/memcached/index.ts";
 import type { AnyOperation } from "../node/index.ts";
-import { redisTransaction } from "../redis/index.ts";
+import { redisTransaction } from "../protocols/redis/index.ts";
 
 export const registeredOperations: readonly AnyOperation[] = [
   redisTransaction as AnyOperation,

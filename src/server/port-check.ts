@@ -4,7 +4,7 @@
 
 import { lookup } from "node:dns/promises";
 import { connect, createServer } from "node:net";
-import { clearStaleSocket } from "../port/index.ts";
+import { clearStaleSocket } from "../net/listener/index.ts";
 import { clientListenUrls, type ServerConfig } from "./config.ts";
 import { isUnixSocket } from "./urls.ts";
 

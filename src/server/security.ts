@@ -3,10 +3,10 @@
 
 import { mkdirSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { type JwtOptions, JwtTokens } from "../requests/index.ts";
+import { type JwtOptions, JwtTokens } from "../admission/index.ts";
 import { ConfigError, type Logger, type MetricsRegistry } from "../base/index.ts";
 import { type PeerTransport, tcpTransport, tlsTransport, withStaleAnswers } from "../peer/index.ts";
-import type { ClientTls } from "../port/index.ts";
+import type { ClientTls } from "../net/listener/index.ts";
 import type { MemberDisk } from "../storage/index.ts";
 import {
   addressRefusal,

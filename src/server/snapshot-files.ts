@@ -3,8 +3,8 @@
 
 import { randomBytes } from "node:crypto";
 import { SeededRng } from "../base/index.ts";
-import { countingReads, EtcdSnapshot } from "../etcd-snapshot/index.ts";
-import type { SnapshotStatus } from "../etcd-snapshot/index.ts";
+import { countingReads, EtcdSnapshot } from "../storage/etcd-snapshot/index.ts";
+import type { SnapshotStatus } from "../storage/etcd-snapshot/index.ts";
 import {
   checkData as checkDataWith,
   hashOffline as hashOfflineWith,

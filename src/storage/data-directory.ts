@@ -4,9 +4,9 @@
 //   state-<n>/    the engine in use, named by CURRENT; other numbers are leftovers
 //   CURRENT       see state-pointer.ts
 //   incarnations  the id of this directory, and those of the other members (incarnations.ts)
-//   holder        the process that has the directory open; left behind if it dies (crash-check.ts)
-//   unchecked     exists while a damaged table may have ended the last process (crash-check.ts)
-//   restore.tmp   exists while a backup is being restored
+//   holder        the process that has the directory open; left behind if it dies
+//   (engine/crash-check.ts) unchecked     exists while a damaged table may have ended the last
+//   process (engine/crash-check.ts) restore.tmp   exists while a backup is being restored
 //
 // The owner of the directory is the process that holds LevelDB's lock on the state named by
 // CURRENT. The kernel releases this lock when the process ends in any way, and it also works
@@ -39,7 +39,7 @@ import {
   syncTree,
   writeFileAtomically,
 } from "./durable-files.ts";
-import { CrashCheck, uncheckedName } from "./crash-check.ts";
+import { CrashCheck, uncheckedName } from "./engine/crash-check.ts";
 import { holderName } from "./directory-lock.ts";
 import type {
   DataDirectory,
@@ -47,14 +47,14 @@ import type {
   NewDataDirectory,
   ReceivedState,
 } from "./disk-contract.ts";
-import type { Engine } from "./engine.ts";
+import type { Engine } from "./engine/engine.ts";
 import { finishInstall } from "./finish-install.ts";
 import { beginIncarnation, incarnationsName, logStartName } from "./incarnations.ts";
 import type { Incarnations } from "./incarnations.ts";
-import { StoreLockedError, createLevelEngine, openLevelEngine } from "./level-engine.ts";
+import { StoreLockedError, createLevelEngine, openLevelEngine } from "./engine/level-engine.ts";
 import { checkNeededFiles } from "./needed-files.ts";
-import { createWal, openWal } from "./open-wal.ts";
-import type { WalOptions } from "./open-wal.ts";
+import { createWal, openWal } from "./wal/open-wal.ts";
+import type { WalOptions } from "./wal/open-wal.ts";
 import { createSeparateLog, holdSeparateLog } from "./separate-log.ts";
 import type { HeldLog } from "./separate-log.ts";
 import { fillFromSnapshot } from "./snapshot-stream.ts";
@@ -69,7 +69,7 @@ import {
   writePointer,
 } from "./state-pointer.ts";
 import type { StatePointer } from "./state-pointer.ts";
-import type { Wal, WalIdentity, WalRecovered } from "./wal-contract.ts";
+import type { Wal, WalIdentity, WalRecovered } from "./wal/wal-contract.ts";
 
 const walName = "wal";
 const restoreName = "restore.tmp";

@@ -2,13 +2,13 @@
 
 import type { HardState, SnapshotMeta } from "../base/index.ts";
 import type { ScratchFile } from "./byte-files.ts";
-import type { Engine } from "./engine.ts";
+import type { Engine } from "./engine/engine.ts";
 import type { Incarnations } from "./incarnations.ts";
-import type { Wal, WalIdentity, WalRecovered } from "./wal-contract.ts";
+import type { Wal, WalIdentity, WalRecovered } from "./wal/wal-contract.ts";
 
 export interface NewDataDirectory {
   readonly identity: WalIdentity;
-  /** A random number; see wal-codec.ts. */
+  /** A random number; see wal/wal-codec.ts. */
   readonly salt: number;
   /** For a member that begins with a state (a restored backup): writes it into the new engine. */
   readonly fill?: ((engine: Engine) => Promise<void>) | undefined;

@@ -1,7 +1,7 @@
 // Records a received state in the log, if the process died after it had put the state in place.
 
 import type { HardState, SnapshotMeta } from "../base/index.ts";
-import type { Wal, WalRecovered } from "./wal-contract.ts";
+import type { Wal, WalRecovered } from "./wal/wal-contract.ts";
 
 /** Resolves with `recovered` itself if the log has the record already. */
 export async function finishInstall(

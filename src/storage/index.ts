@@ -1,18 +1,21 @@
 // storage: everything on disk. No other folder accesses it.
 //
-// - The write-ahead log (wal-contract.ts) makes entries and votes durable. An entry may be
-//   acknowledged only after its `append` has resolved. Codec: wal-codec.ts, wal-scan.ts; files:
-//   wal-segments.ts, spare-segments.ts, segment-writer.ts, file-wal.ts; recovery: wal-reader.ts,
-//   open-wal.ts, log-image.ts; reading for members that lag: wal-archive.ts.
-// - The engine (engine.ts) holds the state. It lags behind the log and catches up at a start. It
-//   runs on LevelDB (level-engine.ts) or in memory (memory-engine.ts), and one test suite covers
-//   both. Large values that rarely change are in files beside LevelDB (value-log.ts).
+// - The write-ahead log (wal/wal-contract.ts) makes entries and votes durable. An entry may be
+//   acknowledged only after its `append` has resolved. Codec: wal/wal-codec.ts, wal/wal-scan.ts;
+//   files:
+//   wal/wal-segments.ts, wal/spare-segments.ts, wal/segment-writer.ts, wal/file-wal.ts; recovery:
+//   wal/wal-reader.ts, wal/open-wal.ts, wal/log-image.ts; reading for members that lag:
+//   wal/wal-archive.ts.
+// - The engine (engine/engine.ts) holds the state. It lags behind the log and catches up at a
+//   start. It runs on LevelDB (engine/level-engine.ts) or in memory (engine/memory-engine.ts), and
+//   one test suite covers both. Large values that rarely change are in files beside LevelDB
+//   (engine/value-log.ts).
 // - data-directory.ts is a member's directory with both of them, owned by one process.
 //   memory-disk.ts is the same without files (disk-contract.ts). inspect-directory.ts examines a
 //   directory without changing it.
 // - incarnations.ts identifies this directory and remembers those of the other members.
 // - snapshot-stream.ts sends a whole state to another member. byte-files.ts holds backups, and
-//   overlay.ts what is written to a view while one is made.
+//   engine/overlay.ts what is written to a view while one is made.
 //
 // Rules:
 // - After the first failed write or sync everything fails with StorageError, and the node stops.
@@ -58,30 +61,30 @@ export type {
 } from "./incarnations.ts";
 export { describeIdentity, inspectDirectory, problemOf } from "./inspect-directory.ts";
 export type { Finding, InspectedDirectory, Report } from "./inspect-directory.ts";
-export { createLevelEngine, engineMemoryBytes, openLevelEngine } from "./level-engine.ts";
-export { DanglingRowError } from "./level-reader.ts";
-export { LogImage } from "./log-image.ts";
+export { createLevelEngine, engineMemoryBytes, openLevelEngine } from "./engine/level-engine.ts";
+export { DanglingRowError } from "./engine/level-reader.ts";
+export { LogImage } from "./wal/log-image.ts";
 export { MemoryDisk } from "./memory-disk.ts";
-export { createMemoryEngine } from "./memory-engine.ts";
-export { type CreateScratchFile, Overlay } from "./overlay.ts";
-export { createWal, openWal } from "./open-wal.ts";
-export type { WalBeginning, WalOptions } from "./open-wal.ts";
+export { createMemoryEngine } from "./engine/memory-engine.ts";
+export { type CreateScratchFile, Overlay } from "./engine/overlay.ts";
+export { createWal, openWal } from "./wal/open-wal.ts";
+export type { WalBeginning, WalOptions } from "./wal/open-wal.ts";
 export { fillFromSnapshot, streamSnapshot } from "./snapshot-stream.ts";
 export type { SnapshotHeader } from "./snapshot-stream.ts";
 export { dataFormatAt, joinedEntriesFormat, reusedSegmentsFormat } from "./state-pointer.ts";
-export type { Shadow } from "./shadow.ts";
-export { WalArchive } from "./wal-archive.ts";
+export type { Shadow } from "./engine/shadow.ts";
+export { WalArchive } from "./wal/wal-archive.ts";
 export {
   BatchEncoder,
   batchSizeBytes,
   logStart,
   markSizeBytes,
   segmentHeaderBytes,
-} from "./wal-codec.ts";
-export type { SegmentHeader, SegmentVersion, WritePosition } from "./wal-codec.ts";
-export { judgeDamagedStart, readSegmentStart, scanSegment } from "./wal-scan.ts";
-export type { SegmentEnd, SegmentStart } from "./wal-scan.ts";
-export type { ReadLog } from "./wal-reader.ts";
-export type { WalRecord } from "./wal-records.ts";
-export type * from "./engine.ts";
-export type * from "./wal-contract.ts";
+} from "./wal/wal-codec.ts";
+export type { SegmentHeader, SegmentVersion, WritePosition } from "./wal/wal-codec.ts";
+export { judgeDamagedStart, readSegmentStart, scanSegment } from "./wal/wal-scan.ts";
+export type { SegmentEnd, SegmentStart } from "./wal/wal-scan.ts";
+export type { ReadLog } from "./wal/wal-reader.ts";
+export type { WalRecord } from "./wal/wal-records.ts";
+export type * from "./engine/engine.ts";
+export type * from "./wal/wal-contract.ts";

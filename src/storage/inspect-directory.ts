@@ -12,12 +12,12 @@ import {
 } from "../base/index.ts";
 import { hasDataDirectory, refuseUnfinishedRestore } from "./data-directory.ts";
 import { holderOf } from "./directory-lock.ts";
-import { openShadow, verifyTables } from "./shadow.ts";
-import type { Shadow } from "./shadow.ts";
+import { openShadow, verifyTables } from "./engine/shadow.ts";
+import type { Shadow } from "./engine/shadow.ts";
 import { pointerName, readPointer, stateName, stateNumber } from "./state-pointer.ts";
 import type { StatePointer } from "./state-pointer.ts";
-import { readLog } from "./wal-reader.ts";
-import type { ReadLog } from "./wal-reader.ts";
+import { readLog } from "./wal/wal-reader.ts";
+import type { ReadLog } from "./wal/wal-reader.ts";
 
 /** A problem must be mended before the member can run; a note is for information. */
 export interface Finding {

@@ -11,13 +11,13 @@ import type {
   NewDataDirectory,
   ReceivedState,
 } from "./disk-contract.ts";
-import type { BatchOperation, Engine, EngineView, Row, ScanRange } from "./engine.ts";
+import type { BatchOperation, Engine, EngineView, Row, ScanRange } from "./engine/engine.ts";
 import { Incarnations } from "./incarnations.ts";
 import type { IncarnationRecord, IncarnationStore } from "./incarnations.ts";
-import { LogImage } from "./log-image.ts";
-import { createMemoryEngine } from "./memory-engine.ts";
+import { LogImage } from "./wal/log-image.ts";
+import { createMemoryEngine } from "./engine/memory-engine.ts";
 import { fillFromSnapshot } from "./snapshot-stream.ts";
-import type { Wal, WalBatch, WalIdentity, WalRecovered } from "./wal-contract.ts";
+import type { Wal, WalBatch, WalIdentity, WalRecovered } from "./wal/wal-contract.ts";
 
 /** For what an entry takes beside its data, bytes. */
 const entryOverheadBytes = 64;

@@ -5,8 +5,8 @@ import { access } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { CorruptionError } from "../base/index.ts";
 import { errorCode, listDirectory } from "./durable-files.ts";
-import { readManifestName } from "./level-manifest.ts";
-import type { Database } from "./level-reader.ts";
+import { readManifestName } from "./engine/level-manifest.ts";
+import type { Database } from "./engine/level-reader.ts";
 
 /** What of classic-level's API the `level` package does not declare. */
 interface Described {

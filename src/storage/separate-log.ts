@@ -20,9 +20,9 @@ import {
   removeTree,
   writeFileAtomically,
 } from "./durable-files.ts";
-import { StoreLockedError, createLevelEngine, openLevelEngine } from "./level-engine.ts";
-import { createWal } from "./open-wal.ts";
-import type { WalBeginning, WalOptions } from "./open-wal.ts";
+import { StoreLockedError, createLevelEngine, openLevelEngine } from "./engine/level-engine.ts";
+import { createWal } from "./wal/open-wal.ts";
+import type { WalBeginning, WalOptions } from "./wal/open-wal.ts";
 
 const logName = "wal";
 const makingName = "making";

@@ -22,8 +22,8 @@ import {
 } from "../base/index.ts";
 import type { ClusterId, SnapshotMeta } from "../base/index.ts";
 import { checksum } from "./checksum.ts";
-import type { BatchOperation, Engine, EngineReader, Row } from "./engine.ts";
-import { decodeMeta, encodeMetaBody, metaBodyBytes } from "./wal-records.ts";
+import type { BatchOperation, Engine, EngineReader, Row } from "./engine/engine.ts";
+import { decodeMeta, encodeMetaBody, metaBodyBytes } from "./wal/wal-records.ts";
 
 const chunkHeadBytes = 5;
 const chunkBytesTarget = 256 * 1024;

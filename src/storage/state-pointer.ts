@@ -7,8 +7,8 @@
 //   1  what the first release reads
 //   2  the same with a feature level above 0 (src/base/feature-levels.ts). The first release would
 //      not notice the level; every later version checks it.
-//   3  the log may have segments of version 2, in reused files (wal-codec.ts)
-//   4  a record of the log may hold several entries (wal-records.ts)
+//   3  the log may have segments of version 2, in reused files (wal/wal-codec.ts)
+//   4  a record of the log may hold several entries (wal/wal-records.ts)
 // A change of any format in the directory (log, records of the engine) that earlier versions cannot
 // read must add a format here, still read the earlier ones, and be listed in docs/upgrades.md.
 

@@ -1,6 +1,6 @@
 // The envelope of a command in the raft log (quoratepb.Command), written around the bytes of a
 // request as they came, and read without decoding them. Which field holds the requests of which
-// kind of command stands in src/apply/commands.ts.
+// kind of command stands in src/state/apply/commands.ts.
 
 import { DecodeError, emptyBytes } from "../base/index.ts";
 import { sharedReader } from "./reader.ts";

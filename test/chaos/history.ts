@@ -1,6 +1,6 @@
 // What clients did and were told, in real time: the material of the checks at the end.
 
-import type { CommandKind } from "../../src/apply/index.ts";
+import type { CommandKind } from "../../src/state/apply/index.ts";
 import type { RangeRequest } from "../../src/wire/index.ts";
 
 export type WriteKind = Extract<CommandKind, "put" | "deleteRange" | "txn">;

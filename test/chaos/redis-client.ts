@@ -2,8 +2,8 @@
 // nothing twice: what was not answered may or may not have happened.
 
 import type { Rng } from "../../src/base/index.ts";
-import type { Plain } from "../redis/command-world.ts";
-import { Resp3Client } from "../redis/resp3-client.ts";
+import type { Plain } from "../protocols/redis/support/command-world.ts";
+import { Resp3Client } from "../protocols/redis/support/resp3-client.ts";
 import { type Asked, Call, type ExpectedErrors, type RedisClient } from "../sim/redis/client.ts";
 import { Violation } from "../sim/violation.ts";
 import { sleep } from "./workload.ts";

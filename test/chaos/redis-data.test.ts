@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { startNode } from "../../src/server/start-node.ts";
-import { Resp3Client } from "../redis/resp3-client.ts";
+import { Resp3Client } from "../protocols/redis/support/resp3-client.ts";
 import { freePorts } from "../support/ports.ts";
 import { compareData } from "./redis-data.ts";
 

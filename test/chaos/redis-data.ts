@@ -1,6 +1,6 @@
 // Whether two members hold the same data for Redis clients.
 
-import { Resp3Client, type Value } from "../redis/resp3-client.ts";
+import { Resp3Client, type Value } from "../protocols/redis/support/resp3-client.ts";
 import { demand } from "../sim/violation.ts";
 import { isError, type Words } from "./redis-client.ts";
 

@@ -12,9 +12,9 @@ import {
   parseArguments,
   type ServerConfig,
 } from "../../src/cli/index.ts";
-import { editDistance, suggest } from "../../src/base/suggest.ts";
+import { editDistance, suggest } from "../../src/base/text/suggest.ts";
 import { parseUrls } from "../../src/server/urls.ts";
-import { parseDurationMs, parseSizeBytes } from "../../src/cli/values.ts";
+import { parseDurationMs, parseSizeBytes } from "../../src/cli/config/values.ts";
 
 function configOf(...args: string[]): ServerConfig {
   const line = parseArguments(args);

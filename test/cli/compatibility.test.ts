@@ -3,14 +3,14 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
-import { type Rpc, rpcTable } from "../../src/api/index.ts";
+import { type Rpc, rpcTable } from "../../src/protocols/etcd/index.ts";
 import { grpcStatus } from "../../src/base/index.ts";
 import { flagTable, legacyNames } from "../../src/cli/flags/index.ts";
 import { parseArguments } from "../../src/cli/index.ts";
 import { readGateway } from "../../src/cli/tcp-gateway.ts";
 import { featureGates, startNode } from "../../src/server/index.ts";
-import { RpcError } from "../../src/grpc/index.ts";
-import { makeWorld, type World } from "../api/harness.ts";
+import { RpcError } from "../../src/net/http2/index.ts";
+import { makeWorld, type World } from "../protocols/etcd/harness.ts";
 
 const page = readFileSync(
   fileURLToPath(new URL("../../docs/compatibility.md", import.meta.url)),

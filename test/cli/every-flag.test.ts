@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, test } from "vitest";
 import { buildConfig, collectSettings, parseArguments } from "../../src/cli/index.ts";
-import type { Environment } from "../../src/cli/settings.ts";
+import type { Environment } from "../../src/cli/config/settings.ts";
 import { flagTable } from "../../src/cli/flags/index.ts";
 
 /** Values that need others beside them, or are not any text. */

@@ -7,7 +7,7 @@ import { createConnection } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { connect, keyBytes } from "../../src/client/index.ts";
+import { connect, keyBytes } from "../../src/client/transport/index.ts";
 import { ClusterProcesses, type MemberProcess, serverCommand } from "../support/processes.ts";
 import { freePorts } from "../support/ports.ts";
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { ConfigError, createLogger } from "../../src/cli/index.ts";
-import { consoleLine } from "../../src/cli/logger.ts";
+import { consoleLine } from "../../src/cli/log/logger.ts";
 
 let folder = "";
 beforeEach(() => {

@@ -4,8 +4,8 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { temporaryDirectory } from "../storage/wal-fixtures.ts";
-import { Resp3Client } from "../redis/resp3-client.ts";
+import { temporaryDirectory } from "../storage/wal/wal-fixtures.ts";
+import { Resp3Client } from "../protocols/redis/support/resp3-client.ts";
 import { ClusterProcesses, MemberProcess, serverCommand } from "../support/processes.ts";
 
 /** Optimises a function on objects of which none stays alive, and collects garbage. */

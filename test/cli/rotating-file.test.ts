@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { parseRotation, RotatingFile } from "../../src/cli/rotating-file.ts";
+import { parseRotation, RotatingFile } from "../../src/cli/log/rotating-file.ts";
 
 const megabyte = 1024 * 1024;
 const line = `${"x".repeat(megabyte / 2 - 1)}\n`;

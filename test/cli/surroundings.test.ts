@@ -15,10 +15,10 @@ import {
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { must } from "../../src/base/index.ts";
-import { LogOutput } from "../../src/cli/log-output.ts";
-import { connect, keyBytes } from "../../src/client/index.ts";
-import { Resp3Client } from "../redis/resp3-client.ts";
-import { temporaryDirectory } from "../storage/wal-fixtures.ts";
+import { LogOutput } from "../../src/cli/log/log-output.ts";
+import { connect, keyBytes } from "../../src/client/transport/index.ts";
+import { Resp3Client } from "../protocols/redis/support/resp3-client.ts";
+import { temporaryDirectory } from "../storage/wal/wal-fixtures.ts";
 import { freePorts } from "../support/ports.ts";
 import { ClusterProcesses, serverCommand } from "../support/processes.ts";
 

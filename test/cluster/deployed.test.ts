@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 import { Cluster, Redis } from "ioredis";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { Quorate } from "../../src/sdk/index.ts";
+import { Quorate } from "../../src/client/sdk/index.ts";
 import { commandOf } from "../ctl/running.ts";
 import { freePorts } from "../support/ports.ts";
 import { serverCommand, withTimeout } from "../support/processes.ts";

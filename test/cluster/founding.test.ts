@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { Redis } from "ioredis";
 import { expect, it } from "vitest";
 import { newestFeatureLevel } from "../../src/base/index.ts";
-import { connect, keyBytes } from "../../src/client/index.ts";
+import { connect, keyBytes } from "../../src/client/transport/index.ts";
 import { freePorts } from "../support/ports.ts";
 import { ClusterProcesses, MemberProcess } from "../support/processes.ts";
 

@@ -2,7 +2,7 @@
 // more: nothing tells how long it was away, and it may have run out everywhere else.
 
 import { test } from "vitest";
-import { auth, logIn, setUpUsers } from "../conformance/auth-support.ts";
+import { auth, logIn, setUpUsers } from "../conformance/auth/auth-support.ts";
 import { bytes, expectRefused, RawClient } from "../conformance/raw-client.ts";
 import { ClusterProcesses, type MemberProcess } from "../support/processes.ts";
 

@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
 import { newestFeatureLevel } from "../../src/base/index.ts";
-import { connect, keyBytes } from "../../src/client/index.ts";
+import { connect, keyBytes } from "../../src/client/transport/index.ts";
 import { KvClient } from "../support/kv-client.ts";
 import { ClusterProcesses, type MemberProcess, serverCommand } from "../support/processes.ts";
 import { buildRelease, lastRelease } from "../support/released.ts";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { buildConfig, collectSettings, type ServerConfig } from "../../src/cli/index.ts";
 import { lookUpFlag } from "../../src/cli/flags/index.ts";
-import { etcdInstalled } from "../etcd-snapshot/etcd-tools.ts";
+import { etcdInstalled } from "../storage/etcd-snapshot/etcd-tools.ts";
 
 let folder = "";
 beforeAll(() => {

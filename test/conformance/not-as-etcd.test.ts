@@ -1,7 +1,7 @@
 // What etcd itself gets wrong, or is slow at, and is right here, each by its name: a put that is
 // refused and yet applied, leases that keys_only replies lose, storms of leases that end at once,
-// counting that scans. (Leases over a change of leaders are in test/lease and failover.test.ts,
-// learners that are promoted by themselves in test/membership.)
+// counting that scans. (Leases over a change of leaders are in test/state/lease and
+// failover.test.ts, learners that are promoted by themselves in test/state/membership.)
 
 import { setTimeout as delay } from "node:timers/promises";
 import { status } from "@grpc/grpc-js";

@@ -11,7 +11,7 @@ import {
   status,
 } from "@grpc/grpc-js";
 import { expect } from "vitest";
-import { tlsCredentials } from "../../src/client/tls.ts";
+import { tlsCredentials } from "../../src/client/transport/tls.ts";
 import * as wire from "../../src/wire/index.ts";
 import { withTimeout } from "../support/processes.ts";
 

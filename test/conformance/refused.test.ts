@@ -9,12 +9,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Rpc, rpcPath, rpcTable } from "../../src/api/index.ts";
+import { type Rpc, rpcPath, rpcTable } from "../../src/protocols/etcd/index.ts";
 import * as wire from "../../src/wire/index.ts";
 import { CertificateFolder, type Leaf } from "../support/certificates.ts";
 import { freePorts } from "../support/ports.ts";
 import { MemberProcess } from "../support/processes.ts";
-import { auth, logIn, passwordOf, setUpUsers } from "./auth-support.ts";
+import { auth, logIn, passwordOf, setUpUsers } from "./auth/auth-support.ts";
 import { bytes, expectRefused, RawClient } from "./raw-client.ts";
 
 const tokenTtlMs = 2_000;

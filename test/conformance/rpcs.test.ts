@@ -3,7 +3,7 @@
 // test; a case that does not make its call fails too.
 
 import { describe, expect, test } from "vitest";
-import { rpcPath, rpcTable } from "../../src/api/index.ts";
+import { rpcPath, rpcTable } from "../../src/protocols/etcd/index.ts";
 import { authCases } from "./rpcs/auth.ts";
 import { clusterMaintenanceCases } from "./rpcs/cluster-maintenance.ts";
 import { kvCases } from "./rpcs/kv.ts";

@@ -3,10 +3,9 @@
 
 import { readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
-import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 
-const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
+const root = join(import.meta.dirname, "../..");
 const staticImport = /^(?:import|export)\s+(?!type\s)(?:[^;"']*?\sfrom\s+)?["'](\.[^"']+)["']/gm;
 
 /** Every file that is loaded with `entry`. */
@@ -28,7 +27,7 @@ function loadedWith(entry: string): Set<string> {
 it("loads nothing of the server", () => {
   const files = [...loadedWith("src/cli/quoratectl.ts").union(loadedWith("src/ctl/index.ts"))];
   expect(files.length).toBeGreaterThan(50);
-  const allowed = /^src\/(?:base|wire|client|recipes|ctl)\/|^src\/cli\/quoratectl/;
+  const allowed = /^src\/(?:base|wire|client|ctl)\/|^src\/cli\/quoratectl/;
   expect(files.filter((path) => !allowed.test(path))).toEqual([]);
   expect(files).not.toContain("src/ctl/command-line/help.ts");
 });

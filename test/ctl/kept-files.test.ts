@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { readContexts } from "../../src/ctl/command-line/contexts.ts";
-import { readMirrorState } from "../../src/ctl/transfer/mirror-state.ts";
+import { readMirrorState } from "../../src/ctl/transfer/mirror/mirror-state.ts";
 import { parseInitialCluster } from "../../src/server/initial-cluster.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-kept-"));

@@ -2,8 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { acquireLock } from "../../src/recipes/index.ts";
-import { Quorate } from "../../src/sdk/index.ts";
+import { acquireLock } from "../../src/client/recipes/index.ts";
+import { Quorate } from "../../src/client/sdk/index.ts";
 import { startTestNode, type TestMember } from "../../src/testing/index.ts";
 import { Running } from "./running.ts";
 

@@ -18,7 +18,7 @@ import { bytesOf, textOfBytes } from "../../src/ctl/terminal/raw-text.ts";
 import { environmentLayer, flagLayer, Settings } from "../../src/ctl/command-line/settings.ts";
 import { verbs } from "../../src/ctl/command-line/verbs.ts";
 import { nameVerb } from "../../src/ctl/command-line/words.ts";
-import { durationMs } from "../../src/base/duration.ts";
+import { durationMs } from "../../src/base/text/duration.ts";
 import { MemoryIo } from "../support/memory-io.ts";
 import { commandOf } from "./running.ts";
 

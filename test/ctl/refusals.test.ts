@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { connect, keyBytes } from "../../src/client/index.ts";
+import { connect, keyBytes } from "../../src/client/transport/index.ts";
 import { Context } from "../../src/ctl/command-line/context.ts";
 import { flagLayer, Settings } from "../../src/ctl/command-line/settings.ts";
 import { checkPerf } from "../../src/ctl/verbs/check.ts";

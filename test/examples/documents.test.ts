@@ -150,7 +150,8 @@ describe("programs in the documents", () => {
     timeout,
   );
 
-  // That of docs/tls.md needs the certificates of that page: test/tls/documented.test.ts runs it.
+  // That of docs/tls.md needs the certificates of that page: test/tls/documented.system.test.ts
+  // runs it.
   it.each(programs.filter(({ name }) => !name.startsWith("docs-tls-")))(
     "$name runs as shown",
     async ({ name, language, text }) => {
@@ -185,7 +186,8 @@ describe("commands in the documents", () => {
   /** What stands for something else, needs more machines, asks questions or never ends. */
   const incomplete =
     /\.\.\.|<|\bDIR\b|s3:|10\.0\.0|\$(?:MEETING|TOKEN)|\b(?:user|role|auth|member|top)\b/;
-  // test/conformance/migrating.test.ts and test/tls/documented.test.ts run those of their pages.
+  // test/conformance/migrating.test.ts and test/tls/documented.system.test.ts run those of their
+  // pages.
   const manuals = /^(?:README|docs-(?:operations|monitoring|upgrades))/;
   const commands = blocks
     .filter(({ name, language }) => language === "sh" && manuals.test(name))

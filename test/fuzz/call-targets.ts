@@ -19,7 +19,7 @@ import {
   decodeHashCall,
   encodeHashAnswer,
   encodeHashCall,
-} from "../../src/node/peers/hash-exchange.ts";
+} from "../../src/node/integrity/hash-exchange.ts";
 import { parseClusterId, parseMembers } from "../../src/node/members/join.ts";
 import { LeaseTimeToLiveResponse } from "../../src/wire/index.ts";
 import { expect } from "./expect.ts";

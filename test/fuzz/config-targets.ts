@@ -2,12 +2,12 @@
 // them is told by ConfigError, never by a stack.
 
 import * as fc from "fast-check";
-import { buildConfig } from "../../src/cli/build-config.ts";
-import { ConfigError } from "../../src/cli/config-error.ts";
-import { parseConfigFile } from "../../src/cli/config-file.ts";
+import { buildConfig } from "../../src/cli/config/build-config.ts";
+import { ConfigError } from "../../src/cli/config/config-error.ts";
+import { parseConfigFile } from "../../src/cli/config/config-file.ts";
 import { flagTable } from "../../src/cli/flags/index.ts";
 import { parseInitialCluster } from "../../src/server/initial-cluster.ts";
-import { collectSettings, parseArguments } from "../../src/cli/settings.ts";
+import { collectSettings, parseArguments } from "../../src/cli/config/settings.ts";
 import { edits, mutate } from "./mutate.ts";
 import { bounded } from "./target.ts";
 import type { Target } from "./target.ts";

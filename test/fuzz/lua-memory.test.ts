@@ -4,12 +4,12 @@
 
 import { expect, it } from "vitest";
 import { SeededRng, utf8 } from "../../src/base/index.ts";
-import { editions } from "../../src/redis/commands/script-engine.ts";
-import { ErrorReply, MapReply, type Reply } from "../../src/redis/reply.ts";
-import { LuaEngine } from "../../src/redis/scripts/engine.ts";
-import { LuaHeap } from "../../src/redis/scripts/lua-heap.ts";
-import { Work } from "../../src/types/index.ts";
-import { drawLuaCall } from "../redis/compare/lua-calls.ts";
+import { editions } from "../../src/protocols/redis/commands/scripts/script-engine.ts";
+import { ErrorReply, MapReply, type Reply } from "../../src/protocols/redis/resp/reply.ts";
+import { LuaEngine } from "../../src/protocols/redis/scripting/engine.ts";
+import { LuaHeap } from "../../src/protocols/redis/scripting/lua-heap.ts";
+import { Work } from "../../src/state/keyspace/index.ts";
+import { drawLuaCall } from "../protocols/redis/compare/lua-calls.ts";
 import { chosenSeed } from "../support/seed.ts";
 
 const rounds = 300;

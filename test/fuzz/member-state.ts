@@ -3,15 +3,15 @@
 
 import { SeededRng, utf8 } from "../../src/base/index.ts";
 import type { ClusterId, LogIndex, Term } from "../../src/base/index.ts";
-import { encodeCommand } from "../../src/apply/index.ts";
-import type { CommandKind } from "../../src/apply/index.ts";
-import { MissingRecords } from "../../src/mvcc/index.ts";
-import { Membership } from "../../src/membership/index.ts";
+import { encodeCommand } from "../../src/state/apply/index.ts";
+import type { CommandKind } from "../../src/state/apply/index.ts";
+import { MissingRecords } from "../../src/state/mvcc/index.ts";
+import { Membership } from "../../src/state/membership/index.ts";
 import { deriveMemberId, foundingRecords, openState } from "../../src/node/index.ts";
 import type { OpenedState } from "../../src/node/index.ts";
 import { takeCheckpoint } from "../../src/node/state/replicated-state.ts";
 import { createMemoryEngine } from "../../src/storage/index.ts";
-import type { Engine, Row } from "../../src/storage/engine.ts";
+import type { Engine, Row } from "../../src/storage/engine/engine.ts";
 import {
   AlarmRequest,
   CompactionRequest,

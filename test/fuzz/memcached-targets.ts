@@ -2,15 +2,15 @@
 
 import { isDeepStrictEqual } from "node:util";
 import * as fc from "fast-check";
-import type { Answer } from "../../src/memcached/commands/result.ts";
-import { BinaryParser } from "../../src/memcached/protocol/binary-parser.ts";
-import { Input } from "../../src/memcached/protocol/input.ts";
-import { TextParser } from "../../src/memcached/protocol/text-parser.ts";
-import { Turn } from "../../src/memcached/protocol/request.ts";
-import { AccessTimes } from "../../src/memcached/session/access-times.ts";
-import type { Session } from "../../src/memcached/session/session.ts";
-import { Output } from "../../src/port/index.ts";
-import { BufferedTotal } from "../../src/port/index.ts";
+import type { Answer } from "../../src/protocols/memcached/commands/result.ts";
+import { BinaryParser } from "../../src/protocols/memcached/protocol/binary-parser.ts";
+import { Input } from "../../src/protocols/memcached/protocol/input.ts";
+import { TextParser } from "../../src/protocols/memcached/protocol/text-parser.ts";
+import { Turn } from "../../src/protocols/memcached/protocol/request.ts";
+import { AccessTimes } from "../../src/protocols/memcached/session/access-times.ts";
+import type { Session } from "../../src/protocols/memcached/session/session.ts";
+import { Output } from "../../src/net/listener/index.ts";
+import { BufferedTotal } from "../../src/net/listener/index.ts";
 import { MemcachedTransaction } from "../../src/wire/index.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";

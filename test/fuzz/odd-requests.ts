@@ -2,7 +2,7 @@
 // Texts stand for bytes, as Latin-1.
 
 import type { Rng } from "../../src/base/index.ts";
-import { commands } from "../../src/redis/commands/index.ts";
+import { commands } from "../../src/protocols/redis/commands/index.ts";
 import { pick } from "../sim/options.ts";
 
 const edges = [31n, 32n, 48n, 53n, 63n, 64n].flatMap((bits) =>

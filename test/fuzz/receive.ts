@@ -1,6 +1,6 @@
 // Gives a parser one read, as the port does.
 
-import type { Fill } from "../../src/port/index.ts";
+import type { Fill } from "../../src/net/listener/index.ts";
 
 interface Receiver {
   readonly fill: Fill;

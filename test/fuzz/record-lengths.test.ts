@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { CorruptionError, concatBytes } from "../../src/base/index.ts";
 import { takeCheckpoint } from "../../src/node/state/replicated-state.ts";
-import type { Row } from "../../src/storage/engine.ts";
+import type { Row } from "../../src/storage/engine/engine.ts";
 import { engineOf, makeStates, open } from "./member-state.ts";
 
 it("takes a record of what was applied for damage if it has another length", async () => {

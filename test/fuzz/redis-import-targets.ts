@@ -3,14 +3,14 @@
 import { isDeepStrictEqual } from "node:util";
 import * as fc from "fast-check";
 import { newestFeatureLevel } from "../../src/base/index.ts";
-import { RedisReplyError, ReplyReader } from "../../src/ctl/transfer/redis-replies.ts";
+import { RedisReplyError, ReplyReader } from "../../src/ctl/transfer/redis/redis-replies.ts";
 import {
   ByteReader,
   RdbFormatError,
   rdbValueBytes,
   readRdbValue,
   savedKeys,
-} from "../../src/redis/rdb/saved-file.ts";
+} from "../../src/protocols/redis/rdb/saved-file.ts";
 import {
   arrayOfRedis88,
   bitmapOfRedis812,
@@ -18,7 +18,7 @@ import {
   fileOfValkey92,
   hashOfValkey91,
   streamOfRedis88,
-} from "../redis/later-dumps.ts";
+} from "../protocols/redis/rdb/later-dumps.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";
 import { bounded, type Target } from "./target.ts";

@@ -6,7 +6,7 @@ import {
   ProtocolError,
   type Request,
   RequestParser,
-} from "../../src/redis/protocol/request-parser.ts";
+} from "../../src/protocols/redis/resp/request-parser.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";
 import { receive } from "./receive.ts";

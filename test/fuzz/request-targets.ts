@@ -1,16 +1,19 @@
 // What strangers send before anybody knows who they are: header blocks, tokens, WebSocket frames.
-// Whole HTTP/2 conversations have theirs in test/grpc.
+// Whole HTTP/2 conversations have theirs in test/net/http2.
 
 import { generateKeyPairSync } from "node:crypto";
 import { createServer } from "node:http";
 import * as fc from "fast-check";
-import { JwtTokens } from "../../src/requests/jwt.ts";
-import { HpackDecoder, HpackError } from "../../src/grpc/hpack-decoder.ts";
-import { speaksHttp2 } from "../../src/grpc/http2-preface.ts";
-import { Http1Door } from "../../src/http/index.ts";
-import { WebSocketError, WebSocketReader } from "../../src/http/gateway/websocket-frames.ts";
-import { recipientOf } from "../../src/port/first-bytes.ts";
-import { headerBlock, requestFields } from "../grpc/raw-h2.ts";
+import { JwtTokens } from "../../src/admission/jwt.ts";
+import { HpackDecoder, HpackError } from "../../src/net/http2/hpack/decoder.ts";
+import { speaksHttp2 } from "../../src/net/http2/http2-preface.ts";
+import { Http1Door } from "../../src/net/http/index.ts";
+import {
+  WebSocketError,
+  WebSocketReader,
+} from "../../src/protocols/etcd/gateway/websocket-frames.ts";
+import { recipientOf } from "../../src/net/listener/first-bytes.ts";
+import { headerBlock, requestFields } from "../net/http2/raw-h2.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";
 import { bounded } from "./target.ts";

@@ -15,11 +15,11 @@ import {
   openWal,
   streamSnapshot,
 } from "../../src/storage/index.ts";
-import type { Row } from "../../src/storage/engine.ts";
-import { checksumBytes, openValue, sealValue } from "../../src/storage/engine-records.ts";
+import type { Row } from "../../src/storage/engine/engine.ts";
+import { checksumBytes, openValue, sealValue } from "../../src/storage/engine/engine-records.ts";
 import { pointerName, readPointer, writePointer } from "../../src/storage/state-pointer.ts";
-import { decodeBody, encodeEntriesBody, recordTypes } from "../../src/storage/wal-records.ts";
-import { entries, hardState, meta } from "../storage/values.ts";
+import { decodeBody, encodeEntriesBody, recordTypes } from "../../src/storage/wal/wal-records.ts";
+import { entries, hardState, meta } from "../storage/engine/values.ts";
 import { expect } from "./expect.ts";
 import { clusterId, engineOf, loading, makeStates, open, rowsOf } from "./member-state.ts";
 import { edits, mutate } from "./mutate.ts";

@@ -1,5 +1,5 @@
 // Every parser that reads bytes from outside, save those whose own tests do the same: HTTP/2
-// conversations (test/grpc), raft messages (test/node).
+// conversations (test/net/http2), raft messages (test/node).
 
 import { callTargets } from "./call-targets.ts";
 import { configTargets } from "./config-targets.ts";

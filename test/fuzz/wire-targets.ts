@@ -4,16 +4,16 @@
 import { isDeepStrictEqual } from "node:util";
 import * as fc from "fast-check";
 import { DecodeError, concatBytes } from "../../src/base/index.ts";
-import { encodeCommand } from "../../src/apply/index.ts";
+import { encodeCommand } from "../../src/state/apply/index.ts";
 import { decodeCommand } from "../support/decode-command.ts";
-import { jsonToMessage } from "../../src/http/gateway/json-request.ts";
+import { jsonToMessage } from "../../src/protocols/etcd/gateway/json-request.ts";
 import {
   JsonError,
   JsonNumber,
   JsonObject,
   JsonReader,
   type JsonValue,
-} from "../../src/http/gateway/json-text.ts";
+} from "../../src/protocols/etcd/gateway/json-text.ts";
 import { decodeConfChange } from "../../src/node/members/conf-change.ts";
 import {
   ByteQueue,
@@ -23,7 +23,7 @@ import {
   takeFrame,
 } from "../../src/peer/framing.ts";
 import { messageDescriptors } from "../../src/wire/index.ts";
-import { messageToJson } from "../http/gateway-support.ts";
+import { messageToJson } from "../protocols/etcd/gateway/gateway-support.ts";
 import { codecOf, messageArbitrary } from "../wire/messages.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";

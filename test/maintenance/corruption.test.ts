@@ -3,7 +3,7 @@
 import { Redis } from "ioredis";
 import { expect, test } from "vitest";
 import { toMemberId } from "../../src/base/index.ts";
-import { suspectsOf } from "../../src/node/duties/corruption-check.ts";
+import { suspectsOf } from "../../src/node/integrity/corruption-check.ts";
 import { AlarmRequestAlarmAction, AlarmType } from "../../src/wire/index.ts";
 import { ClusterProcesses, type MemberProcess } from "../support/processes.ts";
 import { Calls } from "./calls.ts";

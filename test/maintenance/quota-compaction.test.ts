@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { silentLogger } from "../../src/base/index.ts";
-import { QuotaCompaction } from "../../src/node/duties/quota-compaction.ts";
+import { QuotaCompaction } from "../../src/node/compaction/quota-compaction.ts";
 import { CompactionRequest } from "../../src/wire/index.ts";
 
 const quota = 10_000;

@@ -3,12 +3,12 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { bytesToHex, CorruptionError, utf8 } from "../../src/base/index.ts";
 import type { Clock } from "../../src/base/index.ts";
-import { Scrubber } from "../../src/node/duties/scrubber.ts";
+import { Scrubber } from "../../src/node/integrity/scrubber.ts";
 import { createLevelEngine, createMemoryEngine } from "../../src/storage/index.ts";
 import type { Engine, Row, ScanRange } from "../../src/storage/index.ts";
-import { sealPlace } from "../../src/storage/engine-records.ts";
-import { openLevel } from "../../src/storage/level-engine.ts";
-import { temporaryDirectory } from "../storage/wal-fixtures.ts";
+import { sealPlace } from "../../src/storage/engine/engine-records.ts";
+import { openLevel } from "../../src/storage/engine/level-engine.ts";
+import { temporaryDirectory } from "../storage/wal/wal-fixtures.ts";
 
 /** Steps by hand: what is due runs when it is told to. */
 class HandClock implements Clock {

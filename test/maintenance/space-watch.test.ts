@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import { silentLogger } from "../../src/base/index.ts";
-import { SpaceWatch } from "../../src/node/duties/space-watch.ts";
-import type { Engine } from "../../src/storage/engine.ts";
+import { SpaceWatch } from "../../src/node/compaction/space-watch.ts";
+import type { Engine } from "../../src/storage/engine/engine.ts";
 
 const mebibyte = 1024 * 1024;
 const minuteMs = 60_000;

@@ -1,7 +1,7 @@
 // What the log says of a comparison of the members' stores.
 
 import { expect, test } from "vitest";
-import { CorruptionCheck } from "../../src/node/duties/corruption-check.ts";
+import { CorruptionCheck } from "../../src/node/integrity/corruption-check.ts";
 
 test.each([
   [0, "too few"],

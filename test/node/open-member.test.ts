@@ -3,7 +3,7 @@
 import { Socket } from "node:net";
 import { beforeEach, describe, expect, it } from "vitest";
 import { type Logger, SeededRng, silentLogger, toLogIndex, toTerm } from "../../src/base/index.ts";
-import { Membership, type MembershipState } from "../../src/membership/index.ts";
+import { Membership, type MembershipState } from "../../src/state/membership/index.ts";
 import { type Founding, openMember, type OpenedMember } from "../../src/node/index.ts";
 import type { PeerTransport } from "../../src/peer/index.ts";
 import { MemoryDisk } from "../../src/storage/index.ts";

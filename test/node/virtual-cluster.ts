@@ -4,7 +4,7 @@
 import { utf8 } from "../../src/base/index.ts";
 import { PutRequest } from "../../src/wire/index.ts";
 import type { SimMember } from "../sim/member.ts";
-import { healthyLink } from "../sim/network.ts";
+import { healthyLink } from "../sim/devices/network.ts";
 import { chooseOptions } from "../sim/options.ts";
 import type { SimOptions } from "../sim/options.ts";
 import { World } from "../sim/world.ts";

@@ -6,7 +6,7 @@ import { makeLatch } from "../../src/node/loop/latch.ts";
 import type { PeerHandlers, PeerTransport } from "../../src/peer/index.ts";
 import { PeerError } from "../../src/peer/index.ts";
 import { tcpTransport } from "../../src/peer/transport.ts";
-import { ManualClock } from "../api/harness.ts";
+import { ManualClock } from "../protocols/etcd/harness.ts";
 import { countReachable } from "../support/reachable.ts";
 import { connected, frame, introduce, startMember, until } from "./peer-fixtures.ts";
 import type { TestMember } from "./peer-fixtures.ts";

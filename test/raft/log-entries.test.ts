@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { equalBytes } from "../../src/base/index.ts";
 import type { Entry, LogIndex, Term } from "../../src/base/index.ts";
 import { entryOverheadBytes } from "../../src/raft/config.ts";
-import { LogEntries } from "../../src/raft/log-entries.ts";
+import { LogEntries } from "../../src/raft/log/log-entries.ts";
 import { newBufferBytes } from "../support/new-buffers.ts";
 
 const base = 7;

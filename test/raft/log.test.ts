@@ -6,7 +6,7 @@ import type { Entry, EntryKind, LogIndex, Term } from "../../src/base/index.ts";
 import { entryOverheadBytes } from "../../src/raft/config.ts";
 import { bootstrapState, joinState } from "../../src/raft/index.ts";
 import { Inflights } from "../../src/raft/inflights.ts";
-import { RaftLog } from "../../src/raft/log.ts";
+import { RaftLog } from "../../src/raft/log/log.ts";
 
 function entriesAfter(index: number, terms: readonly number[], bytes = 1): Entry[] {
   return terms.map((term, i) => ({

@@ -2,7 +2,7 @@
 // and "log/". The first is in the checkpoint that a member opens, the second in the log alone, as
 // after a power cut, so that later versions read both the records and the commands of old ones.
 
-import { type Client, connect, keyBytes, prefixRange } from "../../src/client/index.ts";
+import { type Client, connect, keyBytes, prefixRange } from "../../src/client/transport/index.ts";
 import {
   AlarmRequestAlarmAction,
   AlarmType,

@@ -6,7 +6,7 @@ import { hash } from "node:crypto";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { Redis } from "ioredis";
-import { encodeLines } from "../redis/compare/connection.ts";
+import { encodeLines } from "../protocols/redis/compare/connection.ts";
 import { asUser, type Part, parts, rootUser } from "./contents.ts";
 
 /** In the year 2255, in seconds. */

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { type Client, keyBytes, prefixRange } from "../../src/client/index.ts";
+import { type Client, keyBytes, prefixRange } from "../../src/client/transport/index.ts";
 import { checkData, restoreFile } from "../../src/server/snapshot-files.ts";
 import { type EmbeddedNode, startNode } from "../../src/server/index.ts";
 import { checksum } from "../../src/storage/checksum.ts";

@@ -6,7 +6,7 @@
 // ones. The version of COMMIT is built from git and writes what contents.ts and
 // data-store-contents.ts say. From 0.2.0 on, a backup and the release's own answers lie beside it.
 
-import { commands } from "../../src/apply/index.ts";
+import { commands } from "../../src/state/apply/index.ts";
 import { decodeCommand } from "../support/decode-command.ts";
 import { execFileSync } from "node:child_process";
 import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";

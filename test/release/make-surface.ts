@@ -31,7 +31,7 @@ const generated = fileURLToPath(new URL("generated", import.meta.url));
 /** The entry points of package.json: their declarations in a release, and their source today. */
 const entries = {
   quorate: ["dist/index.d.ts", "src/index.ts"],
-  client: ["dist/client/index.d.ts", "src/client/index.ts"],
+  client: ["dist/client/index.d.ts", "src/client/transport/index.ts"],
   server: ["dist/server/start-node.d.ts", "src/server/start-node.ts"],
   testing: ["dist/testing/index.d.ts", "src/testing/index.ts"],
 } as const;

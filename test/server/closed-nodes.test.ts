@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { QuorateNode } from "../../src/node/index.ts";
-import { Quorate } from "../../src/sdk/index.ts";
+import { Quorate } from "../../src/client/sdk/index.ts";
 import { startNode } from "../../src/server/start-node.ts";
 import { startTestCluster } from "../../src/testing/index.ts";
 import { countReachable } from "../support/reachable.ts";

@@ -3,9 +3,9 @@
 
 import { expect, it } from "vitest";
 import { CorruptionError, StorageError } from "../../src/base/index.ts";
-import { rpcErrorFrom } from "../../src/grpc/handler-error.ts";
-import { refusalOf } from "../../src/memcached/refusals.ts";
-import { errorReplyOf } from "../../src/redis/errors.ts";
+import { rpcErrorFrom } from "../../src/net/http2/grpc/handler-error.ts";
+import { refusalOf } from "../../src/protocols/memcached/refusals.ts";
+import { errorReplyOf } from "../../src/protocols/redis/errors.ts";
 
 it.each([new StorageError("EIO"), new CorruptionError("a checksum")])("%s", async (error) => {
   const thrown: unknown[] = [];

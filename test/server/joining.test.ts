@@ -6,7 +6,7 @@ import { createInterface } from "node:readline";
 import { expect, it, onTestFinished } from "vitest";
 import { type EmbeddedNode, startNode } from "../../src/server/start-node.ts";
 import { freePorts } from "../../src/testing/free-ports.ts";
-import { temporaryDirectory } from "../storage/wal-fixtures.ts";
+import { temporaryDirectory } from "../storage/wal/wal-fixtures.ts";
 
 const key = btoa("secret");
 const root = { name: "root", password: "word" };

@@ -9,7 +9,7 @@ import { type ClusterId, type MemberId, silentLogger } from "../../src/base/inde
 import { decodeReply, encodeHello, type Hello, protocolVersion } from "../../src/peer/framing.ts";
 import { type EmbeddedNode, startNode } from "../../src/server/index.ts";
 import { rawSocket } from "../peer/peer-fixtures.ts";
-import { SecuredCluster } from "../requests/secured-cluster.ts";
+import { SecuredCluster } from "../admission/secured-cluster.ts";
 import { freePorts } from "../support/ports.ts";
 
 /** Calls the member at `peerUrl` with what anybody can learn there, as the last of the others. */

@@ -7,8 +7,8 @@ import { join, relative } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { silentLogger, StorageError } from "../../src/base/index.ts";
 import { buildConfig, collectSettings, parseArguments } from "../../src/cli/index.ts";
-import { decodeMeta } from "../../src/mvcc/checkpoint.ts";
-import { mainRecords } from "../../src/mvcc/index.ts";
+import { decodeMeta } from "../../src/state/mvcc/recovery/checkpoint.ts";
+import { mainRecords } from "../../src/state/mvcc/index.ts";
 import {
   configOf,
   EmbeddedNode,

@@ -3,11 +3,11 @@
 
 import { MetricsRegistry, emptyBytes, silentLogger } from "../../src/base/index.ts";
 import type { Clock, Rng } from "../../src/base/index.ts";
-import { createApi } from "../../src/api/index.ts";
-import type { CallContext } from "../../src/grpc/index.ts";
-import { Requests } from "../../src/requests/index.ts";
-import { Router } from "../../src/grpc/request-head.ts";
-import type { Target } from "../../src/grpc/request-head.ts";
+import { createApi } from "../../src/protocols/etcd/index.ts";
+import type { CallContext } from "../../src/net/http2/index.ts";
+import { Requests } from "../../src/admission/index.ts";
+import { Router } from "../../src/net/http2/request-head.ts";
+import type { Target } from "../../src/net/http2/request-head.ts";
 import type { NodeHandle } from "../../src/node/handle.ts";
 
 export class Door {

@@ -3,7 +3,7 @@
 import type { Caller } from "../../src/base/index.ts";
 import type { CommandKind } from "../../src/node/index.ts";
 import type { RangeRequest } from "../../src/wire/index.ts";
-import type { Asked } from "./auth-callers.ts";
+import type { Asked } from "./auth/auth-callers.ts";
 
 /** Changes of users, roles and authentication. */
 export type AuthKind = Extract<

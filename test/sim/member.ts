@@ -9,24 +9,24 @@ import {
   system,
 } from "../../src/base/index.ts";
 import type { ClusterId, Gauge, Logger, MemberId } from "../../src/base/index.ts";
-import type { Operation } from "../../src/apply/index.ts";
-import type { Store } from "../../src/mvcc/contract.ts";
+import type { Operation } from "../../src/state/apply/index.ts";
+import type { Store } from "../../src/state/mvcc/contract.ts";
 import { QuorateNode, openState } from "../../src/node/index.ts";
 import type { NodeConfig, NodeStatus } from "../../src/node/index.ts";
 import type { AnyOperation } from "../../src/node/handle.ts";
-import { memcachedTransaction } from "../../src/memcached/index.ts";
-import { redisTransactionWith } from "../../src/redis/commands/transaction.ts";
-import { compareAndAdd } from "../apply/compare-and-add.ts";
-import { Device } from "./device.ts";
-import type { EffectPoint } from "./device.ts";
-import type { VirtualDisk } from "./disk.ts";
+import { memcachedTransaction } from "../../src/protocols/memcached/index.ts";
+import { redisTransactionWith } from "../../src/protocols/redis/commands/transaction.ts";
+import { compareAndAdd } from "../state/apply/compare-and-add.ts";
+import { Device } from "./devices/device.ts";
+import type { EffectPoint } from "./devices/device.ts";
+import type { VirtualDisk } from "./devices/disk.ts";
 import type { Marks } from "./marks.ts";
-import type { SimNetwork } from "./network.ts";
+import type { SimNetwork } from "./devices/network.ts";
 import type { SimOptions } from "./options.ts";
 import { SimProcess } from "./process.ts";
 import type { ClockFault } from "./process.ts";
 import { SimScriptEngine } from "./redis/script-engine.ts";
-import type { Scheduler } from "./scheduler.ts";
+import type { Scheduler } from "./devices/scheduler.ts";
 
 /** Short, so that tokens run out in a life. */
 const authTokenTtlMs = 5_000;

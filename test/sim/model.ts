@@ -2,7 +2,7 @@
 // order of the log it says what every answer must be. Second opinion to mvcc, apply and lease.
 
 import { emptyBytes, fromUtf8, utf8 } from "../../src/base/index.ts";
-import type { CommandKind } from "../../src/apply/index.ts";
+import type { CommandKind } from "../../src/state/apply/index.ts";
 import {
   CompactionRequest,
   CompareResult,
@@ -15,8 +15,8 @@ import {
   TxnRequest,
 } from "../../src/wire/index.ts";
 import type { Compare, RangeRequest, RequestOp } from "../../src/wire/index.ts";
-import { compareAndAddIn } from "../apply/compare-and-add.ts";
-import type { CompareAndAddRequest, CompareAndAddValue } from "../apply/compare-and-add.ts";
+import { compareAndAddIn } from "../state/apply/compare-and-add.ts";
+import type { CompareAndAddRequest, CompareAndAddValue } from "../state/apply/compare-and-add.ts";
 
 export interface Pair {
   readonly key: string;

@@ -3,7 +3,7 @@
 
 import type { Rng } from "../../src/base/index.ts";
 import type { NamingCalls } from "../../src/storage/durable-files.ts";
-import type { Device, EffectKind } from "./device.ts";
+import type { Device, EffectKind } from "./devices/device.ts";
 
 export class Names {
   /** What takes each unsynced name away again, in the order in which they were made. */

@@ -4,10 +4,10 @@
 // is held to what its index has led to elsewhere.
 
 import { crc32 } from "node:zlib";
-import { Applier } from "../../src/apply/index.ts";
-import type { ApplyOutcome } from "../../src/apply/index.ts";
-import type { CommandResult, TxnOpResult } from "../../src/apply/command.ts";
-import type { Commit, StoredKeyValue } from "../../src/mvcc/contract.ts";
+import { Applier } from "../../src/state/apply/index.ts";
+import type { ApplyOutcome } from "../../src/state/apply/index.ts";
+import type { CommandResult, TxnOpResult } from "../../src/state/apply/command.ts";
+import type { Commit, StoredKeyValue } from "../../src/state/mvcc/contract.ts";
 import type { Marks } from "./marks.ts";
 import { demand } from "./violation.ts";
 

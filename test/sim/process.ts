@@ -3,7 +3,7 @@
 // dead one hears nothing ever again. Its clock may run fast or slow and its wall clock may jump.
 
 import type { Clock, Timer } from "../../src/base/index.ts";
-import type { Scheduler } from "./scheduler.ts";
+import type { Scheduler } from "./devices/scheduler.ts";
 
 export interface ClockFault {
   /** How fast this process' monotonic time runs; 1 is true time. */

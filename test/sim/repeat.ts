@@ -2,7 +2,7 @@
 // the event loop, after other lives, and while another process keeps the machine busy.
 
 import type { SimOptions } from "./options.ts";
-import { playAll } from "./players.ts";
+import { playAll } from "./workload/players.ts";
 
 /**
  * Plays the lives of `seeds` again, from the last one on, two at a time; returns a line for each

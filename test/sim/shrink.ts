@@ -4,7 +4,7 @@
 
 import { phaseOptions } from "./options.ts";
 import type { SimOptions } from "./options.ts";
-import { playAlone } from "./players.ts";
+import { playAlone } from "./workload/players.ts";
 import type { Report } from "./run.ts";
 
 export async function shrink(failing: Report, tell: (line: string) => void): Promise<Report> {

@@ -4,7 +4,7 @@
 import { Marks } from "./marks.ts";
 import { faultKinds } from "./options.ts";
 import type { FaultKind } from "./options.ts";
-import type { Played } from "./player.ts";
+import type { Played } from "./workload/player.ts";
 import type { Report } from "./run.ts";
 
 /**

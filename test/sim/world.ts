@@ -9,7 +9,7 @@ import {
   must,
 } from "../../src/base/index.ts";
 import type { ClusterId, Logger, MemberId, SnapshotMeta } from "../../src/base/index.ts";
-import { Membership } from "../../src/membership/index.ts";
+import { Membership } from "../../src/state/membership/index.ts";
 import {
   DataLostError,
   RemovedError,
@@ -19,17 +19,17 @@ import {
 } from "../../src/node/index.ts";
 import type { Member } from "../../src/node/index.ts";
 import { bootstrapState, joinState } from "../../src/raft/index.ts";
-import type { EffectPoint } from "./device.ts";
-import { VirtualDisk } from "./disk.ts";
-import type { DiskBeginning } from "./disk.ts";
-import { Ledger } from "./ledger.ts";
+import type { EffectPoint } from "./devices/device.ts";
+import { VirtualDisk } from "./devices/disk.ts";
+import type { DiskBeginning } from "./devices/disk.ts";
+import { Ledger } from "./checks/ledger.ts";
 import { Marks } from "./marks.ts";
 import { SimMember } from "./member.ts";
 import type { MemberSurroundings } from "./member.ts";
-import { SimNetwork } from "./network.ts";
+import { SimNetwork } from "./devices/network.ts";
 import type { SimOptions } from "./options.ts";
 import { Outcomes, mix } from "./outcomes.ts";
-import { Scheduler } from "./scheduler.ts";
+import { Scheduler } from "./devices/scheduler.ts";
 import { Violation, briefly, demand } from "./violation.ts";
 
 /** A process that ended by itself is gone after this, milliseconds. */

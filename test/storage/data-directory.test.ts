@@ -15,7 +15,7 @@ import {
   openDataDirectory,
   streamSnapshot,
 } from "../../src/storage/index.ts";
-import { readLog } from "../../src/storage/wal-reader.ts";
+import { readLog } from "../../src/storage/wal/wal-reader.ts";
 import {
   brief,
   entries,
@@ -24,7 +24,7 @@ import {
   identity,
   meta,
   temporaryDirectory,
-} from "./wal-fixtures.ts";
+} from "./wal/wal-fixtures.ts";
 
 const options = { segmentSizeBytesMax: 64 * 1024 };
 const beginning = { identity, salt: 0x5a17 };

@@ -9,7 +9,14 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { createMemoryEngine, openWal, streamSnapshot } from "../../src/storage/index.ts";
 import { createDataDirectory, openDataDirectory } from "../../src/storage/index.ts";
-import { entries, hardState, identity, meta, newWal, temporaryDirectory } from "./wal-fixtures.ts";
+import {
+  entries,
+  hardState,
+  identity,
+  meta,
+  newWal,
+  temporaryDirectory,
+} from "./wal/wal-fixtures.ts";
 
 /** Names that were made and that no sync of their directory has covered yet. */
 const unsynced = new Set<string>();

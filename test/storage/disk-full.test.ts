@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { createDataDirectory, openDataDirectory } from "../../src/storage/index.ts";
-import { identity, temporaryDirectory } from "./wal-fixtures.ts";
+import { identity, temporaryDirectory } from "./wal/wal-fixtures.ts";
 
 test.each(["rows", "lasting values"])("a write that fails is the last one: %s", async (kind) => {
   const path = join(await temporaryDirectory(), "data");

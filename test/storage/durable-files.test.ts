@@ -2,7 +2,7 @@ import { type FileHandle, open, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { syncTree } from "../../src/storage/durable-files.ts";
-import { temporaryDirectory } from "./wal-fixtures.ts";
+import { temporaryDirectory } from "./wal/wal-fixtures.ts";
 
 test("syncs the other files of a tree from which LevelDB removes one meanwhile", async () => {
   const path = await temporaryDirectory();

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { toLogIndex, toMemberId } from "../../src/base/index.ts";
 import { createDataDirectory, openDataDirectory } from "../../src/storage/index.ts";
 import type { OwnIncarnation, PeerIncarnation } from "../../src/storage/index.ts";
-import { identity, temporaryDirectory } from "./wal-fixtures.ts";
+import { identity, temporaryDirectory } from "./wal/wal-fixtures.ts";
 
 const options = { segmentSizeBytesMax: 64 * 1024 };
 const peer = toMemberId(7n);

@@ -2,7 +2,7 @@
 
 import { CorruptionError, StorageError } from "../../src/base/index.ts";
 import { openDataDirectory } from "../../src/storage/index.ts";
-import { entry } from "./values.ts";
+import { entry } from "./engine/values.ts";
 
 const [, , path = "", kind] = process.argv;
 const isApart = kind === "lasting values";

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { test } from "vitest";
 import type { Rng } from "../../src/base/index.ts";
 import { Shim, buildShim } from "../chaos/shim.ts";
-import { temporaryDirectory } from "./wal-fixtures.ts";
+import { temporaryDirectory } from "./wal/wal-fixtures.ts";
 
 const runMsMax = 60_000;
 

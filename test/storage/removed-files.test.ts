@@ -13,9 +13,9 @@ import {
   openWal,
 } from "../../src/storage/index.ts";
 import { checkNeededFiles } from "../../src/storage/needed-files.ts";
-import { segmentPath } from "../../src/storage/wal-segments.ts";
-import { lastingRow } from "./values.ts";
-import { entries, hardState, identity, newWal, temporaryDirectory } from "./wal-fixtures.ts";
+import { segmentPath } from "../../src/storage/wal/wal-segments.ts";
+import { lastingRow } from "./engine/values.ts";
+import { entries, hardState, identity, newWal, temporaryDirectory } from "./wal/wal-fixtures.ts";
 
 const segmentSizeBytesMax = 4096;
 

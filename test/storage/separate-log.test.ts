@@ -8,7 +8,7 @@ import {
   hasDataDirectory,
   openDataDirectory,
 } from "../../src/storage/index.ts";
-import { entry, identity, temporaryDirectory } from "./wal-fixtures.ts";
+import { entry, identity, temporaryDirectory } from "./wal/wal-fixtures.ts";
 
 const segmentSizeBytesMax = 64 * 1024;
 const beginning = { identity, salt: 0x5a17 };

@@ -7,10 +7,10 @@ import { toClusterId, toLogIndex, toTerm, utf8 } from "../../src/base/index.ts";
 import { queueBytesMax } from "../../src/peer/frame-socket.ts";
 import { frameBytesMax, frameHead, frameKinds } from "../../src/peer/framing.ts";
 import { createLevelEngine } from "../../src/storage/index.ts";
-import { createMemoryEngine } from "../../src/storage/memory-engine.ts";
+import { createMemoryEngine } from "../../src/storage/engine/memory-engine.ts";
 import { fillFromSnapshot, streamSnapshot } from "../../src/storage/snapshot-stream.ts";
-import { ValueLog } from "../../src/storage/value-log.ts";
-import { temporaryDirectory } from "./wal-fixtures.ts";
+import { ValueLog } from "../../src/storage/engine/value-log.ts";
+import { temporaryDirectory } from "./wal/wal-fixtures.ts";
 
 const conf = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 const header = {

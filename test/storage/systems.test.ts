@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 import { startNode } from "../../src/server/index.ts";
 import { openWal } from "../../src/storage/index.ts";
-import { entry, newWal, temporaryDirectory } from "./wal-fixtures.ts";
+import { entry, newWal, temporaryDirectory } from "./wal/wal-fixtures.ts";
 
 afterEach(() => {
   vi.restoreAllMocks();

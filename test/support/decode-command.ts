@@ -1,6 +1,6 @@
 // Commands of the log as tests look at them: by kind, with the request still encoded.
 
-import type { CommandKind } from "../../src/apply/index.ts";
+import type { CommandKind } from "../../src/state/apply/index.ts";
 import { DecodeError } from "../../src/base/index.ts";
 import { decodeRawCommand, messageDescriptors } from "../../src/wire/index.ts";
 import type { CommandEnvelope } from "../../src/wire/index.ts";

@@ -4,7 +4,7 @@
 
 import { Redis } from "ioredis";
 import { expect, it, onTestFinished } from "vitest";
-import { keyBytes } from "../../src/client/index.ts";
+import { keyBytes } from "../../src/client/transport/index.ts";
 import { startTestCluster, type TestMember } from "../../src/testing/index.ts";
 import { KvClient } from "../support/kv-client.ts";
 

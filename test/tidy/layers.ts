@@ -1,92 +1,99 @@
-// The layering table of the design as data: who may import whom, which packages, which doors.
+// The layers of the design as data: which folder may import which, and which packages.
 
-/** One folder of src/ and what it may reach. */
+/** One folder of src/ and what it may import. A file belongs to the innermost layer around it. */
 export interface Layer {
   readonly level: number;
-  /** Folders whose index.ts it may import. */
+  /** Layers whose index.ts it may import, beside base. */
   readonly folders: readonly string[];
   /** Packages from outside; "node" stands for every `node:` module. */
   readonly packages: readonly string[];
 }
 
-const state = ["base", "wire", "mvcc", "watch", "types", "lease", "auth", "membership"] as const;
-const belowNode = [...state, "etcd-snapshot", "raft", "storage", "apply", "peer"] as const;
+const state = ["mvcc", "watch", "keyspace", "lease", "auth", "membership"].map(
+  (name) => `state/${name}`,
+);
+const belowNode = [
+  "wire",
+  ...state,
+  "state/apply",
+  "raft",
+  "storage",
+  "storage/etcd-snapshot",
+  "peer",
+];
+const belowKeyspaceProtocols = ["wire", "state/keyspace", "net/listener", "admission"];
 
 export const layers: Readonly<Record<string, Layer>> = {
   base: { level: 0, folders: [], packages: [] },
-  wire: { level: 1, folders: ["base"], packages: [] },
-  raft: { level: 1, folders: ["base"], packages: [] },
-  storage: {
-    level: 1,
-    folders: ["base"],
-    packages: ["node", "level", "classic-level", "memory-level", "abstract-level"],
-  },
-  mvcc: { level: 2, folders: ["base"], packages: [] },
-  watch: { level: 2, folders: ["base", "mvcc"], packages: [] },
-  lease: { level: 2, folders: ["base", "wire"], packages: [] },
-  auth: { level: 2, folders: ["base", "wire"], packages: [] },
-  membership: { level: 2, folders: ["base", "wire"], packages: [] },
-  types: { level: 2, folders: ["base", "mvcc"], packages: [] },
-  port: { level: 1, folders: ["base"], packages: ["node"] },
-  peer: { level: 2, folders: ["base", "wire", "port"], packages: ["node"] },
-  grpc: { level: 2, folders: ["base", "port"], packages: ["node", "@grpc/grpc-js"] },
-  client: { level: 2, folders: ["base", "wire"], packages: ["node", "@grpc/grpc-js"] },
-  sdk: { level: 3, folders: ["base", "wire", "client"], packages: ["node"] },
-  recipes: {
+  wire: { level: 1, folders: [], packages: [] },
+  raft: { level: 1, folders: [], packages: [] },
+  storage: { level: 1, folders: [], packages: ["node", "level", "classic-level"] },
+  "storage/etcd-snapshot": { level: 2, folders: ["wire"], packages: ["node"] },
+  "state/mvcc": { level: 2, folders: [], packages: [] },
+  "state/watch": { level: 2, folders: ["state/mvcc"], packages: [] },
+  "state/lease": { level: 2, folders: ["wire"], packages: [] },
+  "state/auth": { level: 2, folders: ["wire"], packages: [] },
+  "state/membership": { level: 2, folders: ["wire"], packages: [] },
+  "state/keyspace": { level: 2, folders: ["state/mvcc"], packages: [] },
+  "state/apply": { level: 3, folders: ["wire", ...state], packages: [] },
+  "net/listener": { level: 1, folders: [], packages: ["node"] },
+  "net/http2": { level: 2, folders: ["net/listener"], packages: ["node", "@grpc/grpc-js"] },
+  "net/http": { level: 3, folders: ["net/listener"], packages: ["node"] },
+  peer: { level: 2, folders: ["wire", "net/listener"], packages: ["node"] },
+  tls: { level: 2, folders: [], packages: ["node"] },
+  "client/transport": { level: 2, folders: ["wire"], packages: ["node", "@grpc/grpc-js"] },
+  "client/sdk": { level: 3, folders: ["wire", "client/transport"], packages: ["node"] },
+  "client/recipes": {
     level: 4,
-    folders: ["base", "wire", "client", "sdk"],
+    folders: ["wire", "client/transport", "client/sdk"],
     packages: ["node", "@grpc/grpc-js"],
   },
-  "etcd-snapshot": { level: 2, folders: ["base", "wire"], packages: ["node"] },
-  apply: { level: 3, folders: state, packages: [] },
   node: { level: 4, folders: belowNode, packages: ["node"] },
-  requests: { level: 5, folders: ["base", "wire"], packages: ["node"] },
-  api: { level: 6, folders: ["base", "wire", "grpc", "requests"], packages: ["node"] },
-  http: { level: 6, folders: ["base", "wire", "port"], packages: ["node"] },
-  redis: { level: 6, folders: ["base", "wire", "types", "port", "requests"], packages: ["node"] },
-  memcached: {
+  admission: { level: 5, folders: ["wire"], packages: ["node"] },
+  "protocols/etcd": {
     level: 6,
-    folders: ["base", "wire", "types", "port", "requests"],
+    folders: ["wire", "net/listener", "net/http", "net/http2", "admission"],
     packages: ["node"],
   },
-  tls: { level: 2, folders: ["base"], packages: ["node"] },
+  "protocols/redis": { level: 6, folders: belowKeyspaceProtocols, packages: ["node"] },
+  "protocols/memcached": { level: 6, folders: belowKeyspaceProtocols, packages: ["node"] },
+  dashboard: { level: 6, folders: ["wire", "net/listener", "net/http"], packages: ["node"] },
   server: {
     level: 7,
     folders: [
-      "base",
-      "etcd-snapshot",
-      "port",
-      "peer",
+      "wire",
       "storage",
-      "grpc",
+      "storage/etcd-snapshot",
+      "net/listener",
+      "net/http",
+      "net/http2",
+      "peer",
       "tls",
       "node",
-      "requests",
-      "api",
-      "http",
-      "redis",
-      "memcached",
+      "admission",
+      "protocols/etcd",
+      "protocols/redis",
+      "protocols/memcached",
+      "dashboard",
     ],
     packages: ["node"],
   },
   // A client like any other; its verbs that work on files load the server's code when they run.
   ctl: {
     level: 8,
-    folders: ["base", "wire", "client", "tls", "redis", "server"],
+    folders: ["wire", "client/transport", "tls", "protocols/redis", "server"],
     packages: ["node", "yargs", "@aws-sdk/client-s3", "@aws-sdk/lib-storage"],
   },
-  testing: { level: 8, folders: ["base", "peer", "storage", "server"], packages: ["node"] },
+  testing: { level: 8, folders: ["peer", "storage", "server"], packages: ["node"] },
   cli: {
     level: 8,
     folders: [
       ...belowNode,
       "node",
-      "grpc",
+      "net/http2",
       "tls",
-      "requests",
-      "api",
-      "http",
-      "client",
+      "admission",
+      "client/transport",
       "ctl",
       "server",
     ],
@@ -99,27 +106,21 @@ export const deterministicZone: readonly string[] = [
   "base",
   "wire",
   "raft",
-  "mvcc",
-  "watch",
-  "lease",
-  "auth",
-  "membership",
-  "types",
-  "apply",
-  "redis/commands",
-  "memcached/commands",
+  "state",
+  "protocols/redis/commands",
+  "protocols/memcached/commands",
 ];
 
 /** Contracts that any folder at the same level or above may import types from. */
-export const typeDoors: readonly string[] = [
-  "storage/engine.ts",
-  "storage/wal-contract.ts",
-  "mvcc/contract.ts",
-  "watch/contract.ts",
-  "grpc/contract.ts",
+export const contracts: readonly string[] = [
+  "storage/engine/engine.ts",
+  "storage/wal/wal-contract.ts",
+  "state/mvcc/contract.ts",
+  "state/watch/contract.ts",
+  "net/http2/contract.ts",
   "node/handle.ts",
-  "apply/command.ts",
-  "apply/operation.ts",
+  "state/apply/command.ts",
+  "state/apply/operation.ts",
   "peer/contract.ts",
 ];
 
@@ -127,12 +128,12 @@ export const typeDoors: readonly string[] = [
  * Files that are imported by whoever needs them, and not with the index.ts of their folder: what is
  * loaded late, and what the dashboard's script has of base.
  */
-export const lazyDoors: readonly string[] = [
-  "redis/rdb/saved-file.ts",
+export const directImports: readonly string[] = [
+  "protocols/redis/rdb/saved-file.ts",
   "server/snapshot-files.ts",
   "base/bytes.ts",
   "base/metrics-text.ts",
-  "base/text-diff.ts",
+  "base/text/text-diff.ts",
 ];
 
 /** What the deterministic zone may not say; tried on code without comments and strings. */

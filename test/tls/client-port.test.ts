@@ -8,10 +8,17 @@ import { syncBuiltinESMExports } from "node:module";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { fromUtf8 } from "../../src/base/index.ts";
-import { tlsCredentials } from "../../src/client/tls.ts";
+import { tlsCredentials } from "../../src/client/transport/tls.ts";
 import { toClientTls } from "../../src/server/security.ts";
 import { readTlsShape, TlsCredentials, type TlsSettings } from "../../src/tls/index.ts";
-import { failureOf, type Harness, kinds, RawClient, startServer, until } from "../grpc/harness.ts";
+import {
+  failureOf,
+  type Harness,
+  kinds,
+  RawClient,
+  startServer,
+  until,
+} from "../net/http2/harness.ts";
 import { encodingsOf } from "../support/text-encodings.ts";
 import { type Authority, CertificateFolder, type Leaf } from "../support/certificates.ts";
 import { RememberedLog, tlsSettings } from "./settings.ts";

@@ -1,6 +1,6 @@
 // Flags that etcd does not have.
 
-import { evictionPolicies } from "../../types/index.ts";
+import { evictionPolicies } from "../../state/keyspace/index.ts";
 import { type Flag, rowsOf } from "./flag.ts";
 
 const row = rowsOf("Quorate's own");

@@ -1,7 +1,7 @@
 // Which members may give a backup: those that have every acknowledged write, and no damage.
 
 import { grpcStatus, utf8 } from "../../base/index.ts";
-import { type Client, ClientError } from "../../client/index.ts";
+import { type Client, ClientError } from "../../client/transport/index.ts";
 import type { StatusResponse } from "../../wire/index.ts";
 import type { Context } from "../command-line/context.ts";
 import { CommandError, exitCodes, isUnanswered, systemText } from "../command-line/failure.ts";

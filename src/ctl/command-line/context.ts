@@ -1,6 +1,6 @@
 // What each verb receives: the client, the printer, the streams and the global flags.
 
-import { type Client, connect } from "../../client/index.ts";
+import { type Client, connect } from "../../client/transport/index.ts";
 import { type Connection, connectionOf } from "../connection.ts";
 import { CommandError, exitCodes } from "./failure.ts";
 import { fieldsPrinter } from "../output/fields.ts";

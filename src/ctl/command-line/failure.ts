@@ -1,7 +1,7 @@
 // The failures of quoratectl. Exit codes and texts are those of etcdctl; a hint has its own line.
 
 import { grpcStatus } from "../../base/index.ts";
-import { ClientError } from "../../client/index.ts";
+import { ClientError } from "../../client/transport/index.ts";
 import { hintOf } from "./hints.ts";
 
 export const exitCodes = {

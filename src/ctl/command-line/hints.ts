@@ -1,7 +1,7 @@
 // Suggests what to do when the server refuses a call or does not answer.
 
 import { type ErrorCode, type GrpcStatus, grpcStatus } from "../../base/index.ts";
-import type { ClientError } from "../../client/index.ts";
+import type { ClientError } from "../../client/transport/index.ts";
 
 const ofCode: Partial<Record<ErrorCode, string>> = {
   compacted: "older history is gone; leave --rev out to read what is there now",

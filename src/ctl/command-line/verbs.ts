@@ -13,24 +13,24 @@
 //
 // It fails with CommandError (failure.ts), which carries the exit code.
 
-import { authVerbs } from "../verbs/auth.ts";
+import { authVerbs } from "../verbs/access/auth.ts";
 import { checkVerbs } from "../verbs/check.ts";
 import { clusterVerbs } from "../verbs/cluster.ts";
 import { completionVerb } from "../verbs/completion.ts";
 import { downgradeVerbs } from "../verbs/downgrade.ts";
-import { electVerbs } from "../verbs/elect.ts";
-import { keyVerbs } from "../verbs/keys.ts";
-import { leaseVerbs } from "../verbs/lease.ts";
-import { lockVerbs } from "../verbs/lock.ts";
+import { electVerbs } from "../verbs/keys/elect.ts";
+import { keyVerbs } from "../verbs/keys/keys.ts";
+import { leaseVerbs } from "../verbs/keys/lease.ts";
+import { lockVerbs } from "../verbs/keys/lock.ts";
 import { memberVerbs } from "../verbs/members.ts";
 import { ownVerbs } from "../verbs/own-verbs.ts";
-import { roleVerbs } from "../verbs/roles.ts";
+import { roleVerbs } from "../verbs/access/roles.ts";
 import { snapshotVerbs } from "../verbs/snapshot.ts";
-import { txnVerbs } from "../verbs/txn.ts";
-import { userVerbs } from "../verbs/users.ts";
+import { txnVerbs } from "../verbs/keys/txn.ts";
+import { userVerbs } from "../verbs/access/users.ts";
 import type { Verb } from "./verb.ts";
 import { versionVerbs } from "../verbs/version.ts";
-import { watchVerbs } from "../verbs/watch.ts";
+import { watchVerbs } from "../verbs/keys/watch.ts";
 
 export const verbs: readonly Verb[] = [
   ...keyVerbs,

@@ -2,7 +2,7 @@
 // is part of the result.
 
 import { MetricsText } from "../../base/index.ts";
-import type { Client } from "../../client/index.ts";
+import type { Client } from "../../client/transport/index.ts";
 import type { Member, StatusResponse } from "../../wire/index.ts";
 import type { Context } from "../command-line/context.ts";
 import { orFail, textOf } from "../command-line/failure.ts";

@@ -1,7 +1,7 @@
 // Runs a command for as long as a session lasts, below a supervisor (supervisor.ts).
 
 import { fork } from "node:child_process";
-import { onAbort } from "../../client/index.ts";
+import { onAbort } from "../../client/transport/index.ts";
 import type { Environment } from "../command-line/settings.ts";
 import type { Session } from "../session.ts";
 import {

@@ -1,6 +1,6 @@
 // Prints users, roles and the state of authentication in the forms simple and fields.
 
-import { openEnd, prefixEnd } from "../../client/index.ts";
+import { openEnd, prefixEnd } from "../../client/transport/index.ts";
 import { type Permission, PermissionType, type ResponseHeader } from "../../wire/index.ts";
 import type { FieldWriter } from "./field-writer.ts";
 import { goQuoteText } from "./go-text.ts";

@@ -1,7 +1,7 @@
 // export: writes keys as JSON lines (transfer-lines.ts).
 
 import { idToHex } from "../../base/index.ts";
-import { prefixRange } from "../../client/index.ts";
+import { prefixRange } from "../../client/transport/index.ts";
 import type { RangeResponse } from "../../wire/index.ts";
 import type { Context } from "../command-line/context.ts";
 import { orFail } from "../command-line/failure.ts";

@@ -4,7 +4,7 @@ import { createReadStream, createWriteStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { bytesToHex, TextFault, TextLines } from "../../base/index.ts";
-import { LeaseNotFoundError, onAbort } from "../../client/index.ts";
+import { LeaseNotFoundError, onAbort } from "../../client/transport/index.ts";
 import {
   Compare,
   CompareResult,
@@ -18,8 +18,8 @@ import { visible } from "../output/visible.ts";
 import type { Io } from "../terminal/io.ts";
 import { checkFileKind } from "./file-check.ts";
 import { KeyPrefixes } from "./key-prefixes.ts";
-import { Destination } from "./mirror-destination.ts";
-import { grantLease } from "./mirror-leases.ts";
+import { Destination } from "./mirror/mirror-destination.ts";
+import { grantLease } from "./mirror/mirror-leases.ts";
 import { createSpool } from "./spool.ts";
 import { exportFormat, LineFault, parseLine, type TransferLine } from "./transfer-lines.ts";
 

@@ -1,7 +1,7 @@
 // Writes keys for `check` at a limited rate and concurrency, and measures how long each write
 // takes.
 
-import type { Client } from "../../client/index.ts";
+import type { Client } from "../../client/transport/index.ts";
 import { textOf } from "../command-line/failure.ts";
 
 export interface Load {

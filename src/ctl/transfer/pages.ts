@@ -5,7 +5,7 @@
 // turns out to be large. etcd does not, so a page that fails is asked for again with fewer keys.
 
 import { emptyBytes, grpcStatus } from "../../base/index.ts";
-import { type Client, ClientError } from "../../client/index.ts";
+import { type Client, ClientError } from "../../client/transport/index.ts";
 import type { KeyValue, RangeRequest, RangeResponse } from "../../wire/index.ts";
 import { callFailure, CommandError, exitCodes, orFail } from "../command-line/failure.ts";
 

@@ -3,7 +3,7 @@
 // each piece must be a document of its own, it reads pages.
 
 import { grpcStatus } from "../../base/index.ts";
-import { ClientError } from "../../client/index.ts";
+import { ClientError } from "../../client/transport/index.ts";
 import {
   type RangeRequest,
   RangeRequestSortOrder,

@@ -2,7 +2,7 @@
 // it needs for it. Loads and limits are those of etcdctl.
 
 import { ownValue } from "../../base/index.ts";
-import { prefixRange } from "../../client/index.ts";
+import { prefixRange } from "../../client/transport/index.ts";
 import { type Arguments, type Context, isSet, textFlag } from "../command-line/context.ts";
 import { CommandError, exitCodes, orFail } from "../command-line/failure.ts";
 import { goQuoteText } from "../output/go-text.ts";

@@ -1,7 +1,7 @@
 // endpoint status, health and hashkv, alarm list and disarm, move-leader.
 
 import { utf8 } from "../../base/index.ts";
-import { ClientError } from "../../client/index.ts";
+import { ClientError } from "../../client/transport/index.ts";
 import { type AlarmMember, AlarmRequestAlarmAction, AlarmResponse } from "../../wire/index.ts";
 import {
   type Arguments,

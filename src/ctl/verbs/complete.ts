@@ -2,7 +2,7 @@
 // keys, leases and members from the cluster. It never prompts, and finds nothing when a call fails
 // or takes long.
 
-import { prefixEnd } from "../../client/index.ts";
+import { prefixEnd } from "../../client/transport/index.ts";
 import type { Context } from "../command-line/context.ts";
 import { contextsPath, readContexts } from "../command-line/contexts.ts";
 import { type ReadFlag, readLine } from "../command-line/go-flags.ts";

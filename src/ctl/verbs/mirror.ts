@@ -6,11 +6,11 @@
 // Several small ones may be joined. Either cluster may be unavailable for a while: the watch
 // resumes, and unanswered writes are repeated, which is harmless. With --checkpoint a new process
 // continues where the last one stopped. Leases get twins at the destination
-// (transfer/mirror-leases.ts), and a side that was restored ends the mirror
-// (transfer/mirror-witnesses.ts).
+// (mirror/mirror-leases.ts), and a side that was restored ends the mirror
+// (mirror/mirror-witnesses.ts).
 
 import { idToHex } from "../../base/index.ts";
-import { type Client, ClientError } from "../../client/index.ts";
+import { type Client, ClientError } from "../../client/transport/index.ts";
 import {
   type Arguments,
   connectOrFail,
@@ -29,7 +29,7 @@ import {
   exitCodes,
   isUnanswered,
 } from "../command-line/failure.ts";
-import { Mirror, type MirrorOptions } from "../transfer/mirror-run.ts";
+import { Mirror, type MirrorOptions } from "../transfer/mirror/mirror-run.ts";
 import { etcdOnlyFlag, refuseOtherProtocols } from "../transfer/other-protocols.ts";
 import { boolFlag, numberFlag, type Verb, valueFlag } from "../command-line/verb.ts";
 

@@ -1,16 +1,16 @@
 // The list of verbs that etcdctl does not have, of those of etcdutl, and of make-mirror.
 
 import { backupVerbs } from "./backup.ts";
-import { certificateVerbs } from "./certs.ts";
+import { certificateVerbs } from "./access/certs.ts";
 import { contextVerbs } from "./context-verbs.ts";
 import { doctorVerbs } from "./doctor.ts";
-import { editVerbs } from "./edit.ts";
+import { editVerbs } from "./keys/edit.ts";
 import { mirrorVerbs } from "./mirror.ts";
 import { offlineVerbs } from "./offline.ts";
-import { revisionVerbs } from "./revisions.ts";
+import { revisionVerbs } from "./keys/revisions.ts";
 import { topVerbs } from "./top.ts";
 import { transferVerbs } from "./transfer.ts";
-import { treeVerbs } from "./tree.ts";
+import { treeVerbs } from "./keys/tree.ts";
 import type { Verb } from "../command-line/verb.ts";
 
 export const ownVerbs: readonly Verb[] = [

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { open, rename, rm, stat } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { ConfigError, DecodeError, equalBytes, StorageError } from "../../base/index.ts";
-import { type Client, ClientError } from "../../client/index.ts";
+import { type Client, ClientError } from "../../client/transport/index.ts";
 import { confirmCurrent } from "../backup/current-member.ts";
 import { endpointsOf } from "./cluster.ts";
 import {

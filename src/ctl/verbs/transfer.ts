@@ -1,5 +1,5 @@
 // export and import: keys as JSON lines (transfer/json-export.ts, transfer/json-import.ts), and those
-// of Redis clients as files of Redis (transfer/redis-export.ts, transfer/redis-import.ts).
+// of Redis clients as files of Redis (redis/redis-export.ts, redis/redis-import.ts).
 
 import { open, rename, rm } from "node:fs/promises";
 import {
@@ -17,11 +17,11 @@ import { bytesOf } from "../terminal/raw-text.ts";
 import { exportJson } from "../transfer/json-export.ts";
 import { importJson, txnOpsDefault } from "../transfer/json-import.ts";
 import { etcdOnlyFlag, refuseOtherProtocols } from "../transfer/other-protocols.ts";
-import { connectToCluster } from "../transfer/redis-connection.ts";
-import { exportRedis } from "../transfer/redis-export.ts";
-import { countText } from "../transfer/redis-import.ts";
-import { importRedis } from "../transfer/redis-import-sources.ts";
-import { hasRedisScheme } from "../transfer/redis-source.ts";
+import { connectToCluster } from "../transfer/redis/redis-connection.ts";
+import { exportRedis } from "../transfer/redis/redis-export.ts";
+import { countText } from "../transfer/redis/redis-import.ts";
+import { importRedis } from "../transfer/redis/redis-import-sources.ts";
+import { hasRedisScheme } from "../transfer/redis/redis-source.ts";
 
 type Write = (piece: string | Uint8Array) => Promise<void>;
 

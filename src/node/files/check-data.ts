@@ -5,10 +5,10 @@ import { CorruptionError, compareIds, idToHex, SeededRng, successor } from "../.
 import type { ConfState, LeaseId, Revision } from "../../base/index.ts";
 import { describeIdentity, inspectDirectory, problemOf } from "../../storage/index.ts";
 import type { Finding, ReadLog, Report, Shadow } from "../../storage/index.ts";
-import { commonDatabase, KeySpace } from "../../types/index.ts";
+import { commonDatabase, KeySpace } from "../../state/keyspace/index.ts";
 import { KeyValue } from "../../wire/index.ts";
 import type { AnyOperation } from "../handle.ts";
-import { hashCopy } from "../state/data-hash.ts";
+import { hashCopy } from "../integrity/data-hash.ts";
 import { loading } from "../state/loading.ts";
 import { keysInPiece } from "../state/piece-size.ts";
 import { hashState, replayLog } from "./offline-state.ts";

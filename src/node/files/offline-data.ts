@@ -12,7 +12,7 @@ import { hashState, replayLog } from "./offline-state.ts";
 import { openState } from "../state/replicated-state.ts";
 import type { OpenedState } from "../state/replicated-state.ts";
 import { restoreSnapshot } from "./restore-snapshot.ts";
-import type { Engine } from "../../storage/engine.ts";
+import type { Engine } from "../../storage/engine/engine.ts";
 
 const memoryBudgetBytes = 64 * 1024 * 1024;
 

@@ -2,9 +2,9 @@
 
 import { CorruptionError, QuorateError, StorageError } from "../../base/index.ts";
 import type { Entry, Revision } from "../../base/index.ts";
-import type { Store } from "../../mvcc/contract.ts";
+import type { Store } from "../../state/mvcc/contract.ts";
 import type { ReadLog } from "../../storage/index.ts";
-import type { EngineReader } from "../../storage/engine.ts";
+import type { EngineReader } from "../../storage/engine/engine.ts";
 import type { HashResult } from "../handle.ts";
 import { loading } from "../state/loading.ts";
 import type { OpenedState } from "../state/replicated-state.ts";

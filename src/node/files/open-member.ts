@@ -16,7 +16,7 @@ import type {
   Rng,
   SnapshotMeta,
 } from "../../base/index.ts";
-import { emptyOrigin, Membership } from "../../membership/index.ts";
+import { emptyOrigin, Membership } from "../../state/membership/index.ts";
 import { bootstrapState, joinState } from "../../raft/index.ts";
 import { type PeerTransport, tcpTransport } from "../../peer/index.ts";
 import type { DataDirectory, MemberDisk } from "../../storage/index.ts";

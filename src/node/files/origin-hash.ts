@@ -4,7 +4,7 @@
 // Members may be restored by different versions, so neither the input nor its order may change.
 
 import { crc32c, writeU64 } from "../../base/index.ts";
-import { emptyOrigin } from "../../membership/index.ts";
+import { emptyOrigin } from "../../state/membership/index.ts";
 
 export class OriginHash {
   readonly #number = new Uint8Array(8);

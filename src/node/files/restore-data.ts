@@ -1,11 +1,11 @@
 // Fills the data store of a new member with what a snapshot has of the other protocols' data.
 
 import { noLease, operationsLevel } from "../../base/index.ts";
-import { FeatureLevel } from "../../apply/index.ts";
-import type { EtcdSnapshot } from "../../etcd-snapshot/index.ts";
-import { dataRecords } from "../../mvcc/index.ts";
-import type { Engine, Row } from "../../storage/engine.ts";
-import { KeySpace, transientDatabase } from "../../types/index.ts";
+import { FeatureLevel } from "../../state/apply/index.ts";
+import type { EtcdSnapshot } from "../../storage/etcd-snapshot/index.ts";
+import { dataRecords } from "../../state/mvcc/index.ts";
+import type { Engine, Row } from "../../storage/engine/engine.ts";
+import { KeySpace, transientDatabase } from "../../state/keyspace/index.ts";
 import { loading } from "../state/loading.ts";
 import { openStore } from "../state/open-store.ts";
 import type { OriginHash } from "./origin-hash.ts";

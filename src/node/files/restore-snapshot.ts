@@ -19,15 +19,15 @@ import {
   writeU32,
 } from "../../base/index.ts";
 import type { LeaseId, Rng } from "../../base/index.ts";
-import { featureLevelKey, bumpedRevisionMax, RevisionBumps } from "../../apply/index.ts";
-import { authKey, roleRange, userRange } from "../../auth/index.ts";
-import { countingReads, EtcdSnapshot } from "../../etcd-snapshot/index.ts";
-import type { SnapshotEvent, SnapshotLease } from "../../etcd-snapshot/index.ts";
-import { leaseRange } from "../../lease/index.ts";
-import { HistoryImport, storeConfigDefault } from "../../mvcc/index.ts";
+import { featureLevelKey, bumpedRevisionMax, RevisionBumps } from "../../state/apply/index.ts";
+import { authKey, roleRange, userRange } from "../../state/auth/index.ts";
+import { countingReads, EtcdSnapshot } from "../../storage/etcd-snapshot/index.ts";
+import type { SnapshotEvent, SnapshotLease } from "../../storage/etcd-snapshot/index.ts";
+import { leaseRange } from "../../state/lease/index.ts";
+import { HistoryImport, storeConfigDefault } from "../../state/mvcc/index.ts";
 import { createDataDirectory, openFile } from "../../storage/index.ts";
 import type { NewDataDirectory } from "../../storage/index.ts";
-import type { BatchOperation, Engine } from "../../storage/engine.ts";
+import type { BatchOperation, Engine } from "../../storage/engine/engine.ts";
 import {
   AuthRecord,
   FeatureLevelRecord,

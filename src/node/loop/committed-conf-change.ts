@@ -4,7 +4,7 @@ import { idToHex } from "../../base/index.ts";
 import type { Entry, Logger } from "../../base/index.ts";
 import { decodeConfChange, toRaftChange } from "../members/conf-change.ts";
 import type { StateMachine } from "../state/state-machine.ts";
-import type { Proposals } from "./proposals.ts";
+import type { Proposals } from "../proposals/proposals.ts";
 import type { RaftDriver } from "./raft-driver.ts";
 
 interface ChangedCore {

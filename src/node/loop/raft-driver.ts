@@ -26,9 +26,9 @@ import type {
   RaftCore,
   ReadReady,
 } from "../../raft/index.ts";
-import type { Wal } from "../../storage/wal-contract.ts";
+import type { Wal } from "../../storage/wal/wal-contract.ts";
 import { AppendPacer } from "./append-pacer.ts";
-import { AvailableTime } from "./available-time.ts";
+import { AvailableTime } from "../leases/available-time.ts";
 import { KeepAlive, listenersOf } from "./keep-alive.ts";
 
 /** More turns gain nothing. */

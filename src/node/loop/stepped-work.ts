@@ -2,7 +2,7 @@
 // a step needs records that are not in memory, they are loaded and the step runs again.
 
 import type { Clock } from "../../base/index.ts";
-import { MissingRecords } from "../../mvcc/index.ts";
+import { MissingRecords } from "../../state/mvcc/index.ts";
 import { SpareTime } from "./spare-time.ts";
 
 /**

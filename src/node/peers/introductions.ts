@@ -22,17 +22,17 @@
 // it. It finds out by itself when a member calls that it would have had to add.
 //
 // Members of the first release do not introduce themselves. They are accepted until the cluster
-// uses features that they do not know (duties/feature-agreement.ts).
+// uses features that they do not know (members/feature-agreement.ts).
 
 import { idToHex } from "../../base/index.ts";
 import type { Logger, LogIndex, MemberId } from "../../base/index.ts";
-import type { Member, Membership } from "../../membership/index.ts";
+import type { Member, Membership } from "../../state/membership/index.ts";
 import type { IntroductionJudge, RefusalReason } from "../../peer/contract.ts";
 import type { RaftStatus } from "../../raft/index.ts";
 import type { Incarnations, PeerIncarnation } from "../../storage/index.ts";
 import { Introduction } from "../../wire/index.ts";
-import type { DataClock } from "../duties/data-clock.ts";
-import type { FeatureAgreement } from "../duties/feature-agreement.ts";
+import type { DataClock } from "../expiry/data-clock.ts";
+import type { FeatureAgreement } from "../members/feature-agreement.ts";
 import type { ElectionPromise } from "../loop/election-promise.ts";
 import { DataLostError, type DiskRefusal } from "../members/member-errors.ts";
 import { Origins } from "./origins.ts";

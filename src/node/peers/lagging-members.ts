@@ -7,7 +7,7 @@
 import { idToHex } from "../../base/index.ts";
 import type { Logger, LogIndex, LogSlice, MemberId } from "../../base/index.ts";
 import type { RaftStatus } from "../../raft/index.ts";
-import type { LogArchive } from "../../storage/wal-contract.ts";
+import type { LogArchive } from "../../storage/wal/wal-contract.ts";
 
 /** A byte of the log takes about so many times as long to apply as one of a snapshot. */
 const replayCost = 8;

@@ -6,7 +6,7 @@
 
 import { idToHex, StorageError } from "../../base/index.ts";
 import type { Logger, MemberId } from "../../base/index.ts";
-import { emptyOrigin, type Membership, unknownOrigin } from "../../membership/index.ts";
+import { emptyOrigin, type Membership, unknownOrigin } from "../../state/membership/index.ts";
 
 export interface OriginsNode {
   membership(): Membership;

@@ -18,10 +18,10 @@ import type {
 import { proposalNumberOf } from "../../wire/index.ts";
 import { ForwardedNumbers } from "./forwarded-numbers.ts";
 import { decodeMessage, encodeFrame, raftFrameType } from "./peer-codec.ts";
-import type { FeatureAgreement } from "../duties/feature-agreement.ts";
+import type { FeatureAgreement } from "../members/feature-agreement.ts";
 import { DataLostError, RemovedError } from "../members/member-errors.ts";
 import type { Introductions } from "./introductions.ts";
-import type { SnapshotExchange } from "./snapshot-exchange.ts";
+import type { SnapshotExchange } from "../snapshots/snapshot-exchange.ts";
 
 /** What a copy of a disk that was made while the member ran may be older by, unnoticed. */
 const introductionIntervalMsDefault = 60_000;

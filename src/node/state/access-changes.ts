@@ -1,7 +1,7 @@
 // Tells whatever outlasts a request (watches, streams, subscriptions) that it must check its
 // client's rights again.
 
-import type { AuthReader } from "../../auth/index.ts";
+import type { AuthReader } from "../../state/auth/index.ts";
 import type { AccessListeners } from "../handle.ts";
 
 export class AccessChanges implements AccessListeners {

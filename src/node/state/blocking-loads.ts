@@ -6,9 +6,9 @@
 // number. So one that has begun anew several times gets what it misses at once, for a limited time.
 
 import type { Clock } from "../../base/index.ts";
-import type { LoadedRecord, RecordSource, ValueStore } from "../../mvcc/contract.ts";
-import { nameOfRecord } from "../../mvcc/index.ts";
-import type { EngineReader } from "../../storage/engine.ts";
+import type { LoadedRecord, RecordSource, ValueStore } from "../../state/mvcc/contract.ts";
+import { nameOfRecord } from "../../state/mvcc/index.ts";
+import type { EngineReader } from "../../storage/engine/engine.ts";
 import type { WorkingSet } from "./working-sets.ts";
 
 /** Enough for most: a group and its page, a page of the block tree and its block. */

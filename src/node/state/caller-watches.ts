@@ -3,8 +3,8 @@
 // (etcd checks only when a watch is created.)
 
 import { type Caller, type ErrorCode, isSystem, permit, QuorateError } from "../../base/index.ts";
-import type { WatchHub } from "../../watch/index.ts";
-import type { WatchOptions, WatchStream, WatchStreamSink } from "../../watch/contract.ts";
+import type { WatchHub } from "../../state/watch/index.ts";
+import type { WatchOptions, WatchStream, WatchStreamSink } from "../../state/watch/contract.ts";
 import type {
   CallerWatchNotice,
   CallerWatchSink,

@@ -5,8 +5,8 @@
 
 import { must, QuorateError } from "../../base/index.ts";
 import type { Clock, LogIndex, SnapshotMeta, Timer } from "../../base/index.ts";
-import type { BatchOperation, Engine } from "../../storage/engine.ts";
-import type { Wal } from "../../storage/wal-contract.ts";
+import type { BatchOperation, Engine } from "../../storage/engine/engine.ts";
+import type { Wal } from "../../storage/wal/wal-contract.ts";
 import { makeLatch } from "../loop/latch.ts";
 import type { Latch } from "../loop/latch.ts";
 

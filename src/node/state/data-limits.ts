@@ -1,8 +1,8 @@
 // How much the clients of other protocols may store, and what happens when that is reached: flags
 // of this member, and what clients have set for the whole cluster.
 
-import type { DataStoreSettings } from "../../apply/index.ts";
-import type { EvictionPolicy } from "../../types/index.ts";
+import type { DataStoreSettings } from "../../state/apply/index.ts";
+import type { EvictionPolicy } from "../../state/keyspace/index.ts";
 import type { NodeConfig } from "../devices.ts";
 
 export class DataLimits {

@@ -1,7 +1,7 @@
 // Metrics of what Redis and Memcached clients have stored.
 
 import type { MetricsRegistry } from "../../base/index.ts";
-import type { ValueStore } from "../../mvcc/contract.ts";
+import type { ValueStore } from "../../state/mvcc/contract.ts";
 import {
   backlogOf,
   commonDatabase,
@@ -10,7 +10,7 @@ import {
   KeySpace,
   type RemovalBacklog,
   scriptDatabase,
-} from "../../types/index.ts";
+} from "../../state/keyspace/index.ts";
 import type { DataLimits } from "./data-limits.ts";
 
 export interface DataMetricsSource {

@@ -1,5 +1,5 @@
 // The data of the other protocols, for the front doors: reads for a caller, what commands have
-// done, and its limits. Its clock and its housekeeping are in ../duties/data-upkeep.ts.
+// done, and its limits. Its clock and its housekeeping are in expiry/data-upkeep.ts.
 
 import {
   type DataMaintenanceResult,
@@ -8,8 +8,8 @@ import {
   isOfThisMember,
   readSettings,
   readTogether,
-} from "../../apply/index.ts";
-import type { AuthReader } from "../../auth/index.ts";
+} from "../../state/apply/index.ts";
+import type { AuthReader } from "../../state/auth/index.ts";
 import {
   aclUsersLevel,
   release03Level,
@@ -29,8 +29,8 @@ import {
   scriptReceiversLevel,
   storedReadScriptsLevel,
 } from "../../base/index.ts";
-import type { KeyRange, PinnedReader, ReadSteps } from "../../mvcc/contract.ts";
-import { MissingRecords } from "../../mvcc/index.ts";
+import type { KeyRange, PinnedReader, ReadSteps } from "../../state/mvcc/contract.ts";
+import { MissingRecords } from "../../state/mvcc/index.ts";
 import {
   ClockBehind,
   commonDatabase,
@@ -39,13 +39,13 @@ import {
   type ExpiryHorizon,
   hasLeftovers,
   readClock,
-} from "../../types/index.ts";
-import { reserveBytesOf } from "../duties/eviction.ts";
-import { FallingLimit } from "./falling-limit.ts";
+} from "../../state/keyspace/index.ts";
+import { reserveBytesOf } from "../expiry/eviction.ts";
+import { FallingLimit } from "../expiry/falling-limit.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
 import type { DoorExchange } from "../peers/door-exchange.ts";
 import { forwardedCall } from "../peers/forwarding.ts";
-import type { DataUpkeep } from "../duties/data-upkeep.ts";
+import type { DataUpkeep } from "../expiry/data-upkeep.ts";
 import type {
   CommandKind,
   CommandResult,
@@ -56,15 +56,15 @@ import type {
 } from "../handle.ts";
 import type { MemberCore } from "../loop/member-core.ts";
 import type { NodeMetrics } from "../node-metrics.ts";
-import type { ClockRefresh } from "./clock-refresh.ts";
+import type { ClockRefresh } from "../expiry/clock-refresh.ts";
 import type { DataLimits } from "./data-limits.ts";
-import { IdleTimes } from "./idle-times.ts";
-import { KeyFrequencies } from "./key-frequencies.ts";
-import type { KeyReads } from "./key-reads.ts";
-import type { RemovalDebt } from "./removal-debt.ts";
+import { IdleTimes } from "../expiry/idle-times.ts";
+import { KeyFrequencies } from "../expiry/key-frequencies.ts";
+import type { KeyReads } from "../expiry/key-reads.ts";
+import type { RemovalDebt } from "../expiry/removal-debt.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
-import type { RoomQueue } from "./room-queue.ts";
-import { type PinnedRead, SteppedReads } from "./stepped-reads.ts";
+import type { RoomQueue } from "../expiry/room-queue.ts";
+import { type PinnedRead, SteppedReads } from "../reads/stepped-reads.ts";
 
 const newsTimeoutMs = 1_000;
 

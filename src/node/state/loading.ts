@@ -1,9 +1,9 @@
 // Runs a synchronous store operation to its end: loads the records that it misses and runs it
 // again.
 
-import { MissingRecords } from "../../mvcc/index.ts";
-import type { Store } from "../../mvcc/contract.ts";
-import type { EngineReader } from "../../storage/engine.ts";
+import { MissingRecords } from "../../state/mvcc/index.ts";
+import type { Store } from "../../state/mvcc/contract.ts";
+import type { EngineReader } from "../../storage/engine/engine.ts";
 
 /** For stores (and recoveries) that nobody else uses meanwhile. */
 export async function loading<T>(

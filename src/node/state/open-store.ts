@@ -1,10 +1,10 @@
 // Opens the store from its engine. mvcc's RedoPlan and Recovery do the work but cannot await; this
 // file reads and writes the records for them.
 
-import { Recovery, RedoPlan, storeConfigDefault } from "../../mvcc/index.ts";
-import type { RedoPart, StoreConfig } from "../../mvcc/index.ts";
-import type { ValueStore } from "../../mvcc/contract.ts";
-import type { Engine, EngineReader } from "../../storage/engine.ts";
+import { Recovery, RedoPlan, storeConfigDefault } from "../../state/mvcc/index.ts";
+import type { RedoPart, StoreConfig } from "../../state/mvcc/index.ts";
+import type { ValueStore } from "../../state/mvcc/contract.ts";
+import type { Engine, EngineReader } from "../../storage/engine/engine.ts";
 import { loading } from "./loading.ts";
 
 /**

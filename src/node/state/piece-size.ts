@@ -1,8 +1,8 @@
 // How many keys background work takes at a time. Values may have megabytes, and those of one step
 // are in memory together.
 
-import type { KeyRange, Store, ValueStore } from "../../mvcc/contract.ts";
-import { removedBytesMax } from "../../types/index.ts";
+import type { KeyRange, Store, ValueStore } from "../../state/mvcc/contract.ts";
+import { removedBytesMax } from "../../state/keyspace/index.ts";
 
 const pieceBytesMax = 4 * 1024 * 1024;
 

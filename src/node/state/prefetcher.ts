@@ -5,9 +5,9 @@
 // a share of the time, and more for what they find. Else each such miss would have the whole
 // backlog tried again, and a member would never catch up.
 
-import type { Applier } from "../../apply/index.ts";
+import type { Applier } from "../../state/apply/index.ts";
 import type { Clock, Entry, LogIndex } from "../../base/index.ts";
-import { MissingRecords, nameOfRecord } from "../../mvcc/index.ts";
+import { MissingRecords, nameOfRecord } from "../../state/mvcc/index.ts";
 
 /** How many entries are looked at, and for how much. More would be evicted before it is used. */
 const entriesMax = 512;

@@ -5,9 +5,9 @@
 // them miss is read once. That also leaves threads of the pool to the log, however many read.
 
 import { Fifo } from "../../base/index.ts";
-import type { PendingLoad } from "../../mvcc/contract.ts";
-import { type MissingRecords, nameOfRecord } from "../../mvcc/index.ts";
-import type { EngineReader } from "../../storage/engine.ts";
+import type { PendingLoad } from "../../state/mvcc/contract.ts";
+import { type MissingRecords, nameOfRecord } from "../../state/mvcc/index.ts";
+import type { EngineReader } from "../../storage/engine/engine.ts";
 import type { Stores } from "./stores.ts";
 import type { WorkingSet } from "./working-sets.ts";
 

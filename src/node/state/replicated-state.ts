@@ -12,15 +12,15 @@ import {
   featureLevelKey,
   revisionBumpKey,
   RevisionBumps,
-} from "../../apply/index.ts";
-import type { AnyOperation, BegunEntry, ReplicatedParts } from "../../apply/index.ts";
-import { authKey, AuthStore, roleRange, userRange } from "../../auth/index.ts";
-import { Lessor, leaseRange } from "../../lease/index.ts";
-import { decodeMembership, membershipKey } from "../../membership/index.ts";
-import type { Membership } from "../../membership/index.ts";
-import { WatchHub } from "../../watch/index.ts";
-import { dataRecords, type StoreConfig } from "../../mvcc/index.ts";
-import type { BatchOperation, Engine } from "../../storage/engine.ts";
+} from "../../state/apply/index.ts";
+import type { AnyOperation, BegunEntry, ReplicatedParts } from "../../state/apply/index.ts";
+import { authKey, AuthStore, roleRange, userRange } from "../../state/auth/index.ts";
+import { Lessor, leaseRange } from "../../state/lease/index.ts";
+import { decodeMembership, membershipKey } from "../../state/membership/index.ts";
+import type { Membership } from "../../state/membership/index.ts";
+import { WatchHub } from "../../state/watch/index.ts";
+import { dataRecords, type StoreConfig } from "../../state/mvcc/index.ts";
+import type { BatchOperation, Engine } from "../../storage/engine/engine.ts";
 import { engineMemoryBytes } from "../../storage/index.ts";
 import { logMemoryBytes } from "../loop/log-cut.ts";
 import { openStore } from "./open-store.ts";

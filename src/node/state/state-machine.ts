@@ -12,14 +12,14 @@
 
 import { CorruptionError, assert } from "../../base/index.ts";
 import type { Clock, Entry, LogIndex, Term } from "../../base/index.ts";
-import type { ApplyOutcome } from "../../apply/index.ts";
-import type { EngineReader } from "../../storage/engine.ts";
-import { MissingRecords } from "../../mvcc/index.ts";
+import type { ApplyOutcome } from "../../state/apply/index.ts";
+import type { EngineReader } from "../../storage/engine/engine.ts";
+import { MissingRecords } from "../../state/mvcc/index.ts";
 import { makeLatch } from "../loop/latch.ts";
 import type { Latch } from "../loop/latch.ts";
 import { BacklogAge } from "./backlog-age.ts";
 import { BlockingLoads } from "./blocking-loads.ts";
-import { CompactionWait } from "./compaction-wait.ts";
+import { CompactionWait } from "../compaction/compaction-wait.ts";
 import { Prefetcher } from "./prefetcher.ts";
 import { RecordLoader } from "./record-loader.ts";
 import { type ReplicatedState, takeCheckpoint } from "./replicated-state.ts";
@@ -314,7 +314,7 @@ export class StateMachine {
           missing = error;
         }
         if (isWide) {
-          // Of evicted blocks, what it has found stays (mvcc/block-cache.ts).
+          // Of evicted blocks, what it has found stays (cache/block-cache.ts).
           this.#trim();
         }
       }

@@ -1,9 +1,9 @@
 // The two stores of a member as one: etcd's keys, and the data of the other protocols. They share
 // the engine, each checkpoint, and the memory for caches.
 
-import type { BatchOperation } from "../../storage/engine.ts";
-import type { PendingLoad, Store, ValueStore } from "../../mvcc/contract.ts";
-import { isDataRecord } from "../../mvcc/index.ts";
+import type { BatchOperation } from "../../storage/engine/engine.ts";
+import type { PendingLoad, Store, ValueStore } from "../../state/mvcc/contract.ts";
+import { isDataRecord } from "../../state/mvcc/index.ts";
 
 type Records = Parameters<PendingLoad["install"]>[0];
 

@@ -3,7 +3,7 @@
 import { status } from "@grpc/grpc-js";
 import { expect } from "vitest";
 import { PermissionType } from "../../../src/wire/index.ts";
-import { auth, type authMethods, logIn, passwordOf } from "../auth-support.ts";
+import { auth, type authMethods, logIn, passwordOf } from "../auth/auth-support.ts";
 import { bytes, expectRefused, type RawClient, text } from "../raw-client.ts";
 import type { RpcCases, Scene } from "./scene.ts";
 

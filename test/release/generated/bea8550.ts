@@ -2,7 +2,7 @@
 
 import { fits, forAll, has, type Options } from "../fits.ts";
 import type * as quorate from "../../../src/index.ts";
-import type * as client from "../../../src/client/index.ts";
+import type * as client from "../../../src/client/transport/index.ts";
 import type * as server from "../../../src/server/start-node.ts";
 import type * as testing from "../../../src/testing/index.ts";
 

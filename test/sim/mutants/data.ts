@@ -6,14 +6,14 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "expires-early",
     bug: "a key is gone some hundred milliseconds before its deadline",
-    file: "src/types/key-space.ts",
+    file: "src/state/keyspace/key-space.ts",
     find: "const expiredMs = this.clockMs - roundingMs;",
     replace: "const expiredMs = this.clockMs + 300;",
   },
   {
     name: "element-lost",
     bug: "an element that is pushed into a list that has just become large is lost",
-    file: "src/types/collection.ts",
+    file: "src/state/keyspace/collections/collection.ts",
     find: "      if (this.#packed.isFull) {\n        this.#spread(this.#packed);\n      }",
     replace:
       "      if (this.#packed.isFull) {\n        this.#packed.delete(key);\n" +
@@ -22,35 +22,35 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "counts-twice",
     bug: "one of some dozen increments counts twice",
-    file: "src/redis/commands/strings.ts",
+    file: "src/protocols/redis/commands/strings/strings.ts",
     find: "add(context, key as Uint8Array, 1n),",
     replace: "add(context, key as Uint8Array, context.random() < 0.03 ? 2n : 1n),",
   },
   {
     name: "transaction-in-parts",
     bug: "others have their turn in the middle of a transaction that stands in a pipeline",
-    file: "src/redis/commands/run-commands.ts",
+    file: "src/protocols/redis/commands/run-commands.ts",
     find: "joined?.has(at) === true",
     replace: "joined?.has(-1) === true",
   },
   {
     name: "refused-transaction-kept",
     bug: "a transaction goes on behind a refusal that Redis would not have made",
-    file: "src/redis/commands/limits.ts",
+    file: "src/protocols/redis/commands/limits.ts",
     find: "throw new Abort(reply);",
     replace: "void Abort;",
   },
   {
     name: "guess-kept",
     bug: "a script that has run on a guess is sent again, but not rolled back",
-    file: "src/redis/commands/transaction.ts",
+    file: "src/protocols/redis/commands/transaction.ts",
     find: "parts.rollBack();",
     replace: "keySpace.flush();",
   },
   {
     name: "empty-script-kept",
     bug: "a trial run that misses a script's text leaves an empty one compiled, on some members only",
-    file: "src/types/key-entry.ts",
+    file: "src/state/keyspace/key-entry.ts",
     find: "this.#text = this.#store.reader.value(this.head, textAt > 1)?.subarray(textAt);",
     replace:
       "this.#text = this.#store.reader.value(this.head, textAt > 1)?.subarray(textAt) ?? emptyBytes;",
@@ -58,7 +58,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "steps-see-changes",
     bug: "the steps of a long read see what was written between them",
-    file: "src/node/state/stepped-reads.ts",
+    file: "src/node/reads/stepped-reads.ts",
     find: "readTogetherFrom(data, pinned, step)",
     replace: "readTogetherFrom(data, data, step)",
     flags: ["--redis"],
@@ -66,7 +66,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "draft-overwrites",
     bug: "a large result replaces what was written to its target while it was made",
-    file: "src/redis/commands/drafts.ts",
+    file: "src/protocols/redis/commands/collections/drafts.ts",
     find: ".${database.revisionOf(target)}`;",
     replace: "`;",
     flags: ["--redis"],
@@ -74,7 +74,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "step-too-many",
     bug: "LTRIM in steps removes more than it should",
-    file: "src/redis/removals-in-steps.ts",
+    file: "src/protocols/redis/executor/removals-in-steps.ts",
     find: "remove(Math.min(left, most))",
     replace: "remove(most)",
     flags: ["--redis"],
@@ -82,7 +82,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "entry-skipped",
     bug: "one of some dozen reads of a consumer group skips an entry",
-    file: "src/redis/commands/streams-read.ts",
+    file: "src/protocols/redis/commands/streams/read.ts",
     find: "budget.take(entries, group.position.lastId, limit, replyOf);",
     replace:
       "budget.take(entries, group.position.lastId, limit, replyOf)" +
@@ -92,7 +92,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "eviction-untold",
     bug: "subscribers and client-side caches do not hear of one of some evicted keys",
-    file: "src/redis/happened.ts",
+    file: "src/protocols/redis/executor/happened.ts",
     find: "...eventsOfEvicted(result.evicted)",
     replace: "...eventsOfEvicted(result.evicted.slice(0, 3))",
     flags: ["--cache"],
@@ -100,7 +100,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "gap-untold",
     bug: "subscribers are not told that their member has skipped a part of the log",
-    file: "src/redis/happened.ts",
+    file: "src/protocols/redis/executor/happened.ts",
     find: "return unknownChanges();",
     replace: "return undefined;",
     flags: ["--cache"],
@@ -116,7 +116,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "lasting-key-evicted",
     bug: "a volatile policy evicts keys without a deadline",
-    file: "src/types/eviction.ts",
+    file: "src/state/keyspace/expiry/eviction.ts",
     find: '    case "allkeys-random":\n',
     replace: '    case "allkeys-random":\n    case "volatile-lru" as "allkeys-lru":\n',
     flags: ["--cache"],
@@ -124,7 +124,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "piece-cut",
     bug: "the last byte of a long string is lost",
-    file: "src/types/long-string.ts",
+    file: "src/state/keyspace/strings/long-string.ts",
     find: "piece.subarray(0, left)",
     replace: "piece.subarray(0, left - 1)",
   },

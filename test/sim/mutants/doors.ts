@@ -6,21 +6,21 @@ export const doorMutants: readonly Mutant[] = [
   {
     name: "calls-without-login",
     bug: "calls about leases, members and maintenance are served to nobody in particular",
-    file: "src/api/call/gate.ts",
+    file: "src/protocols/etcd/call/gate.ts",
     find: 'permit(access === "root" ? auth.checkRoot(caller) : auth.checkLogin(caller));',
     replace: 'permit(access === "root" ? undefined : undefined);',
   },
   {
     name: "served-before-joining",
     bug: "a new member judges callers by its empty state, in which there are no users",
-    file: "src/api/call/gate.ts",
+    file: "src/protocols/etcd/call/gate.ts",
     find: "(!handle.hasJoined && !describesMember(rpc)) ||",
     replace: "",
   },
   {
     name: "path-without-slash",
     bug: "a method is found by a path that does not begin with a slash",
-    file: "src/grpc/request-head.ts",
+    file: "src/net/http2/request-head.ts",
     find: "return this.#targets.get(path) ?? this.#unknown(path);",
     replace:
       "return this.#targets.get(path) ?? this.#targets.get(`/${path}`) ?? this.#unknown(path);",
@@ -28,7 +28,7 @@ export const doorMutants: readonly Mutant[] = [
   {
     name: "lease-starts-again",
     bug: "every new leader counts leases from the whole of their time",
-    file: "src/lease/lease-table.ts",
+    file: "src/state/lease/lease-table.ts",
     find: "return this.#remaining.get(row) || this.#granted.get(row);",
     replace: "return this.#granted.get(row);",
   },

@@ -61,7 +61,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "apply-before-durable",
     bug: "entries are applied before they are on disk",
-    file: "src/raft/log.ts",
+    file: "src/raft/log/log.ts",
     find: "const through = Math.min(this.#commit, this.#durable) as LogIndex;",
     replace: "const through = this.#commit;",
   },
@@ -75,7 +75,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "late-append-cuts",
     bug: "a follower cuts its log on a late append that matches",
-    file: "src/raft/log.ts",
+    file: "src/raft/log/log.ts",
     find: "if (entry.index > last || this.termAt(entry.index) !== entry.term) {",
     replace: "if (entry.index > this.#commit) {",
   },
@@ -127,14 +127,14 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "retry-forwarded",
     bug: "a proposal that was given to the leader is given again",
-    file: "src/node/loop/command-proposer.ts",
+    file: "src/node/proposals/command-proposer.ts",
     find: '!== "refused") {\n      return true;',
     replace: '!== "refused") {\n      return outcome.kind === "appended";',
   },
   {
     name: "old-command-counts",
     bug: "a command is executed in a later term than it is valid in, and was proposed again",
-    file: "src/apply/applier.ts",
+    file: "src/state/apply/applier.ts",
     find: "command.lastTerm !== undefined && term > command.lastTerm",
     replace: "command.lastTerm === 0",
   },
@@ -148,7 +148,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "repeated-after-state",
     bug: "a command is proposed again that a received state includes",
-    file: "src/node/loop/command-proposer.ts",
+    file: "src/node/proposals/command-proposer.ts",
     find: "waiter.lastTerm = 0;",
     replace: "waiter.lastTerm = Math.max(1, waiter.lastTerm);",
   },
@@ -226,7 +226,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "hard-state-first",
     bug: "a torn write leaves a commit index without the entries it speaks of",
-    file: "src/storage/wal-codec.ts",
+    file: "src/storage/wal/wal-codec.ts",
     find: "  batch(batch: WalBatch): void {\n",
     replace:
       "  batch(batch: WalBatch): void {\n" +
@@ -235,7 +235,7 @@ export const raftMutants: readonly Mutant[] = [
       "    }\n" +
       "    batch = { ...batch, hardState: undefined };\n",
     also: {
-      file: "src/storage/log-image.ts",
+      file: "src/storage/wal/log-image.ts",
       find: "const { term, vote, commit } = this.#hardState;",
       replace:
         "const { term, vote } = this.#hardState;\n" +
@@ -245,7 +245,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "stale-records-valid",
     bug: "what a reused file of the log still holds counts as written later",
-    file: "src/storage/wal-codec.ts",
+    file: "src/storage/wal/wal-codec.ts",
     find: "Math.imul(segment.sequence, 0x9e37_79b1)",
     replace: "1",
   },

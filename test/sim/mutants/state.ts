@@ -6,7 +6,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "read-not-waiting-for-apply",
     bug: "a read does not wait until its index is applied",
-    file: "src/node/loop/pending-reads.ts",
+    file: "src/node/reads/pending-reads.ts",
     find: "if (index <= applied) {",
     replace: "if (index <= applied || index > 0) {",
   },
@@ -45,49 +45,49 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "expiry-of-old-leader",
     bug: "leases that a deposed leader saw expire are revoked",
-    file: "src/apply/lease-commands.ts",
+    file: "src/state/apply/lease-commands.ts",
     find: "if (term === position.term) {\n    for (const wireId of ids) {",
     replace: "if (term <= position.term) {\n    for (const wireId of ids) {",
   },
   {
     name: "renew-without-round",
     bug: "a renewal is acknowledged by a leader that may have been replaced",
-    file: "src/node/duties/lease-service.ts",
+    file: "src/node/leases/lease-service.ts",
     find: "    await this.#node.linearize();\n    if (!this.#node.isLeader()) {",
     replace: "    if (!this.#node.isLeader()) {",
   },
   {
     name: "promote-without-extension",
     bug: "a new leader counts leases from times before it led",
-    file: "src/lease/lease-clock.ts",
+    file: "src/state/lease/lease-clock.ts",
     find: "return this.#promotedMs + this.#extensionMs + this.#table.countedTtlSeconds(row) * 1000;",
     replace: "return this.#promotedMs + this.#table.countedTtlSeconds(row) * 300;",
   },
   {
     name: "progress-overtakes",
     bug: "progress is told to watchers that are behind",
-    file: "src/watch/hub.ts",
+    file: "src/state/watch/hub.ts",
     find: "if (watcher.quiet && hasProgress(watcher, revision) && stream.sink.writable) {",
     replace: "if (revision > 0) {",
   },
   {
     name: "slow-watcher-skips",
     bug: "a watcher that fell behind loses the revision at which it did",
-    file: "src/watch/hub.ts",
+    file: "src/state/watch/hub.ts",
     find: "this.#registry.fallBehind(watcher, revision);",
     replace: "this.#registry.fallBehind(watcher, next);",
   },
   {
     name: "future-watch-early",
     bug: "a watch of the future gets events before its start",
-    file: "src/watch/hub.ts",
+    file: "src/state/watch/hub.ts",
     find: "if (watcher.next > revision) {",
     replace: "if (watcher.next > revision + 1_000_000) {",
   },
   {
     name: "replay-after-install",
     bug: "events come again after a received state was put in place",
-    file: "src/watch/registry.ts",
+    file: "src/state/watch/registry.ts",
     find: 'watcher.state === "synced" ? ((seen + 1) as Revision) : watcher.next;',
     replace: "seen as Revision;",
     flags: ["--faults", "leaveBehind"],
@@ -95,7 +95,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "txn-sees-own-writes",
     bug: "a nested txn compares with what the txn itself has written",
-    file: "src/apply/txn.ts",
+    file: "src/state/apply/txn.ts",
     find: "responses: this.operations(nested),",
     replace: "responses: this.operations({ ...nested, operations: nested.operations.slice(1) }),",
   },
@@ -109,11 +109,11 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "compaction-drops-newest",
     bug: "compaction takes a tombstone at the revision it keeps, and with it that revision",
-    file: "src/mvcc/compaction.ts",
+    file: "src/state/mvcc/history/compaction.ts",
     find: "if (head.deleted && revision < compacted) {",
     replace: "if (head.deleted && revision <= compacted) {",
     also: {
-      file: "src/mvcc/sweep.ts",
+      file: "src/state/mvcc/history/sweep.ts",
       find: "return block.lastRevision <= redoRevision && block.lastRevision < walked;",
       replace: "return block.lastRevision <= Math.max(walked, redoRevision);",
     },
@@ -121,7 +121,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "walked-too-early",
     bug: "what compaction has marked counts as done before it is on disk",
-    file: "src/mvcc/compaction.ts",
+    file: "src/state/mvcc/history/compaction.ts",
     find: "const { redoRevision, walked } = state.durable;",
     replace:
       "const { redoRevision, walked } = { redoRevision: state.revision, walked: state.walked };",
@@ -129,14 +129,14 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "txn-reads-compacted",
     bug: "a txn reads at a compacted revision what this member happens to have left",
-    file: "src/apply/range.ts",
+    file: "src/state/apply/range.ts",
     find: 'return revision < lowest ? "compacted" : undefined;',
     replace: 'return revision < Math.min(lowest, 0) ? "compacted" : undefined;',
   },
   {
     name: "update-promotes",
     bug: "a change of a learner's address makes it a voter",
-    file: "src/membership/membership.ts",
+    file: "src/state/membership/membership.ts",
     find: "this.#members.set(id, { ...member, peerUrls: [...step.peerUrls] });",
     replace:
       "this.#members.set(id, { ...member, peerUrls: [...step.peerUrls], isLearner: false });",
@@ -144,7 +144,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "events-doubled",
     bug: "the events of one txn come again when a watcher has fallen behind",
-    file: "src/watch/catch-up.ts",
+    file: "src/state/watch/catch-up.ts",
     find: "this.#covered = commits.at(-1)?.revision ?? to;",
     replace:
       "const last = commits[commits.length - 1]?.revision ?? to;\n" +
@@ -153,7 +153,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "events-split",
     bug: "the events of one txn come in a response each",
-    file: "src/watch/hub.ts",
+    file: "src/state/watch/hub.ts",
     find:
       "      watcher.next = next;\n" +
       "      watcher.quiet = false;\n" +
@@ -169,7 +169,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "apply-by-clock",
     bug: "an expired lease ends only where the member's own clock has it as the next to end",
-    file: "src/apply/lease-commands.ts",
+    file: "src/state/apply/lease-commands.ts",
     find: "if (parts.lessor.has(id)) {\n        yield* endLease(parts, id, commits);",
     replace:
       "if (parts.lessor.firstByTimeLeft(0, 1)[0] === id) {\n" +
@@ -178,7 +178,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "apply-by-quota",
     bug: "a put is refused where it is applied when the member's own store has grown too large",
-    file: "src/apply/commands.ts",
+    file: "src/state/apply/commands.ts",
     find: "    execute: executePut,",
     replace:
       "    execute: (parts, request, commits) =>\n" +

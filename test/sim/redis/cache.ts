@@ -5,8 +5,8 @@
 // members know the last limit and stay below it.
 
 import { fromUtf8, newestFeatureLevel, SeededRng, system, utf8 } from "../../../src/base/index.ts";
-import type { Happened, Message } from "../../../src/redis/data-access.ts";
-import { type EvictionPolicy, evictionPolicies } from "../../../src/types/index.ts";
+import type { Happened, Message } from "../../../src/protocols/redis/executor/data-access.ts";
+import { type EvictionPolicy, evictionPolicies } from "../../../src/state/keyspace/index.ts";
 import type { SimMember } from "../member.ts";
 import { pick } from "../options.ts";
 import { demand } from "../violation.ts";

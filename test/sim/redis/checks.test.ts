@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from "vitest";
 import { SeededRng, utf8 } from "../../../src/base/index.ts";
-import type { Happened } from "../../../src/redis/data-access.ts";
-import type { Plain } from "../../redis/command-world.ts";
+import type { Happened } from "../../../src/protocols/redis/executor/data-access.ts";
+import type { Plain } from "../../protocols/redis/support/command-world.ts";
 import { Call } from "./client.ts";
 import { type CounterCall, faultOfCounter } from "./counters.ts";
 import { faultOfGroup, type GroupCalls, type GroupState } from "./group-check.ts";

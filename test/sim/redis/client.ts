@@ -2,7 +2,7 @@
 // client was told.
 
 import type { Rng } from "../../../src/base/index.ts";
-import type { Plain } from "../../redis/command-world.ts";
+import type { Plain } from "../../protocols/redis/support/command-world.ts";
 import { demand } from "../violation.ts";
 
 export class Call {

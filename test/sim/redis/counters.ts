@@ -1,7 +1,7 @@
 // Counters that clients only add one to and read. So the values tell in which order the additions
 // took effect, and which of them nobody was told about.
 
-import type { Plain } from "../../redis/command-world.ts";
+import type { Plain } from "../../protocols/redis/support/command-world.ts";
 import type { Marks } from "../marks.ts";
 import { demand } from "../violation.ts";
 import { type Call, type RedisClient, untilAnswered } from "./client.ts";

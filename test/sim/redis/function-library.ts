@@ -2,7 +2,7 @@
 // FLUSH deletes it.
 
 import type { Marks } from "../marks.ts";
-import { checkRegister } from "../register-check.ts";
+import { checkRegister } from "../checks/register-check.ts";
 import { demand } from "../violation.ts";
 import type { Call, RedisClient } from "./client.ts";
 import { libraryOf } from "./script-texts.ts";

@@ -1,6 +1,6 @@
 // Whether a stream and its consumer group are in the end as the calls of jobs.ts have left them.
 
-import type { Plain } from "../../redis/command-world.ts";
+import type { Plain } from "../../protocols/redis/support/command-world.ts";
 import type { Call } from "./client.ts";
 
 export interface Entry {

@@ -1,7 +1,7 @@
 // Streams as queues of jobs, each with one consumer group. Every call that delivers entries has a
 // consumer of its own, so the pending entries tell what it has done, even if it was not answered.
 
-import type { Plain } from "../../redis/command-world.ts";
+import type { Plain } from "../../protocols/redis/support/command-world.ts";
 import type { Marks } from "../marks.ts";
 import { pick } from "../options.ts";
 import { demand } from "../violation.ts";

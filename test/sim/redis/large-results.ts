@@ -2,7 +2,7 @@
 // or in steps as a large result is. Two further sources cancel each other at every moment, and are
 // rewritten meanwhile. So the scores are always equal, and count the additions.
 
-import type { Plain } from "../../redis/command-world.ts";
+import type { Plain } from "../../protocols/redis/support/command-world.ts";
 import type { Marks } from "../marks.ts";
 import { demand } from "../violation.ts";
 import { type Call, untilAnswered } from "./client.ts";

@@ -1,7 +1,7 @@
 // A client that runs scripts as client libraries do: by their SHA-1, with the text only where the
 // cluster does not know it. Some calls are functions of a library instead.
 
-import type { Plain } from "../../redis/command-world.ts";
+import type { Plain } from "../../protocols/redis/support/command-world.ts";
 import type { Call, RedisClient } from "./client.ts";
 import type { FunctionLibrary } from "./function-library.ts";
 import type { KnownScripts } from "./known-scripts.ts";

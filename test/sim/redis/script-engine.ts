@@ -1,9 +1,9 @@
 // The engine for scripts in one process, as a real member has its own: what it has compiled is gone
 // with it, and may differ from what others have.
 
-import { MissingRecords } from "../../../src/mvcc/index.ts";
-import type { Reply } from "../../../src/redis/reply.ts";
-import { LuaEngine } from "../../../src/redis/scripts/engine.ts";
+import { MissingRecords } from "../../../src/state/mvcc/index.ts";
+import type { Reply } from "../../../src/protocols/redis/resp/reply.ts";
+import { LuaEngine } from "../../../src/protocols/redis/scripting/engine.ts";
 import type { Marks } from "../marks.ts";
 
 export class SimScriptEngine extends LuaEngine {

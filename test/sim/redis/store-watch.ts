@@ -2,11 +2,11 @@
 // snapshot, and tidy once nothing more happens.
 
 import { crc32 } from "node:zlib";
-import { readSettings } from "../../../src/apply/index.ts";
+import { readSettings } from "../../../src/state/apply/index.ts";
 import { QuorateError, readU64, system } from "../../../src/base/index.ts";
-import type { ValueStore } from "../../../src/mvcc/contract.ts";
-import { hasLeftovers, nextExpiryMs, Work } from "../../../src/types/index.ts";
-import { KeyEntry } from "../../../src/types/key-entry.ts";
+import type { ValueStore } from "../../../src/state/mvcc/contract.ts";
+import { hasLeftovers, nextExpiryMs, Work } from "../../../src/state/keyspace/index.ts";
+import { KeyEntry } from "../../../src/state/keyspace/key-entry.ts";
 import type { SimMember } from "../member.ts";
 import { demand, Violation } from "../violation.ts";
 import type { World } from "../world.ts";

@@ -1,10 +1,10 @@
 // Strings in a database of their own, which is emptied now and then. For the second opinion on
 // linearizability each key is a register, and FLUSHDB a deletion in all of them.
 
-import type { Plain } from "../../redis/command-world.ts";
+import type { Plain } from "../../protocols/redis/support/command-world.ts";
 import type { Marks } from "../marks.ts";
-import { checkRegister } from "../register-check.ts";
-import type { RegisterCall } from "../register-check.ts";
+import { checkRegister } from "../checks/register-check.ts";
+import type { RegisterCall } from "../checks/register-check.ts";
 import { demand } from "../violation.ts";
 import type { Call, RedisClient } from "./client.ts";
 import type { ScriptClient } from "./script-client.ts";

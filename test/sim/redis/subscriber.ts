@@ -6,7 +6,7 @@
 //   find exactly what it has heard of by then.
 
 import { fromUtf8 } from "../../../src/base/index.ts";
-import type { Happened } from "../../../src/redis/data-access.ts";
+import type { Happened } from "../../../src/protocols/redis/executor/data-access.ts";
 import { demand } from "../violation.ts";
 import type { Call } from "./client.ts";
 

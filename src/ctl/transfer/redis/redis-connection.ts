@@ -1,0 +1,199 @@
+// A connection to a Redis server, or to the client port of a cluster as a Redis client.
+
+import { once } from "node:events";
+import type { Socket } from "node:net";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { type Address, addressOf, socketTo } from "../../address.ts";
+import { CommandError, exitCodes, textOf } from "../../command-line/failure.ts";
+import type { Connection } from "../../connection.ts";
+import { RedisRefusal, type RedisReply, ReplyReader } from "./redis-replies.ts";
+
+export interface RedisAddress extends Address {
+  /** For messages: without a password. */
+  readonly name: string;
+  readonly username?: string;
+  readonly password?: string;
+}
+
+export interface RedisTimeouts {
+  readonly dialMs: number;
+  /** How long a server may be silent while it owes an answer. */
+  readonly answerMs: number;
+}
+
+/** Strings are ASCII. */
+type Words = readonly (string | Uint8Array)[];
+
+interface Waiting {
+  readonly resolve: (reply: RedisReply) => void;
+  readonly reject: (error: Error) => void;
+}
+
+const keepAliveMs = 1_000;
+
+export class RedisConnection implements Disposable {
+  readonly #socket: Socket;
+  readonly #address: RedisAddress;
+  readonly #replies = new ReplyReader();
+  readonly #waiting: Waiting[] = [];
+  #failure: Error | undefined;
+
+  private constructor(socket: Socket, address: RedisAddress, timeouts: RedisTimeouts) {
+    this.#socket = socket;
+    this.#address = address;
+    socket.on("data", (chunk: Buffer) => this.#take(chunk));
+    socket.on("error", (error) => this.#fail(textOf(error)));
+    socket.on("close", () => this.#fail("the connection was closed"));
+    socket.setTimeout(timeouts.answerMs).on("timeout", () => void this.#endIfSilent());
+    const pings = setInterval(() => this.#keepAlive(), keepAliveMs).unref();
+    socket.on("close", () => clearInterval(pings));
+  }
+
+  /** Connects and logs in. Fails with CommandError. */
+  static async open(address: RedisAddress, timeouts: RedisTimeouts): Promise<RedisConnection> {
+    let socket: Socket | undefined;
+    try {
+      socket = socketTo(address);
+      const signal = AbortSignal.timeout(timeouts.dialMs);
+      await once(socket, address.tls === undefined ? "connect" : "secureConnect", { signal });
+    } catch (error) {
+      socket?.on("error", () => undefined).destroy();
+      const text = textOf(error);
+      throw new CommandError(exitCodes.badConnection, `${address.name}: ${text}`, undefined, {
+        cause: error,
+      });
+    }
+    socket.setNoDelay(true);
+    const connection = new RedisConnection(socket, address, timeouts);
+    const { username = "", password = "" } = address;
+    if (username !== "" || password !== "") {
+      const reply = await connection.run([
+        "AUTH",
+        ...(username === "" ? [] : [Buffer.from(username)]),
+        Buffer.from(password),
+      ]);
+      if (reply instanceof RedisRefusal) {
+        connection[Symbol.dispose]();
+        throw new CommandError(exitCodes.badConnection, `${address.name}: ${reply.text}`);
+      }
+    }
+    return connection;
+  }
+
+  /** Rejects with CommandError when the connection is lost. */
+  async run(words: Words): Promise<RedisReply> {
+    const [reply = null] = await this.runAll([words]);
+    return reply;
+  }
+
+  /** Sends all at once; the answers in the same order. */
+  runAll(commands: readonly Words[]): Promise<RedisReply[]> {
+    if (this.#failure !== undefined) {
+      return Promise.reject(this.#failure);
+    }
+    const replies = commands.map(
+      () => new Promise<RedisReply>((resolve, reject) => this.#waiting.push({ resolve, reject })),
+    );
+    this.#socket.write(bytesOfCommands(commands));
+    return Promise.all(replies);
+  }
+
+  /** Nobody waits for an answer any longer. For who only reads. */
+  interrupt(): void {
+    this.#failure ??= new CommandError(exitCodes.interrupted, "interrupted");
+    this.#socket.destroy();
+  }
+
+  [Symbol.dispose](): void {
+    this.#socket.destroy();
+  }
+
+  /** Servers and proxies close idle connections, and reading a large file takes minutes. */
+  #keepAlive(): void {
+    if (this.#waiting.length === 0) {
+      // The next command tells of a failure.
+      this.run(["PING"]).catch(() => undefined);
+    }
+  }
+
+  async #endIfSilent(): Promise<void> {
+    const { bytesRead } = this.#socket;
+    const [oldest] = this.#waiting;
+    // If this process was busy or stopped, the answer may only be unread.
+    await nextTurn();
+    if (oldest !== undefined && this.#socket.bytesRead === bytesRead) {
+      this.#fail("no answer in time", "--command-timeout lets it wait longer");
+    }
+  }
+
+  #take(chunk: Buffer): void {
+    try {
+      for (const reply of this.#replies.push(chunk)) {
+        this.#waiting.shift()?.resolve(reply);
+      }
+    } catch (error) {
+      this.#fail(textOf(error));
+    }
+  }
+
+  #fail(text: string, hint?: string): void {
+    const message = `${this.#address.name}: ${text}`;
+    this.#failure ??= new CommandError(exitCodes.badConnection, message, hint);
+    this.#socket.destroy();
+    for (const { reject } of this.#waiting.splice(0)) {
+      reject(this.#failure);
+    }
+  }
+}
+
+function bytesOfCommands(commands: readonly Words[]): Uint8Array {
+  const parts: Uint8Array[] = [];
+  let text = "";
+  for (const words of commands) {
+    text += `*${words.length}\r\n`;
+    for (const word of words) {
+      text += `$${word.length}\r\n`;
+      if (typeof word === "string") {
+        text += word;
+      } else {
+        parts.push(Buffer.from(text, "latin1"), word);
+        text = "";
+      }
+      text += "\r\n";
+    }
+  }
+  return Buffer.concat([...parts, Buffer.from(text, "latin1")]);
+}
+
+/** To the first endpoint that answers, as a Redis client. Fails with CommandError. */
+export async function connectToCluster(connection: Connection): Promise<RedisConnection> {
+  if (connection.token !== undefined) {
+    throw new CommandError(
+      exitCodes.badArguments,
+      "--auth-jwt-token cannot be used with --redis",
+      "give --user and --password",
+    );
+  }
+  const timeouts = timeoutsOf(connection);
+  let failure: unknown;
+  for (const endpoint of connection.endpoints) {
+    try {
+      const address = {
+        name: endpoint,
+        ...addressOf(endpoint, connection.tls),
+        ...connection.auth,
+      };
+      return await RedisConnection.open(address, timeouts);
+    } catch (error) {
+      failure ??= error;
+    }
+  }
+  throw failure;
+}
+
+/** A server may be busy for some seconds, as while its leader changes. */
+const answerMsMin = 30_000;
+
+export function timeoutsOf({ dialTimeoutMs, callTimeoutMs }: Connection): RedisTimeouts {
+  return { dialMs: dialTimeoutMs || 2_000, answerMs: Math.max(answerMsMin, callTimeoutMs ?? 0) };
+}

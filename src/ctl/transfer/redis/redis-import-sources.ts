@@ -1,0 +1,185 @@
+// import --redis: opens a file or a server, and refuses one that lacks a part of the data.
+
+import { createReadStream } from "node:fs";
+import { appendFile, stat } from "node:fs/promises";
+import { buffer } from "node:stream/consumers";
+import { fromUtf8 } from "../../../base/index.ts";
+import type { SavedExtras } from "../../../protocols/redis/rdb/saved-file.ts";
+import { type Arguments, type Context, isSet } from "../../command-line/context.ts";
+import { CommandError, exitCodes } from "../../command-line/failure.ts";
+import { checkFileKind } from "../file-check.ts";
+import { connectToCluster, RedisConnection, timeoutsOf } from "./redis-connection.ts";
+import { exportRedis } from "./redis-export.ts";
+import { RedisImport } from "./redis-import.ts";
+import {
+  keysOfFile,
+  parseRedisUrl,
+  type RedisKey,
+  RedisServerKeys,
+  type RedisUrl,
+} from "./redis-source.ts";
+import { createSpool } from "../spool.ts";
+
+/** A server is asked whether it was written to after so many keys. */
+const keysBetweenChecks = 1_000;
+
+const saveHint = "start Redis on the append-only files, and import what its SAVE writes";
+const shardHint = "import one node of each shard, with --allow-shard";
+
+export async function importRedis(
+  context: Context,
+  argv: Arguments,
+  source: string | undefined,
+): Promise<void> {
+  const useless = ["leases", "no-leases", "max-txn-ops"].find((name) => argv[name] !== undefined);
+  if (source === undefined || useless !== undefined) {
+    throw new CommandError(
+      exitCodes.badArguments,
+      source === undefined
+        ? "import --redis needs a file that Redis saved, or the address of a Redis server"
+        : `--${useless} cannot be used with --redis`,
+    );
+  }
+  const url = parseRedisUrl(source);
+  using target = isSet(argv, "dry-run") ? undefined : await connectToCluster(context.connection);
+  const run = new RedisImport(context, argv, target);
+  if (url === undefined) {
+    await checkIsSavedFile(source);
+    await importFile(run, source, undefined);
+  } else {
+    using server = await RedisConnection.open(url, timeoutsOf(context.connection));
+    // INFO of a member is that of Redis, and counts no writes.
+    const art = await server.run(["LOLWUT"]);
+    const isMember = art instanceof Uint8Array && fromUtf8(art).startsWith("Quorate");
+    await (isMember ? importMember : importServer)(context, run, server, url);
+  }
+  run.finish();
+}
+
+async function checkIsSavedFile(path: string): Promise<void> {
+  const refuse = (text: string, hint: string): never => {
+    throw new CommandError(exitCodes.invalidInput, `${path} ${text}`, hint);
+  };
+  const found = await stat(path);
+  if (found.isDirectory()) {
+    refuse("is a directory", `name its dump.rdb; or ${saveHint}`);
+  } else if (!found.isFile()) {
+    refuse("is not a file that can be read twice", "save it to a file first");
+  } else if (found.size === 0) {
+    refuse("is empty", "the command that was to write it has failed: save the data again");
+  }
+  await checkFileKind(path, "rdb");
+  const head = await buffer(createReadStream(path, { end: 15 }));
+  // A command, an annotation, or a line of the manifest.
+  if (/^(?:\*\d+\r\n|#TS:|file )/.test(head.toString("latin1"))) {
+    refuse("is an append-only file, or its manifest", saveHint);
+  }
+}
+
+/** It is read twice: damage shows before the first key is written. */
+async function importFile(
+  run: RedisImport,
+  path: string,
+  databaseIndex: number | undefined,
+): Promise<void> {
+  const extras: SavedExtras = { libraries: [] };
+  await run.check(inDatabase(keysOfFile(path, extras), databaseIndex));
+  if (extras.isAppendOnlyBase === true) {
+    run.refuseUnless(
+      "allow-stale",
+      `${path} is the base of an append-only file, and lacks all writes since its last rewrite`,
+      `${saveHint}; --allow-stale takes it as it is`,
+    );
+  }
+  if (extras.isOfShard === true) {
+    run.refuseUnless("allow-shard", `${path} is of one node of a Redis Cluster`, shardHint);
+  }
+  const keys = inDatabase(keysOfFile(path), databaseIndex);
+  await run.write(extras.libraries, keys, extras.hasBlessedKeys === true);
+}
+
+async function* inDatabase(
+  keys: AsyncIterable<RedisKey>,
+  databaseIndex: number | undefined,
+): AsyncGenerator<RedisKey, void> {
+  for await (const key of keys) {
+    if (databaseIndex === undefined || key.databaseIndex === databaseIndex) {
+      yield key;
+    }
+  }
+}
+
+/** Another cluster gives its keys as of one moment, whatever is written meanwhile. */
+async function importMember(
+  context: Context,
+  run: RedisImport,
+  member: RedisConnection,
+  url: RedisUrl,
+): Promise<void> {
+  await using spool = await createSpool();
+  using progress = context.progress("reading");
+  const exported = await exportRedis(member, run.prefixes.from, {
+    progress,
+    interruption: context.io.interruption(),
+    write: (bytes) => appendFile(spool.path, bytes),
+  });
+  progress.end();
+  if (exported === undefined) {
+    run.refuseUnless(
+      "allow-stale",
+      `${url.name} is a member of Quorate before 0.3.0, and cannot give the keys of one moment`,
+      "upgrade it; or stop its writers and give --allow-stale",
+    );
+    await importServer(context, run, member, url);
+  } else {
+    await importFile(run, spool.path, url.databaseIndex);
+  }
+}
+
+/** It is read twice too, and must not change from the first key to the last. */
+async function importServer(
+  context: Context,
+  run: RedisImport,
+  connection: RedisConnection,
+  { name, databaseIndex }: RedisUrl,
+): Promise<void> {
+  const server = new RedisServerKeys(connection, name, context.io.interruption());
+  if (await server.isShard()) {
+    run.refuseUnless("allow-shard", `${name} is one node of a Redis Cluster`, shardHint);
+    // Else a replica refers to its master.
+    await connection.run(["READONLY"]);
+  }
+  const checkUnchanged = async (): Promise<void> => {
+    const doubt = await server.doubt();
+    if (doubt !== undefined) {
+      const hint = `${doubt.hint}; --allow-stale takes keys that may be missing or outdated`;
+      run.refuseUnless("allow-stale", `${name} ${doubt.text}`, hint);
+    }
+  };
+  await checkUnchanged();
+  const { from, takesAll } = run.prefixes;
+  const onDenied = (text: string): void =>
+    run.refuseUnless(
+      "skip-unsupported",
+      `${name} does not show its libraries of functions: ${text}`,
+      "give the user +function|dump; --skip-unsupported leaves them out",
+    );
+  const libraries = takesAll ? await server.libraries(onDenied) : [];
+  const databases = [...(await server.databases()).keys()].filter(
+    (index) => databaseIndex === undefined || databaseIndex === index,
+  );
+  async function* keys(): AsyncGenerator<RedisKey, void> {
+    let count = 0;
+    for (const index of databases) {
+      for await (const key of server.keys(index, from)) {
+        yield key;
+        if (++count % keysBetweenChecks === 0) {
+          await checkUnchanged();
+        }
+      }
+    }
+    await checkUnchanged();
+  }
+  await run.check(keys());
+  await run.write(libraries, keys(), false);
+}

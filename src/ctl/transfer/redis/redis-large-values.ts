@@ -1,0 +1,156 @@
+// Values that are larger than a command may be: RESTORE creates one with its first part, and other
+// commands add the rest.
+//
+// That happens under another name, which the key gets in the end. So a key is there whole or not at
+// all, and an old value stays until then. What an import leaves behind that was killed expires.
+
+import { randomBytes } from "node:crypto";
+import type * as SavedFile from "../../../protocols/redis/rdb/saved-file.ts";
+import type { RdbValue } from "../../../protocols/redis/rdb/saved-file.ts";
+import { failIfInterrupted } from "../../command-line/failure.ts";
+import type { RedisConnection } from "./redis-connection.ts";
+import { RedisRefusal, type RedisReply } from "./redis-replies.ts";
+import { elementCountOf, splitValue } from "./redis-value-parts.ts";
+
+/** All other writes wait for a RESTORE: for so many elements, a tenth of a second. */
+const wholeElementsMax = 20_000;
+/** Members close the connection for a request of 64 MiB. */
+const wholeBytesMax = 32 * 1024 * 1024;
+/** A dump of no more bytes is sent without a look into it. */
+export const unreadBytesMax: number = 32 * 1024;
+const dumpVersion = 12;
+/** How long a value may take to be written. */
+const unfinishedMsMax = 24 * 3_600_000;
+
+const vanished = "it was evicted or deleted while it was written";
+
+export interface LargeValue {
+  readonly key: Uint8Array;
+  /** Milliseconds since 1970; 0 for none. */
+  readonly deadlineMs: number;
+  /** As DUMP gives it. */
+  readonly dumped: Uint8Array;
+}
+
+/** Whether it should not even be tried as a whole. */
+export async function needsParts(dumped: Uint8Array): Promise<boolean> {
+  if (dumped.length > wholeBytesMax) {
+    return true;
+  }
+  const value = await readDump(dumped);
+  return value !== undefined && elementCountOf(value) > wholeElementsMax;
+}
+
+/**
+ * Resolves with the refusal that concerns this key ("BUSYKEY" for one that exists and is to stay),
+ * or undefined when it is written. Rejects with CommandError when `interruption` is aborted.
+ */
+export async function writeInParts(
+  target: RedisConnection,
+  { key, deadlineMs, dumped }: LargeValue,
+  skipsExisting: boolean,
+  interruption: AbortSignal,
+): Promise<string | undefined> {
+  if (skipsExisting && (await target.run(["EXISTS", key])) === 1) {
+    return "BUSYKEY";
+  }
+  // It begins with the key, so that the same rights are enough as a rule.
+  const name = Buffer.concat([key, Buffer.from(`:import:${randomBytes(8).toString("hex")}`)]);
+  const value = await readDump(dumped);
+  if (value === undefined) {
+    return "ERR Bad data format";
+  }
+  const { dumpOf, rdbValueBytes } = await loadFormat();
+  const parts = splitValue(name, value);
+  const first = dumpOf(rdbValueBytes(parts.first), dumpVersion);
+  const expiry = String(Date.now() + unfinishedMsMax);
+  let refusal = refusalOf([await target.run(["RESTORE", name, expiry, first, "ABSTTL"])]);
+  if (refusal !== undefined) {
+    return refusal;
+  }
+  for (const commands of parts.rest) {
+    refusal = interruption.aborted ? "interrupted" : refusalOf(await target.runAll(commands));
+    if (refusal !== undefined) {
+      break;
+    }
+  }
+  refusal ??= await rename(target, name, { key, deadlineMs }, skipsExisting);
+  if (refusal === vanished && hasExpiredWhole(value)) {
+    return undefined;
+  }
+  if (refusal !== undefined) {
+    await target.run(["UNLINK", name]);
+    failIfInterrupted(interruption);
+  }
+  return refusal;
+}
+
+/** Gives the key what was written under `name`, if that is whole. Resolves with the refusal. */
+async function rename(
+  target: RedisConnection,
+  name: Uint8Array,
+  { key, deadlineMs }: Omit<LargeValue, "dumped">,
+  skipsExisting: boolean,
+): Promise<string | undefined> {
+  // Parts that come after an eviction make the key anew, and then it has no deadline.
+  const leftMs = await target.run(["PTTL", name]);
+  if (typeof leftMs !== "number" || leftMs < 0) {
+    return refusalOf([leftMs]) ?? vanished;
+  }
+  const replies = await target.runAll([
+    ["MULTI"],
+    deadlineMs === 0 ? ["PERSIST", name] : ["PEXPIREAT", name, String(deadlineMs)],
+    [skipsExisting ? "RENAMENX" : "RENAME", name, key],
+    ["EXEC"],
+  ]);
+  const last = replies.at(-1);
+  const results = Array.isArray(last) ? last : [];
+  const refusal = refusalOf([...replies, ...results]);
+  const hasExpired = results[0] === 1 && refusal === "ERR no such key";
+  return hasExpired ? undefined : (refusal ?? (results[1] === 0 ? "BUSYKEY" : undefined));
+}
+
+function refusalOf(replies: readonly RedisReply[]): string | undefined {
+  return replies.find((reply) => reply instanceof RedisRefusal)?.text;
+}
+
+/** Whether it is a hash of which no field is left. */
+function hasExpiredWhole(value: RdbValue): boolean {
+  const nowMs = Date.now();
+  for (const { deadlineMs } of value.type === "hash" ? value.fields : []) {
+    if (deadlineMs === 0 || deadlineMs > nowMs) {
+      return false;
+    }
+  }
+  return value.type === "hash";
+}
+
+/** Undefined for a value that cannot be read. */
+export async function readDump(dumped: Uint8Array): Promise<RdbValue | undefined> {
+  const { ByteReader, RdbFormatError, readRdbValue, versionOfDump } = await loadFormat();
+  try {
+    return readRdbValue(new ByteReader(dumped), versionOfDump(dumped));
+  } catch (error) {
+    if (error instanceof RdbFormatError) {
+      return undefined;
+    }
+    throw error;
+  }
+}
+
+/** The reason for such a value, or for one that the members cannot read. */
+export async function unreadable(dumped: Uint8Array): Promise<string> {
+  if ((await readDump(dumped)) !== undefined) {
+    return "its value needs a later version of Quorate on all members";
+  }
+  const values = (await loadFormat()).unreadableValues(dumped);
+  return values === undefined ? "its value cannot be read" : `${values} cannot be imported`;
+}
+
+let format: Promise<typeof SavedFile> | undefined;
+
+/** Other commands start faster without it. */
+function loadFormat(): Promise<typeof SavedFile> {
+  format ??= import("../../../protocols/redis/rdb/saved-file.ts");
+  return format;
+}

@@ -1,0 +1,131 @@
+// data: what the page asks for beyond the JSON gateway: POST /dashboard/data/..., JSON in and out.
+//
+// These are reads that would otherwise take many requests. They run with the rights of the user
+// whose token comes with the request, as calls of the gateway do, and change nothing but that
+// token, by a sign-out. They serve the page alone and may change with it.
+
+import {
+  type Caller,
+  grpcStatus,
+  type GrpcStatus,
+  type MetricsRegistry,
+  permit,
+  QuorateError,
+  utf8,
+} from "../../base/index.ts";
+import type { HttpReply } from "../../net/http2/contract.ts";
+import type { NodeHandle } from "../../node/handle.ts";
+import { type DoorRequest, jsonReply, methodNotAllowed } from "../../net/http/index.ts";
+import { rightsOf, usersOf } from "./access.ts";
+import type { Happening, Hour } from "./answers.ts";
+import { keyLevel } from "./key-level.ts";
+import { searchKeys } from "./key-search.ts";
+import { KeysRead } from "./keys-read.ts";
+import { FirstLeases, leasesOf } from "./leases.ts";
+import { Recorder } from "./recorder.ts";
+import { type RedisData, redisKeys, redisValue } from "./redis.ts";
+import { Timeline } from "./timeline.ts";
+import { MalformedError, PageRequest } from "./request.ts";
+
+export interface DashboardOptions {
+  readonly handle: NodeHandle;
+  /** Who a request is from. Rejects for a token that is not good, and for too many requests. */
+  readonly callerOf: (client: {
+    readonly address: string;
+    readonly token?: string;
+  }) => Promise<Caller>;
+  readonly signOut: (caller: Caller, token: string) => Promise<void>;
+  readonly redis: RedisData;
+  /** Whether the page offers no changes. */
+  readonly isReadOnly: boolean;
+}
+
+type Answer = (request: PageRequest, caller: Caller, token?: string) => object | Promise<object>;
+
+const pathPrefix = "/dashboard/data/";
+
+export class DashboardData {
+  readonly #options: DashboardOptions;
+  readonly #recorder: Recorder;
+  readonly #timeline: Timeline;
+  readonly #answers: ReadonlyMap<string, Answer>;
+
+  constructor(options: DashboardOptions, metrics: MetricsRegistry) {
+    const { handle, redis, isReadOnly } = options;
+    this.#options = options;
+    this.#recorder = new Recorder(handle, metrics, redis.waitingCommands);
+    this.#timeline = new Timeline(handle, metrics);
+    const firstLeases = new FirstLeases();
+    this.#answers = new Map<string, Answer>([
+      ["rights", (_, caller) => rightsOf(handle, caller, isReadOnly)],
+      ["users", (_, caller) => usersOf(handle, caller)],
+      ["keys", (request, caller) => keyLevel(new KeysRead(handle, caller), request)],
+      ["search", (request, caller) => searchKeys(new KeysRead(handle, caller), request)],
+      ["leases", (_, caller) => leasesOf(handle, caller, firstLeases)],
+      ["redis-keys", (request, caller) => redisKeys(redis, request, caller)],
+      ["redis-value", (request, caller) => redisValue(redis, request, caller)],
+      ["hour", (request, caller) => this.#hour(request, caller)],
+      ["sign-out", (_, caller, token) => this.#signOut(caller, token)],
+      ["timeline", (_, caller) => this.#happenings(caller)],
+    ]);
+  }
+
+  /** Stops what it records. */
+  close(): void {
+    this.#recorder.close();
+    this.#timeline.close();
+  }
+
+  async #signOut(caller: Caller, token: string | undefined): Promise<object> {
+    if (caller.user !== "" && token !== undefined) {
+      await this.#options.signOut(caller, token);
+    }
+    return {};
+  }
+
+  #hour(request: PageRequest, caller: Caller): Hour {
+    permit(this.#options.handle.auth.checkLogin(caller));
+    return this.#recorder.since(request.count("after", Number.MAX_SAFE_INTEGER));
+  }
+
+  #happenings(caller: Caller): { readonly happenings: readonly Happening[] } {
+    permit(this.#options.handle.auth.checkLogin(caller));
+    return { happenings: this.#timeline.happenings };
+  }
+
+  /** Undefined for any other path. */
+  reply(path: string, request: DoorRequest): HttpReply | Promise<HttpReply> | undefined {
+    const answer = path.startsWith(pathPrefix)
+      ? this.#answers.get(path.slice(pathPrefix.length))
+      : undefined;
+    if (answer === undefined) {
+      return undefined;
+    }
+    return request.method === "POST" ? this.#answer(answer, request) : methodNotAllowed("POST");
+  }
+
+  async #answer(answer: Answer, request: DoorRequest): Promise<HttpReply> {
+    try {
+      const token = request.header("authorization");
+      const caller = await this.#options.callerOf({
+        address: request.peer.address,
+        ...(token === undefined ? {} : { token }),
+      });
+      return jsonReply(await answer(new PageRequest(request.body), caller, token));
+    } catch (error) {
+      if (error instanceof MalformedError) {
+        return failure(400, grpcStatus.invalidArgument, error.message);
+      }
+      if (error instanceof QuorateError) {
+        return failure(403, error.status, error.message);
+      }
+      throw error;
+    }
+  }
+}
+
+/** In the form of the gateway's errors. */
+function failure(status: number, code: GrpcStatus, message: string): HttpReply {
+  const headers = [["content-type", "application/json"]] as const;
+  return { status, headers, body: utf8(JSON.stringify({ code, message })) };
+}

@@ -1,0 +1,170 @@
+// What has happened to the cluster since this member started, as the member sees it: elections,
+// members that come and go, alarms, a slow disk. It looks once a second and remembers the changes.
+
+import { type Histogram, idToHex, type MetricsRegistry, system } from "../../base/index.ts";
+import type { Alarm, Member, NodeHandle } from "../../node/handle.ts";
+import type { Happening } from "./answers.ts";
+
+interface Seen {
+  readonly leader: bigint;
+  readonly term: number;
+  readonly members: ReadonlyMap<bigint, Member>;
+  /** By kind and member. */
+  readonly alarms: ReadonlyMap<string, Alarm>;
+  /** Ids in hex of the members that this one has a connection to. */
+  readonly connected: ReadonlySet<string>;
+}
+
+const everyMs = 1_000;
+const happeningsMax = 500;
+/** A write to the log that takes longer delays everybody. */
+const slowWriteSeconds = 0.5;
+/** A disk that stays slow is told of so often. */
+const slowEveryMs = 60_000;
+
+export class Timeline {
+  readonly #handle: NodeHandle;
+  readonly #metrics: MetricsRegistry;
+  readonly #happenings: Happening[] = [];
+  readonly #timer: NodeJS.Timeout;
+  #seen: Seen | undefined;
+  #slowWrites = 0;
+  #toldSlowMs = Number.NEGATIVE_INFINITY;
+
+  constructor(handle: NodeHandle, metrics: MetricsRegistry) {
+    this.#handle = handle;
+    this.#metrics = metrics;
+    this.#add("notice", "This member started");
+    this.#timer = setInterval(() => void this.#look(), everyMs).unref();
+  }
+
+  /** The newest first. */
+  get happenings(): readonly Happening[] {
+    return this.#happenings.toReversed();
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  async #look(): Promise<void> {
+    const read = async () =>
+      this.#handle.read(system, false, (reader) => ({
+        members: reader.members(),
+        alarms: reader.alarms(),
+      }));
+    // A member that has stopped refuses, also by throwing at once; its timeline ends with it.
+    const state = await read().catch(() => undefined);
+    if (state === undefined) {
+      return;
+    }
+    const { leader, term } = this.#handle.standing;
+    const next: Seen = {
+      leader,
+      term,
+      members: new Map(state.members.map((member) => [member.id, member])),
+      alarms: new Map(state.alarms.map((alarm) => [`${alarm.kind} ${alarm.memberId}`, alarm])),
+      connected: this.#connected(),
+    };
+    this.#tellLeader(next);
+    if (this.#seen !== undefined) {
+      this.#tellMembers(this.#seen, next);
+      this.#tellAlarms(this.#seen, next);
+    }
+    this.#tellSlowDisk();
+    this.#seen = next;
+  }
+
+  #tellLeader({ leader, term, members }: Seen): void {
+    if (leader === (this.#seen?.leader ?? 0n) && (leader === 0n || term === this.#seen?.term)) {
+      return;
+    }
+    if (leader === 0n) {
+      this.#add("critical", "No leader: writes wait");
+    } else {
+      this.#add("good", `${nameOf(members, leader)} leads, in term ${term}`);
+    }
+  }
+
+  #tellMembers(before: Seen, { members, connected }: Seen): void {
+    for (const [id, { isLearner }] of members) {
+      const known = before.members.get(id);
+      if (known === undefined) {
+        this.#add("notice", `${nameOf(members, id)} was added`);
+      } else if (known.isLearner && !isLearner) {
+        this.#add("notice", `${nameOf(members, id)} became a voting member`);
+      }
+      const hex = idToHex(id);
+      if (before.connected.has(hex) && !connected.has(hex)) {
+        this.#add("warning", `Lost the connection to ${nameOf(members, id)}`);
+      } else if (!before.connected.has(hex) && connected.has(hex)) {
+        this.#add("good", `Connected to ${nameOf(members, id)}`);
+      }
+    }
+    for (const id of before.members.keys()) {
+      if (!members.has(id)) {
+        this.#add("notice", `${nameOf(before.members, id)} was removed`);
+      }
+    }
+  }
+
+  #tellAlarms(before: Seen, { members, alarms }: Seen): void {
+    for (const [key, { kind, memberId }] of alarms) {
+      if (!before.alarms.has(key)) {
+        const name = nameOf(members, memberId);
+        this.#add("critical", `${name} raised the alarm ${alarmNames[kind]}`);
+      }
+    }
+    for (const [key, { kind, memberId }] of before.alarms) {
+      if (!alarms.has(key)) {
+        this.#add("good", `The alarm ${alarmNames[kind]} of ${nameOf(members, memberId)} ended`);
+      }
+    }
+  }
+
+  #tellSlowDisk(): void {
+    const slow = this.#metrics
+      .seriesOf("etcd_disk_wal_fsync_duration_seconds")
+      .reduce((sum, { series }) => sum + ("cumulative" in series ? slowIn(series) : 0), 0);
+    const count = slow - this.#slowWrites;
+    const nowMs = performance.now();
+    if (count > 0 && nowMs - this.#toldSlowMs > slowEveryMs) {
+      this.#toldSlowMs = nowMs;
+      this.#slowWrites = slow;
+      this.#add("warning", `Slow disk: a write to the log took longer than ${slowWriteSeconds} s`);
+    }
+  }
+
+  #connected(): ReadonlySet<string> {
+    const links = this.#metrics.seriesOf("etcd_network_active_peers");
+    return new Set(
+      links.flatMap(({ labels, series }) =>
+        "value" in series && series.value === 1 ? [labels[1] ?? ""] : [],
+      ),
+    );
+  }
+
+  #add(severity: Happening["severity"], text: string): void {
+    this.#happenings.push({ atMs: Date.now(), severity, text });
+    if (this.#happenings.length > happeningsMax) {
+      this.#happenings.shift();
+    }
+  }
+}
+
+const alarmNames: Readonly<Record<Alarm["kind"], string>> = {
+  noSpace: "NOSPACE",
+  corrupt: "CORRUPT",
+};
+
+function nameOf(members: ReadonlyMap<bigint, Member>, id: bigint): string {
+  const member = members.get(id);
+  return member === undefined || member.name === "" ? `member ${idToHex(id)}` : member.name;
+}
+
+/** Observations above the last bound that is not slow. */
+function slowIn(histogram: Histogram): number {
+  const counts = histogram.cumulative();
+  const at = histogram.bounds.findIndex((bound) => bound >= slowWriteSeconds);
+  return histogram.count - (counts[at] ?? histogram.count);
+}

@@ -1,0 +1,44 @@
+// HTTP/1.1 as a protocol of a ClientPort. Its node:http server never listens itself.
+
+import type { Server } from "node:http";
+import type { Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ProtocolDoor } from "../listener/index.ts";
+
+/** How often connections that have become idle are closed while the server stops. */
+const idleCheckMs = 20;
+
+export class Http1Door implements ProtocolDoor {
+  /** HttpConnections does. */
+  readonly boundsUnreadBytes = true;
+  readonly #server: Server;
+  readonly #sockets = new Set<Socket>();
+
+  constructor(server: Server) {
+    this.#server = server;
+    // A node:http server starts its header and request timeouts when it listens. This one never
+    // does, so it is told; without that a slow client would hold its connection for ever.
+    server.emit("listening");
+  }
+
+  /** A request line starts with a method, and all methods in use are capital letters. */
+  speaks([first = 0]: Uint8Array): boolean {
+    return first >= 0x41 && first <= 0x5a;
+  }
+
+  accept(socket: Socket): void {
+    this.#sockets.add(socket);
+    socket.once("close", () => this.#sockets.delete(socket));
+    this.#server.emit("connection", socket);
+    socket.resume();
+  }
+
+  async close(): Promise<void> {
+    this.#server.close();
+    // A kept-alive connection becomes idle when its request is answered: ask again and again.
+    while (this.#sockets.size > 0) {
+      this.#server.closeIdleConnections();
+      await sleep(idleCheckMs);
+    }
+  }
+}

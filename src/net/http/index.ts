@@ -1,0 +1,11 @@
+// net/http: HTTP/1.1 on a listener, and what it shares with plain requests over HTTP/2.
+//
+// Requests and replies are values (reply.ts), so one handler serves both versions. access.ts
+// decides which web pages may call, and under which host names. connections.ts limits what clients
+// leave unread, request-bodies.ts what they send: bodies are read whole, within the request limit.
+
+export { type AccessLists, AccessRules, isBrowser } from "./access.ts";
+export { Http1Door } from "./http1-door.ts";
+export type { PiecewiseWriter } from "./piecewise-writer.ts";
+export * from "./reply.ts";
+export { createHttpServer, type DoorHandlers, type RawConnection } from "./server.ts";

@@ -1,0 +1,96 @@
+// Gives a connection its answers piece by piece, each when the one before has been taken. Of one
+// large write nobody could tell whether its client reads slowly or not at all.
+
+import type { Writable } from "node:stream";
+import { Fifo } from "../../base/index.ts";
+import type { WatchedSocket } from "../listener/index.ts";
+
+export const pieceBytes: number = 64 * 1024;
+
+export class PiecewiseWriter {
+  readonly #target: Writable;
+  readonly #watched: WatchedSocket | undefined;
+  #queue = new Fifo<Uint8Array>();
+  #queuedBytes = 0;
+  #onDrain: (() => void) | undefined;
+  readonly #onWritten: (() => void)[] = [];
+
+  /** `watched` is undefined for a connection that has closed already. */
+  constructor(target: Writable, watched: WatchedSocket | undefined) {
+    this.#target = target;
+    this.#watched = watched;
+    target.on("drain", () => {
+      if (this.#pump()) {
+        this.#onDrain?.();
+      }
+    });
+    target.once("close", () => {
+      this.#queue = new Fifo();
+      this.#queuedBytes = 0;
+    });
+  }
+
+  get queuedBytes(): number {
+    return this.#queuedBytes + this.#target.writableLength;
+  }
+
+  get #isOver(): boolean {
+    return this.#target.destroyed || this.#target.writableEnded;
+  }
+
+  /** False asks to wait for `onDrain`. */
+  write(bytes: Uint8Array): boolean {
+    if (this.#isOver) {
+      return false;
+    }
+    this.#queue.push(bytes);
+    this.#count(bytes.length);
+    return this.#pump();
+  }
+
+  writeAll(parts: readonly Uint8Array[]): boolean {
+    return parts.map((part) => this.write(part)).at(-1) === true;
+  }
+
+  /** What is kept elsewhere for later writes changed by so much. */
+  hold(bytes: number): void {
+    this.#watched?.queue(bytes);
+  }
+
+  onDrain(callback: () => void): void {
+    this.#onDrain = callback;
+  }
+
+  /** Calls back once, when the target has been given all that was written. */
+  whenWritten(callback: () => void): void {
+    this.#onWritten.push(callback);
+    this.#pump();
+  }
+
+  end(): void {
+    this.whenWritten(() => this.#target.end());
+  }
+
+  /** Returns whether the target has room for more. */
+  #pump(): boolean {
+    const target = this.#target;
+    while (this.#queuedBytes > 0 && !target.writableNeedDrain && !this.#isOver) {
+      let piece = this.#queue.shift() as Uint8Array;
+      if (piece.length > pieceBytes) {
+        this.#queue.unshift(piece.subarray(pieceBytes));
+        piece = piece.subarray(0, pieceBytes);
+      }
+      this.#count(-piece.length);
+      target.write(piece);
+    }
+    while (this.#queuedBytes === 0 && this.#onWritten.length > 0) {
+      this.#onWritten.shift()?.();
+    }
+    return !target.writableNeedDrain;
+  }
+
+  #count(bytes: number): void {
+    this.#queuedBytes += bytes;
+    this.#watched?.queue(bytes);
+  }
+}

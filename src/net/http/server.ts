@@ -1,0 +1,205 @@
+// A node:http server that passes requests over HTTP/1.1 to a handler. It never listens itself; the
+// client port hands connections to it.
+
+import { createServer, IncomingMessage, type Server, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { TLSSocket } from "node:tls";
+import type { Logger } from "../../base/index.ts";
+import type { HttpReply } from "../http2/contract.ts";
+import { ReceiveBudget } from "../listener/index.ts";
+import { type ConnectionBounds, HttpConnections } from "./connections.ts";
+import type { PiecewiseWriter } from "./piecewise-writer.ts";
+import { type DoorReply, type DoorRequest, errorReply } from "./reply.ts";
+import { RequestBodies } from "./request-bodies.ts";
+import { ResponseSink } from "./response-sink.ts";
+
+/** Bounds against clients that are slow or never done, milliseconds and bytes. */
+const limits = {
+  headersTimeoutMs: 10_000,
+  requestTimeoutMs: 30_000,
+  keepAliveTimeoutMs: 65_000,
+  connectionsCheckingIntervalMs: 5_000,
+  headerBytesMax: 16 * 1024,
+  headersMax: 100,
+} as const;
+
+/** A socket that has left HTTP, what it had received beyond the request's head, and its writer. */
+export type RawConnection = readonly [Duplex, Buffer, PiecewiseWriter];
+
+export interface DoorHandlers {
+  readonly handle: (request: DoorRequest) => DoorReply | Promise<DoorReply>;
+  /** Takes the connection of a request for a WebSocket, or gives the reply to it. */
+  readonly openWebSocket?: (
+    request: DoorRequest,
+    connection: RawConnection,
+  ) => HttpReply | undefined;
+}
+
+export function createHttpServer(
+  { handle, openWebSocket }: DoorHandlers,
+  bodyBytesMax: number,
+  logger: Logger,
+  bounds: ConnectionBounds,
+): Server {
+  const bodies = new RequestBodies(
+    bodyBytesMax,
+    bounds.buffered,
+    new ReceiveBudget(bounds.requestWaits),
+  );
+  const answer = (request: IncomingMessage, response: ServerResponse): void => {
+    const fail = (error: unknown): void => {
+      logger.error({ err: error, path: request.url }, "an HTTP request failed unexpectedly");
+      if (response.headersSent) {
+        response.destroy();
+      } else {
+        connections.send(response, errorReply(500, "Internal Server Error"));
+      }
+    };
+    const turn = connections.turn(response);
+    bodies.read(request, connections.watchedOf(response), (body) =>
+      serve(connections, handle, turn, body, response).catch(fail),
+    );
+  };
+  const server = createServer(
+    {
+      IncomingMessage: Request,
+      headersTimeout: limits.headersTimeoutMs,
+      requestTimeout: limits.requestTimeoutMs,
+      keepAliveTimeout: limits.keepAliveTimeoutMs,
+      connectionsCheckingInterval: limits.connectionsCheckingIntervalMs,
+      maxHeaderSize: limits.headerBytesMax,
+    },
+    answer,
+  );
+  const connections = new HttpConnections(server, bounds, logger);
+  server.maxHeadersCount = limits.headersMax;
+  server.on("timeout", closeIfIdle);
+  if (openWebSocket === undefined) {
+    return server;
+  }
+  server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+    const response = lastResponse(request, socket);
+    try {
+      const asked = doorRequest(request, Buffer.alloc(0), response);
+      const reply = openWebSocket(asked, [socket, head, connections.writer(request.socket)]);
+      if (reply !== undefined) {
+        response.assignSocket(request.socket);
+        connections.send(response, reply);
+      }
+    } catch (error) {
+      logger.error({ err: error, path: request.url }, "a WebSocket failed unexpectedly");
+      socket.destroy();
+    }
+  });
+  return server;
+}
+
+/** After a stall of the process timers come first, while a request may be waiting unread. */
+function closeIfIdle(socket: Socket): void {
+  const { bytesRead } = socket;
+  setImmediate(() => {
+    if (socket.bytesRead === bytesRead) {
+      socket.destroy();
+    }
+  });
+}
+
+/**
+ * node:http lets go of a connection if `upgrade` is set, whatever protocol was offered. Others than
+ * WebSocket, such as h2c, are declined by an ordinary answer. So is an upgrade that would overtake
+ * the answer to an earlier request. `shouldUpgradeCallback` would not be asked about CONNECT.
+ */
+class Request extends IncomingMessage {
+  // Only declared, since the constructor of IncomingMessage sets it.
+  declare isUpgradeOffered: boolean;
+
+  get upgrade(): boolean {
+    return this.isUpgradeOffered && (this.method === "CONNECT" || asksForWebSocket(this));
+  }
+
+  set upgrade(isOffered: boolean) {
+    this.isUpgradeOffered = isOffered && !isAnswering(this.socket);
+  }
+}
+
+/** Not documented. It alone also tells of the refusals that node:http makes by itself. */
+function isAnswering(socket: object): boolean {
+  return (socket as { readonly _httpMessage?: unknown })._httpMessage instanceof ServerResponse;
+}
+
+function asksForWebSocket({ headers, method }: IncomingMessage): boolean {
+  return (
+    method === "GET" &&
+    headers.upgrade?.toLowerCase() === "websocket" &&
+    headers["sec-websocket-version"] === "13" &&
+    headers["sec-websocket-key"] !== undefined
+  );
+}
+
+/** A response on a connection that node:http has let go of: the last one on it. */
+function lastResponse(request: IncomingMessage, socket: Duplex): ServerResponse {
+  const response = new ServerResponse(request);
+  response.shouldKeepAlive = false;
+  socket.on("error", () => socket.destroy());
+  response.once("finish", () => socket.end());
+  return response;
+}
+
+async function serve(
+  connections: HttpConnections,
+  handler: DoorHandlers["handle"],
+  turn: Promise<void> | undefined,
+  body: Buffer | undefined,
+  response: ServerResponse,
+): Promise<void> {
+  const request = response.req;
+  await turn;
+  if (body === undefined) {
+    response.shouldKeepAlive = false;
+    connections.send(response, errorReply(413, "Request Entity Too Large"));
+    return;
+  }
+  await connections.input.turn();
+  if (request.socket.destroyed) {
+    // A stream would never hear that its client is gone.
+    return;
+  }
+  const reply = await handler(doorRequest(request, body, response));
+  if ("stream" in reply) {
+    reply.stream(new ResponseSink(connections, response));
+  } else {
+    connections.send(response, reply);
+  }
+}
+
+function doorRequest(
+  request: IncomingMessage,
+  body: Buffer,
+  response: ServerResponse,
+): DoorRequest {
+  const { headers, socket } = request;
+  return {
+    method: request.method ?? "",
+    // Proxies may send a whole URL (RFC 9112, 3.2.2).
+    path: (request.url ?? "/").replace(/^https?:\/\/[^/?]*\/?/i, "/"),
+    authority: headers.host ?? "",
+    header: (name) => {
+      const value = headers[name];
+      return Array.isArray(value) ? value[0] : value;
+    },
+    body,
+    peer: {
+      address: `${socket.remoteAddress ?? ""}:${socket.remotePort ?? 0}`,
+      certificateCommonName: undefined,
+      isEncrypted: socket instanceof TLSSocket,
+    },
+    onClosed: (callback) => {
+      response.once("close", () => {
+        if (!response.writableFinished) {
+          callback();
+        }
+      });
+    },
+  };
+}

@@ -1,0 +1,99 @@
+// Tells when requests should wait, so that waiting connections are accepted
+// (docs/decisions/many-clients.md).
+//
+// Node.js accepts one connection in each turn of the event loop (github.com/libuv/libuv/pull/3696),
+// and a busy member makes few turns. Without requests they are short. The length of the system's
+// queue cannot be asked for, but a turn without a connection shows that it is empty.
+
+import type { LoopClock } from "../../base/index.ts";
+
+/** Connections are taken to be waiting when each of so many turns had one, for so long. */
+const servedTurnsMin = 3;
+const servedMsMin = 20;
+/** Requests wait for so many connections, or so long: a backlog of writes may come first. */
+const heldTurnsMax = 512;
+const heldMsMax = 500;
+/** Connections that wait for so long without a break come faster than they are accepted. */
+const congestedMs = 500;
+
+export class AcceptQueue {
+  /** Told when congestion begins and ends. */
+  readonly congestionListeners = new Set<(isCongested: boolean) => void>();
+  readonly #clock: LoopClock;
+  #isWatching = false;
+  #hasAccepted = false;
+  #holdsRequests = false;
+  #isCongested = false;
+  #watchedSinceMs = 0;
+  /** Of the present phase, in which requests are served or held. */
+  #turns = 0;
+  #sinceMs = 0;
+  /** While connections keep waiting, requests are served for as long as they were held. */
+  #heldMs = 0;
+
+  constructor(clock: LoopClock) {
+    this.#clock = clock;
+  }
+
+  get holdsRequests(): boolean {
+    return this.#holdsRequests;
+  }
+
+  /** A connection was accepted in this turn. */
+  accepted(): void {
+    this.#hasAccepted = true;
+    if (!this.#isWatching) {
+      this.#isWatching = true;
+      this.#heldMs = 0;
+      this.#beginPhase(false);
+      this.#watchedSinceMs = this.#sinceMs;
+      this.#clock.soon(this.#endTurn);
+    }
+  }
+
+  #beginPhase(holdsRequests: boolean): void {
+    this.#holdsRequests = holdsRequests;
+    this.#turns = 0;
+    this.#sinceMs = this.#clock.monotonicMs();
+  }
+
+  #checkCongestion(): void {
+    const isCongested =
+      this.#isWatching && this.#clock.monotonicMs() - this.#watchedSinceMs >= congestedMs;
+    if (isCongested !== this.#isCongested) {
+      this.#isCongested = isCongested;
+      for (const listener of this.congestionListeners) {
+        listener(isCongested);
+      }
+    }
+  }
+
+  readonly #endTurn = (): void => {
+    this.#isWatching = this.#hasAccepted;
+    this.#hasAccepted = false;
+    if (this.#isWatching) {
+      this.#clock.soon(this.#endTurn);
+    }
+    this.#checkCongestion();
+    const phaseMs = this.#clock.monotonicMs() - this.#sinceMs;
+    this.#turns++;
+    if (!this.#holdsRequests) {
+      const areWaiting =
+        this.#isWatching && this.#turns >= servedTurnsMin && phaseMs >= servedMsMin;
+      if (areWaiting && phaseMs >= this.#heldMs) {
+        this.#beginPhase(true);
+      }
+    } else if (!this.#isWatching || this.#turns >= heldTurnsMax || phaseMs >= heldMsMax) {
+      this.#heldMs = phaseMs;
+      this.#beginPhase(false);
+    }
+  };
+}
+
+export const loopClock: LoopClock = {
+  monotonicMs: () => performance.now(),
+  soon: (callback) => setImmediate(callback),
+};
+
+/** One for all ports, since they share the event loop. */
+export const acceptQueue = new AcceptQueue(loopClock);

@@ -1,0 +1,126 @@
+// Gives the clients of one protocol a time slice in each turn of the event loop
+// (docs/decisions/many-clients.md).
+//
+// Node.js reads all connections that have something before it runs a timer. With thousands of busy
+// clients that takes a second, for which heartbeats and each step of a write would wait. So what is
+// read after the slice waits here for later turns, in the order in which it came.
+
+import type { Socket } from "node:net";
+import { cooldownMsAfter, TimeSlices } from "../../../base/index.ts";
+import { type AcceptQueue, acceptQueue, loopClock } from "../accept-queue.ts";
+import { busyPoll } from "../busy-poll.ts";
+import { type Fill, onChunk } from "../chunks.ts";
+
+/** Beyond these a door gets the bytes at once. Only it can tell whether to read more. */
+const connectionBytesMax = 256 * 1024;
+const totalBytesMax = 32 * 1024 * 1024;
+/** In place of the first, while the door `isBehind`: one full read. */
+const connectionBytesMaxWhenBehind = 64 * 1024;
+/** About what the object of a chunk takes. */
+const chunkOverheadBytes = 128;
+/** About what an HTTP request takes. */
+const awaitedRequestMs = 0.25;
+
+interface Input {
+  readonly socket: Socket;
+  readonly listener: (chunk: Buffer) => void;
+  chunks: Buffer[];
+  sizeBytes: number;
+  isQueued: boolean;
+}
+
+export class InputQueue {
+  /** Whether the door is likely to stop reading a client that sends much. */
+  isBehind: () => boolean = () => false;
+  readonly #slices: TimeSlices;
+  #sizeBytes = 0;
+
+  constructor(clock = loopClock, accepts: Pick<AcceptQueue, "holdsRequests"> = acceptQueue) {
+    this.#slices = new TimeSlices(clock, () => accepts.holdsRequests);
+  }
+
+  /**
+   * As `onChunk`. Chunks that have waited come during a pause, too. `fill` must leave the last byte
+   * of a request to a chunk, since an empty one does not wait for its turn.
+   */
+  onChunk(socket: Socket, listener: (chunk: Buffer) => void, fill?: Fill): void {
+    const input: Input = { socket, listener, chunks: [], sizeBytes: 0, isQueued: false };
+    const deliver = (): void => this.#deliver(input);
+    // The door hears of the end after all that came before it.
+    socket.prependListener("end", deliver).prependListener("error", deliver);
+    const client = busyPoll.addClient();
+    const take = (chunk: Buffer): void => {
+      if (chunk.length === 0 || this.#slices.admits()) {
+        listener(chunk);
+      } else {
+        this.#add(input, chunk);
+      }
+      busyPoll.heard(client);
+    };
+    onChunk(socket, take, {
+      fill: fill && ((source, length) => (input.chunks.length === 0 ? fill(source, length) : 0)),
+    });
+  }
+
+  /** Does other work for a client, now or when it is its turn. */
+  run(work: () => void): void {
+    if (this.#slices.admits()) {
+      work();
+    } else {
+      this.#slices.enqueue(work);
+    }
+  }
+
+  /**
+   * For a connection that has used up its time: `goOn` is called behind those that wait, and only
+   * after a cooldown if it `tookMs` that are long.
+   */
+  giveWay(goOn: () => void, tookMs = 0): void {
+    const cooldownMs = cooldownMsAfter(tookMs);
+    if (cooldownMs === 0) {
+      this.#slices.enqueue(goOn);
+    } else {
+      setTimeout(() => this.#slices.enqueue(goOn), cooldownMs);
+    }
+  }
+
+  /** For a door that reads its sockets by itself: what a request must wait for, if anything. */
+  turn(): Promise<void> | undefined {
+    return this.#slices.admits()
+      ? undefined
+      : new Promise((resolve) => this.#slices.enqueueAwaited(resolve, awaitedRequestMs));
+  }
+
+  #add(input: Input, chunk: Buffer): void {
+    const sizeBytes = chunk.length + chunkOverheadBytes;
+    input.chunks.push(chunk);
+    input.sizeBytes += sizeBytes;
+    this.#sizeBytes += sizeBytes;
+    if (!input.isQueued) {
+      input.isQueued = true;
+      this.#slices.enqueue(() => {
+        input.isQueued = false;
+        this.#deliver(input);
+      });
+    }
+    if (input.sizeBytes > (this.isBehind() ? connectionBytesMaxWhenBehind : connectionBytesMax)) {
+      this.#deliver(input);
+    }
+    while (this.#sizeBytes > totalBytesMax) {
+      this.#slices.runFirst();
+    }
+  }
+
+  #deliver(input: Input): void {
+    const { socket, listener, chunks } = input;
+    this.#sizeBytes -= input.sizeBytes;
+    input.sizeBytes = 0;
+    input.chunks = [];
+    for (const chunk of chunks) {
+      // Unless the member itself has closed the connection.
+      if (!socket.destroyed || socket.errored !== null) {
+        listener(chunk);
+      }
+    }
+  }
+}

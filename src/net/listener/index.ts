@@ -1,0 +1,75 @@
+// port: the sockets on which clients connect, for every protocol.
+//
+// It listens, does TLS, tells protocols apart, and limits connections and the bytes that clients
+// leave unread.
+//
+// A protocol is a ProtocolDoor (door.ts): it says which first bytes are its own and takes over the
+// connections that begin so. A ClientPort (client-port.ts) accepts connections for its doors:
+//
+//   listen.ts           a listening socket, with errors in words for the operator
+//   accept-queue.ts     lets requests wait while many connections wait to be accepted
+//   open-files.ts       whether the process has file descriptors to spare
+//   refusals.ts         counts and logs refused connections
+//   client-warnings.ts  logs what clients meet again and again
+//   first-bytes.ts      finds the door for the first bytes of a connection
+//   waiting-door.ts     holds connections that a door cannot serve yet
+//   tls-handshakes.ts   TLS, inside of which the first bytes are examined again
+//   peer.ts             the client's address and certificate
+//   chunks.ts           hands on what a connection sends
+//   flow/input-queue.ts      gives the clients of one protocol a time slice in each turn
+//   busy-poll.ts        stays awake for the next request of a client that sends one after another
+//   write-at-once.ts    writes what the system takes at once, without the socket's stream
+//   flow/unread-watch.ts     closes clients that do not read their answers
+//   pipelined-socket.ts reads ahead of clients that write a whole pipeline before they read
+//   flow/large-replies.ts    lets reads with large replies wait for memory
+//   flow/large-requests.ts   lets large requests of Redis and Memcached take turns
+//   flow/receive-budget.ts   the same for those of gRPC and HTTP
+//   flow/write-backlog.ts    lets Redis and Memcached clients that write much wait to be read
+//   departures.ts       lets answers to several clients leave together
+//   close-socket.ts     ends a connection behind the last answer
+//   flow/buffered-total.ts   memory that clients of all protocols together make a member hold
+//
+// To add a protocol: write a door in a folder of its own, and name it where the server composes its
+// ports (src/server/client-ports.ts). On a shared address its first bytes must differ from those of
+// the others. `ListenAddress.only` gives it an address where it takes everything.
+//
+// Rules:
+// - Limits on connections, time and unread bytes are here, so that no door can forget them.
+// - A refused connection is closed at once without an answer, since its protocol is not known yet.
+
+export { loopClock } from "./accept-queue.ts";
+export {
+  BufferedShare,
+  BufferedTotal,
+  countedBytesMin,
+  type Holder,
+} from "./flow/buffered-total.ts";
+export { busyPoll } from "./busy-poll.ts";
+export { type Fill, onChunk } from "./chunks.ts";
+export * from "./client-port.ts";
+export { ClientWarnings, closedMessage } from "./client-warnings.ts";
+export { closeSocket } from "./close-socket.ts";
+export { Departures, type Sender } from "./departures.ts";
+export { waitingDoor } from "./waiting-door.ts";
+export type { ProtocolDoor } from "./door.ts";
+export { InputQueue } from "./flow/input-queue.ts";
+export { LargeReplies, noRoomForReply } from "./flow/large-replies.ts";
+export {
+  type Admission,
+  largeRequestBytesMin,
+  LargeRequests,
+  mediumRequestBytesMin,
+} from "./flow/large-requests.ts";
+export { ListenError } from "./listen.ts";
+export { connectionFilesMax, filesLeftFree, leavesFilesFree, openFilesMax } from "./open-files.ts";
+export { Output } from "./output.ts";
+export { isLocalOrCertified, isLoopback, type PeerInfo, peerOf } from "./peer.ts";
+export { PipelinedSocket, readAheadBytesMin } from "./pipelined-socket.ts";
+export { isStalled, ReadingPace } from "./flow/reading-pace.ts";
+export { ReceiveBudget } from "./flow/receive-budget.ts";
+export { clearStaleSocket } from "./stale-socket.ts";
+export type { ClientTls } from "./tls-handshakes.ts";
+export { type UnreadLimits, unreadLimits } from "./flow/unread-limits.ts";
+export { UnreadWatch, type WatchedSocket } from "./flow/unread-watch.ts";
+export { writeAtOnce } from "./write-at-once.ts";
+export { bulkBytesMin, BulkWriter, WriteBacklog } from "./flow/write-backlog.ts";

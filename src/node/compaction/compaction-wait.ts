@@ -1,0 +1,72 @@
+// Makes committed entries wait while compaction is behind
+// (src/state/mvcc/history/compaction-pace.ts). Otherwise a member that is written to at its full
+// rate would fill its disk.
+//
+// A wait mostly ends after some milliseconds, when compaction has made up for the last writes. It
+// is bounded, so writes keep a share of the time however slow compaction is.
+
+import type { Clock, Timer } from "../../base/index.ts";
+
+/** A wait takes at most so many times the time since the last one, and so many milliseconds. */
+const waitFactorMax = 16;
+const waitMsMax = 200;
+
+export interface CompactionWaitHooks {
+  isBehind(): boolean;
+  onBegin(): void;
+  onEnd(waitedMs: number): void;
+}
+
+export class CompactionWait {
+  readonly #clock: Clock;
+  readonly #hooks: CompactionWaitHooks;
+  #wait: { readonly sinceMs: number; readonly timer: Timer } | undefined;
+  #endedMs = Number.NEGATIVE_INFINITY;
+  /** A wait has ended, and nothing was applied since. */
+  #isTurnOfWrites = false;
+
+  constructor(clock: Clock, hooks: CompactionWaitHooks) {
+    this.#clock = clock;
+    this.#hooks = hooks;
+  }
+
+  /** Whether entries must wait for `onEnd`. */
+  holds(): boolean {
+    if (this.#wait !== undefined) {
+      return true;
+    }
+    if (this.#isTurnOfWrites || !this.#hooks.isBehind()) {
+      return false;
+    }
+    const sinceMs = this.#clock.monotonicMs();
+    const waitMs = Math.min(waitMsMax, Math.max(1, sinceMs - this.#endedMs) * waitFactorMax);
+    this.#wait = { sinceMs, timer: this.#clock.after(waitMs, () => this.#end()) };
+    this.#hooks.onBegin();
+    return true;
+  }
+
+  /** Until then the writes keep their turn: an entry may need several rounds of loading. */
+  noteApplied(): void {
+    this.#isTurnOfWrites = false;
+  }
+
+  /** Compaction has made a step. */
+  check(): void {
+    if (this.#wait !== undefined && !this.#hooks.isBehind()) {
+      this.#end();
+    }
+  }
+
+  stop(): void {
+    this.#wait?.timer.cancel();
+    this.#wait = undefined;
+  }
+
+  #end(): void {
+    this.#endedMs = this.#clock.monotonicMs();
+    const waitedMs = this.#endedMs - (this.#wait?.sinceMs ?? this.#endedMs);
+    this.stop();
+    this.#isTurnOfWrites = true;
+    this.#hooks.onEnd(waitedMs);
+  }
+}

@@ -1,0 +1,76 @@
+// How far writes have outrun the removal of expired keys and of what deleted keys left behind.
+//
+// While something waits to be removed, what clients add is a debt, and what is removed pays it. The
+// leader removes more at a time for it (removal-steps.ts). If that is not enough, each
+// member pauses its clients' writes. Else a few keys could fill the quota.
+
+import type { DataStoreResult } from "../../state/apply/index.ts";
+import type { Clock } from "../../base/index.ts";
+import type { ValueStore } from "../../state/mvcc/contract.ts";
+import { makeLatch } from "../loop/latch.ts";
+
+/** So many bytes count as one more record. */
+const recordBytes = 8 * 1024;
+/** More is removed than added, so that a backlog ends. */
+const addedWeight = 1.25;
+/** Writes pause beyond this. */
+export const debtRecordsMax = 8_000;
+/** Then the debt is dropped: there may be no leader, or what is removed is on a slow disk. */
+const pauseMsMax = 1_000;
+
+export interface RemovalDebtHooks {
+  pauseWrites(until: Promise<void>): void;
+  onPaused(elapsedMs: number): void;
+}
+
+export class RemovalDebt {
+  records = 0;
+  /** As of the last maintenance. */
+  isRemovalDue = false;
+  readonly #hooks: RemovalDebtHooks;
+  readonly #clock: Pick<Clock, "monotonicMs" | "after">;
+  #storedRecords = 0;
+  #endPause: (() => void) | undefined;
+
+  constructor(hooks: RemovalDebtHooks, clock: Pick<Clock, "monotonicMs" | "after">) {
+    this.#hooks = hooks;
+    this.#clock = clock;
+  }
+
+  /** Takes each result in the order of the log, with the store as it has left it. */
+  applied(result: DataStoreResult, store: Pick<ValueStore, "keyCount" | "liveBytes">): void {
+    const storedRecords = store.keyCount + store.liveBytes / recordBytes;
+    const added = storedRecords - this.#storedRecords;
+    this.#storedRecords = storedRecords;
+    const isMaintenance = result.kind === "dataMaintenance";
+    const wasDue = this.isRemovalDue;
+    this.isRemovalDue = isMaintenance ? result.isRemovalDue : wasDue;
+    const records = this.records + (isMaintenance ? added : added * addedWeight);
+    this.records = wasDue && this.isRemovalDue ? Math.max(0, records) : 0;
+    if (this.records <= debtRecordsMax) {
+      this.#endPause?.();
+    } else if (this.#endPause === undefined) {
+      this.#pause();
+    }
+  }
+
+  /** Counts anew from the next maintenance on. */
+  clear(): void {
+    this.records = 0;
+    this.isRemovalDue = false;
+    this.#endPause?.();
+  }
+
+  #pause(): void {
+    const sinceMs = this.#clock.monotonicMs();
+    const timer = this.#clock.after(pauseMsMax, () => this.clear());
+    const { opened, open } = makeLatch();
+    this.#endPause = () => {
+      this.#endPause = undefined;
+      timer.cancel();
+      open();
+      this.#hooks.onPaused(this.#clock.monotonicMs() - sinceMs);
+    };
+    this.#hooks.pauseWrites(opened);
+  }
+}

@@ -1,0 +1,159 @@
+// Turns the replies of one call into JSON as its client reads them, in time slices that all calls
+// share (docs/decisions/json-gateway.md).
+
+import { Fifo, type TimeSlices } from "../../../base/index.ts";
+import type { StreamSink } from "../../../net/http/index.ts";
+import type { JsonReply } from "./json-reply.ts";
+
+/** Beyond this a stream is asked to wait. */
+const queuedBytesMax = 64 * 1024;
+/** Enough for the largest usual event, so that not all its watchers hold a part of it at once. */
+const stepPiecesMax = 40;
+
+export interface ReplyEncoding {
+  readonly slices: TimeSlices;
+  /** Told of errors that are no answers. */
+  readonly onUnexpected: (error: unknown) => void;
+}
+
+/** Whether the sink gets a reply as one message, or each piece of it when it is made. */
+export type Delivery = "messages" | "pieces";
+
+export class ReplyQueue {
+  readonly #sink: StreamSink;
+  readonly #encoding: ReplyEncoding;
+  readonly #delivery: Delivery;
+  readonly #replies = new Fifo<JsonReply>();
+  /** Of the first reply. */
+  readonly #pieces: Uint8Array[] = [];
+  #queuedBytes = 0;
+  #waitsFor: "slice" | "sink" | undefined;
+  #isDrainDue = false;
+  #onDrain: (() => void) | undefined;
+  #onEmpty: (() => void) | undefined;
+
+  constructor(sink: StreamSink, encoding: ReplyEncoding, delivery: Delivery) {
+    this.#sink = sink;
+    this.#encoding = encoding;
+    this.#delivery = delivery;
+    sink.onDrain(() => {
+      if (this.#waitsFor === "sink") {
+        this.#waitsFor = undefined;
+        this.#goOn();
+      }
+    });
+  }
+
+  get queuedBytes(): number {
+    return this.#queuedBytes + this.#sink.queuedBytes;
+  }
+
+  onDrain(callback: () => void): void {
+    this.#onDrain = callback;
+  }
+
+  /** False asks to wait for `onDrain`. */
+  write(reply: JsonReply): boolean {
+    this.#replies.push(reply);
+    this.#count(reply.sizeBytes);
+    this.#goOn();
+    this.#isDrainDue ||= this.#waitsFor === "sink" || this.#queuedBytes > queuedBytesMax;
+    return !this.#isDrainDue;
+  }
+
+  /** The same before a write, if other answers fill the connection. */
+  hasRoom(): boolean {
+    const hasRoom = this.#sink.hasRoom();
+    if (!hasRoom) {
+      this.#isDrainDue = true;
+      this.#waitsFor ??= "sink";
+    }
+    return hasRoom;
+  }
+
+  /** Ends the answer behind all replies, and `lastText`. */
+  end(lastText?: string): void {
+    const end = (): void => {
+      this.#onEmpty = undefined;
+      if (lastText !== undefined) {
+        this.#sink.write(lastText);
+      }
+      this.#sink.end();
+    };
+    this.#onEmpty = end;
+    if (this.#replies.length === 0) {
+      end();
+    }
+  }
+
+  /** For an error that is no answer. */
+  abort(error: unknown): void {
+    this.#encoding.onUnexpected(error);
+    this.#sink.abort();
+  }
+
+  #goOn(): void {
+    if (this.#waitsFor !== undefined) {
+      return;
+    }
+    if (this.#encoding.slices.admits()) {
+      this.#step();
+    } else {
+      this.#awaitSlice();
+    }
+  }
+
+  #awaitSlice(): void {
+    this.#waitsFor = "slice";
+    this.#encoding.slices.enqueue(() => {
+      this.#waitsFor = undefined;
+      this.#step();
+    });
+  }
+
+  #step(): void {
+    try {
+      this.#writePieces();
+    } catch (error) {
+      this.abort(error);
+      return;
+    }
+    if (this.#replies.length === 0) {
+      this.#onEmpty?.();
+    }
+    if (this.#waitsFor === undefined && this.#isDrainDue) {
+      this.#isDrainDue = false;
+      this.#onDrain?.();
+    }
+  }
+
+  #writePieces(): void {
+    for (let count = 0; this.#waitsFor === undefined && this.#replies.length > 0; count++) {
+      if (count === stepPiecesMax) {
+        this.#awaitSlice();
+      } else if (!this.#sink.hasRoom() || !this.#writePiece(this.#replies.peek() as JsonReply)) {
+        this.#waitsFor = "sink";
+      }
+    }
+  }
+
+  /** Returns whether the sink takes more. */
+  #writePiece(reply: JsonReply): boolean {
+    const isLast = reply.isAtLastPiece();
+    const piece = reply.takePiece();
+    if (isLast) {
+      this.#replies.shift();
+      this.#count(-reply.sizeBytes);
+    }
+    if (this.#delivery === "pieces" || (isLast && this.#pieces.length === 0)) {
+      return this.#sink.write(piece);
+    }
+    this.#pieces.push(Buffer.from(piece));
+    return !isLast || this.#sink.write(this.#pieces.splice(0));
+  }
+
+  #count(bytes: number): void {
+    this.#queuedBytes += bytes;
+    this.#sink.hold(bytes);
+  }
+}

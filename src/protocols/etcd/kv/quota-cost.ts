@@ -1,0 +1,25 @@
+// How much of the space quota a request needs, as etcd counts it.
+
+import { pairOverheadBytes } from "../../../admission/index.ts";
+import type { PutRequest, RequestOp, TxnRequest } from "../../../wire/index.ts";
+
+export function putCost(request: PutRequest): number {
+  return pairOverheadBytes + request.key.length + request.value.length;
+}
+
+/** That of the dearer branch. */
+export function txnCost(request: TxnRequest): number {
+  return Math.max(opsCost(request.success), opsCost(request.failure));
+}
+
+function opsCost(ops: readonly RequestOp[]): number {
+  let cost = 0;
+  for (const { request } of ops) {
+    if (request?.kind === "requestPut") {
+      cost += putCost(request.value);
+    } else if (request?.kind === "requestTxn") {
+      cost += txnCost(request.value);
+    }
+  }
+  return cost;
+}

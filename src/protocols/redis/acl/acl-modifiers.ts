@@ -1,0 +1,141 @@
+// The words of ACL SETUSER, checked and brought into the spelling that the log has
+// (auth/acl-changes.ts). Texts have a character for each byte.
+
+import { hash } from "node:crypto";
+import { totalLength } from "../../../base/index.ts";
+import { latin1 } from "../commands/arguments/arguments.ts";
+import { allCategories, containers, isCategorized } from "../commands/categories.ts";
+import { ErrorReply } from "../resp/reply.ts";
+
+export interface Modifier {
+  readonly word: string;
+  /** The argument that it comes from, for errors. */
+  readonly typed: string;
+}
+
+/** Every member works through them. It is more than a user may have. */
+const modifiersBytesMax = 20 * 1024;
+
+const syntax = "Syntax error";
+const unknownName = "Unknown command or category name in ACL";
+const badHash =
+  "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters";
+export const tooManyRules = "The rules of a user may take 16 KiB";
+
+const userWords = new Set(
+  "on off nopass resetpass sanitize-payload skip-sanitize-payload clearselectors reset".split(" "),
+);
+const selectorWords: ReadonlyMap<string, string> = new Map([
+  ["allkeys", "~*"],
+  ["allchannels", "&*"],
+  ["allcommands", "+@all"],
+  ["nocommands", "-@all"],
+  ["resetkeys", "resetkeys"],
+  ["resetchannels", "resetchannels"],
+]);
+
+export function hasBlanks(text: string): boolean {
+  return /[ \t-\r]/.test(text) || text.includes("\0");
+}
+
+export function passwordHashOf(password: Uint8Array): string {
+  return hash("sha256", password);
+}
+
+function shown(typed: string): string {
+  return Buffer.from(typed, "latin1").toString();
+}
+
+export function modifierError(typed: string, cause: string): ErrorReply {
+  return new ErrorReply(`ERR Error in ACL SETUSER modifier '${shown(typed)}': ${cause}`);
+}
+
+/** Why a rule such as "+get", "-@admin" or "+select|0" cannot be. */
+function faultOfCommandRule(rule: string): string | undefined {
+  const name = rule.slice(1);
+  if (name.startsWith("@")) {
+    return name === "@all" || allCategories.has(name.slice(1)) ? undefined : unknownName;
+  }
+  if (isCategorized(name)) {
+    return undefined;
+  }
+  const [, command = "", argument = ""] = /^\+(.*)\|(.*)$/s.exec(rule) ?? [];
+  if (!isCategorized(command)) {
+    return unknownName;
+  }
+  if (command.includes("|")) {
+    return "Allowing first-arg of a subcommand is not supported";
+  }
+  if (!/^[!-~]{1,64}$/.test(argument)) {
+    return syntax;
+  }
+  return containers.has(command) ? unknownName : undefined;
+}
+
+function selectorWordOf(text: string, typed: string): string {
+  const lower = text.toLowerCase();
+  if (/^[+-]/.test(text)) {
+    const fault = faultOfCommandRule(lower);
+    if (fault !== undefined) {
+      throw modifierError(typed, fault);
+    }
+    return lower;
+  }
+  const word =
+    selectorWords.get(lower) ??
+    text.replace(/^%(rw|wr)~/i, "~").replace(/^%[rw]~/, (sign) => sign.toUpperCase());
+  if (!selectorWords.has(lower) && (!/^(&|~|%[RW]~)/.test(word) || hasBlanks(word))) {
+    throw modifierError(typed, syntax);
+  }
+  return word;
+}
+
+function wordsOf(typed: string): readonly string[] {
+  const [sign, rest] = [typed[0], typed.slice(1)];
+  if (sign === undefined) {
+    return [];
+  }
+  if (sign === ">" || sign === "<") {
+    return [(sign === ">" ? "#" : "!") + passwordHashOf(Buffer.from(rest, "latin1"))];
+  }
+  if (sign === "#" || sign === "!") {
+    if (!/^[0-9a-f]{64}$/.test(rest)) {
+      throw modifierError(typed, badHash);
+    }
+    return [typed];
+  }
+  if (sign === "(") {
+    const inner = rest.slice(0, -1).match(/[^ \t-\r]+/g) ?? [];
+    return ["(", ...inner.map((text) => selectorWordOf(text, typed)), ")"];
+  }
+  return [userWords.has(typed.toLowerCase()) ? typed.toLowerCase() : selectorWordOf(typed, typed)];
+}
+
+/** A selector in parentheses may come as several arguments. */
+function withWholeSelectors(texts: readonly string[]): readonly string[] {
+  const whole: string[] = [];
+  let open: string[] = [];
+  for (const text of texts) {
+    open.push(text);
+    if (open[0]?.startsWith("(") !== true || text.endsWith(")")) {
+      whole.push(open.join(" "));
+      open = [];
+    }
+  }
+  if (open[0] !== undefined) {
+    throw new ErrorReply(
+      `ERR Unmatched parenthesis in acl selector starting at '${shown(open[0])}'.`,
+    );
+  }
+  return whole;
+}
+
+/** Throws ErrorReply. */
+export function parseModifiers(args: readonly Uint8Array[]): readonly Modifier[] {
+  if (totalLength(args) + args.length > modifiersBytesMax) {
+    throw new ErrorReply(`ERR ${tooManyRules}`);
+  }
+  return withWholeSelectors(args.map(latin1)).flatMap((typed) =>
+    wordsOf(typed).map((word) => ({ word, typed })),
+  );
+}

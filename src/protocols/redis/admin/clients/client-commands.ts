@@ -1,0 +1,162 @@
+// CLIENT: what connections there are, and how the member treats them.
+
+import { fromUtf8, utf8 } from "../../../../base/index.ts";
+import { optionOf, syntaxError } from "../../commands/arguments/arguments.ts";
+import { ErrorReply, VerbatimReply } from "../../resp/reply.ts";
+import { describeClient } from "./client-list.ts";
+import { parseClientName } from "../../connection/client-name.ts";
+import { type Answer, container, type Subcommand } from "../command.ts";
+import { killClients, listClients, unblockClient } from "./other-clients.ts";
+import { pauseClients, unpauseClients } from "./pause-commands.ts";
+import type { Session } from "../../connection/session.ts";
+import { trackingSubcommands } from "../../tracking/tracking-commands.ts";
+
+function setReplies(session: Session, [mode]: readonly Uint8Array[]): Answer {
+  switch (optionOf(mode)) {
+    case "ON":
+      session.replyMode = "on";
+      return "OK";
+    case "OFF":
+      session.replyMode = "off";
+      return undefined;
+    case "SKIP":
+      session.replyMode = session.replyMode === "off" ? "off" : "skip";
+      return undefined;
+    default:
+      throw new ErrorReply(syntaxError);
+  }
+}
+
+function setInformation(session: Session, [name, value]: readonly Uint8Array[]): Answer {
+  const option = optionOf(name);
+  const isVersion = option === "LIB-VER";
+  if (!isVersion && option !== "LIB-NAME") {
+    throw new ErrorReply(`ERR Unrecognized option '${fromUtf8(name ?? new Uint8Array(0))}'`);
+  }
+  const text = parseClientName(value ?? new Uint8Array(0), option.toLowerCase());
+  if (isVersion) {
+    session.libraryVersion = text;
+  } else {
+    session.libraryName = text;
+  }
+  return "OK";
+}
+
+function isOn(choice: Uint8Array | undefined): boolean {
+  if (!["ON", "OFF"].includes(optionOf(choice))) {
+    throw new ErrorReply(syntaxError);
+  }
+  return optionOf(choice) === "ON";
+}
+
+const subcommands: readonly Subcommand[] = [
+  {
+    name: "id",
+    arity: 2,
+    doc: "Return the ID of the current connection.",
+    execute: ({ id }) => id,
+  },
+  {
+    name: "getname",
+    arity: 2,
+    doc: "Return the name of the current connection.",
+    execute: ({ name }) => (name === "" ? null : utf8(name)),
+  },
+  {
+    name: "setname",
+    arity: 3,
+    usage: "<name>",
+    doc: "Assign a name to the current connection.",
+    execute: (session, [name = new Uint8Array(0)]) => {
+      session.name = parseClientName(name);
+      return "OK";
+    },
+  },
+  {
+    name: "setinfo",
+    arity: 4,
+    usage: "LIB-NAME|LIB-VER <value>",
+    doc: "Say which library the client uses.",
+    execute: setInformation,
+  },
+  {
+    name: "info",
+    arity: 2,
+    doc: "Return information about the current connection.",
+    execute: (session) => new VerbatimReply(`${describeClient(session)}\n`),
+  },
+  {
+    name: "list",
+    isForRoot: true,
+    arity: -2,
+    usage: "[TYPE (NORMAL|MASTER|REPLICA|PUBSUB)] [ID <id> ...]",
+    doc: "Return information about the connections of all members.",
+    execute: listClients,
+  },
+  {
+    name: "kill",
+    isForRoot: true,
+    arity: -3,
+    usage: "<ip:port> | [ID|ADDR|LADDR|TYPE|USER|MAXAGE|SKIPME <value>] ...",
+    doc: "Close connections, on whichever member.",
+    execute: killClients,
+  },
+  {
+    name: "pause",
+    isForRoot: true,
+    arity: -3,
+    usage: "<timeout> [WRITE|ALL]",
+    doc: "Let the clients of all members wait for <timeout> milliseconds.",
+    execute: pauseClients,
+  },
+  {
+    name: "unpause",
+    isForRoot: true,
+    arity: 2,
+    doc: "End such a pause.",
+    execute: unpauseClients,
+  },
+  {
+    name: "reply",
+    arity: 3,
+    usage: "(ON|OFF|SKIP)",
+    doc: "Control the replies sent to the current connection.",
+    execute: setReplies,
+  },
+  {
+    name: "unblock",
+    isForRoot: true,
+    arity: -3,
+    usage: "<clientid> [TIMEOUT|ERROR]",
+    doc: "Unblock a client that waits in a blocking command.",
+    execute: unblockClient,
+  },
+  {
+    name: "no-evict",
+    arity: 3,
+    usage: "(ON|OFF)",
+    doc: "Accepted: connections are closed only if they do not read.",
+    execute: (session, [choice]) => {
+      session.refusesEviction = isOn(choice);
+      return "OK";
+    },
+  },
+  {
+    name: "no-touch",
+    arity: 3,
+    usage: "(ON|OFF)",
+    doc: "Let the reads of this connection leave keys as old as they are.",
+    execute: (session, [choice]) => {
+      session.touches = !isOn(choice);
+      return "OK";
+    },
+  },
+  ...trackingSubcommands,
+];
+
+export const clientCommand = container(
+  "client",
+  "connection",
+  ["noscript", "loading", "stale"],
+  subcommands,
+);

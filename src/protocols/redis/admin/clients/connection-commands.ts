@@ -1,0 +1,191 @@
+// Commands about the connection itself: who the client is and how it speaks.
+
+import { fromUtf8Exactly, QuorateError, utf8 } from "../../../../base/index.ts";
+import {
+  integerOf,
+  notAnInteger,
+  optionOf,
+  parseCount,
+  syntaxError,
+} from "../../commands/arguments/arguments.ts";
+import { wrongPassword } from "../../errors.ts";
+import { ErrorReply, mapReplyOf } from "../../resp/reply.ts";
+import { databasesMax } from "../../../../state/keyspace/index.ts";
+import { passwordHashOf } from "../../acl/acl-modifiers.ts";
+import type { Answer, SessionCommand } from "../command.ts";
+import { endExport } from "../../export/export-command.ts";
+import { parseClientName } from "../../connection/client-name.ts";
+import { defaultUser, type Session } from "../../connection/session.ts";
+import { redisVersion } from "../version.ts";
+
+const noPassword =
+  "ERR AUTH <password> called without any password configured for the default user. " +
+  "Are you sure your configuration is correct?";
+
+/** Rejects with ErrorReply. */
+async function logIn(session: Session, name: string, password: Uint8Array): Promise<void> {
+  const { handle, logins } = session.member.requests;
+  if (!handle.auth.enabled && name === defaultUser) {
+    // As Redis where the default user has no password: any one is right.
+    session.logIn(undefined);
+    return;
+  }
+  try {
+    const { address } = session.link;
+    const isWanted = () => session.member.sessions.has(session.id);
+    const attempt = { name, password: fromUtf8Exactly(password), address, isWanted };
+    session.logIn(await logins.logInToRedis(attempt, passwordHashOf(password)));
+  } catch (error) {
+    const code = error instanceof QuorateError ? error.code : undefined;
+    throw code === "userEmpty" || code === "authNotEnabled" ? new ErrorReply(wrongPassword) : error;
+  }
+}
+
+function authenticate(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
+  const [first = new Uint8Array(0), second] = args;
+  if (args.length > 2) {
+    throw new ErrorReply(syntaxError);
+  }
+  if (second === undefined && !session.member.requests.handle.auth.enabled) {
+    throw new ErrorReply(noPassword);
+  }
+  const name = second === undefined ? defaultUser : fromUtf8Exactly(first);
+  return logIn(session, name, second ?? first).then(() => "OK");
+}
+
+interface Greeting {
+  version: 2 | 3 | undefined;
+  login: readonly [name: string, password: Uint8Array] | undefined;
+  clientName: string | undefined;
+}
+
+function parseGreeting([version, ...options]: readonly Uint8Array[]): Greeting {
+  const greeting: Greeting = { version: undefined, login: undefined, clientName: undefined };
+  if (version !== undefined) {
+    const asked = integerOf(version);
+    if (asked === undefined) {
+      throw new ErrorReply("ERR Protocol version is not an integer or out of range");
+    }
+    if (asked !== 2n && asked !== 3n) {
+      throw new ErrorReply("NOPROTO unsupported protocol version");
+    }
+    greeting.version = asked === 2n ? 2 : 3;
+  }
+  for (let at = 0; at < options.length; at++) {
+    const option = optionOf(options[at]);
+    const [first, second] = options.slice(at + 1, at + 3);
+    if (option === "AUTH" && first !== undefined && second !== undefined) {
+      greeting.login = [fromUtf8Exactly(first), second];
+      at += 2;
+    } else if (option === "SETNAME" && first !== undefined) {
+      greeting.clientName = parseClientName(first);
+      at++;
+    } else {
+      const typed = fromUtf8Exactly(options[at] as Uint8Array);
+      throw new ErrorReply(`ERR Syntax error in HELLO option '${typed}'`);
+    }
+  }
+  return greeting;
+}
+
+async function greet(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
+  const { version, login, clientName } = parseGreeting(args);
+  if (login !== undefined) {
+    await logIn(session, ...login);
+  }
+  if (!session.isLoggedIn) {
+    throw new ErrorReply(
+      "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO " +
+        "<proto> AUTH <user> <pass> option can be used to authenticate the client and select the " +
+        "RESP protocol version at the same time",
+    );
+  }
+  session.name = clientName ?? session.name;
+  session.link.protocolVersion = version ?? session.link.protocolVersion;
+  return mapReplyOf({
+    server: utf8("redis"),
+    version: utf8(redisVersion),
+    proto: session.link.protocolVersion,
+    id: session.id,
+    mode: utf8("standalone"),
+    role: utf8("master"),
+    modules: [],
+  });
+}
+
+function ping(session: Session, args: readonly Uint8Array[]): Answer {
+  const [text] = args;
+  if (args.length > 1) {
+    throw new ErrorReply("ERR wrong number of arguments for 'ping' command");
+  }
+  if (session.isSubscriber && session.link.protocolVersion === 2) {
+    return [utf8("pong"), text ?? new Uint8Array(0)];
+  }
+  return text ?? "PONG";
+}
+
+export const connectionCommands: readonly SessionCommand[] = [
+  {
+    name: "auth",
+    arity: -2,
+    group: "connection",
+    flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+    execute: authenticate,
+  },
+  {
+    name: "hello",
+    arity: -1,
+    group: "connection",
+    flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+    execute: greet,
+  },
+  {
+    name: "ping",
+    arity: -1,
+    group: "connection",
+    flags: ["fast"],
+    execute: ping,
+  },
+  {
+    name: "echo",
+    arity: 2,
+    group: "connection",
+    flags: ["fast"],
+    execute: (_session, [text = new Uint8Array(0)]) => text,
+  },
+  {
+    name: "quit",
+    arity: -1,
+    group: "connection",
+    flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+    execute: (session) => {
+      session.link.end();
+      return "OK";
+    },
+  },
+  {
+    name: "reset",
+    arity: 1,
+    group: "connection",
+    flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+    execute: (session) => {
+      session.reset();
+      endExport(session);
+      return "RESET";
+    },
+  },
+  {
+    name: "select",
+    arity: 2,
+    group: "connection",
+    flags: ["loading", "stale", "fast"],
+    execute: (session, [index = new Uint8Array(0)]) => {
+      const databaseIndex = parseCount(index, notAnInteger);
+      if (databaseIndex < 0 || databaseIndex >= databasesMax) {
+        throw new ErrorReply("ERR DB index is out of range");
+      }
+      session.databaseIndex = databaseIndex;
+      return "OK";
+    },
+  },
+];

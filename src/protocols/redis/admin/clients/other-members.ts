@@ -1,0 +1,39 @@
+// Commands about clients, which every member answers for its own. Behind one address a client does
+// not know on which member another one is, so the member that is asked asks the others.
+
+import { fromUtf8, utf8 } from "../../../../base/index.ts";
+import type { DoorPeers } from "../../../../node/handle.ts";
+import { RedisCommand } from "../../../../wire/index.ts";
+import type { RedisMember } from "../../connection/member.ts";
+
+/** Its arguments were checked by the member that the client is on. */
+export interface Question {
+  readonly name: string;
+  answer(member: RedisMember, args: readonly Uint8Array[]): string | Promise<string>;
+}
+
+/** The answers of the other members, without those that are down, slow or of earlier versions. */
+export async function askOthers(
+  { requests }: RedisMember,
+  { name }: Question,
+  args: readonly Uint8Array[],
+): Promise<string[]> {
+  const { peers } = requests.handle.data;
+  const encoded = RedisCommand.encode({ databaseIndex: 0, name, args });
+  const answers = await Promise.allSettled(peers.connected().map((id) => peers.ask(id, encoded)));
+  return answers.flatMap((each) => (each.status === "fulfilled" ? [fromUtf8(each.value)] : []));
+}
+
+export function answererOf(
+  member: RedisMember,
+  questions: readonly Question[],
+): DoorPeers["answerer"] {
+  return async (encoded) => {
+    const { name, args } = RedisCommand.decode(encoded);
+    const question = questions.find((each) => each.name === name);
+    if (question === undefined) {
+      throw new Error(`a question that is not known: ${JSON.stringify(name)}`);
+    }
+    return utf8(await question.answer(member, args));
+  };
+}

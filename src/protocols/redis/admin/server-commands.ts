@@ -1,0 +1,216 @@
+// Commands about the member: its settings, its clock, and durability, which needs no commands here.
+
+import { fromUtf8, QuorateError, utf8 } from "../../../base/index.ts";
+import { optionOf, syntaxError } from "../commands/arguments/arguments.ts";
+import type { Lookups } from "../executor/data-access.ts";
+import { ErrorReply, MapReply, VerbatimReply } from "../resp/reply.ts";
+import { administer } from "./administration.ts";
+import { type Answer, container, type SessionCommand } from "./command.ts";
+import { information } from "./information.ts";
+import { Statistics } from "../connection/member.ts";
+import type { Session } from "../connection/session.ts";
+import { SettingError } from "./config/setting-kinds.ts";
+import { sharedSettings } from "./config/settings.ts";
+
+async function setSettings(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
+  const { member } = session;
+  if (args.length % 2 !== 0) {
+    throw new ErrorReply(syntaxError);
+  }
+  const given: [string, string][] = [];
+  for (let at = 0; at < args.length; at += 2) {
+    const [name = new Uint8Array(0), value = new Uint8Array(0)] = args.slice(at, at + 2);
+    given.push([fromUtf8(name).toLowerCase(), fromUtf8(value)]);
+  }
+  try {
+    const checked = member.settings.check(given);
+    const shared = sharedSettings(checked);
+    if (shared !== undefined) {
+      const result = await administer(session, ["config", "set"], (caller) =>
+        member.requests.handle.data.changeSettings(caller, shared),
+      );
+      if (result.kind === "error") {
+        throw new QuorateError(result.code);
+      }
+    }
+    member.settings.remember(checked);
+    member.applySettings();
+  } catch (error) {
+    throw error instanceof SettingError ? new ErrorReply(error.message) : error;
+  }
+  return "OK";
+}
+
+const configCommand = container(
+  "config",
+  "server",
+  ["admin", "noscript", "loading", "stale"],
+  [
+    {
+      name: "get",
+      arity: -3,
+      usage: "<pattern> ...",
+      doc: "Return the settings that match, with their values.",
+      execute: ({ member }, patterns) => new MapReply(member.settings.matching(patterns).map(utf8)),
+    },
+    {
+      name: "set",
+      arity: -4,
+      usage: "<setting> <value> ...",
+      doc: "Change settings: maxmemory and its policy for the cluster, others until this member stops.",
+      execute: setSettings,
+    },
+    {
+      name: "resetstat",
+      arity: 2,
+      doc: "Begin to count anew what INFO reports.",
+      execute: ({ member }) => {
+        member.statistics = new Statistics(member.totals);
+        Object.assign(member.data.lookups, { hits: 0, misses: 0 } satisfies Lookups);
+        return "OK";
+      },
+    },
+    {
+      name: "rewrite",
+      arity: 2,
+      doc: "Refused: the settings of a member are its flags.",
+      execute: () => {
+        throw new ErrorReply("ERR The server is running without a config file");
+      },
+    },
+  ],
+);
+
+function time({ member }: Session): Answer {
+  const nowMs = member.clock.wallMs();
+  const microseconds = Math.floor(performance.now() * 1_000) % 1_000;
+  const second = Math.floor(nowMs / 1_000);
+  return [utf8(String(second)), utf8(String((nowMs % 1_000) * 1_000 + microseconds))];
+}
+
+/** What was acknowledged is on the disks of a majority already. */
+function saved(answer: string): SessionCommand["execute"] {
+  return () => answer;
+}
+
+const ownReplication = "ERR members replicate by themselves: see quoratectl member";
+/** Mostly it is `redis-cli --rdb` that asks. */
+const noReplicas = `${ownReplication}. An RDB file is made by quoratectl export --redis`;
+
+/** What Redis can be told over the wire, and a member cannot. */
+const refusals = [
+  ["shutdown", "ERR a member is stopped by its process: send it SIGTERM"],
+  ["replicaof", ownReplication],
+  ["slaveof", ownReplication],
+  ["failover", "ERR leadership is handed over with quoratectl move-leader"],
+  ["sync", noReplicas],
+  ["psync", noReplicas],
+  ["replconf", noReplicas],
+] as const;
+
+const noMigration = "ERR keys are brought over with quoratectl import --redis";
+
+export const serverCommands: readonly SessionCommand[] = [
+  configCommand,
+  {
+    name: "info",
+    arity: -1,
+    group: "server",
+    flags: ["loading", "stale"],
+    execute: async (session, sections) =>
+      new VerbatimReply(await information(session, sections.map(optionOf))),
+  },
+  {
+    name: "time",
+    arity: 1,
+    group: "server",
+    flags: ["loading", "stale", "fast"],
+    execute: time,
+  },
+  {
+    name: "lastsave",
+    arity: 1,
+    group: "server",
+    flags: ["loading", "stale", "fast"],
+    execute: ({ member }) => Math.floor(member.clock.wallMs() / 1_000),
+  },
+  {
+    name: "save",
+    arity: 1,
+    group: "server",
+    flags: ["admin", "noscript", "no_multi"],
+    execute: saved("OK"),
+  },
+  {
+    name: "bgsave",
+    arity: -1,
+    group: "server",
+    flags: ["admin", "noscript"],
+    execute: (_session, args) => {
+      if (args.length > 1 || args.some((arg) => optionOf(arg) !== "SCHEDULE")) {
+        throw new ErrorReply(syntaxError);
+      }
+      return "Background saving started";
+    },
+  },
+  {
+    name: "bgrewriteaof",
+    arity: 1,
+    group: "server",
+    flags: ["admin", "noscript"],
+    execute: saved("Background append only file rewriting started"),
+  },
+  {
+    name: "lolwut",
+    arity: -1,
+    group: "server",
+    flags: ["fast"],
+    execute: () => new VerbatimReply("Quorate\n"),
+  },
+  {
+    name: "monitor",
+    arity: 1,
+    group: "server",
+    flags: ["admin", "noscript", "loading", "stale"],
+    execute: (session) => {
+      session.member.monitors.add(session);
+      return "OK";
+    },
+  },
+  ...refusals.map(
+    ([name, text]): SessionCommand => ({
+      name,
+      arity: -1,
+      group: "server",
+      flags: ["admin", "noscript", "no_multi"],
+      execute: () => {
+        throw new ErrorReply(text);
+      },
+    }),
+  ),
+  {
+    name: "migrate",
+    arity: -6,
+    group: "server",
+    flags: ["movablekeys"],
+    execute: () => {
+      throw new ErrorReply(noMigration);
+    },
+  },
+  container(
+    "module",
+    "server",
+    ["admin", "noscript"],
+    [
+      { name: "list", arity: 2, doc: "Return the modules: there are none.", execute: () => [] },
+      ...["load", "loadex", "unload"].map((name) => ({
+        name,
+        arity: -3,
+        doc: "Refused.",
+        execute: () => {
+          throw new ErrorReply("ERR there are no modules here");
+        },
+      })),
+    ],
+  ),
+];

@@ -1,0 +1,44 @@
+// SLOWLOG: the last commands that took long.
+
+import { parseCount } from "../commands/arguments/arguments.ts";
+import { ErrorReply } from "../resp/reply.ts";
+import { container } from "./command.ts";
+
+const shownDefault = 10;
+const wrongCount = "ERR count should be greater than or equal to -1";
+
+export const slowlogCommand = container(
+  "slowlog",
+  "server",
+  ["admin", "loading", "stale"],
+  [
+    {
+      name: "get",
+      arity: -2,
+      usage: "[<count>]",
+      doc: "Return the newest entries: id, time, microseconds, arguments, address, client name.",
+      execute: ({ member: { slowLog } }, [given]) => {
+        const count = given === undefined ? shownDefault : parseCount(given, wrongCount);
+        if (count < -1) {
+          throw new ErrorReply(wrongCount);
+        }
+        return slowLog.first(count === -1 ? slowLog.length : count);
+      },
+    },
+    {
+      name: "len",
+      arity: 2,
+      doc: "Return the number of entries.",
+      execute: ({ member }) => member.slowLog.length,
+    },
+    {
+      name: "reset",
+      arity: 2,
+      doc: "Remove all entries.",
+      execute: ({ member }) => {
+        member.slowLog.reset();
+        return "OK";
+      },
+    },
+  ],
+);

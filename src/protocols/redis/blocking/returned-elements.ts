@@ -1,0 +1,193 @@
+// Puts back what was popped for a client that had gone, or had got a timeout: somebody else shall
+// get it. The member does so in its own name, since the client may have lost its rights. What was
+// moved stays where it is: others may have seen it there.
+//
+// Nothing goes back into a key that was discarded since the pop (keyspace/reservations.ts). Almost
+// every pop is received, so it leaves no trace in the data. The member hears of all discards in the
+// order of the log instead, and covers what it has not heard yet by a reservation: it reserves the
+// key, and if it has heard of no discard up to that entry, sends the element with the reservation.
+// Every member then decides alike whether that still holds.
+
+import { system, utf8 } from "../../../base/index.ts";
+import { anyHash, discardOf, hashOf } from "../../../state/keyspace/index.ts";
+import { doubleBytes, latin1 } from "../commands/arguments/arguments.ts";
+import { isLeftEnd } from "../commands/lists/lists.ts";
+import type { Popped } from "../commands/blocking/turns.ts";
+import type { DataAccess, DataCommand, Happened } from "../executor/data-access.ts";
+import { errorReplyOf } from "../errors.ts";
+import { type DoubleReply, ErrorReply, type Reply } from "../resp/reply.ts";
+
+type Scored = readonly [member: Uint8Array, score: DoubleReply];
+/** The name of a command that adds an element, and its arguments behind the key. */
+type Addition = readonly Uint8Array[];
+
+/** Reserved at a time. All members together stay below the bound on reservations. */
+const keysMax = 32;
+
+const text = (value: number | string): Uint8Array => utf8(String(value));
+
+function push(element: Uint8Array, isLeft: boolean): Addition {
+  return [text(isLeft ? "lpush" : "rpush"), element];
+}
+
+/** A member that came back meanwhile keeps its score. */
+function add([member, { value }]: Scored): Addition {
+  return [text("zadd"), text("NX"), doubleBytes(value), member];
+}
+
+/** One for each element, the outermost first: together they may be too large for a request. */
+function additionsOf({ command: { name, args }, reply }: Popped): Addition[] {
+  const [, ...popped] = reply as readonly unknown[];
+  switch (name) {
+    case "blpop":
+    case "brpop":
+      return [push(popped[0] as Uint8Array, name === "blpop")];
+    case "blmpop": {
+      const isLeft = isLeftEnd(args[2 + Number(latin1(args[1] as Uint8Array))]);
+      return (popped[0] as readonly Uint8Array[]).map((element) => push(element, isLeft));
+    }
+    case "bzmpop":
+      return (popped[0] as readonly Scored[]).map(add);
+    default:
+      return [add(popped as unknown as Scored)];
+  }
+}
+
+function isDiscarded({ command, key }: Popped, discarded: Pick<Set<number>, "has">): boolean {
+  return [hashOf(key), anyHash].some((hash) =>
+    discarded.has(discardOf(command.databaseIndex, hash)),
+  );
+}
+
+function keyNameOf({ command, key }: Popped): string {
+  return `${command.databaseIndex} ${latin1(key)}`;
+}
+
+function commandOn({ command, key }: Popped, name: string, ...rest: Addition): DataCommand {
+  return { databaseIndex: command.databaseIndex, name, args: [key, ...rest], isReturn: true };
+}
+
+/** What is to go back of one pop. */
+interface Return {
+  readonly pop: Popped;
+  additions: readonly Addition[];
+}
+
+export class ReturnedElements {
+  readonly #data: DataAccess;
+  /** Pops whose keys were not discarded since, by their replies, until these are settled. */
+  readonly #undecided = new Map<Reply, Popped>();
+  /** Likewise, in the order of the pops. */
+  readonly #returns = new Set<Return>();
+  #isSending = false;
+
+  constructor(data: DataAccess) {
+    this.#data = data;
+  }
+
+  /** Of every entry of the log. With `isLate` its clients have got a timeout. */
+  hear({ popped = [], discarded = [] }: Happened, isLate: boolean): void {
+    if (discarded.length > 0 && this.#undecided.size + this.#returns.size > 0) {
+      this.#forget(new Set(discarded));
+    }
+    let lastPlaces: ReadonlyMap<number, number> | undefined;
+    for (const pop of popped) {
+      if (pop.member !== this.#data.memberStart) {
+        continue;
+      }
+      if (pop.discardCount < discarded.length) {
+        const places = (lastPlaces ??= new Map(discarded.map((discard, at) => [discard, at])));
+        if (isDiscarded(pop, { has: (each) => (places.get(each) ?? -1) >= pop.discardCount })) {
+          continue;
+        }
+      }
+      this.#undecided.set(pop.reply, pop);
+      if (isLate) {
+        this.settle(pop.reply, false);
+      }
+    }
+  }
+
+  /** To be called with each reply to a try. */
+  settle(reply: Reply, isReceived: boolean): void {
+    const pop = this.#undecided.get(reply);
+    this.#undecided.delete(reply);
+    if (pop === undefined || isReceived) {
+      return;
+    }
+    this.#returns.add({ pop, additions: additionsOf(pop) });
+    if (!this.#isSending) {
+      this.#isSending = true;
+      void this.#sendAll();
+    }
+  }
+
+  #forget(discarded: ReadonlySet<number>): void {
+    for (const pop of this.#undecided.values()) {
+      if (isDiscarded(pop, discarded)) {
+        this.#undecided.delete(pop.reply);
+      }
+    }
+    for (const each of this.#returns) {
+      if (isDiscarded(each.pop, discarded)) {
+        this.#returns.delete(each);
+      }
+    }
+  }
+
+  async #sendAll(): Promise<void> {
+    while (this.#returns.size > 0) {
+      const keys = new Map<string, Popped>();
+      for (const { pop } of this.#returns) {
+        if (keys.set(keyNameOf(pop), pop).size === keysMax) {
+          break;
+        }
+      }
+      try {
+        await this.#send(keys);
+      } catch (error) {
+        errorReplyOf(error);
+        // Not repeated: an element may not be there twice.
+        this.#returnsTo(keys).forEach((each) => this.#returns.delete(each));
+      }
+    }
+    this.#isSending = false;
+  }
+
+  #returnsTo(keys: ReadonlyMap<string, unknown>): Return[] {
+    return [...this.#returns].filter(({ pop }) => keys.has(keyNameOf(pop)));
+  }
+
+  /** `keys` has a pop of each key, by `keyNameOf`. */
+  async #send(keys: ReadonlyMap<string, Popped>): Promise<void> {
+    const pops = [...keys.values()];
+    const reserving = pops.map((pop) => commandOn(pop, "popreserve"));
+    const ids = new Map<string, Uint8Array>();
+    for (const [at, id] of (await this.#data.run(system, reserving)).entries()) {
+      if (id instanceof ErrorReply) {
+        throw id;
+      }
+      ids.set(keyNameOf(pops[at] as Popped), text(id as number));
+    }
+    const idOf = (pop: Popped): Uint8Array => ids.get(keyNameOf(pop)) as Uint8Array;
+    const returns = this.#returnsTo(keys);
+    const puttingBack = returns.flatMap(({ pop, additions }) =>
+      additions.map((each) =>
+        commandOn(pop, "popreturn", idOf(pop), text(pop.deadlineMs), ...each),
+      ),
+    );
+    // The last one first, which restores the order of a list.
+    const replies = await this.#data.run(system, [
+      ...puttingBack.toReversed(),
+      ...pops.map((pop) => commandOn(pop, "poprelease", idOf(pop))),
+    ]);
+    let at = puttingBack.length;
+    for (const each of returns) {
+      // A reservation may have ended for a discard before this pop, or for newer reservations.
+      each.additions = each.additions.filter(() => replies[--at] === null);
+      if (each.additions.length === 0) {
+        this.#returns.delete(each);
+      }
+    }
+  }
+}

@@ -1,0 +1,70 @@
+// CLIENT PAUSE in the replicated state, so that it holds on all members (connection/pause.ts).
+//
+// Each pause and each end of one has the next number. An entry of the log names the last one that
+// its member has heeded, and its commands are executed only if that is still the last.
+
+import { release03Level, utf8 } from "../../../base/index.ts";
+import { type KeySpace, transientDatabase } from "../../../state/keyspace/index.ts";
+import type { RedisTransaction } from "../../../wire/index.ts";
+import { latin1, optionOf, parseCount } from "./arguments/arguments.ts";
+import type { Command, CommandContext } from "./command.ts";
+import { dropDraftCommand } from "./collections/drafts.ts";
+import { storeScriptCommand } from "./scripts/scripts.ts";
+
+/** `stopsReads` is 0 or 1. */
+export type PauseState = readonly [number: number, leftMs: number, stopsReads: number];
+
+/** A restored backup has none, like all of its database. */
+const pauseKey = utf8("pause");
+
+export function pauseStateOf(keySpace: KeySpace, nowMs: number): PauseState {
+  const stored = keySpace.database(transientDatabase).string(pauseKey);
+  if (stored === undefined) {
+    return [0, 0, 0];
+  }
+  const [number, endMs, stopsReads] = latin1(stored).split(" ").map(Number) as [
+    number,
+    number,
+    number,
+  ];
+  return endMs > nowMs ? [number, Math.ceil(endMs - nowMs), stopsReads] : [number, 0, 0];
+}
+
+/** WRITE or ALL and milliseconds begin one, and OFF ends it. Answers the state in any case. */
+function clientPause(
+  { keySpace, nowMs }: CommandContext,
+  [mode, duration]: readonly Uint8Array[],
+): PauseState {
+  if (mode !== undefined) {
+    const [number, leftMs, stopsReads] = pauseStateOf(keySpace, nowMs);
+    // A pause under way is never shortened, nor does it let through what it has stopped.
+    const endMs = duration && Math.ceil(nowMs) + Math.max(leftMs, parseCount(duration));
+    const words = [number + 1, endMs ?? 0, optionOf(mode) === "ALL" ? 1 : stopsReads];
+    keySpace.database(transientDatabase).setString(pauseKey, utf8(words.join(" ")));
+  }
+  return pauseStateOf(keySpace, nowMs);
+}
+
+/** Only members send it. */
+export const clientPauseCommand: Command = {
+  name: "clientpause",
+  arity: -1,
+  group: "generic",
+  flags: ["write"],
+  keys: [0, 0, 0],
+  featureLevel: release03Level,
+  writes: (args) => args.length > 0,
+  execute: clientPause,
+};
+
+/** What members do for themselves. */
+const neverPaused: ReadonlySet<string> = new Set(
+  [clientPauseCommand, dropDraftCommand, storeScriptCommand].map(({ name }) => name),
+);
+
+export function isPausable({
+  commands,
+  messages,
+}: Pick<RedisTransaction, "commands" | "messages">): boolean {
+  return messages.length > 0 || commands.some(({ name }) => !neverPaused.has(name));
+}

@@ -1,0 +1,133 @@
+// A result that is too large for one entry of the log is written in parts to a draft, which no
+// client can see, and then takes the place of its target at once (executor/large-results.ts). Only
+// members send these commands, from `draftsLevel` on.
+//
+// The first two begin with the same arguments: the target, its database, the version that it had
+// when the result was read, and the name of the draft.
+
+import { concatBytes, emptyBytes, utf8 } from "../../../../base/index.ts";
+import { dataTypes, transientDatabase } from "../../../../state/keyspace/index.ts";
+import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import { latin1, parseCount, syntaxError } from "../arguments/arguments.ts";
+import type { Command, CommandContext, EventClass, StoredResult } from "../command.ts";
+import { databaseIndexOf, rangeIn } from "../keys/keys.ts";
+
+type Args = readonly Uint8Array[];
+
+export const targetChanged: ErrorReply = new ErrorReply(
+  "TRYAGAIN the destination was changed while its large new value was made, so that was not stored",
+);
+export const draftExpired: ErrorReply = new ErrorReply(
+  "TRYAGAIN storing a large value was interrupted for too long, and nothing was changed",
+);
+
+/** Without a further part, as when its member has failed. */
+export const draftLifeMs = 60_000;
+
+const draftPrefix = utf8("draft ");
+
+/** Changes with the target, and when its database or the selected one is emptied or swapped. */
+export function versionOf(
+  context: CommandContext,
+  { target, targetIndex }: Pick<StoredResult, "target" | "targetIndex">,
+): string {
+  const database = context.keySpace.database(targetIndex);
+  // Commands before this one in its entry may have changed the target.
+  database.flush();
+  return `${context.database.space}.${database.space}.${database.revisionOf(target)}`;
+}
+
+export function draftKey(name: Uint8Array): Uint8Array {
+  return concatBytes([draftPrefix, name]);
+}
+
+/** Throws `targetChanged`. */
+function open(context: CommandContext, args: Args) {
+  const [target, index, version, name] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
+  const targetIndex = databaseIndexOf(index);
+  if (versionOf(context, { target, targetIndex }) !== latin1(version)) {
+    throw targetChanged;
+  }
+  const database = context.keySpace.database(targetIndex);
+  const drafts = context.keySpace.database(transientDatabase);
+  return { target, targetIndex, database, drafts, key: draftKey(name) };
+}
+
+/** Further arguments: the number of the part from 0, the type, and the key and value of rows. */
+function add(context: CommandContext, args: Args): Reply {
+  const { drafts, key } = open(context, args);
+  const [part, typeName] = args.slice(4, 6) as [Uint8Array, Uint8Array];
+  const type = dataTypes.find((name) => name === latin1(typeName));
+  if (type === undefined || type === "string") {
+    throw new ErrorReply(syntaxError);
+  }
+  if (parseCount(part) > 0 && !drafts.has(key)) {
+    throw draftExpired;
+  }
+  const collection = drafts.collection(key, type);
+  for (let at = 6; at + 1 < args.length; at += 2) {
+    collection.set(args[at] as Uint8Array, args[at + 1] as Uint8Array);
+  }
+  drafts.setDeadline(key, context.nowMs + draftLifeMs);
+  return "OK";
+}
+
+/**
+ * Further arguments: the number of parts, the class and name of the event, and what a `Copied` has.
+ * Without parts the target is deleted.
+ */
+function store(context: CommandContext, args: Args): Reply {
+  const { target, targetIndex, database, drafts, key } = open(context, args);
+  const [eventClass, event] = args.slice(5, 7).map(latin1) as [EventClass, string];
+  const numberAt = (at: number): number => parseCount(args[at] as Uint8Array);
+  const [deadlineMs, dueMs, counter] = [numberAt(7), numberAt(8), numberAt(9)];
+  if (numberAt(4) === 0) {
+    if (database.delete(target)) {
+      context.notify("g", "del", target, targetIndex);
+    }
+    return "OK";
+  }
+  const type = drafts.typeOf(key);
+  if (type === undefined || type === "string") {
+    throw draftExpired;
+  }
+  const collection = drafts.collection(key, type);
+  collection.dueMs = dueMs;
+  collection.counter = counter;
+  drafts.move(key, database, target);
+  database.setDeadline(target, deadlineMs);
+  context.notify(eventClass, event, target, targetIndex);
+  return "OK";
+}
+
+const onTarget = {
+  group: "generic",
+  keys: [1, 1, 1],
+  rangesOf: (_: number, [target = emptyBytes, index]: Args) => rangeIn(index, target),
+} as const;
+
+export const addToDraftCommand: Command = {
+  name: "draftadd",
+  arity: -9,
+  flags: ["write", "denyoom"],
+  ...onTarget,
+  execute: add,
+};
+
+export const storeDraftCommand: Command = {
+  name: "draftstore",
+  arity: 11,
+  flags: ["write"],
+  ...onTarget,
+  execute: store,
+};
+
+export const dropDraftCommand: Command = {
+  name: "draftdrop",
+  arity: 2,
+  group: "generic",
+  flags: ["write"],
+  keys: [0, 0, 0],
+  execute: ({ keySpace }, [name]) =>
+    keySpace.database(transientDatabase).delete(draftKey(name as Uint8Array)) ? 1 : 0,
+};

@@ -1,0 +1,64 @@
+// What SCAN, HSCAN, SSCAN and ZSCAN have in common: the cursor and the options.
+
+import type { Work } from "../../../../state/keyspace/index.ts";
+import { Glob } from "../../glob.ts";
+import { ErrorReply } from "../../resp/reply.ts";
+import { latin1, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+
+/** What one call looks at, whatever COUNT says: clients go on with the next cursor. */
+const scannedMax = 10_000;
+const cursorMax = 2n ** 64n - 1n;
+
+export interface ScanOptions {
+  /** About how many elements to look at. */
+  readonly limit: number;
+  readonly pattern: Glob | undefined;
+  readonly matches: (name: Uint8Array) => boolean;
+  /** In lower case; undefined for keys of all types. */
+  readonly type: string | undefined;
+}
+
+export function parseCursor(arg: Uint8Array): bigint {
+  const text = arg.length > 20 ? "" : latin1(arg);
+  const cursor = /^\d+$/.test(text) ? BigInt(text) : cursorMax + 1n;
+  if (cursor > cursorMax) {
+    throw new ErrorReply("ERR invalid cursor");
+  }
+  return cursor;
+}
+
+/** `args` are what follows the cursor. Only SCAN knows TYPE. */
+export function parseScanOptions(
+  args: readonly Uint8Array[],
+  work: Work,
+  hasType = false,
+): ScanOptions {
+  let limit = 10;
+  let pattern: Glob | undefined;
+  let type: string | undefined;
+  for (let at = 0; at < args.length; at += 2) {
+    const option = optionOf(args[at]);
+    const value = args[at + 1];
+    if (value === undefined) {
+      throw new ErrorReply(syntaxError);
+    }
+    if (option === "COUNT") {
+      limit = parseCount(value);
+      if (limit < 1) {
+        throw new ErrorReply(syntaxError);
+      }
+    } else if (option === "MATCH") {
+      pattern = new Glob(value, work);
+    } else if (option === "TYPE" && hasType) {
+      type = optionOf(value).toLowerCase();
+    } else {
+      throw new ErrorReply(syntaxError);
+    }
+  }
+  return {
+    limit: Math.min(limit, scannedMax),
+    pattern,
+    matches: (name) => pattern?.matches(name) ?? true,
+    type,
+  };
+}

@@ -1,0 +1,403 @@
+// Executes commands on the keys of one transaction or read, one after the other.
+
+import { NameMap } from "../name-map.ts";
+import {
+  boundedWorkLevel,
+  countedLoadsLevel,
+  equalBytes,
+  newestFeatureLevel,
+} from "../../../base/index.ts";
+import {
+  Abort,
+  databasesMax,
+  type KeySpace,
+  TooMuchWork,
+  type Work,
+  WrongTypeError,
+} from "../../../state/keyspace/index.ts";
+import type { RedisMessage, RedisTransaction } from "../../../wire/index.ts";
+import { ErrorReply, type Reply } from "../resp/reply.ts";
+import { CalledCommands } from "./scripts/called-commands.ts";
+import type { Command, CommandContext, EventClass, Notify } from "./command.ts";
+import { commandAt, loggedCommandAt } from "./index.ts";
+import { KeyUses, type UseKind } from "./key-uses.ts";
+import { abortAt, readStepsMax, readTransactionStepsMax, stepsMax, tooLarge } from "./limits.ts";
+import type { Deferring, LongRead } from "./long-reads.ts";
+import { type Answered, MemberQueries, type Query } from "./scripts/member-queries.ts";
+import { channelKey, likelyChannels } from "./publishing.ts";
+import type { KeyRights } from "./rights.ts";
+import { editionAt, type ScriptEngine } from "./scripts/script-engine.ts";
+import { ScriptLoads } from "./scripts/script-loads.ts";
+import type { ScriptSurroundings } from "./scripts/script-runner.ts";
+import { calledNameOf } from "./subcommands.ts";
+import { seededRandom } from "./collections/seeded-random.ts";
+
+export const wrongType: ErrorReply = new ErrorReply(
+  "WRONGTYPE Operation against a key holding the wrong kind of value",
+);
+
+/** Steps after which others have their turn before the next command of a pipeline. */
+const togetherStepsMax = 200_000;
+/** And after which other entries of the log come before it: some twenty milliseconds. */
+const entryStepsMax = 2_000_000;
+
+export interface KeyEvent {
+  readonly eventClass: EventClass;
+  readonly event: string;
+  readonly key: Uint8Array;
+  readonly databaseIndex: number;
+}
+
+export interface PlacedMessage extends RedisMessage {
+  /** How many events came before it; all of them unless told. */
+  readonly eventCount?: number;
+}
+
+/** What the member says that has sent the commands. */
+export type Sender = Pick<
+  RedisTransaction,
+  | "isFull"
+  | "streamNodeEntries"
+  | "streamNodeBytes"
+  | "lacksFollowers"
+  | "receivers"
+  | "countedWords"
+  | keyof Answered
+>;
+export const usualSender: Sender = {
+  isFull: false,
+  streamNodeEntries: 0,
+  streamNodeBytes: 0,
+  lacksFollowers: false,
+  receivers: [],
+  countedWords: 0,
+  answers: [],
+  mayQuery: false,
+};
+
+/** As in `OperationContext`. */
+interface Limits {
+  /** The newest one unless given. */
+  readonly featureLevel?: number;
+  /** The same unless given. */
+  readonly clusterLevel?: number;
+  readonly rights?: KeyRights | undefined;
+  readonly acl?: ScriptSurroundings["acl"];
+  /** Given by a read that goes on with what its commands defer. */
+  readonly elementsAtOnceMax?: number | undefined;
+}
+
+export interface DeferredRead {
+  readonly read: LongRead;
+  /** How many commands were run before its own. */
+  readonly at: number;
+  readonly databaseIndex: number;
+  /** As in `KeyUses`. */
+  readonly touches: boolean;
+}
+
+export class Execution implements ScriptSurroundings, Deferring {
+  readonly events: KeyEvent[] = [];
+  readonly messages: PlacedMessage[] = [];
+  readonly keySpace: KeySpace;
+  readonly nowMs: number;
+  readonly engine: ScriptEngine;
+  readonly rights: KeyRights | undefined;
+  readonly acl: ScriptSurroundings["acl"];
+  /** Is told of keys by the key space, and here of the commands that use them. */
+  readonly uses: KeyUses;
+  readonly elementsAtOnceMax: number;
+  deferred: DeferredRead[] | undefined;
+  #commandCount = 0;
+  readonly #sender: Sender;
+  /** Of the last command; the next one mostly finds the same. */
+  #context: CommandContext | undefined;
+  #called: CalledCommands | undefined;
+  #loads: ScriptLoads | undefined;
+  #receivers: ReadonlyMap<string, number> | undefined;
+  #unknownScripts: Map<string, Uint8Array> | undefined;
+  #queries: MemberQueries | undefined;
+  /** Of the command that is run. */
+  #args: readonly Uint8Array[] | undefined;
+  /** Lua's, which it counts by itself. */
+  #scriptSteps = 0;
+  readonly #isWorkBounded: boolean;
+  readonly #clusterLevel: number;
+  readonly random: () => number;
+
+  /**
+   * `nowMs` is the clock of the state, or later in a read. Below `boundedWorkLevel` only the steps
+   * of scripts count.
+   */
+  constructor(
+    keySpace: KeySpace,
+    nowMs: number,
+    seed: number,
+    engine: ScriptEngine,
+    sender: Sender = usualSender,
+    {
+      featureLevel = newestFeatureLevel,
+      clusterLevel,
+      rights,
+      acl,
+      elementsAtOnceMax,
+    }: Limits = {},
+    uses: KeyUses = new KeyUses(),
+  ) {
+    this.uses = uses;
+    this.rights = rights;
+    this.acl = acl;
+    this.elementsAtOnceMax = elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
+    this.#clusterLevel = clusterLevel ?? featureLevel;
+    this.#isWorkBounded = featureLevel >= boundedWorkLevel;
+    this.keySpace = keySpace;
+    keySpace.work.featureLevel = featureLevel;
+    if (!keySpace.isReadOnly) {
+      // A function literal here would keep this execution alive until a full collection
+      // (docs/decisions/redis-rate.md).
+      keySpace.onExpired = this.#noteExpired.bind(this);
+    }
+    this.nowMs = nowMs;
+    this.engine = engine.inEdition(editionAt(featureLevel));
+    this.#sender = sender;
+    this.random = seededRandom(seed);
+  }
+
+  commandOf(name: string): Command | undefined {
+    return commandAt(this.keySpace.work.featureLevel, name);
+  }
+
+  #noteExpired(databaseIndex: number, key: Uint8Array): void {
+    if (databaseIndex < databasesMax) {
+      this.events.push({ eventClass: "x", event: "expired", key, databaseIndex });
+    }
+  }
+
+  get isFull(): boolean {
+    return this.#sender.isFull;
+  }
+
+  get lacksFollowers(): boolean {
+    return this.#sender.lacksFollowers;
+  }
+
+  get called(): CalledCommands {
+    this.#called ??= new CalledCommands();
+    return this.#called;
+  }
+
+  /** Undefined while scripts have called nothing. */
+  get calledByScripts(): CalledCommands | undefined {
+    return this.#called;
+  }
+
+  get unknownScripts(): Map<string, Uint8Array> {
+    this.#unknownScripts ??= new Map();
+    return this.#unknownScripts;
+  }
+
+  get loads(): ScriptLoads | undefined {
+    if (this.work.featureLevel >= countedLoadsLevel) {
+      this.#loads ??= new ScriptLoads();
+    }
+    return this.#loads;
+  }
+
+  publish(message: RedisMessage): void {
+    this.messages.push({ eventCount: this.events.length, ...message });
+  }
+
+  get queries(): MemberQueries {
+    this.#queries ??= new MemberQueries(this.#sender);
+    return this.#queries;
+  }
+
+  /** For a read, which has no sender. */
+  set queries(queries: MemberQueries) {
+    this.#queries = queries;
+  }
+
+  /** A pipeline of reads ends here, so that its scripts need not share their attempts. */
+  get hasQueried(): boolean {
+    return this.#queries?.isUsed === true;
+  }
+
+  /** As `MemberQueries.open`. */
+  get openQueries(): readonly Query[] | undefined {
+    return this.#queries?.open;
+  }
+
+  receiversOf(message: RedisMessage): number | undefined {
+    const { receivers, countedWords } = this.#sender;
+    this.#receivers ??= receivers.reduce(
+      (all, each) => all.set(channelKey(each), each.count),
+      new NameMap<number>(),
+    );
+    const count = receivers.length === 0 ? undefined : this.#receivers.get(channelKey(message));
+    const isChannel = (word: Uint8Array): boolean => equalBytes(word, message.channel);
+    return (
+      count ?? (likelyChannels(this.#args ?? [], countedWords).some(isChannel) ? 0 : undefined)
+    );
+  }
+
+  defer(read: LongRead): Reply {
+    const { databaseIndex } = this.#context as CommandContext;
+    const { touches } = this.uses;
+    this.deferred ??= [];
+    this.deferred.push({ read, at: this.#commandCount - 1, databaseIndex, touches });
+    return null;
+  }
+
+  took(steps: number): void {
+    this.#scriptSteps += steps;
+  }
+
+  get work(): Work {
+    return this.keySpace.work;
+  }
+
+  #steps(): number {
+    const workSteps = this.#isWorkBounded ? this.work.steps : 0;
+    return Math.max(this.#scriptSteps, workSteps, this.#loads?.steps ?? 0);
+  }
+
+  /** Whether commands have taken so long that others should have their turn. */
+  get isLong(): boolean {
+    return this.#steps() >= togetherStepsMax;
+  }
+
+  /** Whether that should be other entries of the log. */
+  get isVeryLong(): boolean {
+    return this.#steps() >= entryStepsMax;
+  }
+
+  /** Whether they have left time for further ones. */
+  get hasTime(): boolean {
+    return this.#steps() < (this.keySpace.isReadOnly ? readTransactionStepsMax : stepsMax);
+  }
+
+  /**
+   * What the command answers, errors included. `name` is known, and the arity fits. In a
+   * transaction it throws TooMuchWork or Abort, since what it has written must be taken back.
+   */
+  run(databaseIndex: number, name: string, args: readonly Uint8Array[]): Reply {
+    const command = loggedCommandAt(this.work.featureLevel, name);
+    if (command === undefined) {
+      this.#commandCount++;
+      return new ErrorReply(`ERR unknown command '${name}'`);
+    }
+    return this.runCommand(databaseIndex, command, args);
+  }
+
+  runCommand(databaseIndex: number, command: Command, args: readonly Uint8Array[]): Reply {
+    this.#commandCount++;
+    this.#args = args;
+    const { isReadOnly, work } = this.keySpace;
+    if (this.#isWorkBounded) {
+      work.allow(isReadOnly && command.group !== "scripting" ? readStepsMax : stepsMax);
+    }
+    try {
+      const reply = this.#run(databaseIndex, command, args, false);
+      this.#called?.endScript(reply);
+      return reply;
+    } catch (error) {
+      if (isReadOnly && error instanceof TooMuchWork) {
+        return tooLarge;
+      }
+      if (isReadOnly && error instanceof Abort) {
+        return error.reason as ErrorReply;
+      }
+      throw error;
+    } finally {
+      work.allow(Number.POSITIVE_INFINITY);
+    }
+  }
+
+  /** A step of a long read. */
+  read<T>(
+    databaseIndex: number,
+    kind: UseKind,
+    read: (context: CommandContext) => T,
+  ): T | ErrorReply {
+    this.uses.kind = kind;
+    this.work.allow(readStepsMax);
+    try {
+      return read(this.#contextOf(databaseIndex, false));
+    } catch (error) {
+      if (error instanceof TooMuchWork) {
+        return tooLarge;
+      }
+      throw error;
+    }
+  }
+
+  runInScript(databaseIndex: number, command: Command, args: readonly Uint8Array[]): Reply {
+    return this.#run(databaseIndex, command, args, true);
+  }
+
+  #run(
+    databaseIndex: number,
+    command: Command,
+    args: readonly Uint8Array[],
+    isInScript: boolean,
+  ): Reply {
+    this.uses.begin(command, args);
+    try {
+      const context = this.#contextOf(databaseIndex, isInScript);
+      context.database.beginUse();
+      return command.execute(context, args);
+    } catch (error) {
+      const reply = error instanceof WrongTypeError ? wrongType : error;
+      if (!(reply instanceof ErrorReply)) {
+        throw error;
+      }
+      abortAt(reply, this.work.featureLevel);
+      if (isInScript) {
+        this.called.fail(calledNameOf(command, args), reply);
+      }
+      return reply;
+    } finally {
+      this.uses.kind = "none";
+    }
+  }
+
+  #contextOf(databaseIndex: number, isInScript: boolean): CommandContext {
+    const last = this.#context;
+    if (
+      last === undefined ||
+      last.databaseIndex !== databaseIndex ||
+      last.isInScript !== isInScript ||
+      last.database !== this.keySpace.database(databaseIndex)
+    ) {
+      this.#context = this.#makeContext(databaseIndex, isInScript);
+    }
+    return this.#context as CommandContext;
+  }
+
+  #makeContext(databaseIndex: number, isInScript: boolean): CommandContext {
+    const notify: Notify = (eventClass, event, key, index = databaseIndex) => {
+      if (eventClass !== "-" && this.keySpace.database(index).hasAppeared(key)) {
+        // As in Redis, "new" comes before "rename_from" or "move_from", which is the last event.
+        const at = this.events.length - (event === "rename_to" || event === "move_to" ? 1 : 0);
+        this.events.splice(at, 0, { eventClass: "n", event: "new", key, databaseIndex: index });
+      }
+      this.events.push({ eventClass, event, key, databaseIndex: index });
+    };
+    return {
+      keySpace: this.keySpace,
+      work: this.work,
+      database: this.keySpace.database(databaseIndex),
+      databaseIndex,
+      nowMs: this.nowMs,
+      random: this.random,
+      streamNodeEntries: this.#sender.streamNodeEntries,
+      streamNodeBytes: this.#sender.streamNodeBytes,
+      featureLevel: this.work.featureLevel,
+      clusterLevel: this.#clusterLevel,
+      notify,
+      isInScript,
+      deferring: isInScript || !Number.isFinite(this.elementsAtOnceMax) ? undefined : this,
+      scripts: this,
+    };
+  }
+}

@@ -1,0 +1,94 @@
+// Positions on the earth, kept as scores of a sorted set: see hash.ts.
+
+import { utf8 } from "../../../../base/index.ts";
+import type { ScoredMember } from "../../../../state/keyspace/index.ts";
+import { DoubleReply, ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
+import { optionOf, syntaxError } from "../arguments/arguments.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { distanceOf } from "./distance.ts";
+import { geohashText, type Position, positionOf, scoreOf } from "./hash.ts";
+import { parsePosition, parseUnit } from "./options.ts";
+import { geoSearchCommands } from "./search-commands.ts";
+import { inSlices } from "../long-reads.ts";
+import { type AddOptions, addMembers } from "../sorted-sets/sorted-sets.ts";
+import { scoredMembers } from "../sorted-sets/access.ts";
+
+type Args = readonly Uint8Array[];
+
+function geoadd(context: CommandContext, args: Args): Reply {
+  const options = new Set<"NX" | "XX" | "CH">();
+  let at = 1;
+  for (; at < args.length; at++) {
+    const option = optionOf(args[at]);
+    if (option !== "NX" && option !== "XX" && option !== "CH") {
+      break;
+    }
+    options.add(option);
+  }
+  const count = (args.length - at) / 3;
+  if (count === 0 || !Number.isInteger(count) || (options.has("NX") && options.has("XX"))) {
+    throw new ErrorReply(syntaxError);
+  }
+  const additions: ScoredMember[] = [];
+  for (; at < args.length; at += 3) {
+    const position = parsePosition(args[at] as Uint8Array, args[at + 1] as Uint8Array);
+    additions.push({ member: args[at + 2] as Uint8Array, score: scoreOf(position) });
+  }
+  return addMembers(context, args[0] as Uint8Array, additions, options satisfies AddOptions);
+}
+
+function positionsOf(context: CommandContext, [key, ...names]: Args): (Position | undefined)[] {
+  const members = scoredMembers(context.database, key as Uint8Array);
+  return names.map((name) => {
+    const score = members.scoreOf(name);
+    return score === undefined ? undefined : positionOf(score);
+  });
+}
+
+function geodist(context: CommandContext, args: Args): Reply {
+  if (args.length > 4) {
+    throw new ErrorReply(syntaxError);
+  }
+  const meters = args[3] === undefined ? 1 : parseUnit(args[3]);
+  const [from, to] = positionsOf(context, args.slice(0, 3));
+  return from === undefined || to === undefined
+    ? null
+    : utf8((distanceOf(from, to) / meters).toFixed(4));
+}
+
+const read = { group: "geo", flags: ["readonly"], keys: [1, 1, 1] } as const;
+
+export const geoCommands: readonly Command[] = [
+  ...geoSearchCommands,
+  {
+    name: "geoadd",
+    arity: -5,
+    group: "geo",
+    flags: ["write", "denyoom"],
+    keys: [1, 1, 1],
+    execute: geoadd,
+  },
+  { name: "geodist", arity: -4, ...read, execute: geodist },
+  {
+    name: "geopos",
+    arity: -2,
+    ...read,
+    execute: inSlices("geopos", 1, (context, args) =>
+      positionsOf(context, args).map((position) =>
+        position === undefined
+          ? nullArray
+          : [new DoubleReply(position.longitude), new DoubleReply(position.latitude)],
+      ),
+    ),
+  },
+  {
+    name: "geohash",
+    arity: -2,
+    ...read,
+    execute: inSlices("geohash", 1, (context, args) =>
+      positionsOf(context, args).map((position) =>
+        position === undefined ? null : utf8(geohashText(position)),
+      ),
+    ),
+  },
+];

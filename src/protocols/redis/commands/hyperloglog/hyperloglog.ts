@@ -1,0 +1,101 @@
+// PFADD, PFCOUNT, PFMERGE: counting different elements in 12 kB, with an error of about 0.8 %.
+
+import { linearCommandsLevel, totalLength } from "../../../../base/index.ts";
+import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { rememberedEstimate } from "./estimates.ts";
+import { HyperLogLog, isHyperLogLog, registersMax } from "./registers.ts";
+
+type Args = readonly Uint8Array[];
+
+/** To look at all registers of one. */
+const stepsPerPass = registersMax / 2;
+
+function read({ database }: CommandContext, key: Uint8Array): HyperLogLog | undefined {
+  return parse(database.string(key));
+}
+
+function parse(bytes: Uint8Array | undefined): HyperLogLog | undefined {
+  if (bytes === undefined) {
+    return undefined;
+  }
+  if (!isHyperLogLog(bytes)) {
+    throw new ErrorReply("WRONGTYPE Key is not a valid HyperLogLog string value.");
+  }
+  const counter = HyperLogLog.read(bytes);
+  if (counter === undefined) {
+    throw new ErrorReply("INVALIDOBJ Corrupted HLL object detected");
+  }
+  return counter;
+}
+
+function pfadd({ database, featureLevel, notify, work }: CommandContext, args: Args): Reply {
+  const [key, ...elements] = args as [Uint8Array, ...Uint8Array[]];
+  const isLinear = featureLevel >= linearCommandsLevel;
+  const bytes = isLinear ? database.stringToProbe(key) : database.string(key);
+  const old = parse(bytes);
+  // Of a dense one only the registers of the elements are looked at.
+  const isProbed = isLinear && old?.isDense === true;
+  work.read(0, isLinear && !isProbed ? (bytes?.length ?? 0) : 0);
+  work.spend(totalLength(elements));
+  const start = old ?? new HyperLogLog();
+  const counter = start.with(elements) ?? start;
+  if (counter === old) {
+    return 0;
+  }
+  if (isProbed) {
+    database.amendString(key, counter.bytes);
+  } else {
+    database.setString(key, counter.bytes, old === undefined ? 0 : undefined);
+  }
+  notify("$", "pfadd", key);
+  return 1;
+}
+
+function unionOf(context: CommandContext, keys: Args): HyperLogLog {
+  context.work.spend((keys.length + 2) * stepsPerPass);
+  return HyperLogLog.unionOf(keys.map((key) => read(context, key) ?? new HyperLogLog()));
+}
+
+function estimateOf(bytes: Uint8Array | undefined): number {
+  return parse(bytes)?.estimate ?? 0;
+}
+
+function pfcount(context: CommandContext, args: Args): Reply {
+  if (args.length > 1) {
+    return unionOf(context, args).estimate;
+  }
+  const { database } = context;
+  const bytes = database.string(args[0] as Uint8Array);
+  return bytes && database.isReadOnly ? rememberedEstimate(bytes, estimateOf) : estimateOf(bytes);
+}
+
+function pfmerge(context: CommandContext, args: Args): Reply {
+  const [target] = args as [Uint8Array];
+  const { bytes } = unionOf(context, args);
+  context.database.setString(target, bytes, context.database.has(target) ? undefined : 0);
+  context.notify("$", "pfadd", target);
+  return "OK";
+}
+
+const group = "hyperloglog";
+
+export const hyperLogLogCommands: readonly Command[] = [
+  {
+    name: "pfadd",
+    arity: -2,
+    group,
+    flags: ["write", "denyoom", "fast"],
+    keys: [1, 1, 1],
+    execute: pfadd,
+  },
+  { name: "pfcount", arity: -2, group, flags: ["readonly"], keys: [1, -1, 1], execute: pfcount },
+  {
+    name: "pfmerge",
+    arity: -2,
+    group,
+    flags: ["write", "denyoom"],
+    keys: [1, -1, 1],
+    execute: pfmerge,
+  },
+];

@@ -1,0 +1,276 @@
+// Commands that treat keys of all types alike: delete, rename, copy, and whole databases.
+
+import { emptyBytes, equalBytes } from "../../../../base/index.ts";
+import type { KeyRange } from "../../../../state/mvcc/contract.ts";
+import { databasesMax } from "../../../../state/keyspace/index.ts";
+import { BulkStrings } from "../../resp/bulk-strings.ts";
+import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import { integerOf, noSuchKey, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import type { Command, CommandContext, StoredResult } from "../command.ts";
+import { filledBy, inSlices } from "../long-reads.ts";
+import { rangeOfKey } from "../rights.ts";
+import { expiryCommands } from "./expiry.ts";
+import { objectCommand } from "./object.ts";
+import { listingCommands } from "./listing.ts";
+
+type Args = readonly Uint8Array[];
+
+const sameObjects = "ERR source and destination objects are the same";
+const noSuchDatabase = "ERR DB index is out of range";
+
+function del({ database, notify }: CommandContext, args: Args): Reply {
+  let deleted = 0;
+  for (const key of args) {
+    if (database.delete(key)) {
+      notify("g", "del", key);
+      deleted++;
+    }
+  }
+  return deleted;
+}
+
+function exists({ database }: CommandContext, args: Args): Reply {
+  return args.reduce((count, key) => count + (database.typeAlone(key) === undefined ? 0 : 1), 0);
+}
+
+/** Returns whether the key now has its new name. */
+function renameTo(context: CommandContext, args: Args, mayReplace: boolean): boolean {
+  const [from, to] = args as [Uint8Array, Uint8Array];
+  const { database, notify } = context;
+  if (!database.has(from)) {
+    throw new ErrorReply(noSuchKey);
+  }
+  if (equalBytes(from, to)) {
+    return mayReplace;
+  }
+  if (!mayReplace && database.has(to)) {
+    return false;
+  }
+  database.rename(from, to);
+  notify("g", "rename_from", from);
+  notify("g", "rename_to", to);
+  return true;
+}
+
+export function databaseIndexOf(arg: Uint8Array, fault?: string): number {
+  const index = parseCount(arg, fault);
+  if (index < 0 || index >= databasesMax) {
+    throw new ErrorReply(noSuchDatabase);
+  }
+  return index;
+}
+
+function move(context: CommandContext, args: Args): Reply {
+  const [key, to] = args as [Uint8Array, Uint8Array];
+  const { database, databaseIndex, notify } = context;
+  const targetIndex = databaseIndexOf(to);
+  if (targetIndex === databaseIndex) {
+    throw new ErrorReply(sameObjects);
+  }
+  const target = context.keySpace.database(targetIndex);
+  if (!database.has(key) || target.has(key)) {
+    return 0;
+  }
+  database.move(key, target, key);
+  notify("g", "move_from", key);
+  notify("g", "move_to", key, targetIndex);
+  return 1;
+}
+
+/** Undefined if there is nothing to copy, or the target must stay. */
+function parseCopy(context: CommandContext, args: Args) {
+  const [from, to] = args as [Uint8Array, Uint8Array];
+  const { database, databaseIndex } = context;
+  let targetIndex = databaseIndex;
+  let mayReplace = false;
+  for (let at = 2; at < args.length; at++) {
+    const option = optionOf(args[at]);
+    if (option === "REPLACE") {
+      mayReplace = true;
+    } else if (option === "DB" && at + 1 < args.length) {
+      targetIndex = databaseIndexOf(args[++at] as Uint8Array);
+    } else {
+      throw new ErrorReply(syntaxError);
+    }
+  }
+  if (targetIndex === databaseIndex && equalBytes(from, to)) {
+    throw new ErrorReply(sameObjects);
+  }
+  const target = context.keySpace.database(targetIndex);
+  const isPossible = database.has(from) && (mayReplace || !target.has(to));
+  return isPossible ? { from, to, target, targetIndex } : undefined;
+}
+
+function copy(context: CommandContext, args: Args): Reply {
+  const parsed = parseCopy(context, args);
+  if (parsed === undefined) {
+    return 0;
+  }
+  const { from, to, target, targetIndex } = parsed;
+  context.database.copy(from, target, to);
+  context.notify("g", "copy_to", to, targetIndex);
+  return 1;
+}
+
+function copyResult(context: CommandContext, args: Args): StoredResult | undefined {
+  const { database, work } = context;
+  const parsed = parseCopy(context, args);
+  const type = parsed && database.typeOf(parsed.from);
+  if (parsed === undefined || type === undefined || type === "string") {
+    return undefined;
+  }
+  const { from, to, targetIndex } = parsed;
+  const source = database.collection(from, type);
+  if (!source.isVisitable) {
+    return undefined;
+  }
+  const rows = new BulkStrings("array");
+  const isAbandoned = source.isAbandoned();
+  const visit = source.visitOf((key, keyStart, keyEnd, value, valueStart, valueEnd) => {
+    if (!isAbandoned(key.subarray(keyStart, keyEnd))) {
+      work.keep(0, keyEnd - keyStart + valueEnd - valueStart);
+      rows.add(key, keyStart, keyEnd);
+      rows.add(value, valueStart, valueEnd);
+    }
+  }, true);
+  return {
+    target: to,
+    targetIndex,
+    type,
+    event: ["g", "copy_to"],
+    elements: filledBy(context, [visit], rows),
+    copied: { deadlineMs: database.deadlineOf(from), dueMs: source.dueMs, counter: source.counter },
+  };
+}
+
+/** A key in the database that an argument names; nothing if the command fails for that argument. */
+export function rangeIn(database: Uint8Array | undefined, key: Uint8Array): KeyRange[] {
+  const index = Number(integerOf(database ?? emptyBytes) ?? -1);
+  return index < 0 || index >= databasesMax ? [] : [rangeOfKey(index, key)];
+}
+
+function rangesOfMove(databaseIndex: number, [key = emptyBytes, target]: Args): KeyRange[] {
+  return [rangeOfKey(databaseIndex, key), ...rangeIn(target, key)];
+}
+
+function rangesOfCopy(
+  databaseIndex: number,
+  [from = emptyBytes, to = emptyBytes, ...options]: Args,
+): KeyRange[] {
+  const at = options.findLastIndex((option) => optionOf(option) === "DB");
+  const target = at < 0 ? [rangeOfKey(databaseIndex, to)] : rangeIn(options[at + 1], to);
+  return [rangeOfKey(databaseIndex, from), ...target];
+}
+
+/** How much is deleted does not matter for the time it takes: ASYNC and SYNC are the same. */
+function checkFlushOption(args: Args): void {
+  const option = optionOf(args[0]);
+  if (args.length > 1 || (args.length === 1 && option !== "ASYNC" && option !== "SYNC")) {
+    throw new ErrorReply(syntaxError);
+  }
+}
+
+function flushdb({ keySpace, databaseIndex, notify }: CommandContext, args: Args): Reply {
+  checkFlushOption(args);
+  notify("-", "flushdb", emptyBytes);
+  keySpace.clear(databaseIndex);
+  return "OK";
+}
+
+function flushall({ keySpace, notify }: CommandContext, args: Args): Reply {
+  checkFlushOption(args);
+  notify("-", "flushall", emptyBytes);
+  for (let index = 0; index < databasesMax; index++) {
+    keySpace.clear(index);
+  }
+  return "OK";
+}
+
+function swapdb({ keySpace, notify }: CommandContext, args: Args): Reply {
+  const [first, second] = args as [Uint8Array, Uint8Array];
+  parseCount(first, "ERR invalid first DB index");
+  const secondIndex = databaseIndexOf(second, "ERR invalid second DB index");
+  const firstIndex = databaseIndexOf(first);
+  keySpace.swap(firstIndex, secondIndex);
+  notify("-", "swapdb", Uint8Array.of(firstIndex, secondIndex));
+  return "OK";
+}
+
+const group = "generic";
+const one = [1, 1, 1] as const;
+const two = [1, 2, 1] as const;
+const all = [1, -1, 1] as const;
+const none = [0, 0, 0] as const;
+
+export const keyCommands: readonly Command[] = [
+  ...expiryCommands,
+  ...listingCommands,
+  objectCommand,
+  { name: "del", arity: -2, group, flags: ["write"], keys: all, execute: del },
+  { name: "unlink", arity: -2, group, flags: ["write", "fast"], keys: all, execute: del },
+  {
+    name: "exists",
+    arity: -2,
+    group,
+    flags: ["readonly", "fast"],
+    keys: all,
+    execute: inSlices("exists", 0, exists),
+  },
+  {
+    name: "touch",
+    arity: -2,
+    group,
+    flags: ["readonly", "fast"],
+    keys: all,
+    execute: inSlices("touch", 0, exists),
+  },
+  {
+    name: "type",
+    arity: 2,
+    group,
+    flags: ["readonly", "fast"],
+    keys: one,
+    execute: ({ database }, [key]) => database.typeAlone(key as Uint8Array) ?? "none",
+  },
+  {
+    name: "rename",
+    arity: 3,
+    group,
+    flags: ["write"],
+    keys: two,
+    execute(context, args) {
+      renameTo(context, args, true);
+      return "OK";
+    },
+  },
+  {
+    name: "renamenx",
+    arity: 3,
+    group,
+    flags: ["write", "fast"],
+    keys: two,
+    execute: (context, args) => (renameTo(context, args, false) ? 1 : 0),
+  },
+  {
+    name: "copy",
+    arity: -3,
+    group,
+    flags: ["write", "denyoom"],
+    keys: two,
+    rangesOf: rangesOfCopy,
+    result: copyResult,
+    execute: copy,
+  },
+  {
+    name: "move",
+    arity: 3,
+    group,
+    flags: ["write", "fast"],
+    keys: one,
+    rangesOf: rangesOfMove,
+    execute: move,
+  },
+  { name: "flushdb", arity: -1, group, flags: ["write"], keys: none, execute: flushdb },
+  { name: "flushall", arity: -1, group, flags: ["write"], keys: none, execute: flushall },
+  { name: "swapdb", arity: 3, group, flags: ["write", "fast"], keys: none, execute: swapdb },
+];

@@ -1,0 +1,95 @@
+// MEMORY USAGE, for clients and for scripts: about how much a key adds to the size of the data.
+
+import type { Collection, Database } from "../../../../state/keyspace/index.ts";
+import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+
+/** What the store keeps with a key and with each record of a large collection. */
+const recordOverheadBytes = 112;
+/** Of an element of a small one. */
+const packedOverheadBytes = 2;
+
+/** A collection has records of several kinds, so Redis' five would be too few. */
+const samplesMin = 16;
+const samplesMax = 1_000;
+const sampledBytesMax = 16 * 1024 * 1024;
+/** The numbers below 1,024 with their bits reversed: however few are taken, they lie evenly. */
+const spread = Array.from({ length: 1_024 }, (_, number) =>
+  Number.parseInt(number.toString(2).padStart(10, "0").split("").reverse().join(""), 2),
+);
+
+/** How many records to look at, by the arguments behind the key. Throws ErrorReply. */
+export function parseSamples(options: readonly Uint8Array[]): number {
+  let samples = samplesMin;
+  for (let at = 0; at < options.length; at += 2) {
+    const value = options[at + 1];
+    samples = optionOf(options[at]) === "SAMPLES" && value !== undefined ? parseCount(value) : -1;
+    if (samples < 0) {
+      throw new ErrorReply(syntaxError);
+    }
+  }
+  return samples === 0 ? samplesMax : Math.min(samplesMax, Math.max(samplesMin, samples));
+}
+
+/** Null where there is no such key. */
+export function usageOf(database: Database, key: Uint8Array, samples: number): number | null {
+  const type = database.typeOf(key);
+  if (type === undefined) {
+    return null;
+  }
+  const valueBytes =
+    type === "string"
+      ? database.storedStringBytes(key)
+      : collectionBytes(database.collection(key, type), samples);
+  return recordOverheadBytes + key.length + valueBytes;
+}
+
+function collectionBytes(collection: Collection, samples: number): number {
+  if (collection.id === 0) {
+    return collection
+      .rows(Number.MAX_SAFE_INTEGER)
+      .reduce((sum, { key, value }) => sum + packedOverheadBytes + key.length + value.length, 0);
+  }
+  const { size } = collection;
+  const wanted = Math.min(size, samples);
+  let [seen, seenBytes] = [0, 0];
+  for (const sample of spread) {
+    if (sample < wanted && seenBytes < sampledBytesMax) {
+      const key = collection.keyAt(Math.floor(((sample + 0.5) * size) / wanted)) as Uint8Array;
+      seen++;
+      seenBytes += recordOverheadBytes + key.length + (collection.get(key)?.length ?? 0);
+    }
+  }
+  return seen === 0 ? 0 : Math.round((seenBytes * size) / seen);
+}
+
+/** For how many elements a type has, and what each takes about, bytes. */
+const sizeOfType: Readonly<Record<string, readonly [counter: string, bytesEach: number]>> = {
+  string: ["strlen", 1],
+  list: ["llen", 64],
+  set: ["scard", 64],
+  hash: ["hlen", 128],
+  zset: ["zcard", 80],
+  stream: ["xlen", 128],
+};
+const keyOverheadBytes = 48;
+
+export interface Estimate {
+  /** The command that counts the elements of the key. */
+  readonly counter: string;
+  bytesOf(count: Reply): number;
+}
+
+/**
+ * For scripts in the log below `measuredUsageLevel`, which count elements without reading them. By
+ * what TYPE has answered; undefined where there is no key.
+ */
+export function estimateOf(key: Uint8Array, type: Reply): Estimate | undefined {
+  const size = typeof type === "string" ? sizeOfType[type] : undefined;
+  return (
+    size && {
+      counter: size[0],
+      bytesOf: (count) => keyOverheadBytes + key.length + size[1] * Number(count),
+    }
+  );
+}

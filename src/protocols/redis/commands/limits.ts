@@ -1,0 +1,49 @@
+// How much one command may do, in the steps of keyspace/work.ts, and what happens beyond.
+
+import { hugeStringsLevel, release03Level } from "../../../base/index.ts";
+import { Abort, joinedBytesMax } from "../../../state/keyspace/index.ts";
+import { ErrorReply, type Reply } from "../resp/reply.ts";
+
+/**
+ * An error that Redis would not have answered. Programs do not expect it between their steps, so it
+ * takes back the whole script and transaction, and no script can catch it.
+ */
+export class AbortingError extends ErrorReply {}
+
+/** Throws Abort for an AbortingError. In release 0.2 that is an error like others. */
+export function abortAt(reply: Reply, featureLevel: number): void {
+  if (reply instanceof AbortingError && featureLevel >= release03Level) {
+    throw new Abort(reply);
+  }
+}
+
+/** Beyond what one command may read or write. */
+export const tooLarge: ErrorReply = new AbortingError(
+  "ERR too many elements or bytes for one command, and nothing was changed. Do it in several steps",
+);
+
+/** For a transaction whose first commands have used up its steps. */
+export const exhausted: ErrorReply = new AbortingError("ERR too much work for one transaction");
+
+/** For a script or library at the quota. Redis stores the one, and never queues the other. */
+export const noRoomForCode: ErrorReply = new AbortingError(
+  "OOM command not allowed when used memory > 'maxmemory'.",
+);
+
+/** Steps of one command or script. After as many an entry of the log begins no further command. */
+export const stepsMax = 50_000_000;
+/** Those of a command that only reads, and so keeps no other member busy. */
+export const readStepsMax = 500_000_000;
+/**
+ * After as many a transaction that only reads begins no further command. It holds its member
+ * meanwhile, unlike long reads: those of a transaction share `readStepsMax`.
+ */
+export const readTransactionStepsMax = 100_000_000;
+
+/** No command has a longer name. */
+export const commandNameBytesMax = 32;
+
+/** How long a string may become when parts of it are written. */
+export function stringBytesMaxAt(featureLevel: number): number {
+  return featureLevel >= hugeStringsLevel ? 512 * 1024 * 1024 : joinedBytesMax;
+}

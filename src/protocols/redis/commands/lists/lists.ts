@@ -1,0 +1,190 @@
+// Lists: both ends, and elements by index.
+
+import { ListElements } from "../../../../state/keyspace/index.ts";
+import { BulkStrings, listedMax } from "../../resp/bulk-strings.ts";
+import { ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
+import {
+  mustBePositive,
+  noSuchKey,
+  optionOf,
+  parseCount,
+  syntaxError,
+} from "../arguments/arguments.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { listSearchCommands } from "./search.ts";
+import { numberedKeysAt, parseNumberedKeys, parsePopCount } from "../arguments/numbered-keys.ts";
+import { filledBy } from "../long-reads.ts";
+
+type Args = readonly Uint8Array[];
+
+export function listOf({ database }: CommandContext, key: Uint8Array): ListElements {
+  return new ListElements(database.collection(key, "list"));
+}
+
+/** Tells that elements of a list are gone, and the key with the last one. */
+export function notifyRemoval(
+  { notify }: CommandContext,
+  event: string,
+  key: Uint8Array,
+  list: ListElements,
+): void {
+  notify("l", event, key);
+  if (list.isEmpty) {
+    notify("g", "del", key);
+  }
+}
+
+function push(isLeft: boolean, needsKey: boolean) {
+  return (context: CommandContext, [key, ...values]: Args): Reply => {
+    const list = listOf(context, key as Uint8Array);
+    if (needsKey && list.isEmpty) {
+      return 0;
+    }
+    list.push(values, isLeft);
+    context.notify("l", isLeft ? "lpush" : "rpush", key as Uint8Array);
+    return list.size;
+  };
+}
+
+/** Up to `limit` elements, the one at the very end first. */
+export function popFrom(
+  context: CommandContext,
+  key: Uint8Array,
+  limit: number,
+  isLeft: boolean,
+): Uint8Array[] {
+  const list = listOf(context, key);
+  const values = list.pop(limit, isLeft);
+  if (values.length > 0) {
+    notifyRemoval(context, isLeft ? "lpop" : "rpop", key, list);
+  }
+  return values;
+}
+
+function pop(isLeft: boolean) {
+  const name = isLeft ? "lpop" : "rpop";
+  return (context: CommandContext, args: Args): Reply => {
+    const [key, limit] = args as [Uint8Array, Uint8Array?];
+    if (args.length > 2) {
+      throw new ErrorReply(`ERR wrong number of arguments for '${name}' command`);
+    }
+    if (limit === undefined) {
+      return popFrom(context, key, 1, isLeft)[0] ?? null;
+    }
+    const count = parseCount(limit, mustBePositive);
+    if (count < 0) {
+      throw new ErrorReply(mustBePositive);
+    }
+    return listOf(context, key).isEmpty ? nullArray : popFrom(context, key, count, isLeft);
+  };
+}
+
+/** Redis' bounds, both inclusive and from the end if negative, as [from, to). */
+function boundsOf([first, last]: Args, size: number): readonly [from: number, to: number] {
+  const [from, to] = [parseCount(first as Uint8Array), parseCount(last as Uint8Array)];
+  const start = Math.max(0, from < 0 ? size + from : from);
+  const end = Math.min(size, (to < 0 ? size + to : to) + 1);
+  return start < end ? [start, end] : [0, 0];
+}
+
+function lrange(context: CommandContext, [key, ...bounds]: Args): Reply {
+  boundsOf(bounds, 0);
+  const list = listOf(context, key as Uint8Array);
+  const [from, to] = boundsOf(bounds, list.size);
+  if (to - from <= listedMax || context.isInScript || !list.isVisitable) {
+    return list.slice(from, to - from);
+  }
+  const strings = new BulkStrings("array");
+  return filledBy(context, [list.visitOf(from, to - from, strings.add)], strings);
+}
+
+function ltrim(context: CommandContext, [key, ...bounds]: Args): Reply {
+  boundsOf(bounds, 0);
+  const list = listOf(context, key as Uint8Array);
+  if (!list.isEmpty) {
+    list.keep(...boundsOf(bounds, list.size));
+    notifyRemoval(context, "ltrim", key as Uint8Array, list);
+  }
+  context.database.discardIfEmpty(key as Uint8Array, list);
+  return "OK";
+}
+
+function lindex(context: CommandContext, [key, index]: Args): Reply {
+  const list = listOf(context, key as Uint8Array);
+  const { size } = list;
+  if (size === 0) {
+    return null;
+  }
+  const at = parseCount(index as Uint8Array);
+  const rank = at < 0 ? size + at : at;
+  return rank < 0 ? null : (list.at(rank) ?? null);
+}
+
+function lset(context: CommandContext, args: Args): Reply {
+  const [key, index, value] = args as [Uint8Array, Uint8Array, Uint8Array];
+  const list = listOf(context, key);
+  const { size } = list;
+  if (size === 0) {
+    throw new ErrorReply(noSuchKey);
+  }
+  const at = parseCount(index);
+  const rank = at < 0 ? size + at : at;
+  if (rank < 0 || rank >= size) {
+    throw new ErrorReply("ERR index out of range");
+  }
+  list.setAt(rank, value);
+  context.notify("l", "lset", key);
+  return "OK";
+}
+
+export function isLeftEnd(arg: Uint8Array | undefined): boolean {
+  const side = optionOf(arg);
+  if (side !== "LEFT" && side !== "RIGHT") {
+    throw new ErrorReply(syntaxError);
+  }
+  return side === "LEFT";
+}
+
+export function lmpop(context: CommandContext, args: Args): Reply {
+  const { keys, rest } = parseNumberedKeys(args, 0, syntaxError);
+  const isLeft = isLeftEnd(rest[0]);
+  const limit = parsePopCount(rest.slice(1));
+  const key = keys.find((name) => !listOf(context, name).isEmpty);
+  return key === undefined ? nullArray : [key, popFrom(context, key, limit, isLeft)];
+}
+
+const one = [1, 1, 1] as const;
+const fastWrite = ["write", "denyoom", "fast"] as const;
+const growing = ["write", "denyoom"] as const;
+const group = "list";
+
+export const listCommands: readonly Command[] = [
+  ...listSearchCommands,
+  { name: "lpush", arity: -3, group, flags: fastWrite, keys: one, execute: push(true, false) },
+  { name: "rpush", arity: -3, group, flags: fastWrite, keys: one, execute: push(false, false) },
+  { name: "lpushx", arity: -3, group, flags: fastWrite, keys: one, execute: push(true, true) },
+  { name: "rpushx", arity: -3, group, flags: fastWrite, keys: one, execute: push(false, true) },
+  { name: "lpop", arity: -2, group, flags: ["write", "fast"], keys: one, execute: pop(true) },
+  { name: "rpop", arity: -2, group, flags: ["write", "fast"], keys: one, execute: pop(false) },
+  {
+    name: "llen",
+    arity: 2,
+    group,
+    flags: ["readonly", "fast"],
+    keys: one,
+    execute: (context, [key]) => listOf(context, key as Uint8Array).size,
+  },
+  { name: "lindex", arity: 3, group, flags: ["readonly"], keys: one, execute: lindex },
+  { name: "lrange", arity: 4, group, flags: ["readonly"], keys: one, execute: lrange },
+  { name: "lset", arity: 4, group, flags: growing, keys: one, execute: lset },
+  { name: "ltrim", arity: 4, group, flags: ["write"], keys: one, execute: ltrim },
+  {
+    name: "lmpop",
+    arity: -4,
+    group,
+    flags: ["write", "movablekeys"],
+    keys: [0, 0, 0],
+    keysOf: numberedKeysAt(0),
+    execute: lmpop,
+  },
+];

@@ -1,0 +1,241 @@
+// Commands that look for elements of a list by value: LPOS, LREM, LINSERT.
+
+import {
+  type ElementSearch,
+  ListElements,
+  type Matches,
+} from "../../../../state/keyspace/index.ts";
+import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import { optionOf, parseCount, parseSignedCount, syntaxError } from "../arguments/arguments.ts";
+import type { Command, CommandContext } from "../command.ts";
+import type { LongRead } from "../long-reads.ts";
+
+type Args = readonly Uint8Array[];
+
+const rankIsZero =
+  "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
+  "or use negative to start from the end of the list";
+
+const all = Number.MAX_SAFE_INTEGER;
+
+interface SearchOptions {
+  rank: number;
+  /** Undefined for one answer, which is no array. 0 for all. */
+  count: number | undefined;
+  /** 0 for no bound. */
+  comparisonsMax: number;
+}
+
+function parseSearchOptions(args: Args): SearchOptions {
+  const options: SearchOptions = { rank: 1, count: undefined, comparisonsMax: 0 };
+  for (let at = 0; at < args.length; at += 2) {
+    const option = optionOf(args[at]);
+    const value = args[at + 1];
+    if (value === undefined || !["RANK", "COUNT", "MAXLEN"].includes(option)) {
+      throw new ErrorReply(syntaxError);
+    }
+    if (option === "RANK") {
+      options.rank = parseSignedCount(value);
+      if (options.rank === 0) {
+        throw new ErrorReply(rankIsZero);
+      }
+      continue;
+    }
+    const fault = `ERR ${option} can't be negative`;
+    const count = parseCount(value, fault);
+    if (count < 0) {
+      throw new ErrorReply(fault);
+    }
+    options[option === "COUNT" ? "count" : "comparisonsMax"] = count;
+  }
+  return options;
+}
+
+/** What LPOS has found so far. */
+class Search {
+  /** Behind this position it must go on. */
+  pausedAt: Uint8Array | undefined;
+  readonly #value: Uint8Array;
+  readonly #options: SearchOptions;
+  readonly #size: number;
+  readonly #indexes: number[] = [];
+  #comparisons = 0;
+  #matches = 0;
+
+  constructor(value: Uint8Array, options: SearchOptions, size: number) {
+    this.#value = value;
+    this.#options = options;
+    this.#size = size;
+  }
+
+  /** How many elements it may still look at. */
+  get leftCount(): number {
+    return Math.min(this.#size, this.#options.comparisonsMax || this.#size) - this.#comparisons;
+  }
+
+  get reply(): Reply {
+    return this.#options.count === undefined ? (this.#indexes[0] ?? null) : this.#indexes;
+  }
+
+  rest(stepRows: number | undefined): ElementSearch {
+    const { rank, count = 1, comparisonsMax } = this.#options;
+    return {
+      value: this.#value,
+      isReverse: rank < 0,
+      limit: (comparisonsMax || all) - this.#comparisons,
+      matchesMax: count === 0 ? all : Math.abs(rank) - 1 + count - this.#matches,
+      wantsKeys: false,
+      stepRows,
+    };
+  }
+
+  add({ ranks, rowCount, pausedAt }: Matches): void {
+    const { rank } = this.#options;
+    for (const found of ranks) {
+      const at = this.#comparisons + found;
+      if (++this.#matches >= Math.abs(rank)) {
+        this.#indexes.push(rank < 0 ? this.#size - 1 - at : at);
+      }
+    }
+    this.#comparisons += rowCount;
+    this.pausedAt = pausedAt;
+  }
+}
+
+function lpos({ database, deferring }: CommandContext, args: Args): Reply {
+  const [key, wanted, ...rest] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
+  const options = parseSearchOptions(rest);
+  const list = new ListElements(database.collection(key, "list"));
+  const search = new Search(wanted, options, list.size);
+  search.add(list.search(search.rest(deferring?.elementsAtOnceMax)));
+  return deferring === undefined || search.pausedAt === undefined
+    ? search.reply
+    : deferring.defer(restOf(search, key, deferring.elementsAtOnceMax));
+}
+
+function restOf(search: Search, key: Uint8Array, stepRows: number): LongRead {
+  const step = ({ database }: CommandContext): Matches => {
+    const list = new ListElements(database.collection(key, "list"));
+    return list.search(search.rest(stepRows), search.pausedAt);
+  };
+  return {
+    elementCount: search.leftCount,
+    *steps(moment) {
+      while (search.pausedAt !== undefined) {
+        search.add(yield* moment.read("own", step));
+      }
+      return search.reply;
+    },
+  };
+}
+
+function lrem(context: CommandContext, args: Args): Reply {
+  const [key, limit, wanted] = args as [Uint8Array, Uint8Array, Uint8Array];
+  const count = parseSignedCount(limit);
+  const list = new ListElements(context.database.collection(key, "list"));
+  return remove(context, key, list, list.positionsOf(wanted, Math.abs(count) || all, count < 0));
+}
+
+function lremsome(context: CommandContext, args: Args): Reply {
+  const [key, matches, value, cursor] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
+  const count = parseCount(matches);
+  const limit = Math.max(1, parseCount(args[4] as Uint8Array));
+  const list = new ListElements(context.database.collection(key, "list"));
+  const wanted = { value, matchesMax: Math.abs(count) || all, isReverse: count < 0, limit };
+  const { positions, next } = list.positionsBehind(cursor, wanted);
+  const nextCursor = next?.slice() ?? null;
+  return [remove(context, key, list, positions), nextCursor];
+}
+
+function remove(
+  { database, notify }: CommandContext,
+  key: Uint8Array,
+  list: ListElements,
+  positions: readonly Uint8Array[],
+): number {
+  list.delete(positions);
+  database.discardIfEmpty(key, list);
+  const removed = positions.length;
+  if (removed > 0) {
+    notify("l", "lrem", key);
+    if (list.isEmpty) {
+      notify("g", "del", key);
+    }
+  }
+  return removed;
+}
+
+/** `find` gives the position of the pivot. */
+function insert(
+  { database, notify }: CommandContext,
+  args: Args,
+  find: (list: ListElements, pivot: Uint8Array) => Uint8Array | undefined,
+): number {
+  const [key, where, pivot, inserted] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
+  const side = optionOf(where);
+  if (side !== "BEFORE" && side !== "AFTER") {
+    throw new ErrorReply(syntaxError);
+  }
+  const list = new ListElements(database.collection(key, "list"));
+  if (list.isEmpty) {
+    return 0;
+  }
+  const position = find(list, pivot);
+  if (position === undefined) {
+    return -1;
+  }
+  list.insert(inserted, position, side === "BEFORE");
+  notify("l", "linsert", key);
+  return list.size;
+}
+
+function linsert(context: CommandContext, args: Args): Reply {
+  return insert(context, args, (list, pivot) => list.positionsOf(pivot, 1, false)[0]);
+}
+
+function linsertnear(context: CommandContext, args: Args): Reply {
+  const limit = Math.max(1, parseCount(args[5] as Uint8Array));
+  let cursor: Uint8Array | undefined;
+  const size = insert(context, args, (list, value) => {
+    const wanted = { value, matchesMax: 1, isReverse: false, limit };
+    const { positions, next } = list.positionsBehind(args[4] as Uint8Array, wanted);
+    cursor = positions.length === 0 ? next?.slice() : undefined;
+    return positions[0];
+  });
+  return cursor ?? size;
+}
+
+const one = [1, 1, 1] as const;
+const group = "list";
+
+/**
+ * LREM with a cursor and a limit on the elements that it looks at; the reply has the next cursor
+ * too. Members send it for a removal in steps, from `resumedRemovalLevel` on.
+ */
+export const listRemovalCommand: Command = {
+  name: "lremsome",
+  arity: 6,
+  group,
+  flags: ["write"],
+  keys: one,
+  execute: lremsome,
+};
+
+/**
+ * The same for LINSERT, from `resumedInsertionLevel` on. Its reply is the next cursor while the
+ * search must go on.
+ */
+export const listInsertionCommand: Command = {
+  name: "linsertnear",
+  arity: 7,
+  group,
+  flags: ["write", "denyoom"],
+  keys: one,
+  execute: linsertnear,
+};
+
+export const listSearchCommands: readonly Command[] = [
+  { name: "lpos", arity: -3, group, flags: ["readonly"], keys: one, execute: lpos },
+  { name: "lrem", arity: 4, group, flags: ["write"], keys: one, execute: lrem },
+  { name: "linsert", arity: 5, group, flags: ["write", "denyoom"], keys: one, execute: linsert },
+];

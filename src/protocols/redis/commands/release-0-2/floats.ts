@@ -1,0 +1,59 @@
+// Release 0.2 read only decimal numbers, of up to 400 bytes. What is beyond a double was infinite
+// or 0, and a timeout could have any length.
+
+import { ErrorReply } from "../../resp/reply.ts";
+import { floatOf } from "../arguments/arguments.ts";
+import { blockingCommands } from "../blocking/blocking.ts";
+import type { Command } from "../command.ts";
+import {
+  type FloatSyntax,
+  timeoutIsNegative,
+  timeoutIsNoFloat,
+  withFloatSyntax,
+} from "../arguments/floats.ts";
+import { geoCommands } from "../geo/geo.ts";
+import { sortCommands } from "../keys/sort.ts";
+import { sortedSetCommands } from "../sorted-sets/sorted-sets.ts";
+import type { Overrides } from "./override.ts";
+
+const syntax: FloatSyntax = {
+  double: (text) => floatOf(text),
+  bound: (text) => (text.length === 0 ? 0 : floatOf(text)),
+  sortWeight(text) {
+    const start = text.findIndex((byte) => byte !== 0x20);
+    return start < 0 ? 0 : floatOf(text.subarray(start));
+  },
+  decimal: (text) => text,
+  timeoutMs(text) {
+    const seconds = floatOf(text);
+    if (seconds === undefined || !Number.isFinite(seconds)) {
+      throw new ErrorReply(timeoutIsNoFloat);
+    }
+    const timeoutMs = Math.ceil(seconds * 1_000);
+    if (timeoutMs < 0) {
+      throw new ErrorReply(timeoutIsNegative);
+    }
+    return timeoutMs;
+  },
+};
+
+function withEarlierSyntax(current: Command): Partial<Command> {
+  const { waits } = current;
+  return {
+    execute: (context, args) => withFloatSyntax(syntax, () => current.execute(context, args)),
+    ...(waits && { waits: (args) => withFloatSyntax(syntax, () => waits(args)) }),
+  };
+}
+
+const names = [
+  ...[blockingCommands, geoCommands, sortCommands, sortedSetCommands]
+    .flat()
+    .map(({ name }) => name),
+  "hincrbyfloat",
+  "incrbyfloat",
+  "increx",
+  "zmove",
+  "zremsomebyscore",
+];
+
+export const floats: Overrides = Object.fromEntries(names.map((name) => [name, withEarlierSyntax]));

@@ -1,0 +1,65 @@
+// Release 0.2 leaves out only the command that meets a limit, and goes on with its transaction.
+// A script that is stopped keeps what it has written (`abortAt` in commands/limits.ts).
+
+import { endingRefusalsLevel } from "../../../../base/index.ts";
+import type { Failure, OperationParts } from "../../../../node/handle.ts";
+import type { RedisCommand, RedisTransaction } from "../../../../wire/index.ts";
+import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import type { Execution } from "../execution.ts";
+import { AbortingError } from "../limits.ts";
+import { prefetchedCommands, prefetchKeys } from "../prefetch.ts";
+import { type CommandResults, plainReads, postponed, replyTo } from "../run-commands.ts";
+import type { Turns } from "../blocking/turns.ts";
+
+/** Clients must not be told that nothing was done. */
+function demoted(reply: Reply): Reply {
+  return reply instanceof AbortingError ? new ErrorReply(reply.message) : reply;
+}
+
+/** In place of `runCommands`. */
+export function runCommandsSeparately(
+  request: RedisTransaction,
+  execution: Execution,
+  turns: Turns | undefined,
+  parts: OperationParts,
+): CommandResults {
+  const { commands, isPipeline, mayEndEarly, messages } = request;
+  const { first } = parts;
+  const eventEnds: number[] = [];
+  const replies: Reply[] = [];
+  const joined = new Set(request.joined);
+  const isOneTransaction = !isPipeline && commands.length + messages.length > 1;
+  const endsAtRefusal = mayEndEarly && execution.work.featureLevel >= endingRefusalsLevel;
+  let isPostponed = false;
+  let hasEnded = false;
+  for (let at = first; at < commands.length; at++) {
+    if (!joined.has(at)) {
+      const isOver = isPipeline && at > first && (parts.isLong || execution.isLong);
+      isPostponed =
+        hasEnded || (isOver && mayEndEarly && (parts.isVeryLong || execution.isVeryLong));
+      if (isOver && !isPostponed) {
+        parts.leave(at);
+        break;
+      }
+    }
+    if ((at - first) % prefetchedCommands === 1) {
+      prefetchKeys(execution.keySpace, commands, at);
+    }
+    const { databaseIndex, name, args } = commands[at] as RedisCommand;
+    const isJoined = joined.has(at) || joined.has(at + 1);
+    const isBrief = endsAtRefusal && plainReads.has(name) && !isJoined;
+    const hasTime: boolean = !isPostponed && execution.hasTime;
+    const failure: Failure | undefined = hasTime ? parts.begin(isBrief) : "postponed";
+    if (failure === undefined) {
+      replies.push(demoted(turns?.take(at) ?? execution.run(databaseIndex, name, args)));
+      execution.calledByScripts?.reads.end(at - first);
+    } else {
+      const reply = isPostponed ? postponed : replyTo(failure);
+      replies.push(isJoined || isOneTransaction ? demoted(reply) : reply);
+      hasEnded ||= endsAtRefusal && failure === "tooLarge";
+    }
+    eventEnds.push(execution.events.length);
+  }
+  parts.end();
+  return { replies, eventEnds };
+}

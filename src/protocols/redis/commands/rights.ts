@@ -1,0 +1,107 @@
+// What a caller must be permitted for a command. Roles know etcd's keys only, so the data of Redis
+// clients has names there: the key `k` of database 0 is "redis/0/k", and the channel `c` of a
+// message is "redis-channel/c".
+
+import { type Caller, concatBytes, emptyBytes, utf8 } from "../../../base/index.ts";
+import type { KeyRange } from "../../../state/mvcc/contract.ts";
+import type { AuthReader, Rights } from "../../../node/handle.ts";
+import type { Command } from "./command.ts";
+
+export const everything: KeyRange = { key: utf8("redis/"), rangeEnd: utf8("redis0") };
+
+const prefixes: Uint8Array[] = [];
+
+export function rangeOfKey(databaseIndex: number, key: Uint8Array): KeyRange {
+  prefixes[databaseIndex] ??= utf8(`redis/${databaseIndex}/`);
+  return { key: concatBytes([prefixes[databaseIndex], key]), rangeEnd: emptyBytes };
+}
+
+export function rangeOfChannel(channel: Uint8Array): KeyRange {
+  return { key: concatBytes([utf8("redis-channel/"), channel]), rangeEnd: emptyBytes };
+}
+
+/** The keys among the arguments, which are without the command's name. */
+export function keysOf(
+  command: Pick<Command, "keys" | "keysOf">,
+  args: readonly Uint8Array[],
+): readonly Uint8Array[] {
+  if (command.keysOf !== undefined) {
+    return command.keysOf(args);
+  }
+  const [first, last, step] = command.keys;
+  const end = last < 0 ? args.length + last : last - 1;
+  return first === 0 ? [] : args.filter((_, at) => isKey(at, first - 1, end, step));
+}
+
+function isKey(at: number, first: number, last: number, step: number): boolean {
+  return at >= first && at <= last && (at - first) % step === 0;
+}
+
+export function isWrite(command: Command, args: readonly Uint8Array[]): boolean {
+  return command.flags.includes("write") && command.writes?.(args) !== false;
+}
+
+/** Some keys of a database; a command that names none may reach all of them. */
+export function rangesOfKeys(
+  databaseIndex: number,
+  keys: readonly Uint8Array[],
+): readonly KeyRange[] {
+  return keys.length === 0 ? [everything] : keys.map((key) => rangeOfKey(databaseIndex, key));
+}
+
+/** What the command reads or writes. `areExact` as for `Operation.rights`. */
+export function rangesOf(
+  command: Command,
+  databaseIndex: number,
+  args: readonly Uint8Array[],
+  areExact: boolean,
+): readonly KeyRange[] {
+  if (areExact && command.rangesOf !== undefined) {
+    return command.rangesOf(databaseIndex, args);
+  }
+  return rangesOfKeys(databaseIndex, command.readsOthers?.(args) ? [] : keysOf(command, args));
+}
+
+export type KeyRights = Pick<Rights, "read" | "write">;
+
+/** As this member knows them now; not for an entry of the log. */
+export function rightsOf(auth: AuthReader, caller: Caller): KeyRights {
+  return {
+    read: (key, rangeEnd) => auth.checkRead(auth.renewed(caller), key, rangeEnd),
+    write: (key, rangeEnd) => auth.checkWrite(auth.renewed(caller), key, rangeEnd),
+  };
+}
+
+/** The first right that the caller lacks for a command. */
+export function refusalOf(
+  caller: KeyRights,
+  command: Command,
+  databaseIndex: number,
+  args: readonly Uint8Array[],
+  areExact: boolean,
+): ReturnType<Rights["read"]> {
+  if (command.group === "pubsub") {
+    return refusalOfMessages(caller, [{ channel: args[0] as Uint8Array }]);
+  }
+  const changesData = isWrite(command, args);
+  for (const { key, rangeEnd } of rangesOf(command, databaseIndex, args, areExact)) {
+    // What writes mostly tells what was there.
+    const refusal =
+      caller.read(key, rangeEnd) ?? (changesData ? caller.write(key, rangeEnd) : undefined);
+    if (refusal !== undefined) {
+      return refusal;
+    }
+  }
+  return undefined;
+}
+
+/** The same for publishing. */
+export function refusalOfMessages(
+  caller: KeyRights,
+  messages: readonly { readonly channel: Uint8Array }[],
+): ReturnType<Rights["write"]> {
+  return messages
+    .map(({ channel }) => rangeOfChannel(channel))
+    .map(({ key, rangeEnd }) => caller.write(key, rangeEnd))
+    .find((refusal) => refusal !== undefined);
+}

@@ -1,0 +1,114 @@
+// What commands need of an engine for scripts. The engine is given to them from outside: it uses
+// WebAssembly, which may not be loaded here. Every member must have the same one.
+
+import {
+  completeLuaLevel,
+  conformingLuaLevel,
+  countedLuaLevel,
+  exactScriptsLevel,
+  linearLuaLevel,
+  operationsLevel,
+  patchedLuaLevel,
+  release03Level,
+} from "../../../../base/index.ts";
+import type { Work } from "../../../../state/keyspace/index.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { ScriptLoads } from "./script-loads.ts";
+
+export interface Script {
+  /** In hexadecimal digits. */
+  readonly sha1: string;
+  readonly text: Uint8Array;
+}
+
+/** A library of functions. Its first line is left out, but not the end of that. */
+export interface Library {
+  /** Of the whole code, in hexadecimal digits. */
+  readonly sha1: string;
+  readonly readText: () => Uint8Array;
+}
+
+/** As a library has registered it. */
+export interface LibraryFunction {
+  readonly name: string;
+  readonly description: Uint8Array | undefined;
+  readonly flags: readonly string[];
+}
+
+export interface LoadedLibrary {
+  /** By their names in lower case. */
+  readonly functions: ReadonlyMap<string, LibraryFunction>;
+  /** What loading it takes: the same on every member, whether it was loaded before or not. */
+  readonly steps: number;
+}
+
+/** What a script reaches of the world around it. */
+export interface ScriptHost {
+  /** From 0 to below 1; the same on every member. */
+  readonly random: () => number;
+  /** Of the command that runs the script. */
+  readonly work: Work;
+  readonly loads?: ScriptLoads | undefined;
+  /** Whether there is a command of that name that scripts may call. */
+  knows(name: Uint8Array): boolean;
+  /** Whether the caller of the script has the rights for a command that is known. */
+  permits(name: Uint8Array, args: readonly Uint8Array[]): boolean;
+  /** Executes a command. Its name is in lower case. */
+  call(name: string, args: readonly Uint8Array[], usesReply: boolean): Reply;
+  /** Hears in the end how many steps the script has taken. */
+  took(steps: number): void;
+}
+
+/** A feature level at which Lua has changed. */
+export type Edition = number;
+type EditionName =
+  "first" | "exact" | "patched" | "complete" | "counted" | "linear" | "conforming" | "weighted";
+
+/** What a script computes must not depend on a member's version. */
+export const editions: Readonly<Record<EditionName, Edition>> = {
+  first: operationsLevel,
+  exact: exactScriptsLevel,
+  patched: patchedLuaLevel,
+  complete: completeLuaLevel,
+  counted: countedLuaLevel,
+  linear: linearLuaLevel,
+  conforming: conformingLuaLevel,
+  weighted: release03Level,
+};
+
+const editionsInOrder = Object.values(editions);
+
+export function editionAt(featureLevel: number): Edition {
+  return editionsInOrder.findLast((edition) => edition <= featureLevel) ?? editions.first;
+}
+
+export interface ScriptEngine {
+  /** Computes what members do that know no later one. */
+  inEdition(edition: Edition): ScriptEngine;
+  sha1Of(text: Uint8Array): string;
+  /** Throws ErrorReply for a text that does not compile. */
+  check(script: Script, loads?: ScriptLoads): void;
+  /**
+   * Runs a script from the beginning, with nothing left of those before it. Throws AbortingError
+   * when it needs too many steps or too much memory. What `host` throws passes through.
+   */
+  run(
+    script: Script,
+    keys: readonly Uint8Array[],
+    args: readonly Uint8Array[],
+    host: ScriptHost,
+  ): Reply;
+  /** Executes a library, which registers its functions. Throws ErrorReply. */
+  load(library: Library, loads?: ScriptLoads): LoadedLibrary;
+  /**
+   * Runs a function of a library that can be loaded, as `run` does a script. `name` is in lower
+   * case.
+   */
+  call(
+    library: Library,
+    name: string,
+    keys: readonly Uint8Array[],
+    args: readonly Uint8Array[],
+    host: ScriptHost,
+  ): Reply;
+}

@@ -1,0 +1,89 @@
+// INFO, PUBSUB and WAIT as scripts call them.
+
+import { emptyBytes, fromUtf8, totalLength, utf8 } from "../../../../base/index.ts";
+import type { Work } from "../../../../state/keyspace/index.ts";
+import { ErrorReply, type Reply, VerbatimReply } from "../../resp/reply.ts";
+import { optionOf } from "../arguments/arguments.ts";
+import { abortAt, AbortingError } from "../limits.ts";
+import {
+  allChannels,
+  type MemberQueries,
+  type QueryKind,
+  type QueryResult,
+} from "./member-queries.ts";
+import { notAllowed, unknown, wrongArity } from "./script-errors.ts";
+
+type Args = readonly Uint8Array[];
+
+interface Asker {
+  readonly queries: MemberQueries;
+  readonly work: Work;
+}
+
+/** To look an answer up. */
+const stepsPerQuery = 100;
+
+const unanswered = new AbortingError(
+  "ERR too many or too large INFO and PUBSUB calls for one script",
+);
+
+function ask(
+  { queries, work }: Asker,
+  kind: QueryKind,
+  subject: Uint8Array,
+): QueryResult | undefined {
+  work.spend(stepsPerQuery + subject.length);
+  const result = queries.ask(kind, subject);
+  work.keep(result?.texts.length ?? 0, totalLength(result?.texts ?? []));
+  return result;
+}
+
+export function infoInScript(asker: Asker, sections: Args): Reply {
+  // No section is named like the dash, and its words must not be taken for several.
+  const names = sections.map((each) => /^[A-Z]+$/.exec(optionOf(each))?.[0] ?? "-");
+  const result = ask(asker, "info", utf8(names.join(" ")));
+  return result ? new VerbatimReply(fromUtf8(result.texts[0] ?? emptyBytes)) : unanswered;
+}
+
+export function pubsubInScript(asker: Asker, [subcommand, ...args]: Args): Reply {
+  const name = optionOf(subcommand).toLowerCase();
+  switch (name) {
+    case "numsub":
+    case "shardnumsub": {
+      const counts = args.flatMap((channel) => [channel, ask(asker, name, channel)?.count]);
+      return counts.every((each) => each !== undefined) ? counts : unanswered;
+    }
+    case "channels":
+    case "shardchannels":
+      return args.length > 1
+        ? tooManyPatterns(name.toUpperCase())
+        : (ask(asker, name, args[0] ?? allChannels)?.texts ?? unanswered);
+    case "numpat":
+      return args.length > 0 ? wrongArity : (ask(asker, name, emptyBytes)?.count ?? unanswered);
+    default:
+      return name === "help" ? notAllowed : unknown;
+  }
+}
+
+/** How many clients a message would reach. */
+export function askReceivers(asker: Asker, channel: Uint8Array, isSharded: boolean): number {
+  const result = ask(asker, isSharded ? "spublish" : "publish", channel);
+  if (result === undefined) {
+    abortAt(unanswered, asker.work.featureLevel);
+  }
+  return result?.count ?? 0;
+}
+
+export function askFollowers(asker: Asker): number {
+  const result = ask(asker, "followers", emptyBytes);
+  if (result === undefined) {
+    throw unanswered;
+  }
+  return result.count;
+}
+
+export function tooManyPatterns(subcommand: string): ErrorReply {
+  return new ErrorReply(
+    `ERR unknown subcommand or wrong number of arguments for '${subcommand}'. Try PUBSUB HELP.`,
+  );
+}

@@ -1,0 +1,211 @@
+// EVAL, EVALSHA, their read-only forms, and SCRIPT.
+//
+// Scripts are stored with the data, under their SHA-1, so that all members know one that was given
+// to any of them.
+
+import { storedReadScriptsLevel, utf8 } from "../../../../base/index.ts";
+import { type Database, noMarks, scriptDatabase } from "../../../../state/keyspace/index.ts";
+import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import { latin1, optionOf } from "../arguments/arguments.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { noRoomForCode } from "../limits.ts";
+import { everything } from "../rights.ts";
+import type { Script } from "./script-engine.ts";
+import { scriptHeaderOf } from "./script-header.ts";
+import {
+  hostFor,
+  parseScriptArguments,
+  runsScript,
+  type ScriptArguments,
+  scriptModeOf,
+} from "./script-runner.ts";
+import { commandOf } from "../subcommands.ts";
+
+const noScript = "NOSCRIPT No matching script. Please use EVAL.";
+
+/** Whether the script says that it writes nothing. */
+function readsOnly(text: Uint8Array): boolean {
+  try {
+    return scriptHeaderOf(text).flags?.has("no-writes") === true;
+  } catch {
+    // Refused when it is executed.
+    return true;
+  }
+}
+
+function run(
+  { scripts, databaseIndex }: CommandContext,
+  sha1: string,
+  text: Uint8Array,
+  { keys, args }: ScriptArguments,
+  isReadOnlyCommand: boolean,
+): Reply {
+  const { flags, sizeBytes } = scriptHeaderOf(text);
+  const host = hostFor(scripts, databaseIndex, scriptModeOf(flags, isReadOnlyCommand, scripts));
+  // Without the first line's text, and with the line: errors tell the right number.
+  const script: Script = { sha1, text: sizeBytes === 0 ? text : text.subarray(sizeBytes) };
+  return scripts.engine.run(script, keys, args, host);
+}
+
+/**
+ * Some applications write a new script for each call. As in Redis 7.4, so many stay that were never
+ * given to SCRIPT LOAD.
+ */
+const executedMax = 500;
+/** Scripts of which the oldest goes. */
+const sampledScripts = 8;
+/** The mark of one that was given to SCRIPT LOAD. */
+const loadedFlags = 1;
+
+function store(context: CommandContext, sha1: string, text: Uint8Array, isLoaded: boolean): void {
+  const stored = context.keySpace.database(scriptDatabase);
+  const key = utf8(sha1);
+  if (stored.typeAlone(key) === undefined) {
+    const { engine, loads } = context.scripts;
+    engine.check({ sha1, text: text.subarray(scriptHeaderOf(text).sizeBytes) }, loads);
+    if (stored.isReadOnly) {
+      context.scripts.unknownScripts.set(sha1, text);
+      return;
+    }
+    if (!isLoaded && stored.keyCount >= executedMax) {
+      forgetOne(stored, context.random);
+    }
+    stored.setString(key, text);
+  }
+  if (isLoaded && stored.marksOf(key).flags !== loadedFlags) {
+    stored.setMarks(key, { ...noMarks, flags: loadedFlags });
+  }
+}
+
+function forgetOne(stored: Database, random: () => number): void {
+  const { keyCount } = stored;
+  const sample = Array.from({ length: sampledScripts }, () =>
+    stored.keyAt(Math.floor(random() * keyCount)),
+  ).filter((key) => key !== undefined && stored.marksOf(key).flags !== loadedFlags) as Uint8Array[];
+  const [oldest] = sample.sort((a, b) => stored.revisionOf(a) - stored.revisionOf(b));
+  if (oldest !== undefined) {
+    stored.delete(oldest);
+  }
+}
+
+function evaluate(isReadOnly: boolean): Command["execute"] {
+  return (context, [text = new Uint8Array(), ...args]) => {
+    const given = parseScriptArguments(args);
+    const sha1 = context.scripts.engine.sha1Of(text);
+    const isStored =
+      context.featureLevel >= storedReadScriptsLevel || !(isReadOnly || readsOnly(text));
+    if (isStored && !context.scripts.isFull) {
+      store(context, sha1, text, false);
+    }
+    return run(context, sha1, text, given, isReadOnly);
+  };
+}
+
+function evaluateStored(isReadOnly: boolean): Command["execute"] {
+  return (context, [digits = new Uint8Array(), ...args]) => {
+    const given = parseScriptArguments(args);
+    const sha1 = digits.length === 40 ? latin1(digits).toLowerCase() : "";
+    const text = context.keySpace.database(scriptDatabase).string(utf8(sha1));
+    if (text === undefined) {
+      throw new ErrorReply(noScript);
+    }
+    return run(context, sha1, text, given, isReadOnly);
+  };
+}
+
+const help = [
+  "SCRIPT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
+  "EXISTS <sha1> [<sha1> ...]",
+  "    Tell which of the scripts are known.",
+  "FLUSH [ASYNC|SYNC]",
+  "    Forget all scripts.",
+  "KILL",
+  "    Refused: a script ends by itself, since its steps are bounded.",
+  "LOAD <script>",
+  "    Store a script without running it.",
+  "HELP",
+  "    Print this help.",
+];
+
+const load: Command["execute"] = (context, [text = new Uint8Array()]) => {
+  if (context.scripts.isFull) {
+    throw noRoomForCode;
+  }
+  const sha1 = context.scripts.engine.sha1Of(text);
+  store(context, sha1, text, true);
+  return utf8(sha1);
+};
+
+const exists: Command["execute"] = ({ keySpace }, hashes) => {
+  const stored = keySpace.database(scriptDatabase);
+  return hashes.map((hash) => (stored.has(utf8(latin1(hash).toLowerCase())) ? 1 : 0));
+};
+
+const flush: Command["execute"] = ({ keySpace }, args) => {
+  const [mode] = args;
+  if (mode !== undefined && (args.length > 1 || !["ASYNC", "SYNC"].includes(optionOf(mode)))) {
+    throw new ErrorReply("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+  }
+  keySpace.clear(scriptDatabase);
+  return "OK";
+};
+
+const kill: Command["execute"] = () => {
+  throw new ErrorReply("NOTBUSY No scripts in execution right now.");
+};
+
+const scriptCommand: Command = {
+  ...commandOf("script", {
+    EXISTS: { arity: -3, execute: exists },
+    FLUSH: { arity: -2, writes: true, execute: flush },
+    HELP: { arity: 2, execute: () => help },
+    KILL: { arity: 2, execute: kill },
+    LOAD: { arity: 3, writes: true, execute: load },
+  }),
+  group: "scripting",
+  flags: ["write", "noscript"],
+  // Clients load a script before they run it, whichever keys it is for.
+  rangesOf: (_, [name]) => (["LOAD", "EXISTS"].includes(optionOf(name)) ? [] : [everything]),
+};
+
+/** Sent by a member for a script that it has run as a read, from `storedReadScriptsLevel` on. */
+export const storeScriptCommand: Command = {
+  name: "storescript",
+  arity: 2,
+  group: "scripting",
+  flags: ["write", "noscript"],
+  keys: [0, 0, 0],
+  execute(context, [text = new Uint8Array()]) {
+    store(context, context.scripts.engine.sha1Of(text), text, false);
+    return "OK";
+  },
+};
+
+export const scriptCommands: readonly Command[] = [
+  {
+    ...runsScript,
+    name: "eval",
+    flags: ["write", "noscript", "movablekeys"],
+    writes: ([text = new Uint8Array()]) => !readsOnly(text),
+    execute: evaluate(false),
+  },
+  {
+    ...runsScript,
+    name: "evalsha",
+    flags: ["write", "noscript", "movablekeys"],
+    execute: evaluateStored(false),
+  },
+  {
+    ...runsScript,
+    name: "eval_ro",
+    flags: ["readonly", "noscript", "movablekeys"],
+    execute: evaluate(true),
+  },
+  {
+    ...runsScript,
+    name: "evalsha_ro",
+    flags: ["readonly", "noscript", "movablekeys"],
+    execute: evaluateStored(true),
+  },
+  scriptCommand,
+];

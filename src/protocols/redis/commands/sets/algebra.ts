@@ -1,0 +1,174 @@
+// What sets have in common, together, and apart: SINTER, SUNION, SDIFF, and what stores the result.
+
+import { earlyRefusalsLevel, utf8 } from "../../../../base/index.ts";
+import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import {
+  type Algebra,
+  isWorthMerging,
+  MergedMembers,
+  SetMembers,
+  unionOf,
+} from "../../../../state/keyspace/index.ts";
+import { type Reply, SetReply } from "../../resp/reply.ts";
+import { latin1 } from "../arguments/arguments.ts";
+import { inPlaceOf, noteStored } from "../sorted-sets/combined-in-place.ts";
+import { expectCombined } from "../sorted-sets/combined-sources.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { inListedOrder, ListedMembers } from "./integer-sets.ts";
+import { filledBy, type Moment } from "../long-reads.ts";
+
+type Args = readonly Uint8Array[];
+type Sets = readonly SetMembers[];
+type Combine = (sets: Sets) => Uint8Array[];
+
+const scanOptions = [utf8("COUNT"), utf8("1024")];
+
+export function setsOf({ database }: CommandContext, keys: Args): SetMembers[] {
+  return keys.map((key) => new SetMembers(database.collection(key, "set")));
+}
+
+function smallestFirst(sets: Sets): Sets {
+  return sets
+    .map((set) => ({ set, size: set.size }))
+    .sort((a, b) => a.size - b.size)
+    .map(({ set }) => set);
+}
+
+/** Looks the members of the smallest set up in the others. */
+export function intersection(
+  sets: readonly SetMembers[],
+  limit: number = Number.POSITIVE_INFINITY,
+): Uint8Array[] {
+  const [smallest, ...others] = smallestFirst(sets);
+  const shared: Uint8Array[] = [];
+  for (const member of (smallest as SetMembers).walk()) {
+    if (others.every((set) => set.has(member)) && shared.push(member) === limit) {
+      break;
+    }
+  }
+  return shared;
+}
+
+function difference([first, ...others]: readonly SetMembers[]): Uint8Array[] {
+  return (first as SetMembers).all().filter((member) => !others.some((set) => set.has(member)));
+}
+
+/** Is shown the members of a result one by one. */
+export type FoundMembers = Pick<ListedMembers, "add" | "replyAfter">;
+
+/** What only reads, for sets of which some are large. Undefined where `Combine` does as well. */
+export function readLarge(
+  context: CommandContext,
+  keys: Args,
+  sets: Sets,
+  algebra: Algebra,
+  makeFound: () => FoundMembers = () => new ListedMembers(),
+): Reply | undefined {
+  if (context.isInScript || !sets.some((set) => set.isVisitable)) {
+    return undefined;
+  }
+  const named = sets.map((set, at) => ({ set, size: set.size, key: keys[at] as Uint8Array }));
+  if (algebra === "intersection") {
+    named.sort((a, b) => a.size - b.size);
+  }
+  const ordered = named.map(({ set }) => set);
+  const members = makeFound();
+  if (algebra === "union" || isWorthMerging(ordered)) {
+    const merged = new MergedMembers(ordered, algebra);
+    return filledBy(context, merged.visits, () => members.replyAfter(merged.show(members.add)));
+  }
+  const { deferring } = context;
+  const elementCount = named[0]?.size ?? 0;
+  if (deferring === undefined || elementCount <= deferring.elementsAtOnceMax) {
+    return undefined;
+  }
+  const orderedKeys = named.map(({ key }) => key);
+  return deferring.defer({
+    elementCount,
+    steps: (moment) =>
+      members.replyAfter(lookUp(moment, orderedKeys, algebra === "intersection" ? 1 : 0, members)),
+  });
+}
+
+/** Adds the members of the first set for which SISMEMBER of all others is `wanted`. */
+function* lookUp(
+  moment: Moment,
+  [first, ...others]: Args,
+  wanted: 0 | 1,
+  found: FoundMembers,
+): ReadSteps<void> {
+  let cursor = utf8("0");
+  do {
+    const scanned = yield* moment.run("sscan", [first as Uint8Array, cursor, ...scanOptions]);
+    let members: Args;
+    [cursor, members] = scanned as [Uint8Array, Args];
+    for (const key of others) {
+      const answers = (yield* moment.run("smismember", [key, ...members])) as readonly number[];
+      members = members.filter((_, at) => answers[at] === wanted);
+    }
+    members.forEach((member) => found.add(member, 0, member.length));
+  } while (latin1(cursor) !== "0");
+}
+
+function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[] {
+  const read: Command = {
+    name,
+    arity: -2,
+    group: "set",
+    flags: ["readonly"],
+    keys: [1, -1, 1],
+    execute(context, keys) {
+      const sets = setsOf(context, keys);
+      const large = readLarge(context, keys, sets, algebra);
+      return large === undefined ? new SetReply(inListedOrder(context, combine(sets))) : large;
+    },
+  };
+  const store: Command = {
+    name: `${name}store`,
+    arity: -3,
+    group: "set",
+    flags: ["write", "denyoom"],
+    keys: [1, -1, 1],
+    result: (context, [target, ...keys]) => ({
+      target: target as Uint8Array,
+      targetIndex: context.databaseIndex,
+      type: "set",
+      event: ["s", store.name],
+      elements: read.execute(context, keys),
+    }),
+    execute(context, [target, ...keys]) {
+      const sets = setsOf(context, keys);
+      const inPlace = inPlaceOf(context, algebra, target as Uint8Array, keys, sets);
+      if (inPlace !== undefined) {
+        const { own, others } = inPlace;
+        if (algebra === "union") {
+          own.addAll(unionOf(others));
+        } else {
+          own.deleteAll(unionOf(others));
+        }
+        noteStored(context, "s", store.name, target as Uint8Array);
+        return own.size;
+      }
+      if (context.featureLevel >= earlyRefusalsLevel) {
+        expectCombined(context, algebra, sets, 1);
+      }
+      const members = combine(sets);
+      const wasThere = context.database.delete(target as Uint8Array);
+      const [set] = setsOf(context, [target as Uint8Array]) as [SetMembers];
+      set.fill(members);
+      if (members.length > 0) {
+        context.notify("s", store.name, target as Uint8Array);
+      } else if (wasThere) {
+        context.notify("g", "del", target as Uint8Array);
+      }
+      return members.length;
+    },
+  };
+  return [read, store];
+}
+
+export const setAlgebraCommands: readonly Command[] = [
+  ...commandsOf("sinter", (sets) => intersection(sets), "intersection"),
+  ...commandsOf("sunion", unionOf, "union"),
+  ...commandsOf("sdiff", difference, "difference"),
+];

@@ -1,0 +1,201 @@
+// Sets: members one by one, and at random.
+
+import { equalBytes } from "../../../../base/index.ts";
+import { SetMembers, type TakePart, type Visit } from "../../../../state/keyspace/index.ts";
+import { ErrorReply, type Reply, SetReply } from "../../resp/reply.ts";
+import { mustBePositive, parseCount, syntaxError } from "../arguments/arguments.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { inListedOrder, ListedMembers } from "./integer-sets.ts";
+import { type Sample, sampleLong } from "../collections/random-long.ts";
+import { parseRandomCount, randomRank, randomRanks } from "../collections/random-ranks.ts";
+import { setAlgebraCommands } from "./algebra.ts";
+import { filledBy, inSlices } from "../long-reads.ts";
+
+type Args = readonly Uint8Array[];
+
+function setOf({ database }: CommandContext, key: Uint8Array | undefined): SetMembers {
+  return new SetMembers(database.collection(key as Uint8Array, "set"));
+}
+
+/** Tells that members are gone, and the key with the last one. */
+function notifyRemoval(
+  { notify }: CommandContext,
+  event: string,
+  key: Uint8Array,
+  set: SetMembers,
+): void {
+  notify("s", event, key);
+  if (set.isEmpty) {
+    notify("g", "del", key);
+  }
+}
+
+function sadd(context: CommandContext, [key, ...members]: Args): Reply {
+  const set = setOf(context, key);
+  const added = members.filter((member) => set.add(member)).length;
+  if (added > 0) {
+    context.notify("s", "sadd", key as Uint8Array);
+  }
+  return added;
+}
+
+function srem(context: CommandContext, [key, ...members]: Args): Reply {
+  const set = setOf(context, key);
+  const removed = members.filter((member) => set.delete(member)).length;
+  if (removed > 0) {
+    notifyRemoval(context, "srem", key as Uint8Array, set);
+  }
+  return removed;
+}
+
+function smove(context: CommandContext, [from, to, member]: Args): Reply {
+  const [source, target] = [from as Uint8Array, to as Uint8Array];
+  const moved = member as Uint8Array;
+  if (!context.database.has(source)) {
+    return 0;
+  }
+  const sourceSet = setOf(context, source);
+  const targetSet = setOf(context, target);
+  if (!sourceSet.has(moved)) {
+    return 0;
+  }
+  if (!equalBytes(source, target)) {
+    sourceSet.delete(moved);
+    notifyRemoval(context, "srem", source, sourceSet);
+    if (targetSet.add(moved)) {
+      context.notify("s", "sadd", target);
+    }
+  }
+  return 1;
+}
+
+function spop(context: CommandContext, args: Args): Reply {
+  const [key, limit] = args as [Uint8Array, Uint8Array?];
+  if (args.length > 2) {
+    throw new ErrorReply(syntaxError);
+  }
+  const count = limit === undefined ? 1 : parseCount(limit, mustBePositive);
+  if (count < 0) {
+    throw new ErrorReply(mustBePositive);
+  }
+  const popped = popFrom(context, setOf(context, key), count);
+  if (popped.length > 0) {
+    notifyRemoval(context, "spop", key, setOf(context, key));
+  }
+  return limit === undefined ? (popped[0] ?? null) : new SetReply(popped);
+}
+
+function popFrom(context: CommandContext, set: SetMembers, count: number): Uint8Array[] {
+  const { size } = set;
+  if (count >= size) {
+    const all = inListedOrder(context, set.all());
+    if (size > 0) {
+      set.clear();
+    }
+    return all;
+  }
+  set.expectPops(count);
+  return Array.from({ length: count }, (_, taken) => {
+    const member = set.at(randomRank(size - taken, context.random));
+    set.delete(member);
+    return member;
+  });
+}
+
+function showMembers(set: SetMembers, { wantsNext, add }: Sample): Visit | undefined {
+  const take: TakePart = (bytes, start, end) => {
+    if (wantsNext()) {
+      add(bytes, start, end);
+    }
+  };
+  if (set.isVisitable) {
+    return set.visitOf(take);
+  }
+  set.visitAll(take);
+  return undefined;
+}
+
+function srandmember(context: CommandContext, args: Args): Reply {
+  const [key, limit] = args as [Uint8Array, Uint8Array?];
+  if (args.length > 2) {
+    throw new ErrorReply(syntaxError);
+  }
+  const count = limit === undefined ? 1 : parseRandomCount(limit);
+  const set = setOf(context, key);
+  const { size } = set;
+  if (size === 0) {
+    return limit === undefined ? null : [];
+  }
+  const long = sampleLong(context, count, size, "array", (sample) => showMembers(set, sample));
+  if (long !== undefined) {
+    return long;
+  }
+  const members =
+    count >= size
+      ? inListedOrder(context, set.all())
+      : randomRanks(size, count, context).map((rank) => set.at(rank));
+  return limit === undefined ? (members[0] as Uint8Array) : members;
+}
+
+const one = [1, 1, 1] as const;
+const fastRead = ["readonly", "fast"] as const;
+const fastWrite = ["write", "fast"] as const;
+const group = "set";
+
+export const setCommands: readonly Command[] = [
+  ...setAlgebraCommands,
+  {
+    name: "sadd",
+    arity: -3,
+    group,
+    flags: ["write", "denyoom", "fast"],
+    keys: one,
+    execute: sadd,
+  },
+  { name: "srem", arity: -3, group, flags: fastWrite, keys: one, execute: srem },
+  {
+    name: "scard",
+    arity: 2,
+    group,
+    flags: fastRead,
+    keys: one,
+    execute: (context, [key]) => setOf(context, key).size,
+  },
+  {
+    name: "sismember",
+    arity: 3,
+    group,
+    flags: fastRead,
+    keys: one,
+    execute: (context, [key, member]) => (setOf(context, key).has(member as Uint8Array) ? 1 : 0),
+  },
+  {
+    name: "smismember",
+    arity: -3,
+    group,
+    flags: fastRead,
+    keys: one,
+    execute: inSlices("smismember", 1, (context, [key, ...members]) => {
+      const set = setOf(context, key);
+      return members.map((member) => (set.has(member) ? 1 : 0));
+    }),
+  },
+  {
+    name: "smembers",
+    arity: 2,
+    group,
+    flags: ["readonly"],
+    keys: one,
+    execute(context, [key]) {
+      const set = setOf(context, key);
+      if (context.isInScript || !set.isVisitable) {
+        return new SetReply(inListedOrder(context, set.all()));
+      }
+      const members = new ListedMembers();
+      return filledBy(context, [set.visitOf(members.add)], () => members.replyAfter([]));
+    },
+  },
+  { name: "smove", arity: 4, group, flags: fastWrite, keys: [1, 2, 1], execute: smove },
+  { name: "spop", arity: -2, group, flags: fastWrite, keys: one, execute: spop },
+  { name: "srandmember", arity: -2, group, flags: ["readonly"], keys: one, execute: srandmember },
+];

@@ -1,0 +1,65 @@
+// What all commands on sorted sets share: the members of a key, replies with scores, and events.
+
+import {
+  type Database,
+  type ScoredMember,
+  ScoredMembers,
+} from "../../../../state/keyspace/index.ts";
+import { DoubleReply, inTurns, PairsReply, type Reply } from "../../resp/reply.ts";
+import type { CommandContext, StoredResult } from "../command.ts";
+
+/** Throws WrongTypeError. */
+export function scoredMembers(database: Database, key: Uint8Array): ScoredMembers {
+  return new ScoredMembers(database.collection(key, "zset"));
+}
+
+export function nameOf({ member }: ScoredMember): Uint8Array {
+  return member;
+}
+
+export function withScoresOf(members: readonly ScoredMember[]): Reply[] {
+  return inTurns(members, nameOf, ({ score }) => new DoubleReply(score));
+}
+
+export function membersReply(members: readonly ScoredMember[], withScores: boolean): Reply {
+  return withScores ? new PairsReply(withScoresOf(members)) : members.map(nameOf);
+}
+
+/** After members were removed with `event`: the last one takes the key along. */
+export function notifyRemoval(
+  { database, notify }: CommandContext,
+  key: Uint8Array,
+  event: string,
+): void {
+  notify("z", event, key);
+  if (!database.has(key)) {
+    notify("g", "del", key);
+  }
+}
+
+/** What `storeMembers` would store, from a reply that has the members with their scores. */
+export function membersResult(
+  { databaseIndex }: CommandContext,
+  target: Uint8Array,
+  elements: Reply,
+  event: string,
+): StoredResult {
+  return { target, targetIndex: databaseIndex, type: "zset", event: ["z", event], elements };
+}
+
+/** Replaces `key`, whatever it was; without members it is gone. Returns how many there are. */
+export function storeMembers(
+  { database, notify }: CommandContext,
+  key: Uint8Array,
+  members: readonly ScoredMember[],
+  event: string,
+): number {
+  const wasThere = database.delete(key);
+  scoredMembers(database, key).fill(members);
+  if (members.length > 0) {
+    notify("z", event, key);
+  } else if (wasThere) {
+    notify("g", "del", key);
+  }
+  return members.length;
+}

@@ -1,0 +1,170 @@
+// Sorted sets: what stands in a range of ranks, scores or names is returned, counted, stored or
+// removed.
+
+import { allScores, type ScoredMembers } from "../../../../state/keyspace/index.ts";
+import { BulkStrings, listedMax } from "../../resp/bulk-strings.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { formatDouble, parseCount } from "../arguments/arguments.ts";
+import type { Command, CommandContext, StoredResult } from "../command.ts";
+import {
+  membersReply,
+  membersResult,
+  notifyRemoval,
+  scoredMembers,
+  storeMembers,
+} from "./access.ts";
+import {
+  countPart,
+  listPart,
+  parseRange,
+  parseRangeQuery,
+  type RangeForm,
+  type RangeKind,
+  type RangeQuery,
+} from "./ranges.ts";
+import { filledBy } from "../long-reads.ts";
+
+type Args = readonly Uint8Array[];
+
+const one = [1, 1, 1] as const;
+const group = "sortedset";
+
+function rangeCommand(name: string, form: RangeForm): Command {
+  return {
+    name,
+    arity: -4,
+    group,
+    flags: ["readonly"],
+    keys: one,
+    execute: (context, [key, ...rest]) =>
+      listRange(context, key as Uint8Array, parseRangeQuery(rest, form)),
+  };
+}
+
+function listRange(context: CommandContext, key: Uint8Array, query: RangeQuery): Reply {
+  const members = scoredMembers(context.database, key);
+  const written = context.isInScript ? undefined : writePart(context, members, query);
+  return written === undefined ? membersReply(listPart(members, query), query.withScores) : written;
+}
+
+/** Undefined for a part that is small or must be listed. */
+function writePart(
+  context: CommandContext,
+  members: ScoredMembers,
+  query: RangeQuery,
+): Reply | undefined {
+  const { find, isReverse, withScores } = query;
+  const part = members.isVisitable ? find(members) : undefined;
+  if (part === undefined || countPart(members, part) <= listedMax) {
+    return undefined;
+  }
+  const strings = new BulkStrings(withScores ? "scores" : "array");
+  const visit = members.visitOf(
+    part.range,
+    part.offset,
+    part.limit,
+    isReverse,
+    (name, start, end, score) => {
+      strings.add(name, start, end);
+      if (withScores) {
+        strings.addText(formatDouble(score));
+      }
+    },
+  );
+  return filledBy(context, [visit], strings);
+}
+
+function zrangestore(context: CommandContext, [target, source, ...rest]: Args): Reply {
+  const query = parseRangeQuery(rest, { isStored: true });
+  const members = scoredMembers(context.database, source as Uint8Array);
+  const { range, offset, limit } = query.find(members);
+  members.expectCopy(range, offset, limit);
+  const part = members.list(range, offset, limit, query.isReverse);
+  return storeMembers(context, target as Uint8Array, part, "zrangestore");
+}
+
+function rangeResult(context: CommandContext, [target, source, ...rest]: Args): StoredResult {
+  const query = { ...parseRangeQuery(rest, { isStored: true }), withScores: true };
+  const members = listRange(context, source as Uint8Array, query);
+  return membersResult(context, target as Uint8Array, members, "zrangestore");
+}
+
+function countCommand(name: string, kind: RangeKind): Command {
+  return {
+    name,
+    arity: 4,
+    group,
+    flags: ["readonly", "fast"],
+    keys: one,
+    execute({ database }, args) {
+      const [key, first, last] = args as [Uint8Array, Uint8Array, Uint8Array];
+      const find = parseRange(kind, first, last);
+      const members = scoredMembers(database, key);
+      return countPart(members, find(members));
+    },
+  };
+}
+
+function removalCommand(name: string, kind: RangeKind): Command {
+  return {
+    name,
+    arity: 4,
+    group,
+    flags: ["write"],
+    keys: one,
+    execute(context, args) {
+      const [key, first, last, limit] = args as [Uint8Array, Uint8Array, Uint8Array, Uint8Array?];
+      const countMax = limit === undefined ? Number.POSITIVE_INFINITY : parseCount(limit);
+      const find = parseRange(kind, first, last);
+      const members = scoredMembers(context.database, key);
+      const part = find(members);
+      const count = Math.min(countMax, countPart(members, part));
+      if (count <= 0) {
+        context.database.discardIfEmpty(key, members);
+        return 0;
+      }
+      if (count === members.size) {
+        context.database.delete(key);
+      } else {
+        const { start } = part.range;
+        const before = members.count({ start: allScores.start, end: start });
+        members.deleteRanks(before + part.offset, count);
+      }
+      notifyRemoval(context, key, name);
+      return count;
+    },
+  };
+}
+
+/**
+ * ZREMRANGEBYSCORE with a limit as its last argument. Members send it for a removal in steps, from
+ * `limitedRemovalLevel` on.
+ */
+export const limitedRemovalCommand: Command = {
+  ...removalCommand("zremrangebyscore", "score"),
+  name: "zremsomebyscore",
+  arity: 5,
+};
+
+export const rangeCommands: readonly Command[] = [
+  rangeCommand("zrange", {}),
+  rangeCommand("zrevrange", { kind: "rank", isReverse: true }),
+  rangeCommand("zrangebyscore", { kind: "score", isReverse: false }),
+  rangeCommand("zrevrangebyscore", { kind: "score", isReverse: true }),
+  rangeCommand("zrangebylex", { kind: "name", isReverse: false }),
+  rangeCommand("zrevrangebylex", { kind: "name", isReverse: true }),
+  {
+    name: "zrangestore",
+    arity: -5,
+    group,
+    flags: ["write", "denyoom"],
+    keys: [1, 2, 1],
+    result: rangeResult,
+    execute: zrangestore,
+  },
+  countCommand("zcount", "score"),
+  countCommand("zlexcount", "name"),
+  removalCommand("zremrangebyrank", "rank"),
+  removalCommand("zremrangebyscore", "score"),
+  removalCommand("zremrangebylex", "name"),
+];

@@ -1,0 +1,186 @@
+// ZUNION, ZINTER and ZDIFF on very many members, in steps (commands/long-reads.ts).
+
+import { copyBytes, type Steps } from "../../../../base/index.ts";
+import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import {
+  type Algebra,
+  ByteRun,
+  isWorthReadingAll,
+  NumberList,
+  type ScoredMember,
+  type TakeMember,
+} from "../../../../state/keyspace/index.ts";
+import { BulkStrings } from "../../resp/bulk-strings.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { formatDouble } from "../arguments/arguments.ts";
+import {
+  type Aggregate,
+  scoresOf,
+  smallestFirst,
+  type Source,
+  sourceOf,
+  type Sources,
+  weighted,
+} from "./combined-sources.ts";
+import { FoundMembers } from "../collections/found-members.ts";
+import { forEachInSteps, type LongRead, type Moment, visitUntil } from "../long-reads.ts";
+import { orderOf } from "../keys/ordering.ts";
+
+/** Members that all others have are wanted, with such scores; or those that none of them has. */
+type Rule = Aggregate | "difference";
+
+/** Members that are looked up in one step. */
+const lookedUpMax = 1_024;
+
+export function combinedInSteps(
+  sources: Sources,
+  algebra: Algebra,
+  aggregate: Aggregate,
+  withScores: boolean,
+): LongRead {
+  const ordered = algebra === "difference" ? sources : smallestFirst(sources);
+  if (algebra === "union") {
+    return {
+      elementCount: sources.reduce((sum, { size }) => sum + size, 0),
+      *steps(moment) {
+        const found = new FoundMembers();
+        for (const source of ordered) {
+          yield* show(moment, source, (bytes, start, end, score) =>
+            found.add(bytes, start, end, weighted(source, score), aggregate),
+          );
+        }
+        return yield* replyOf(found.names, found.scores, withScores);
+      },
+    };
+  }
+  const rule = algebra === "difference" ? algebra : aggregate;
+  return {
+    elementCount: ordered[0].size,
+    *steps(moment) {
+      const [names, scores] = [new ByteRun(), new NumberList()];
+      yield* filter(moment, ordered, rule, (bytes, start, end, score) => {
+        names.add(bytes, start, end);
+        scores.push(score);
+      });
+      return yield* replyOf(names, scores, withScores);
+    },
+  };
+}
+
+/** Gives `take` the members of the first source that the others let through. */
+function* filter(moment: Moment, sources: Sources, rule: Rule, take: TakeMember): ReadSteps<void> {
+  const [first, ...others] = sources;
+  if (!isWorthReadingAll(first.size, others)) {
+    yield* filterByLookups(moment, sources, rule, ({ member, score }) => {
+      take(member, 0, member.length, score);
+      return false;
+    });
+    return;
+  }
+  const found = new FoundMembers();
+  const { names, scores } = found;
+  yield* show(moment, first, (bytes, start, end, score) =>
+    found.add(bytes, start, end, weighted(first, score), Math.min),
+  );
+  /** How many of the others have each. */
+  const holders = new Uint32Array(scores.length);
+  for (const other of others) {
+    yield* show(moment, other, (bytes, start, end, score) => {
+      const index = found.indexOf(bytes, start, end);
+      if (index >= 0) {
+        holders[index] = (holders[index] as number) + 1;
+        scores.set(index, rescored(rule, scores.get(index), other, score));
+      }
+    });
+  }
+  const wantedHolders = rule === "difference" ? 0 : others.length;
+  yield* forEachInSteps(scores.length, (index) =>
+    holders[index] === wantedHolders
+      ? names.show(index, (bytes, start, end) => take(bytes, start, end, scores.get(index)))
+      : 0,
+  );
+}
+
+function rescored(rule: Rule, score: number, other: Source, otherScore: number): number {
+  return rule === "difference" ? score : rule(score, other.times(otherScore));
+}
+
+/** The same without reading the others whole, and only until `take` says true. */
+export function* filterByLookups(
+  moment: Moment,
+  [first, ...others]: Sources,
+  rule: Rule,
+  take: (member: ScoredMember) => boolean,
+): ReadSteps<void> {
+  const shown: ScoredMember[] = [];
+  const add: TakeMember = (bytes, start, end, score) => {
+    shown.push({ member: copyBytes(bytes.subarray(start, end)), score: weighted(first, score) });
+  };
+  yield* show(moment, first, add, function* () {
+    while (shown.length > 0) {
+      let members = shown.splice(0, lookedUpMax);
+      for (const other of others) {
+        members = members.length === 0 ? members : yield* lookUp(moment, members, other, rule);
+      }
+      if (members.some(take)) {
+        return true;
+      }
+    }
+    return false;
+  });
+}
+
+function* lookUp(
+  moment: Moment,
+  members: readonly ScoredMember[],
+  other: Source,
+  rule: Rule,
+): ReadSteps<ScoredMember[]> {
+  const names = members.map(({ member }) => member);
+  const found = yield* moment.read("own", (context) => scoresOf(context, other.key, names));
+  return members.flatMap(({ member, score }, at) => {
+    const otherScore = found[at];
+    const isWanted = (otherScore === undefined) === (rule === "difference");
+    return isWanted ? [{ member, score: rescored(rule, score, other, otherScore ?? 0) }] : [];
+  });
+}
+
+/** `after` is as for `visitUntil`. */
+function* show(
+  moment: Moment,
+  source: Source,
+  take: TakeMember,
+  after: () => ReadSteps<boolean> | boolean = () => false,
+): ReadSteps<void> {
+  const keep: TakeMember = (bytes, start, end, score) => {
+    moment.work.keep(0, end - start);
+    take(bytes, start, end, score);
+  };
+  const visit = source.visitOf(keep);
+  if (visit !== undefined) {
+    yield* visitUntil(moment, visit, after);
+    return;
+  }
+  const members = yield* moment.read("own", (context) => [...sourceOf(context, source.key).walk()]);
+  members.forEach(({ member, score }) => keep(member, 0, member.length, score));
+  const last = after();
+  yield* typeof last === "boolean" ? [] : last;
+}
+
+function* replyOf(names: ByteRun, scores: NumberList, withScores: boolean): Steps<Reply> {
+  const order = yield* orderOf(names.count, (first, second) => {
+    const a = scores.get(first);
+    const b = scores.get(second);
+    return a === b ? names.compare(first, second) : a < b ? -1 : 1;
+  });
+  const strings = new BulkStrings(withScores ? "scores" : "array");
+  yield* forEachInSteps(order.length, (at) => {
+    const index = order[at] as number;
+    const length = names.show(index, strings.add);
+    if (withScores) {
+      strings.addText(formatDouble(scores.get(index)));
+    }
+    return length;
+  });
+  return strings;
+}

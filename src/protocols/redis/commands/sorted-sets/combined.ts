@@ -1,0 +1,297 @@
+// Sorted sets made of several others, or of plain sets, whose members all have the score 1: ZUNION,
+// ZINTER, ZDIFF, what stores their results, and ZINTERCARD.
+
+import {
+  compareBytes,
+  countingAggregateLevel,
+  earlyRefusalsLevel,
+} from "../../../../base/index.ts";
+import type { Algebra, ScoredMember } from "../../../../state/keyspace/index.ts";
+import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import { countLarge } from "./combined-count.ts";
+import { inPlaceOf, noteStored } from "./combined-in-place.ts";
+import { combinedInSteps } from "./combined-long.ts";
+import {
+  type Aggregate,
+  expectCombined,
+  numberOr0,
+  smallestFirst,
+  type Source,
+  sourceOf,
+  type Sources,
+  weighted,
+  withWeights,
+} from "./combined-sources.ts";
+import type { Command, CommandContext, LaterOptions } from "../command.ts";
+import { parseDouble } from "../arguments/floats.ts";
+import { FoundMembers } from "../collections/found-members.ts";
+import { numberedKeysAt } from "../arguments/numbered-keys.ts";
+import { membersReply, membersResult, scoredMembers, storeMembers } from "./access.ts";
+
+type Args = readonly Uint8Array[];
+
+type Combine = (sources: Sources, aggregate: Aggregate) => ScoredMember[];
+
+const notAWeight = "ERR weight value is not a float";
+const negativeLimit = "ERR LIMIT can't be negative";
+
+const aggregates: Readonly<Record<string, Aggregate>> = {
+  SUM: (first, second) => numberOr0(first + second),
+  // What is no number changes neither.
+  MIN: (first, second) => (second < first ? second : first),
+  MAX: (first, second) => (second > first ? second : first),
+};
+
+/** The number of keys stands first, the keys follow. */
+function parseSources(context: CommandContext, args: Args, command: string) {
+  const count = parseCount(args[0] as Uint8Array);
+  if (count < 1) {
+    throw new ErrorReply(`ERR at least 1 input key is needed for '${command}' command`);
+  }
+  if (count > args.length - 1) {
+    throw new ErrorReply(syntaxError);
+  }
+  const sources = args.slice(1, 1 + count).map((key) => sourceOf(context, key));
+  return { sources, options: args.slice(1 + count) };
+}
+
+interface CombineOptions {
+  readonly weights: readonly number[];
+  readonly aggregate: Aggregate;
+  readonly withScores: boolean;
+}
+
+/** Tells the sources whether their scores count. */
+function parseOptions(
+  options: Args,
+  sources: readonly Source[],
+  isWeighted: boolean,
+  isStored: boolean,
+  featureLevel: number,
+): CombineOptions {
+  const count = sources.length;
+  let weights: number[] = [];
+  let aggregate = aggregates["SUM"] as Aggregate;
+  let isCount = false;
+  let withScores = false;
+  for (let at = 0; at < options.length; at++) {
+    const option = optionOf(options[at]);
+    if (isWeighted && option === "WEIGHTS" && at + count < options.length) {
+      weights = options
+        .slice(at + 1, at + 1 + count)
+        .map((weight) => parseDouble(weight, notAWeight));
+      at += count;
+    } else if (isWeighted && option === "AGGREGATE") {
+      const name = optionOf(options[++at]);
+      isCount = name === "COUNT" && featureLevel >= countingAggregateLevel;
+      const chosen = aggregates[isCount ? "SUM" : name];
+      if (chosen === undefined) {
+        throw new ErrorReply(syntaxError);
+      }
+      aggregate = chosen;
+    } else if (!isStored && option === "WITHSCORES") {
+      withScores = true;
+    } else {
+      throw new ErrorReply(syntaxError);
+    }
+  }
+  for (const source of sources) {
+    source.ignoresScores = isCount;
+  }
+  return { weights, aggregate, withScores };
+}
+
+function union(sources: readonly Source[], aggregate: Aggregate): ScoredMember[] {
+  const found = new FoundMembers();
+  for (const source of smallestFirst(sources)) {
+    source.visitAll((bytes, start, end, score) =>
+      found.add(bytes, start, end, weighted(source, score), aggregate),
+    );
+  }
+  return found.list();
+}
+
+/** Goes through the smallest one, and looks its members up in the others. */
+function* shared(sources: Sources, aggregate: Aggregate): Iterable<ScoredMember> {
+  const [smallest, ...others] = smallestFirst(sources);
+  for (const { member, score } of smallest.walk()) {
+    let value: number | undefined = weighted(smallest, score);
+    for (const other of others) {
+      const otherScore = other.scoreOf(member);
+      if (otherScore === undefined) {
+        value = undefined;
+        break;
+      }
+      // As in Redis, 0 times an infinity makes a sum 0 here, and counts as 0 in a union.
+      value = aggregate(value, other.times(otherScore));
+    }
+    if (value !== undefined) {
+      yield { member, score: value };
+    }
+  }
+}
+
+const intersection: Combine = (sources, aggregate) => [...shared(sources, aggregate)];
+
+const difference: Combine = ([first, ...others]) =>
+  [...first.walk()].filter(({ member }) =>
+    others.every((other) => other.scoreOf(member) === undefined),
+  );
+
+/** Returns the size of the target; undefined if that must be made anew. */
+function combineInPlace(
+  context: CommandContext,
+  algebra: Algebra,
+  target: Uint8Array,
+  sources: Sources,
+  aggregate: Aggregate,
+): number | undefined {
+  const keys = sources.map(({ key }) => key);
+  const inPlace = inPlaceOf(context, algebra, target, keys, sources);
+  if (
+    inPlace?.own.weight !== 1 ||
+    inPlace.own.ignoresScores ||
+    context.database.typeOf(target) !== "zset"
+  ) {
+    return undefined;
+  }
+  const set = scoredMembers(context.database, target);
+  const members = union(inPlace.others, aggregate);
+  if (algebra === "union") {
+    // The largest source comes last in any union, so sums are rounded alike.
+    set.merge(members, (score, before) =>
+      before === undefined ? score : aggregate(score, before),
+    );
+  } else {
+    set.merge(members, () => undefined);
+  }
+  return set.size;
+}
+
+function byScore(a: ScoredMember, b: ScoredMember): number {
+  return a.score === b.score ? compareBytes(a.member, b.member) : a.score < b.score ? -1 : 1;
+}
+
+function zintercard(context: CommandContext, args: Args): Reply {
+  const { sources, options } = parseSources(context, args, "zintercard");
+  let limit = 0;
+  for (let at = 0; at < options.length; at += 2) {
+    const value = options[at + 1];
+    if (optionOf(options[at]) !== "LIMIT" || value === undefined) {
+      throw new ErrorReply(syntaxError);
+    }
+    limit = parseCount(value, negativeLimit);
+    if (limit < 0) {
+      throw new ErrorReply(negativeLimit);
+    }
+  }
+  const weightedSources = withWeights(sources);
+  const long = countLarge(context, weightedSources, limit);
+  if (long !== undefined) {
+    return long;
+  }
+  let count = 0;
+  for (const _ of shared(weightedSources, Math.min)) {
+    if (++count === limit) {
+      break;
+    }
+  }
+  return count;
+}
+
+const combines: Readonly<Record<Algebra, Combine>> = { union, intersection, difference };
+
+const countOption: LaterOptions = {
+  featureLevel: countingAggregateLevel,
+  areUsed(args) {
+    const options = args.slice(2 + numberedKeysAt(1)(args).length).map(optionOf);
+    return options.some((option, at) => option === "COUNT" && options[at - 1] === "AGGREGATE");
+  },
+};
+
+function commandsOf(name: string, algebra: Algebra): Command[] {
+  const parse = (context: CommandContext, args: Args, command: string) => {
+    const { sources, options } = parseSources(context, args, command);
+    const isStored = command !== name;
+    const parsed = parseOptions(
+      options,
+      sources,
+      algebra !== "difference",
+      isStored,
+      context.featureLevel,
+    );
+    return { sources: withWeights(sources, parsed.weights), ...parsed };
+  };
+  const combine: Combine = (...parts) => combines[algebra](...parts).sort(byScore);
+  const list = (
+    { deferring }: CommandContext,
+    sources: Sources,
+    aggregate: Aggregate,
+    withScores: boolean,
+  ): Reply => {
+    const long = combinedInSteps(sources, algebra, aggregate, withScores);
+    return deferring !== undefined && long.elementCount > deferring.elementsAtOnceMax
+      ? deferring.defer(long)
+      : membersReply(combine(sources, aggregate), withScores);
+  };
+  const store = `${name}store`;
+  return [
+    {
+      name,
+      arity: -3,
+      group: "sortedset",
+      flags: ["readonly", "movablekeys"],
+      keys: [0, 0, 0],
+      keysOf: numberedKeysAt(0),
+      execute(context, args) {
+        const { sources, aggregate, withScores } = parse(context, args, name);
+        if (algebra === "union") {
+          expectCombined(context, algebra, sources, 0);
+        }
+        return list(context, sources, aggregate, withScores);
+      },
+    },
+    {
+      name: store,
+      arity: -4,
+      group: "sortedset",
+      flags: ["write", "denyoom", "movablekeys"],
+      keys: [1, 1, 1],
+      keysOf: (args) => [...args.slice(0, 1), ...numberedKeysAt(1)(args)],
+      ...(algebra !== "difference" && { laterOptions: [countOption] }),
+      result(context, [target, ...args]) {
+        const { sources, aggregate } = parse(context, args, store);
+        const members = list(context, sources, aggregate, true);
+        return membersResult(context, target as Uint8Array, members, store);
+      },
+      execute(context, [target, ...args]) {
+        const { sources, aggregate } = parse(context, args, store);
+        const size = combineInPlace(context, algebra, target as Uint8Array, sources, aggregate);
+        if (size !== undefined) {
+          noteStored(context, "z", store, target as Uint8Array);
+          return size;
+        }
+        if (algebra === "union" || context.featureLevel >= earlyRefusalsLevel) {
+          expectCombined(context, algebra, sources, 2);
+        }
+        return storeMembers(context, target as Uint8Array, combine(sources, aggregate), store);
+      },
+    },
+  ];
+}
+
+export const combiningCommands: readonly Command[] = [
+  ...commandsOf("zunion", "union"),
+  ...commandsOf("zinter", "intersection"),
+  ...commandsOf("zdiff", "difference"),
+  {
+    name: "zintercard",
+    arity: -3,
+    group: "sortedset",
+    flags: ["readonly", "movablekeys"],
+    keys: [0, 0, 0],
+    keysOf: numberedKeysAt(0),
+    execute: zintercard,
+  },
+];

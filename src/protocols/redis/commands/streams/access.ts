@@ -1,0 +1,168 @@
+// What the commands on streams share: streams by key, ids as arguments, entries as replies.
+
+import { extendedStreamsLevel, fromUtf8, utf8 } from "../../../../base/index.ts";
+import {
+  type Collection,
+  type Database,
+  formatStreamId,
+  type StreamEntry,
+  StreamEntries,
+  type StreamGroup,
+  StreamGroups,
+  type StreamId,
+  streamId,
+  streamIdMax,
+  type Visit,
+} from "../../../../state/keyspace/index.ts";
+import { BulkStrings } from "../../resp/bulk-strings.ts";
+import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import { latin1, parseCount } from "../arguments/arguments.ts";
+import type { CommandContext, LaterOptions } from "../command.ts";
+
+const invalidId = "ERR Invalid stream ID specified as stream command argument";
+const idBytesMax = 127;
+const partMax = 2n ** 64n - 1n;
+
+export interface Stream {
+  readonly collection: Collection;
+  readonly entries: StreamEntries;
+  readonly groups: StreamGroups;
+}
+
+/** Of a key that does not exist, one that does not exist. Throws WrongTypeError. */
+export function streamOf(database: Database, key: Uint8Array): Stream {
+  const collection = database.collection(key, "stream");
+  const entries = StreamEntries.of(collection);
+  return { collection, entries, groups: new StreamGroups(collection, entries) };
+}
+
+/** Throws ErrorReply. */
+export function groupOf(database: Database, key: Uint8Array, name: Uint8Array): StreamGroup {
+  const group = streamOf(database, key).groups.get(name);
+  if (group === undefined) {
+    throw new ErrorReply(
+      `NOGROUP No such key '${fromUtf8(key)}' or consumer group '${fromUtf8(name)}'`,
+    );
+  }
+  return group;
+}
+
+function partOf(text: string): bigint {
+  if (/^\d{1,15}$/.test(text)) {
+    // Much faster than from the text.
+    return BigInt(Number(text));
+  }
+  const value = /^\s*\+?\d+$/.test(text) ? BigInt(text.trim().replace("+", "")) : -1n;
+  if (value < 0n || value > partMax) {
+    throw new ErrorReply(invalidId);
+  }
+  return value;
+}
+
+/** "5-3", or "5" with the number that it lacks. Throws ErrorReply. */
+export function parseStreamId(arg: Uint8Array, missingNumber = 0n): StreamId {
+  const text = arg.length > idBytesMax ? "" : latin1(arg);
+  const dash = text.indexOf("-");
+  return dash < 0
+    ? streamId(partOf(text), missingNumber)
+    : streamId(partOf(text.slice(0, dash)), partOf(text.slice(dash + 1)));
+}
+
+/** One end of a range: "-", "+", an id, or "(" and an id that does not belong to it. */
+export function parseStreamBound(arg: Uint8Array, isEnd: boolean): StreamId {
+  const text = latin1(arg.subarray(0, 2));
+  if (text === "-" || text === "+") {
+    return text === "-" ? 0n : streamIdMax;
+  }
+  const isExclusive = text.length > 1 && text.startsWith("(");
+  const id = parseStreamId(isExclusive ? arg.subarray(1) : arg, isEnd ? partMax : 0n);
+  if (!isExclusive) {
+    return id;
+  }
+  if (id === (isEnd ? 0n : streamIdMax)) {
+    throw new ErrorReply(`ERR invalid ${isEnd ? "end" : "start"} ID for the interval`);
+  }
+  return isEnd ? id - 1n : id + 1n;
+}
+
+/** A number at `at`, and as many ids behind it, which are not parsed yet. Throws ErrorReply. */
+export function parseIdList(
+  args: readonly Uint8Array[],
+  at: number,
+  faults: { readonly count: string; readonly tooFew: string },
+): readonly Uint8Array[] {
+  const count = parseCount(args[at] as Uint8Array, faults.count);
+  if (count < 1 || at + count >= args.length) {
+    throw new ErrorReply(count < 1 ? faults.count : faults.tooFew);
+  }
+  return args.slice(at + 1, at + 1 + count);
+}
+
+export function idReply(id: StreamId): Uint8Array {
+  return utf8(formatStreamId(id));
+}
+
+export function entryReply({ id, fields }: StreamEntry): Reply {
+  return [idReply(id), fields];
+}
+
+export interface ListedEntries {
+  readonly reply: Reply;
+  readonly count: number;
+  /** Fills `reply`, if it has very many entries. */
+  readonly visits: readonly Visit[];
+}
+
+/** The arguments behind the stream are those of its `list`. */
+export function listEntries(
+  { deferring }: CommandContext,
+  entries: StreamEntries,
+  ...part: [first: StreamId, last: StreamId, limit: number, isReverse: boolean]
+): ListedEntries {
+  if (deferring !== undefined && part[2] > deferring.elementsAtOnceMax) {
+    const reply = new BulkStrings("array");
+    const visit = entries.visitOf(...part, ({ id, fields }) => {
+      reply.beginArray(2);
+      reply.addText(formatStreamId(id));
+      reply.beginArray(fields.length);
+      fields.forEach((field) => reply.add(field, 0, field.length));
+    });
+    const count = visit?.elementCount ?? 0;
+    if (visit !== undefined && count > deferring.elementsAtOnceMax) {
+      return { reply, count, visits: [visit] };
+    }
+  }
+  const found = entries.list(...part);
+  return { reply: found.map(entryReply), count: found.length, visits: [] };
+}
+
+/** Options of these levels are used where the arguments make sense only from then on. */
+export function laterOptionsOf(
+  levels: readonly number[],
+  parse: (args: readonly Uint8Array[], featureLevel: number) => unknown,
+): readonly LaterOptions[] {
+  const parses = (args: readonly Uint8Array[], featureLevel: number): boolean => {
+    try {
+      parse(args, featureLevel);
+      return true;
+    } catch (error) {
+      if (error instanceof ErrorReply) {
+        return false;
+      }
+      throw error;
+    }
+  };
+  return levels.map((featureLevel) => ({
+    featureLevel,
+    areUsed: (args) => !parses(args, featureLevel - 1) && parses(args, featureLevel),
+  }));
+}
+
+/** Those of Redis 8 for XADD and XTRIM. */
+export function extendedOptions(
+  parse: (args: readonly Uint8Array[], isExtended: boolean) => unknown,
+): readonly LaterOptions[] {
+  return laterOptionsOf([extendedStreamsLevel], (args, level) =>
+    parse(args, level >= extendedStreamsLevel),
+  );
+}

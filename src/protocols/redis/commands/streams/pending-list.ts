@@ -1,0 +1,205 @@
+// XPENDING: what the consumers of a group have not acknowledged.
+
+import { utf8 } from "../../../../base/index.ts";
+import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
+import {
+  type Consumer,
+  deliveriesOf,
+  noConsumer,
+  type PendingEntry,
+  type StreamGroup,
+  type StreamId,
+} from "../../../../state/keyspace/index.ts";
+import { BulkStrings } from "../../resp/bulk-strings.ts";
+import { ErrorReply, nullArray, type Reply } from "../../resp/reply.ts";
+import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
+import type { CommandContext } from "../command.ts";
+import { forEachInSteps } from "../long-reads.ts";
+import { orderOf } from "../keys/ordering.ts";
+import { groupOf, idReply, parseStreamBound } from "./access.ts";
+import { GroupPages, type PendingRange } from "./group-pages.ts";
+
+type Args = readonly Uint8Array[];
+
+/** Undefined for one that has nothing pending. */
+function shareOf(group: StreamGroup, { name, number }: Consumer): Reply | undefined {
+  const pending = group.pendingCount(number);
+  return pending === 0 ? undefined : [name, utf8(String(pending))];
+}
+
+function summary(
+  { database, deferring }: CommandContext,
+  key: Uint8Array,
+  name: Uint8Array,
+): Reply {
+  const group = groupOf(database, key, name);
+  const count = group.pendingCount();
+  if (count === 0) {
+    return [0, null, null, nullArray];
+  }
+  const edges = [false, true].map((isLast) => idReply(group.edgeOfPending(isLast) as StreamId));
+  if (deferring === undefined || group.consumerCount <= deferring.elementsAtOnceMax) {
+    const shares = group.consumers().map((consumer) => shareOf(group, consumer));
+    return [count, ...edges, shares.filter((share) => share !== undefined)];
+  }
+  return deferring.defer({
+    elementCount: group.consumerCount,
+    *steps(moment) {
+      const shares = new BulkStrings("array");
+      yield* new GroupPages(deferring, moment, key, name).consumers(shareOf, (share) => {
+        if (share !== undefined) {
+          shares.addReply(share);
+        }
+      });
+      return [count, ...edges, shares];
+    },
+  });
+}
+
+interface PendingQuery {
+  readonly first: StreamId;
+  readonly last: StreamId;
+  readonly count: number;
+  readonly consumer: Uint8Array | undefined;
+  readonly idleMsMin: number;
+}
+
+function parseQuery(options: Args): PendingQuery {
+  const isIdle = optionOf(options[0]) === "IDLE";
+  const idleMsMin = isIdle ? parseCount(options[1] as Uint8Array) : 0;
+  const [first, last, count, consumer] = options.slice(isIdle ? 2 : 0) as [
+    Uint8Array,
+    Uint8Array,
+    Uint8Array,
+    Uint8Array?,
+  ];
+  if (count === undefined) {
+    throw new ErrorReply(syntaxError);
+  }
+  return {
+    count: Math.max(0, parseCount(count)),
+    first: parseStreamBound(first, false),
+    last: parseStreamBound(last, true),
+    consumer,
+    idleMsMin,
+  };
+}
+
+/** A query with what it names. */
+interface Search extends Omit<PendingQuery, "consumer">, PendingRange {
+  readonly nowMs: number;
+  /** How many are idle, if it is shorter to go through these than through the range of ids. */
+  readonly idleCount: number | undefined;
+}
+
+function idleCountOf(group: StreamGroup, query: PendingQuery, nowMs: number): number | undefined {
+  if (query.idleMsMin <= 0) {
+    return undefined;
+  }
+  const idle = group.countIdle(nowMs - query.idleMsMin);
+  return idle * idle <= query.count * group.pendingCount() ? idle : undefined;
+}
+
+function isWanted(search: Search, { id, consumer, deliveredMs }: PendingEntry): boolean {
+  return (
+    id >= search.first &&
+    id <= search.last &&
+    (search.consumer === undefined || consumer === search.consumer) &&
+    search.nowMs - deliveredMs >= search.idleMsMin
+  );
+}
+
+function byId(a: PendingEntry, b: PendingEntry): number {
+  return a.id < b.id ? -1 : 1;
+}
+
+function rowOf(entry: PendingEntry, owner: Uint8Array, nowMs: number): Reply {
+  const idleMs = entry.consumer === noConsumer ? -1 : Math.max(0, nowMs - entry.deliveredMs);
+  return [idReply(entry.id), owner, idleMs, deliveriesOf(entry)];
+}
+
+/** Undefined if it would look at more than `lookedAtMax` entries. */
+function listAtOnce(group: StreamGroup, search: Search, lookedAtMax: number): Reply | undefined {
+  const { first, last, consumer, idleCount, nowMs } = search;
+  if (idleCount !== undefined && idleCount > lookedAtMax) {
+    return undefined;
+  }
+  const candidates =
+    idleCount === undefined
+      ? group.walkPending(first, consumer, last)
+      : group.listIdle(nowMs - search.idleMsMin).sort(byId);
+  const names = new Map<number, Uint8Array>();
+  const rows: Reply[] = [];
+  let lookedAt = 0;
+  for (const entry of candidates) {
+    if (++lookedAt > lookedAtMax) {
+      return undefined;
+    }
+    if (isWanted(search, entry)) {
+      const owner = names.get(entry.consumer) ?? group.nameOfConsumer(entry.consumer);
+      names.set(entry.consumer, owner);
+      if (rows.push(rowOf(entry, group.repeated(owner), nowMs)) === search.count) {
+        break;
+      }
+    }
+  }
+  return rows;
+}
+
+function* listInSteps(pages: GroupPages, search: Search): ReadSteps<Reply> {
+  const { count, nowMs } = search;
+  const reply = new BulkStrings("array");
+  if (search.idleCount === undefined) {
+    yield* pages.byId(search, (entry, owner) => {
+      if (isWanted(search, entry)) {
+        reply.addReply(rowOf(entry, owner, nowMs));
+      }
+      return reply.count === count;
+    });
+    return reply;
+  }
+  const found: PendingEntry[] = [];
+  const names = new Map<number, Uint8Array>();
+  yield* pages.idle(nowMs - search.idleMsMin, (entry, owner) => {
+    if (isWanted(search, entry)) {
+      found.push(entry);
+      names.set(entry.consumer, owner);
+    }
+  });
+  const entryAt = (index: number): PendingEntry => found[index] as PendingEntry;
+  const order = yield* orderOf(found.length, (a, b) => byId(entryAt(a), entryAt(b)), count);
+  yield* forEachInSteps(order.length, (at) => {
+    const entry = entryAt(order[at] as number);
+    reply.addReply(rowOf(entry, names.get(entry.consumer) as Uint8Array, nowMs));
+  });
+  return reply;
+}
+
+export function xpending(context: CommandContext, args: Args): Reply {
+  const { database, deferring, nowMs } = context;
+  const [key, name, ...options] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
+  if (options.length > 0 && (options.length < 3 || options.length > 6)) {
+    throw new ErrorReply(syntaxError);
+  }
+  if (options.length === 0) {
+    return summary(context, key, name);
+  }
+  const query = parseQuery(options);
+  const group = groupOf(database, key, name);
+  const consumer = query.consumer && group.consumer(query.consumer);
+  if (query.count === 0 || (query.consumer !== undefined && consumer === undefined)) {
+    return [];
+  }
+  const idleCount = idleCountOf(group, query, nowMs);
+  const search = { ...query, consumer: consumer?.number, nowMs, idleCount };
+  if (deferring === undefined) {
+    return listAtOnce(group, search, Number.POSITIVE_INFINITY) as Reply;
+  }
+  return (
+    listAtOnce(group, search, deferring.elementsAtOnceMax) ??
+    deferring.defer({
+      elementCount: idleCount ?? group.pendingCount(search.consumer),
+      steps: (moment) => listInSteps(new GroupPages(deferring, moment, key, name), search),
+    })
+  );
+}

@@ -1,0 +1,95 @@
+// Strings that are written or deleted only if something holds, as newer versions of Redis and
+// Valkey have it. They do what lock libraries do with scripts.
+
+import { equalBytes } from "../../../../base/index.ts";
+import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import { integerOf, optionOf, syntaxError } from "../arguments/arguments.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { parseSetOptions, writeString } from "./strings.ts";
+import { isValueCondition, meets } from "./value-conditions.ts";
+
+type Args = readonly Uint8Array[];
+
+/** Deletes the key if its value fits; with no condition any key. */
+function delex({ database, notify }: CommandContext, args: Args): Reply {
+  const [key, condition, expected] = args as [Uint8Array, Uint8Array?, Uint8Array?];
+  if (args.length !== 1 && args.length !== 3) {
+    throw new ErrorReply("ERR wrong number of arguments for 'delex' command");
+  }
+  if (!database.has(key)) {
+    return 0;
+  }
+  if (expected !== undefined) {
+    if (database.typeOf(key) !== "string") {
+      throw new ErrorReply("ERR Key should be of string type if conditions are specified");
+    }
+    const option = optionOf(condition);
+    if (!isValueCondition(option)) {
+      throw new ErrorReply("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+    }
+    if (!meets(database.string(key) as Uint8Array, option, expected)) {
+      return 0;
+    }
+  }
+  database.delete(key);
+  notify("g", "del", key);
+  return 1;
+}
+
+/** Deletes the key if it has this value: how a lock is given back. */
+function delifeq({ database, notify }: CommandContext, args: Args): Reply {
+  const [key, expected] = args as [Uint8Array, Uint8Array];
+  const value = database.string(key);
+  if (value === undefined || !equalBytes(value, expected)) {
+    return 0;
+  }
+  database.delete(key);
+  notify("g", "del", key);
+  return 1;
+}
+
+/** MSETEX 2 first 1 second 2 NX EX 60: all or nothing. */
+function msetex(context: CommandContext, args: Args): Reply {
+  const count = integerOf(args[0] as Uint8Array);
+  if (count === undefined || count < 1n || count >= 2n ** 31n) {
+    throw new ErrorReply("ERR invalid numkeys value");
+  }
+  const end = 1 + 2 * Number(count);
+  if (end > args.length) {
+    throw new ErrorReply("ERR wrong number of key-value pairs");
+  }
+  const { condition, deadlineMs, wantsOld } = parseSetOptions(context, args.slice(end), "msetex");
+  if (wantsOld || isValueCondition(condition)) {
+    throw new ErrorReply(syntaxError);
+  }
+  const keys = keysOfMsetex(args);
+  if (
+    condition !== undefined &&
+    keys.some((key) => context.database.has(key) !== (condition === "XX"))
+  ) {
+    return 0;
+  }
+  keys.forEach((key, at) => writeString(context, key, args[2 * at + 2] as Uint8Array, deadlineMs));
+  return 1;
+}
+
+function keysOfMsetex(args: Args): readonly Uint8Array[] {
+  const count = Number(integerOf(args[0] ?? new Uint8Array()) ?? 0);
+  return args.slice(1, 1 + 2 * Math.max(0, count)).filter((_, at) => at % 2 === 0);
+}
+
+const group = "string";
+
+export const conditionalStringCommands: readonly Command[] = [
+  { name: "delex", arity: -2, group, flags: ["write", "fast"], keys: [1, 1, 1], execute: delex },
+  { name: "delifeq", arity: 3, group, flags: ["write", "fast"], keys: [1, 1, 1], execute: delifeq },
+  {
+    name: "msetex",
+    arity: -4,
+    group,
+    flags: ["write", "denyoom", "movablekeys"],
+    keys: [0, 0, 0],
+    keysOf: keysOfMsetex,
+    execute: msetex,
+  },
+];

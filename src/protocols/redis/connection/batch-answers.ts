@@ -1,0 +1,118 @@
+// Answers commands that are executed together, in their order. The first ones may be answered while
+// others are still executed.
+
+import type { Batch, BatchTurn } from "./batch.ts";
+import { isPublishing } from "../commands/publishing.ts";
+import type { DataCommand } from "../executor/data-access.ts";
+import { AbortedTransaction, abortOf } from "../errors.ts";
+import { ErrorReply, type Reply } from "../resp/reply.ts";
+import { recordAnswered, recordTurn, type ScriptCalls } from "./answered.ts";
+import type { Answer } from "../admin/command.ts";
+import type { Session } from "./session.ts";
+
+export class BatchAnswers {
+  readonly #session: Session;
+  readonly #batch: Batch;
+  readonly #calls: ScriptCalls | undefined;
+  readonly #sinceMs: number;
+  readonly #answer: (answer: Answer) => void;
+  #answered = 0;
+  #turnsAnswered = 0;
+
+  /** `calls` has what scripts among them call. */
+  constructor(
+    session: Session,
+    batch: Batch,
+    calls: ScriptCalls | undefined,
+    sinceMs: number,
+    answer: (answer: Answer) => void,
+  ) {
+    this.#session = session;
+    this.#batch = batch;
+    this.#calls = calls;
+    this.#sinceMs = sinceMs;
+    this.#answer = answer;
+  }
+
+  /**
+   * Answers the commands before `count` that have no answer yet, but for a transaction that goes
+   * on behind them. With `hasFailed` no reply is that of its command.
+   */
+  upTo(count: number, replyOf: (at: number) => Reply, hasFailed = false): void {
+    const elapsedMs = performance.now() - this.#sinceMs;
+    const { tracked } = this.#session;
+    for (;;) {
+      const turn = this.#batch.turns?.[this.#turnsAnswered];
+      if (turn?.at === this.#answered && turn.at + turn.count <= count) {
+        this.#turnsAnswered++;
+        this.#answerTurn(turn, replyOf, hasFailed, elapsedMs);
+      } else if (this.#answered < count && turn?.at !== this.#answered) {
+        const reply = this.#take(replyOf, elapsedMs);
+        tracked?.beforeReply();
+        this.#answer(reply);
+        tracked?.afterReply();
+      } else {
+        return;
+      }
+    }
+  }
+
+  /** The same, and no other command is executed. */
+  end(count: number, replyOf: (at: number) => Reply, hasFailed = false): void {
+    this.upTo(count, replyOf, hasFailed);
+    const { tracked } = this.#session;
+    this.#calls?.record(this.#session);
+    tracked?.end();
+    tracked?.forgetChoice();
+  }
+
+  /** What has no answer; undefined if all has. */
+  get rest(): Batch | undefined {
+    return this.#answered < this.#batch.commands.length
+      ? this.#batch.behind(this.#answered, this.#turnsAnswered)
+      : undefined;
+  }
+
+  #answerTurn(
+    { turn, at, count, answer }: BatchTurn,
+    replyOf: (at: number) => Reply,
+    hasFailed: boolean,
+    elapsedMs: number,
+  ): void {
+    const session = this.#session;
+    if (count === 0) {
+      recordTurn(session, turn, answer, 0);
+      this.#answer(answer);
+      return;
+    }
+    const replies = Array.from({ length: count }, (_, index) => replyOf(at + index));
+    let reply = abortOf(replies) ?? replyOf(at);
+    if (hasFailed || reply instanceof AbortedTransaction) {
+      this.#answered += count;
+    } else {
+      reply = this.#batch.commands.slice(at, at + count).map(({ name }) => {
+        session.member.metrics.started(name);
+        return this.#take(replyOf, elapsedMs);
+      });
+    }
+    recordTurn(session, turn, reply, elapsedMs);
+    session.tracked?.beforeReply();
+    this.#answer(reply);
+    for (let left = count; left > 0; left--) {
+      session.tracked?.afterReply();
+    }
+  }
+
+  /** The reply to the next command. */
+  #take(replyOf: (at: number) => Reply, elapsedMs: number): Reply {
+    const command = this.#batch.commands[this.#answered] as DataCommand;
+    let reply = replyOf(this.#answered++);
+    if (isPublishing(command.name) && !(reply instanceof ErrorReply)) {
+      const channel = command.args[0] as Uint8Array;
+      const isSharded = command.name === "spublish";
+      reply = this.#session.member.subscriptions.allReceivers({ channel, isSharded });
+    }
+    recordAnswered(this.#session, command, reply, elapsedMs);
+    return reply;
+  }
+}

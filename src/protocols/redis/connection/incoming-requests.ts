@@ -1,0 +1,257 @@
+// What a client has sent: parses its requests, and decides what each of them means.
+
+import { totalLength } from "../../../base/index.ts";
+import {
+  type Admission,
+  bulkBytesMin,
+  BulkWriter,
+  type Fill,
+  largeRequestBytesMin,
+  type LargeRequests,
+  mediumRequestBytesMin,
+  readAheadBytesMin,
+} from "../../../net/listener/index.ts";
+import { protectedModeText } from "../../../admission/index.ts";
+import { batchCommandsMax } from "./batch.ts";
+import { changesData } from "../executor/command-kinds.ts";
+import type { DataCommand } from "../executor/data-access.ts";
+import { ProtocolError, type Request, RequestParser } from "../resp/request-parser.ts";
+import { ErrorReply } from "../resp/reply.ts";
+import { dispatch, Publishing, Queuing, RateRefusal, Turn } from "./dispatch.ts";
+import type { Session } from "./session.ts";
+
+/** What counts for a transaction, or for a command of many arguments: their size is not told. */
+const unknownSizeBytes = 8 * 1024 * 1024;
+/** For the rest of a long pipeline to arrive. Cut short, it might be sent again as a whole. */
+const pipelineGraceMs = 2_000;
+/** A request that waits for the limit on the rate asks again after this. */
+const ratePauseMs = 100;
+
+export class IncomingRequests {
+  /** The connection is closed: nothing counts what it holds, so it may not wait. */
+  isAbandoned = false;
+  readonly #parser = new RequestParser();
+  readonly #session: Session;
+  readonly #endConnection: () => void;
+  readonly #onAdmitted: () => void;
+  /** Of the large request or transaction that is being read or executed. */
+  #admission: Admission | undefined;
+  /** Otherwise that request is of medium size. */
+  #isLarge = false;
+  #writer: BulkWriter | undefined;
+  /** During its last commands, so what follows them may not have been read. */
+  #wasThrottled = false;
+  /** Decided before. */
+  #early: DataCommand | Turn | undefined;
+  /** Waits for the limit on the rate, since a refusal would lose it unnoticed. */
+  #delayed: Request | undefined;
+  #hasDropped = false;
+  /** Of a client that is sent away. */
+  #closesAtMs: number | undefined;
+
+  /**
+   * `endConnection` is called where the bytes are no requests or the client is sent away,
+   * `onAdmitted` when a large request, or a client that writes much, has its turn.
+   */
+  constructor(session: Session, endConnection: () => void, onAdmitted: () => void) {
+    this.#onAdmitted = onAdmitted;
+    this.#session = session;
+    this.#endConnection = endConnection;
+  }
+
+  feed(chunk: Buffer): void {
+    this.#parser.feed(chunk);
+  }
+
+  readonly fill: Fill = (source, length) => {
+    const count = this.#parser.fill(source, length);
+    this.#session.member.statistics.inputBytes += count;
+    return count;
+  };
+
+  /** Bytes that have not been looked at. */
+  get waitingBytes(): number {
+    return this.#parser.waitingBytes;
+  }
+
+  /** The same with those of a request or transaction that is not whole. */
+  get heldBytes(): number {
+    const delayedBytes = this.#delayed === undefined ? 0 : totalLength(this.#delayed.args);
+    return this.#parser.heldBytes + delayedBytes + (this.#session.transaction?.sizeBytes ?? 0);
+  }
+
+  /** A large request waits for its turn. */
+  get isHeldBack(): boolean {
+    return this.#admission?.isGranted === false;
+  }
+
+  /** A large request has its turn, which ends with the first call of `next` after it is whole. */
+  get isAdmitted(): boolean {
+    return this.#admission?.isGranted === true;
+  }
+
+  /** The client writes much, and waits for its turn to send more. */
+  get isThrottled(): boolean {
+    return this.#writer?.isHeldBack === true && !this.isAdmitted;
+  }
+
+  /** For commands that are being executed. */
+  countWrites(commands: readonly DataCommand[], replies: unknown): void {
+    if (replies instanceof Promise) {
+      const sizeBytes = commands.reduce((sum, { args }) => sum + totalLength(args), 0);
+      if (sizeBytes >= bulkBytesMin && commands.some(changesData)) {
+        this.#writer ??= new BulkWriter(this.#onAdmitted);
+        this.#session.member.writeBacklog.add(this.#writer, sizeBytes, replies);
+      }
+    }
+    this.#wasThrottled = this.isThrottled;
+  }
+
+  endAdmission(): void {
+    if (this.#admission !== undefined) {
+      this.#queue.release(this.#admission);
+      this.#admission = undefined;
+    }
+  }
+
+  get unfinishedBytes(): number {
+    return this.#parser.unfinishedBytes;
+  }
+
+  /** Forgets the bytes of a request that is not whole; it is refused when it is. */
+  dropRequest(): void {
+    this.#parser.dropRequest();
+    this.#hasDropped = true;
+  }
+
+  /** What is to be done next; undefined when more bytes must come first. */
+  next(): DataCommand | Turn | undefined {
+    const session = this.#session;
+    if (session.isDenied) {
+      return this.#lastTurn(new ErrorReply(`DENIED ${protectedModeText}`));
+    }
+    const early = this.#early;
+    if (early !== undefined) {
+      this.#early = undefined;
+      return early;
+    }
+    if (session.isSentAway) {
+      this.#planClose();
+    }
+    session.admitStranger();
+    this.#parser.isTrusted = session.isLoggedIn;
+    try {
+      const request = this.#delayed ?? this.#parse();
+      this.#delayed = undefined;
+      if (request === undefined) {
+        return this.#closesAtMs === undefined ? undefined : this.#closeAfter(this.#closesAtMs);
+      }
+      const { metrics, statistics } = session.member;
+      const decided = dispatch(
+        session,
+        this.#hasDropped ? { ...request, lackedMemory: true } : request,
+      );
+      this.#hasDropped = false;
+      if (session.replyMode !== "on" && decided instanceof RateRefusal && !this.isAbandoned) {
+        return this.#delay(request);
+      }
+      statistics.commands++;
+      if (decided.name !== undefined && !(decided instanceof Queuing)) {
+        metrics.started(decided.name);
+      }
+      return decided;
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) {
+        throw error;
+      }
+      return this.#lastTurn(new ErrorReply(`ERR Protocol error: ${error.message}`));
+    }
+  }
+
+  #delay(request: Request): Turn {
+    this.#delayed = request;
+    this.endAdmission();
+    const { clock } = this.#session.member;
+    return new Turn(
+      undefined,
+      () => new Promise((resolve) => clock.after(ratePauseMs, () => resolve(undefined))),
+    );
+  }
+
+  /** A subscriber stays until the outage is long, since it would miss messages. */
+  #planClose(): void {
+    const session = this.#session;
+    const { clock, outage } = session.member;
+    if (outage.refusal === undefined || session.isSubscriber) {
+      session.isSentAway = false;
+      this.#closesAtMs = undefined;
+    } else {
+      const wasAllRead = this.waitingBytes <= readAheadBytesMin && !this.#wasThrottled;
+      this.#closesAtMs ??= clock.monotonicMs() + (wasAllRead ? 0 : pipelineGraceMs);
+    }
+  }
+
+  /** Not within a transaction, which would go on without its WATCH or MULTI. */
+  #closeAfter(atMs: number): Turn | undefined {
+    const { transaction, watched, member } = this.#session;
+    const isOpen = transaction !== undefined || !watched.isEmpty || this.#parser.heldBytes > 0;
+    return isOpen || member.clock.monotonicMs() < atMs ? undefined : this.#lastTurn();
+  }
+
+  #parse(): Request | undefined {
+    const parser = this.#parser;
+    const { transaction } = this.#session;
+    if (this.isAdmitted && parser.isBetweenRequests && transaction === undefined) {
+      this.endAdmission();
+    }
+    const { isAdmitted } = this;
+    const queuedBytes = transaction?.sizeBytes ?? 0;
+    parser.roomBytes =
+      isAdmitted && this.#isLarge ? Number.POSITIVE_INFINITY : largeRequestBytesMin - queuedBytes;
+    parser.arrivingRoomBytes = isAdmitted
+      ? Number.POSITIVE_INFINITY
+      : mediumRequestBytesMin - queuedBytes;
+    const request = parser.next();
+    const length = request === undefined ? parser.awaitedLength : undefined;
+    if (length === undefined || this.isHeldBack) {
+      return request;
+    }
+    // A request of medium size may turn out to be large.
+    this.endAdmission();
+    this.#isLarge = parser.exceedsRoom;
+    const [valueBytesMin, assumedBytes] = this.#isLarge
+      ? [largeRequestBytesMin / 2, unknownSizeBytes]
+      : [mediumRequestBytesMin, largeRequestBytesMin];
+    const isOneValue = transaction === undefined && length > valueBytesMin;
+    const sizeBytes = isOneValue ? length : Math.max(length, assumedBytes);
+    this.#admission = this.#queue.ask(sizeBytes, this.#onAdmitted);
+    return this.#parse();
+  }
+
+  get #queue(): LargeRequests {
+    const { member } = this.#session;
+    return this.#isLarge ? member.largeRequests : member.mediumRequests;
+  }
+
+  /** What came before is still executed and answered. */
+  #lastTurn(reply?: ErrorReply): Turn {
+    return new Turn(undefined, () => {
+      this.#endConnection();
+      return reply;
+    });
+  }
+
+  /** `first` and the messages right behind it. */
+  messagesFrom(first: Publishing): Publishing[] {
+    const turns = [first];
+    while (turns.length < batchCommandsMax) {
+      const decided = this.next();
+      if (!(decided instanceof Publishing)) {
+        this.#early = decided;
+        break;
+      }
+      turns.push(decided);
+    }
+    return turns;
+  }
+}

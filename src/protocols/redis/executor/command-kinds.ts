@@ -1,0 +1,35 @@
+// What the way of a command through a member depends on.
+
+import type { Command } from "../commands/command.ts";
+import { loggedCommands } from "../commands/index.ts";
+import { isWrite } from "../commands/rights.ts";
+import type { DataCommand } from "./data-access.ts";
+
+export function isJoined({ inTransaction }: DataCommand): boolean {
+  return inTransaction === "further";
+}
+
+const reads = new Set(
+  [...loggedCommands.values()]
+    .filter(({ flags }) => !flags.includes("write") && !flags.includes("denyoom"))
+    .map(({ name }) => name),
+);
+
+/** Where there are no users nothing can refuse it. */
+export function isAlwaysRead({ name }: DataCommand): boolean {
+  return reads.has(name);
+}
+
+export function isOfOneKey(commands: readonly DataCommand[]): boolean {
+  const keys =
+    commands.length === 1 ? loggedCommands.get(commands[0]?.name as string)?.keys : undefined;
+  return keys?.[0] === 1 && keys[1] === 1;
+}
+
+export function changesData({ name, args }: DataCommand): boolean {
+  return isWrite(loggedCommands.get(name) as Command, args);
+}
+
+export function isScript({ name }: DataCommand): boolean {
+  return loggedCommands.get(name)?.group === "scripting";
+}

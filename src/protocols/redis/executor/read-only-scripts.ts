@@ -1,0 +1,77 @@
+// Runs scripts as reads. They may need answers of their member, and one that is not known yet is
+// stored before it is answered, since its client will send only its hash from then on.
+
+import { system, totalLength } from "../../../base/index.ts";
+import type { NodeHandle } from "../../../node/handle.ts";
+import { MemberQueries, type Query } from "../commands/scripts/member-queries.ts";
+import { storeScriptCommand } from "../commands/scripts/scripts.ts";
+import type { DataCommand } from "./data-access.ts";
+import { errorReplyOf } from "../errors.ts";
+import type { LogEntries } from "./log-entries.ts";
+import type { Read } from "./member-reads.ts";
+import { firstAttempt, type QueryAnswers } from "./query-answers.ts";
+
+export class ReadOnlyScripts {
+  readonly #handle: NodeHandle;
+  readonly #entries: LogEntries;
+  readonly #answers: QueryAnswers;
+
+  constructor(handle: NodeHandle, entries: LogEntries, answers: QueryAnswers) {
+    this.#handle = handle;
+    this.#entries = entries;
+    this.#answers = answers;
+  }
+
+  /** `read` runs the commands, and `attempt` gives it an execution. */
+  run<T>(
+    commands: readonly DataCommand[],
+    read: Read<T>,
+    attempt: (read: Read<T>) => T | Promise<T>,
+  ): T | Promise<T> {
+    let answered = firstAttempt;
+    let retry = 0;
+    let open: readonly Query[] | undefined;
+    let unknown: readonly Uint8Array[] = [];
+    let hasStored = false;
+    const again = (): T | Promise<T> => {
+      const result = attempt((execution) => {
+        execution.queries = new MemberQueries(answered);
+        const replies = read(execution);
+        open = execution.openQueries;
+        unknown = [...execution.unknownScripts.values()];
+        return replies;
+      });
+      return result instanceof Promise ? result.then(finish) : finish(result);
+    };
+    const finish = (replies: T): T | Promise<T> => {
+      if (open !== undefined) {
+        return this.#answers.answer(commands, open, ++retry).then((next) => {
+          answered = next;
+          return again();
+        });
+      }
+      if (unknown.length === 0 || hasStored || !this.#mayStore(unknown)) {
+        return replies;
+      }
+      hasStored = true;
+      return this.#store(unknown).then(() => (commands.some(takesHashes) ? again() : replies));
+    };
+    return again();
+  }
+
+  #mayStore(texts: readonly Uint8Array[]): boolean {
+    const { data } = this.#handle;
+    return data.storesReadScripts && data.hasRoomFor(totalLength(texts));
+  }
+
+  /** If that fails, clients get NOSCRIPT and send the text again. */
+  async #store(texts: readonly Uint8Array[]): Promise<void> {
+    const { name } = storeScriptCommand;
+    const commands = texts.map((text) => ({ databaseIndex: 0, name, args: [text] }));
+    await this.#entries.execute(system, { commands }).catch(errorReplyOf);
+  }
+}
+
+function takesHashes({ name }: DataCommand): boolean {
+  return name === "evalsha_ro" || name === "script";
+}

@@ -1,0 +1,48 @@
+// What an export needs of the data store: steps and visits on one pinned revision, as long reads
+// have them (docs/decisions/long-reads.md).
+
+import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
+import { type Database, KeySpace, type Visit } from "../../../state/keyspace/index.ts";
+import type { SavedFileWriter } from "../rdb/file-writer.ts";
+
+export interface OpenDatabase {
+  readonly keySpace: KeySpace;
+  readonly database: Database;
+}
+
+export class PinnedDatabase {
+  readonly index: number;
+  readonly #pinned: PinnedReader;
+
+  constructor(pinned: PinnedReader, index: number) {
+    this.index = index;
+    this.#pinned = pinned;
+  }
+
+  /** Takes a step. `read` may be called several times, and must change nothing. */
+  *read<T>(read: (opened: OpenDatabase) => T): ReadSteps<T> {
+    let result: T | undefined;
+    yield (reader) => {
+      const keySpace = new KeySpace(reader);
+      result = read({ keySpace, database: keySpace.database(this.index) });
+    };
+    return result as T;
+  }
+
+  /** Makes the visit that `open` returns, if there is one. */
+  *visit(open: (opened: OpenDatabase) => Visit | undefined): ReadSteps<void> {
+    const visit = yield* this.read(open);
+    if (visit !== undefined) {
+      yield* visit.inSteps(this.#pinned);
+    }
+  }
+}
+
+/** A key whose value is written in steps. */
+export interface LargeValue {
+  readonly source: PinnedDatabase;
+  readonly key: Uint8Array;
+  readonly file: SavedFileWriter;
+  /** Writes the key, with the kind of its value and what is known of the rest. */
+  readonly begin: (value: Uint8Array) => void;
+}

@@ -1,0 +1,230 @@
+// Shows the data of Redis clients to people: which keys there are, and what they hold. It runs the
+// commands that a client would send, with the rights of whoever looks, and only commands that read.
+
+import { type Caller, fromUtf8, QuorateError, utf8 } from "../../base/index.ts";
+import type { DataAccess, DataCommand } from "./executor/data-access.ts";
+import { DoubleReply, ErrorReply, PairsReply, type Reply } from "./resp/reply.ts";
+import { waitingCommands } from "./statistics/command-metrics.ts";
+
+export interface InspectedKey {
+  readonly name: Uint8Array;
+  /** "string", "hash", "list", "set", "zset" or "stream". */
+  readonly type: string;
+  /** Undefined for a key that stays. */
+  readonly expiresInMs: number | undefined;
+}
+
+export interface InspectedKeys {
+  readonly keys: readonly InspectedKey[];
+  /** Where to go on; undefined at the end. */
+  readonly next: string | undefined;
+}
+
+export interface InspectedValue extends Omit<InspectedKey, "name"> {
+  /** Elements, or the bytes of a string. */
+  readonly size: number;
+  /**
+   * Some of the elements: fields with values, members with scores, entries with their fields. A
+   * string is one row, a large one only begins there.
+   */
+  readonly rows: readonly (readonly Uint8Array[])[];
+  readonly next: string | undefined;
+}
+
+const databaseCount = 16;
+const keysPerScan = 1_000;
+/** A pattern that fits few keys is tried on so many before the answer. */
+const scansMax = 20;
+const rowsMax = 200;
+const stringBytesMax = 64 * 1024;
+const firstCursor = "0";
+
+type Ask = (name: string, ...args: readonly (string | Uint8Array)[]) => DataCommand;
+
+export class Inspection {
+  /** Their durations tell nothing of the member's speed. */
+  readonly waitingCommands = waitingCommands;
+  readonly #data: Pick<DataAccess, "run">;
+
+  constructor(data: Pick<DataAccess, "run">) {
+    this.#data = data;
+  }
+
+  /** How many keys each database has. */
+  async databases(caller: Caller): Promise<readonly number[]> {
+    const sizes = Array.from({ length: databaseCount }, (_, index) => command(index)("dbsize"));
+    return (await this.#run(caller, sizes)).map(Number);
+  }
+
+  /** `pattern` as in KEYS; `after` is the `next` of the answer before, or empty. */
+  async keys(
+    caller: Caller,
+    databaseIndex: number,
+    pattern: string,
+    after: string,
+  ): Promise<InspectedKeys> {
+    const ask = command(databaseIndex);
+    const names: Uint8Array[] = [];
+    let cursor = after === "" ? firstCursor : after;
+    for (let scans = 0; scans < scansMax && names.length === 0; scans++) {
+      const scan = ask("scan", cursor, "MATCH", pattern, "COUNT", String(keysPerScan));
+      const [reply] = await this.#run(caller, [scan]);
+      const [next, found] = reply as readonly [Uint8Array, readonly Uint8Array[]];
+      names.push(...found);
+      cursor = fromUtf8(next);
+      if (cursor === firstCursor) {
+        break;
+      }
+    }
+    const about = names.flatMap((name) => [ask("type", name), ask("pttl", name)]);
+    const replies = about.length === 0 ? [] : await this.#run(caller, about);
+    const keys = names.map((name, at) => ({
+      name,
+      type: textOf(replies[2 * at]),
+      expiresInMs: expiryOf(replies[2 * at + 1]),
+    }));
+    return {
+      // They may have expired since.
+      keys: keys.filter(({ type }) => type !== "none"),
+      next: cursor === firstCursor ? undefined : cursor,
+    };
+  }
+
+  /** Undefined for no such key. */
+  async value(
+    caller: Caller,
+    databaseIndex: number,
+    key: Uint8Array,
+    after: string,
+  ): Promise<InspectedValue | undefined> {
+    const ask = command(databaseIndex);
+    const [typeReply, timeReply] = await this.#run(caller, [ask("type", key), ask("pttl", key)]);
+    const type = textOf(typeReply);
+    const reading = readings[type]?.(ask, key, after);
+    if (reading === undefined) {
+      return undefined;
+    }
+    const [size, content] = await this.#run(caller, [reading.size, reading.content]);
+    const { rows, next } = reading.take(content as Reply);
+    return { type, expiresInMs: expiryOf(timeReply), size: Number(size), rows, next };
+  }
+
+  async #run(caller: Caller, commands: readonly DataCommand[]): Promise<readonly Reply[]> {
+    const replies = await this.#data.run(caller, commands);
+    const error = replies.find((reply) => reply instanceof ErrorReply);
+    if (error !== undefined) {
+      // The type of a key may have changed since it was asked for: then it is read anew later.
+      throw new QuorateError(error.message.startsWith("NOPERM") ? "permissionDenied" : "timeout");
+    }
+    return replies;
+  }
+}
+
+function command(databaseIndex: number): Ask {
+  return (name, ...args) => ({
+    databaseIndex,
+    name,
+    args: args.map((arg) => (typeof arg === "string" ? utf8(arg) : arg)),
+  });
+}
+
+function expiryOf(reply: Reply | undefined): number | undefined {
+  const milliseconds = Number(reply);
+  return milliseconds < 0 ? undefined : milliseconds;
+}
+
+interface Taken {
+  readonly rows: InspectedValue["rows"];
+  readonly next: string | undefined;
+}
+
+/** How a type is read. */
+interface Reading {
+  readonly size: DataCommand;
+  readonly content: DataCommand;
+  readonly take: (reply: Reply) => Taken;
+}
+
+const readings: Readonly<Record<string, (ask: Ask, key: Uint8Array, after: string) => Reading>> = {
+  string: (ask, key) => ({
+    size: ask("strlen", key),
+    content: ask("getrange", key, "0", String(stringBytesMax - 1)),
+    take: (reply) => ({ rows: [[reply as Uint8Array]], next: undefined }),
+  }),
+  hash: (ask, key, after) => scanned(ask("hlen", key), ask, "hscan", key, after, 2),
+  set: (ask, key, after) => scanned(ask("scard", key), ask, "sscan", key, after, 1),
+  list: (ask, key, after) =>
+    ranked(ask("llen", key), after, (from, to) => ask("lrange", key, from, to)),
+  zset: (ask, key, after) =>
+    ranked(ask("zcard", key), after, (from, to) => ask("zrange", key, from, to, "WITHSCORES")),
+  stream: (ask, key, after) => ({
+    size: ask("xlen", key),
+    content: ask("xrevrange", key, after === "" ? "+" : `(${after}`, "-", "COUNT", String(rowsMax)),
+    take: (reply) => {
+      const entries = reply as readonly (readonly [Uint8Array, readonly Uint8Array[]])[];
+      const last = entries.length < rowsMax ? undefined : entries.at(-1)?.[0];
+      return {
+        rows: entries.map(([id, fields]) => [id, ...fields]),
+        next: last === undefined ? undefined : fromUtf8(last),
+      };
+    },
+  }),
+};
+
+/** Elements without an order, by a cursor; `width` of them belong together. */
+function scanned(
+  size: DataCommand,
+  ask: Ask,
+  name: string,
+  key: Uint8Array,
+  after: string,
+  width: number,
+): Reading {
+  const cursor = after === "" ? firstCursor : after;
+  return {
+    size,
+    content: ask(name, key, cursor, "COUNT", String(rowsMax)),
+    take: (reply) => {
+      const [next, items] = reply as readonly [Uint8Array, readonly Uint8Array[]];
+      const cursorNext = fromUtf8(next);
+      return {
+        rows: inRows(items, width),
+        next: cursorNext === firstCursor ? undefined : cursorNext,
+      };
+    },
+  };
+}
+
+/** Elements by their places. */
+function ranked(
+  size: DataCommand,
+  after: string,
+  range: (from: string, to: string) => DataCommand,
+): Reading {
+  const from = Number(after);
+  return {
+    size,
+    content: range(String(from), String(from + rowsMax - 1)),
+    take: (reply) => {
+      const isScored = reply instanceof PairsReply;
+      const items = isScored ? reply.items : (reply as readonly Reply[]);
+      const rows = inRows(items.map(bytesOf), isScored ? 2 : 1);
+      return { rows, next: rows.length < rowsMax ? undefined : String(from + rowsMax) };
+    },
+  };
+}
+
+function inRows(items: readonly Uint8Array[], width: number): Uint8Array[][] {
+  return Array.from({ length: items.length / width }, (_, at) =>
+    items.slice(at * width, (at + 1) * width),
+  );
+}
+
+function bytesOf(item: Reply): Uint8Array {
+  return item instanceof DoubleReply ? utf8(String(item.value)) : (item as Uint8Array);
+}
+
+/** Of a simple string. */
+function textOf(reply: Reply | undefined): string {
+  return typeof reply === "string" ? reply : "";
+}

@@ -1,0 +1,102 @@
+// What subscribers are to hear, in the order of the log. It is delivered at once as a rule. But one
+// entry may have a hundred thousand messages, each for thousands of patterns: what takes long goes
+// on in later turns of the event loop, and what follows waits behind it.
+
+import { type Clock, Fifo, type Steps } from "../../../base/index.ts";
+
+/** Of each turn of the event loop. */
+const sliceMs = 50;
+/** Once so much is spent, the end of the turn is looked for: most turns spend far less. */
+const unwatchedMs = 5;
+/** Beyond this the member delivers without a break: no message may be left out. */
+export const waitingBytesMax: number = 64 * 1024 * 1024;
+
+interface Delivery {
+  readonly steps: Pick<Steps<void>, "next">;
+  readonly sizeBytes: number;
+  /** Made when somebody waits for its end. */
+  end?: PromiseWithResolvers<void>;
+}
+
+export interface DeliveryHooks {
+  /** After each run of steps. */
+  end(): void;
+  /** A step has thrown, and the rest of its delivery is lost. */
+  onFault(error: unknown): void;
+}
+
+export class DeliveryQueue {
+  readonly #clock: Pick<Clock, "monotonicMs" | "soon">;
+  readonly #hooks: DeliveryHooks;
+  readonly #waiting = new Fifo<Delivery>();
+  #last: Delivery | undefined;
+  #waitingBytes = 0;
+  #spentMs = 0;
+  #isScheduled = false;
+
+  constructor(clock: Pick<Clock, "monotonicMs" | "soon">, hooks: DeliveryHooks) {
+    this.#clock = clock;
+    this.#hooks = hooks;
+  }
+
+  /** `sizeBytes` is what stays in memory until its last step. */
+  add(steps: Delivery["steps"], sizeBytes: number): void {
+    this.#last = { steps, sizeBytes };
+    this.#waiting.push(this.#last);
+    this.#waitingBytes += sizeBytes;
+    this.#run();
+  }
+
+  /** Does other work on the subscriptions in its turn, and in the same slices. */
+  inTurn<T>(work: () => T): Promise<T> {
+    const { promise, resolve } = Promise.withResolvers<T>();
+    this.add({ next: () => ({ done: true, value: resolve(work()) }) }, 0);
+    return promise;
+  }
+
+  /** Resolves when all that was added so far is delivered; undefined if it is. */
+  delivered(): Promise<void> | undefined {
+    return this.#last && (this.#last.end ??= Promise.withResolvers()).promise;
+  }
+
+  #run(): void {
+    const sinceMs = this.#clock.monotonicMs() - this.#spentMs;
+    while (this.#waiting.length > 0 && (this.#spentMs < sliceMs || this.#isFull)) {
+      this.#step(this.#waiting.peek() as Delivery);
+      this.#spentMs = this.#clock.monotonicMs() - sinceMs;
+    }
+    this.#hooks.end();
+    this.#spentMs = this.#clock.monotonicMs() - sinceMs;
+    if (this.#spentMs >= unwatchedMs && !this.#isScheduled) {
+      this.#isScheduled = true;
+      this.#clock.soon(this.#goOn);
+    }
+  }
+
+  /** One delivery is in memory anyway, however large. */
+  get #isFull(): boolean {
+    return this.#waitingBytes > waitingBytesMax && this.#waiting.length > 1;
+  }
+
+  readonly #goOn = (): void => {
+    this.#isScheduled = false;
+    this.#spentMs = 0;
+    if (this.#waiting.length > 0) {
+      this.#run();
+    }
+  };
+
+  #step(delivery: Delivery): void {
+    try {
+      if (delivery.steps.next().done !== true) {
+        return;
+      }
+    } catch (error) {
+      this.#hooks.onFault(error);
+    }
+    this.#waiting.shift();
+    this.#waitingBytes -= delivery.sizeBytes;
+    this.#last = this.#waiting.length === 0 ? undefined : this.#last;
+    delivery.end?.resolve();
+  }
+}

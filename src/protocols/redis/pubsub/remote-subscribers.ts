@@ -1,0 +1,148 @@
+// How many subscribers the other members have, as they tell it (subscriber-news.ts). Their names
+// cannot be refused, but they count against this member's budget as against that of their own.
+
+import { NameMap } from "../name-map.ts";
+import type { Clock, Timer } from "../../../base/index.ts";
+import { RedisSubscribers } from "../../../wire/index.ts";
+import { latin1 } from "../commands/arguments/arguments.ts";
+import type { Message } from "../executor/data-access.ts";
+import { PatternIndex } from "./pattern-index.ts";
+import { newsIntervalMs } from "./subscriber-news.ts";
+import type { StateBudget } from "../../../admission/index.ts";
+import {
+  nameBytes,
+  subscriberBytes,
+  type SubscriptionKind,
+  subscriptionKinds,
+} from "./subscription-kinds.ts";
+
+/** The subscribers of a member that is silent for so long are taken to be gone, milliseconds. */
+const silenceMsMax = 3 * newsIntervalMs;
+
+class MemberCounts {
+  sequence = 0;
+  timer: Timer | undefined;
+  /** By name, with a character for each byte. */
+  readonly counts = {
+    channels: new NameMap<number>(),
+    patterns: new NameMap<number>(),
+    shardChannels: new NameMap<number>(),
+  } as const satisfies Record<SubscriptionKind, unknown>;
+  readonly patterns = new PatternIndex();
+
+  readonly #budget: StateBudget;
+  #bytes = 0;
+
+  constructor(budget: StateBudget) {
+    this.#budget = budget;
+  }
+
+  /** They are replaced or forgotten. */
+  close(): void {
+    this.timer?.cancel();
+    this.#count(-this.#bytes);
+  }
+
+  #count(bytes: number): void {
+    this.#bytes += bytes;
+    this.#budget.add(this, bytes);
+  }
+
+  set(kind: SubscriptionKind, name: Uint8Array, count: number): void {
+    const text = latin1(name);
+    const added = Number(count > 0) - Number(this.counts[kind].has(text));
+    this.#count(added * (kind === "patterns" ? nameBytes(kind, text) : subscriberBytes(text)));
+    if (count === 0) {
+      this.counts[kind].delete(text);
+    } else {
+      this.counts[kind].set(text, count);
+    }
+    if (kind === "patterns" && count === 0) {
+      this.patterns.delete(text);
+    } else if (kind === "patterns") {
+      this.patterns.add(text);
+    }
+  }
+}
+
+export class RemoteSubscribers {
+  readonly #clock: Pick<Clock, "after">;
+  readonly #members = new Map<bigint, MemberCounts>();
+
+  readonly #budget: StateBudget;
+
+  constructor(clock: Pick<Clock, "after">, budget: StateBudget) {
+    this.#budget = budget;
+    this.#clock = clock;
+  }
+
+  /** False when it does not follow what was heard last. Throws DecodeError. */
+  hear(bytes: Uint8Array): boolean {
+    const { member, sequence, previous, counts } = RedisSubscribers.decode(bytes);
+    const known = this.#members.get(member);
+    if (previous !== 0 && previous !== known?.sequence) {
+      return false;
+    }
+    known?.timer?.cancel();
+    const heard = previous === 0 || known === undefined ? new MemberCounts(this.#budget) : known;
+    if (heard !== known) {
+      known?.close();
+    }
+    heard.sequence = sequence;
+    heard.timer = this.#clock.after(silenceMsMax, () => {
+      heard.close();
+      this.#members.delete(member);
+    });
+    this.#members.set(member, heard);
+    for (const { kind, name, count } of counts) {
+      const named = subscriptionKinds[kind];
+      if (named !== undefined) {
+        heard.set(named, name, count);
+      }
+    }
+    return true;
+  }
+
+  stop(): void {
+    this.#members.forEach((counts) => counts.close());
+    this.#members.clear();
+  }
+
+  /** Some more than once. */
+  *names(kind: SubscriptionKind): Generator<string, void, undefined> {
+    for (const { counts } of this.#members.values()) {
+      yield* counts[kind].keys();
+    }
+  }
+
+  /** How many `names` gives. */
+  nameCount(kind: SubscriptionKind): number {
+    let count = 0;
+    for (const { counts } of this.#members.values()) {
+      count += counts[kind].size;
+    }
+    return count;
+  }
+
+  count(kind: SubscriptionKind, name: Uint8Array): number {
+    let count = 0;
+    for (const { counts } of this.#members.values()) {
+      count += counts[kind].get(latin1(name)) ?? 0;
+    }
+    return count;
+  }
+
+  /** How many of them a message would reach now. */
+  receivers({ channel, isSharded }: Omit<Message, "text">): number {
+    if (isSharded) {
+      return this.count("shardChannels", channel);
+    }
+    let count = this.count("channels", channel);
+    for (const { counts, patterns } of this.#members.values()) {
+      for (const text of patterns.matching(channel)) {
+        count += counts.patterns.get(text) as number;
+      }
+    }
+    return count;
+  }
+}

@@ -1,0 +1,156 @@
+// Tells the other members how many subscribers each channel and pattern has here
+// (remote-subscribers.ts), so that PUBLISH and PUBSUB count those of the whole cluster.
+//
+// Subscriptions end with their connection, so they are not in the log. Each member gets all counts
+// first and then what changes, one call at a time. After a call that failed it gets all again.
+
+import type { Clock, MemberId, Timer } from "../../../base/index.ts";
+import type { DoorPeers } from "../../../node/handle.ts";
+import { RedisSubscribers, type RedisSubscriberCount } from "../../../wire/index.ts";
+import { type SubscriptionKind, subscriptionKinds } from "./subscription-kinds.ts";
+
+/** While there are subscribers the others hear from this member so often, milliseconds. */
+export const newsIntervalMs = 1_000;
+/** In one call: a few milliseconds, and little beside the entries on the same link. */
+const countsMax = 2_000;
+const nameBytesMax = 256 * 1024;
+
+/** By kind and name, with a character for each byte. */
+export type Audiences = Readonly<
+  Record<SubscriptionKind, ReadonlyMap<string, { readonly sessions: { readonly size: number } }>>
+>;
+
+type Peers = Pick<DoorPeers, "own" | "connected" | "tell">;
+
+interface Receiver {
+  /** Of the last call; 0 before the first. */
+  sequence: number;
+  isCalled: boolean;
+  /** What it has not got yet of all counts. */
+  readonly rest: Iterator<string>;
+  readonly changed: Set<string>;
+}
+
+/** The number of the kind, and the name. */
+function keyOf(kind: SubscriptionKind, name: string): string {
+  return `${subscriptionKinds.indexOf(kind)}${name}`;
+}
+
+export class SubscriberNews {
+  readonly #audiences: Audiences;
+  readonly #peers: Peers;
+  readonly #clock: Pick<Clock, "after" | "soon">;
+  readonly #receivers = new Map<MemberId, Receiver>();
+  /** No number is used twice, so the call after one that came late is refused, and all is sent. */
+  #sequence = 0;
+  #isDue = false;
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(audiences: Audiences, peers: Peers, clock: Pick<Clock, "after" | "soon">) {
+    this.#audiences = audiences;
+    this.#peers = peers;
+    this.#clock = clock;
+  }
+
+  changed(kind: SubscriptionKind, name: string): void {
+    for (const { changed } of this.#receivers.values()) {
+      changed.add(keyOf(kind, name));
+    }
+    if (!this.#isDue) {
+      this.#isDue = true;
+      this.#clock.soon(() => {
+        this.#isDue = false;
+        if (this.#timer === undefined) {
+          this.#tellAll();
+        } else {
+          this.#receivers.forEach((receiver, id) => this.#tell(id, receiver));
+        }
+      });
+    }
+  }
+
+  /** Changes are still told to those who have heard of this member. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  /** Also members that are new, or whose last call has failed. */
+  #tellAll(): void {
+    const isOn = subscriptionKinds.some((kind) => this.#audiences[kind].size > 0);
+    for (const id of isOn ? this.#peers.connected() : []) {
+      if (!this.#receivers.has(id)) {
+        this.#begin(id);
+      }
+    }
+    this.#receivers.forEach((receiver, id) => this.#tell(id, receiver));
+    this.#timer =
+      isOn && !this.#isStopped
+        ? this.#clock.after(newsIntervalMs, () => this.#tellAll())
+        : undefined;
+  }
+
+  #begin(id: MemberId): Receiver {
+    const receiver = {
+      sequence: 0,
+      isCalled: false,
+      rest: this.#keys(),
+      changed: new Set<string>(),
+    };
+    this.#receivers.set(id, receiver);
+    return receiver;
+  }
+
+  *#keys(): Generator<string, void, undefined> {
+    for (const kind of subscriptionKinds) {
+      for (const name of this.#audiences[kind].keys()) {
+        yield keyOf(kind, name);
+      }
+    }
+  }
+
+  /** Unless a call is under way. Without changes it says that this member is still there. */
+  #tell(id: MemberId, receiver: Receiver): void {
+    if (!receiver.isCalled) {
+      this.#call(id, receiver, this.#take(receiver));
+    }
+  }
+
+  #call(id: MemberId, receiver: Receiver, counts: RedisSubscriberCount[]): void {
+    const previous = receiver.sequence;
+    const sequence = ++this.#sequence;
+    receiver.sequence = sequence;
+    receiver.isCalled = true;
+    const news = RedisSubscribers.encode({ member: this.#peers.own, sequence, previous, counts });
+    this.#peers.tell(id, news).then(
+      (isTaken) => {
+        receiver.isCalled = false;
+        const next = isTaken ? receiver : this.#begin(id);
+        const more = this.#take(next);
+        if (more.length > 0) {
+          this.#call(id, next, more);
+        }
+      },
+      () => this.#receivers.delete(id),
+    );
+  }
+
+  #take({ rest, changed }: Receiver): RedisSubscriberCount[] {
+    const counts: RedisSubscriberCount[] = [];
+    const first = changed.values();
+    for (let bytes = 0; counts.length < countsMax && bytes < nameBytesMax;) {
+      const key = (first.next().value ?? rest.next().value) as string | undefined;
+      if (key === undefined) {
+        break;
+      }
+      changed.delete(key);
+      const kind = Number(key[0]);
+      const name = key.slice(1);
+      const audience = this.#audiences[subscriptionKinds[kind] as SubscriptionKind].get(name);
+      counts.push({ kind, name: Buffer.from(name, "latin1"), count: audience?.sessions.size ?? 0 });
+      bytes += name.length;
+    }
+    return counts;
+  }
+}

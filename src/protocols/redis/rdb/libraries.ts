@@ -1,0 +1,26 @@
+// Libraries of functions: their codes one after the other, as FUNCTION DUMP and files have them.
+
+import { concatBytes } from "../../../base/index.ts";
+import { ByteReader, RdbFormatError, type UnpackingMeter } from "./byte-reader.ts";
+import { readString, stringBytes } from "./strings.ts";
+
+/** Stands before each. */
+export const libraryMark = 245;
+
+export function libraryBytes(codes: readonly Uint8Array[]): Uint8Array {
+  return concatBytes(codes.flatMap((code) => [Uint8Array.of(libraryMark), ...stringBytes(code)]));
+}
+
+/** Throws RdbFormatError. */
+export function readLibraries(bytes: Uint8Array, meter?: UnpackingMeter): readonly Uint8Array[] {
+  const reader = new ByteReader(bytes, meter);
+  const codes: Uint8Array[] = [];
+  while (reader.left > 0) {
+    if (reader.byte() !== libraryMark) {
+      throw new RdbFormatError("given type is not a function");
+    }
+    meter?.unpack(1, 0);
+    codes.push(readString(reader));
+  }
+  return codes;
+}

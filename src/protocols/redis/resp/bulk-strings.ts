@@ -1,0 +1,271 @@
+// A reply of very many strings, and of the arrays and numbers among them, written as they are sent
+// while a collection is read. An object for each of them would cost several times as much.
+
+import {
+  concatBytes,
+  emptyBytes,
+  newBytes,
+  partOf,
+  putPart,
+  totalLength,
+  utf8,
+} from "../../../base/index.ts";
+import { latin1, textOfDouble } from "../commands/arguments/arguments.ts";
+import { DoubleReply, MapReply, NullArray, type Reply } from "./reply.ts";
+
+type Item = Uint8Array | number | null | readonly Item[];
+
+/** How version 3 of the protocol tells them apart; in version 2 all are arrays. */
+export type Shape = "array" | "set" | "map" | "pairs" | "scores";
+
+/** Fewer strings are listed one by one. */
+export const listedMax = 256;
+
+const firstChunkBytes = 4 * 1024;
+const chunkBytes = 64 * 1024;
+/** Of a length, with the marker and the ends of both lines. */
+const overheadBytes = 20;
+/** The same for a string below 100 kB. */
+const framingBytes = 10;
+
+const [dollar, star, comma, zero, carriageReturn, lineFeed] = [0x24, 0x2a, 0x2c, 0x30, 0x0d, 0x0a];
+const [colon, minus, percent] = [0x3a, 0x2d, 0x25];
+const pairHead = utf8("*2\r\n");
+const newNull = utf8("_\r\n");
+
+export class BulkStrings {
+  readonly kind = "bulkStrings";
+  readonly shape: Shape;
+  /** Without the items of arrays in it. */
+  count = 0;
+  readonly #full: Uint8Array[] = [];
+  #chunk: Uint8Array = emptyBytes;
+  #at = 0;
+  /** By the index of a chunk: where doubles, nulls and maps begin, which differ in version 3. */
+  readonly #differences: (number[] | undefined)[] = [];
+
+  /** Few strings of `textBytes` together get a chunk of their size. */
+  constructor(shape: Shape, expected?: { readonly count: number; readonly textBytes: number }) {
+    this.shape = shape;
+    if (expected !== undefined) {
+      this.#chunk = newBytes(expected.textBytes + expected.count * framingBytes + overheadBytes);
+    }
+  }
+
+  /** Of `chunks`. */
+  get sizeBytes(): number {
+    return totalLength(this.#full) + this.#at;
+  }
+
+  /** As they are sent in version 2, one after the other. */
+  get chunks(): readonly Uint8Array[] {
+    return [...this.#full, partOf(this.#chunk, 0, this.#at)];
+  }
+
+  /** The same in version 3. */
+  get newChunks(): readonly Uint8Array[] {
+    return this.chunks.map((chunk, index) => {
+      const differences = this.#differences[index];
+      return differences === undefined ? chunk : inNewForm(chunk, differences);
+    });
+  }
+
+  /** One by one, doubles as strings. */
+  get items(): readonly Item[] {
+    const bytes = concatBytes(this.chunks);
+    let at = 0;
+    const next = (): Item => {
+      const marker = bytes[at];
+      const lineEnd = bytes.indexOf(carriageReturn, at);
+      const length = Number(latin1(bytes.subarray(at + 1, lineEnd)));
+      at = lineEnd + 2;
+      if (marker === colon || length < 0) {
+        return marker === colon ? length : null;
+      }
+      if (marker === star) {
+        return Array.from({ length }, next);
+      }
+      at += length + 2;
+      return bytes.subarray(lineEnd + 2, at - 2);
+    };
+    return Array.from({ length: this.count }, next);
+  }
+
+  /** Those in it and in its arrays, as views; a null is an empty one. It has no numbers. */
+  *strings(): Iterable<Uint8Array> {
+    for (const chunk of this.chunks) {
+      for (let at = 0; at < chunk.length;) {
+        const marker = chunk[at];
+        const isNull = chunk[at + 1] === minus;
+        let length = 0;
+        for (at++; chunk[at] !== carriageReturn; at++) {
+          length = 10 * length + (chunk[at] as number) - zero;
+        }
+        at += 2;
+        if (marker === dollar) {
+          yield isNull ? emptyBytes : partOf(chunk, at, at + length);
+          at += isNull ? 0 : length + 2;
+        }
+      }
+    }
+  }
+
+  /** For pairs, as version 3 has them: an array for each. Scores are doubles there. */
+  get nestedChunks(): readonly Uint8Array[] {
+    const hasScores = this.shape === "scores";
+    let isSecond = false;
+    return this.chunks.map((chunk) => {
+      // The shortest string has six bytes.
+      const nested = new Uint8Array(2 * chunk.length);
+      let to = 0;
+      for (let at = 0; at < chunk.length; isSecond = !isSecond) {
+        let length = 0;
+        let start = at + 1;
+        for (; chunk[start] !== carriageReturn; start++) {
+          length = 10 * length + (chunk[start] as number) - zero;
+        }
+        const end = start + length + 4;
+        if (!isSecond) {
+          nested.set(pairHead, to);
+          to += pairHead.length;
+        } else if (hasScores) {
+          nested[to++] = comma;
+          at = start + 2;
+        }
+        while (at < end) {
+          nested[to++] = chunk[at++] as number;
+        }
+      }
+      return nested.slice(0, to);
+    });
+  }
+
+  /** The next so many strings or arrays are the items of one. */
+  beginArray(length: number): void {
+    this.#at = this.#begin(star, length, 0);
+    this.count += 1 - length;
+  }
+
+  /** The same for a map, of which `length` counts names and values. */
+  beginMap(length: number): void {
+    this.#noteDifference(0);
+    this.beginArray(length);
+  }
+
+  readonly add = (bytes: Uint8Array, start: number, end: number): void => {
+    const length = end - start;
+    const at = this.#begin(dollar, length, length);
+    putPart(this.#chunk, at, bytes, start, length);
+    this.#end(at + length);
+  };
+
+  /** Characters up to U+007F. */
+  addText(text: string): void {
+    this.#end(this.#putText(this.#begin(dollar, text.length, text.length), text));
+  }
+
+  /** A string, number or null, or an array or map of these. The shape is `"array"`. */
+  addReply(reply: Reply): void {
+    if (reply instanceof Uint8Array) {
+      this.add(reply, 0, reply.length);
+    } else if (typeof reply === "number" || typeof reply === "bigint") {
+      this.#addLine(`:${reply}`);
+    } else if (reply instanceof DoubleReply) {
+      const text = textOfDouble(reply);
+      this.#noteDifference(text.length);
+      this.addText(text);
+    } else if (reply === null || reply instanceof NullArray) {
+      this.#noteDifference(3);
+      this.#addLine(reply === null ? "$-1" : "*-1");
+    } else if (reply instanceof MapReply) {
+      this.beginMap(reply.items.length);
+      reply.items.forEach((item) => this.addReply(item));
+    } else {
+      const items = reply as readonly Reply[];
+      this.beginArray(items.length);
+      items.forEach((item) => this.addReply(item));
+    }
+  }
+
+  /** For what comes next, which has so many bytes. */
+  #noteDifference(sizeBytes: number): void {
+    this.#makeRoom(sizeBytes);
+    (this.#differences[this.#full.length] ??= []).push(this.#at);
+  }
+
+  #addLine(text: string): void {
+    this.#makeRoom(text.length);
+    this.#end(this.#putText(this.#at, text));
+  }
+
+  /** Returns where it ends. */
+  #putText(at: number, text: string): number {
+    for (let i = 0; i < text.length; i++) {
+      this.#chunk[at + i] = text.charCodeAt(i);
+    }
+    return at + text.length;
+  }
+
+  #makeRoom(sizeBytes: number): void {
+    if (this.#at + sizeBytes + overheadBytes > this.#chunk.length) {
+      if (this.#at > 0) {
+        this.#full.push(this.#chunk.subarray(0, this.#at));
+      }
+      // They grow, since a reply may have thousands of short ones in it.
+      const grownBytes = Math.min(chunkBytes, firstChunkBytes + 4 * this.#chunk.length);
+      this.#chunk = new Uint8Array(Math.max(grownBytes, sizeBytes + overheadBytes));
+      this.#at = 0;
+    }
+  }
+
+  /** Writes the length; returns where so many bytes go. */
+  #begin(marker: number, length: number, sizeBytes: number): number {
+    this.#makeRoom(sizeBytes);
+    const chunk = this.#chunk;
+    let digits = 1;
+    for (let bound = 10; bound <= length; bound *= 10) {
+      digits++;
+    }
+    chunk[this.#at] = marker;
+    const end = this.#at + 1 + digits;
+    for (let at = end - 1, rest = length; at > this.#at; at--) {
+      chunk[at] = zero + (rest % 10);
+      rest = Math.floor(rest / 10);
+    }
+    chunk[end] = carriageReturn;
+    chunk[end + 1] = lineFeed;
+    return end + 2;
+  }
+
+  #end(at: number): void {
+    this.#chunk[at] = carriageReturn;
+    this.#chunk[at + 1] = lineFeed;
+    this.#at = at + 2;
+    this.count++;
+  }
+}
+
+/** A chunk in version 3, where the first line of what begins at `starts` is another. */
+function inNewForm(chunk: Uint8Array, starts: readonly number[]): Uint8Array {
+  const changed = new Uint8Array(chunk.length);
+  let at = 0;
+  let to = 0;
+  for (const start of starts) {
+    putPart(changed, to, chunk, at, start - at);
+    to += start - at;
+    at = chunk.indexOf(lineFeed, start) + 1;
+    if (chunk[start + 1] === minus) {
+      changed.set(newNull, to);
+      to += newNull.length;
+    } else if (chunk[start] === star) {
+      const pairs = utf8(`${Number(latin1(chunk.subarray(start + 1, at))) / 2}\r\n`);
+      changed[to++] = percent;
+      changed.set(pairs, to);
+      to += pairs.length;
+    } else {
+      changed[to++] = comma;
+    }
+  }
+  putPart(changed, to, chunk, at, chunk.length - at);
+  return changed.subarray(0, to + chunk.length - at);
+}

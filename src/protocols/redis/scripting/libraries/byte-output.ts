@@ -1,0 +1,33 @@
+// Bytes that are written one after the other, for a string of a script.
+
+import { ByteWriter } from "../../resp/byte-writer.ts";
+import { heapBytesMax } from "../lua-heap.ts";
+import { LuaLimitError } from "../lua-error.ts";
+
+/** By their sizes: the bits of 0/0 on x86-64. ARM makes it without the sign. */
+const nanBits = { 4: 0xffc0_0000n, 8: 0xfff8_0000_0000_0000n } as const;
+
+export class ByteOutput extends ByteWriter {
+  readonly #hasOneNan: boolean;
+
+  /** With `hasOneNan`, `float` writes every NaN alike. */
+  constructor(hasOneNan = false) {
+    super();
+    this.#hasOneNan = hasOneNan;
+  }
+
+  override float(value: number, size: 4 | 8, isLittleEndian: boolean): void {
+    if (this.#hasOneNan && Number.isNaN(value)) {
+      this.integer(nanBits[size], size, isLittleEndian);
+    } else {
+      super.float(value, size, isLittleEndian);
+    }
+  }
+
+  protected override extend(count: number): number {
+    if (this.length + count > heapBytesMax) {
+      throw new LuaLimitError("resulting string too large");
+    }
+    return super.extend(count);
+  }
+}

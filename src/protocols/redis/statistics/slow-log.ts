@@ -1,0 +1,138 @@
+// SLOWLOG: the last commands of this member's clients that took long to answer.
+//
+// If the disks are slow, or very many commands arrive at once, nearly every command is such a one.
+// Those that are answered together have waited together. So of many that are answered in one turn
+// of the event loop, each kind of command has one entry, that of the slowest: the one that held the
+// others up is not lost among them. An entry has short copies, and becomes a reply when somebody
+// asks for it.
+
+import { type Clock, concatBytes, utf8 } from "../../../base/index.ts";
+import type { Reply } from "../resp/reply.ts";
+import { shownArguments } from "./shown-arguments.ts";
+
+const argumentsMax = 32;
+const argumentBytesMax = 128;
+/** Beyond so many in one turn only kinds of commands are told apart. */
+const turnCommandsMax = 8;
+
+export interface SlowCommand {
+  /** In lower case. */
+  readonly name: string;
+  /** As the client wrote it; undefined where that is not known. */
+  readonly typedName: Uint8Array | undefined;
+  /** Without the name. */
+  readonly args: readonly Uint8Array[];
+  readonly seconds: number;
+  readonly microseconds: number;
+  readonly address: string;
+  readonly clientName: string;
+}
+
+interface Entry extends Omit<SlowCommand, "name" | "typedName" | "args"> {
+  readonly id: number;
+  /** Of all arguments, the name included. */
+  readonly count: number;
+  /** The beginnings of the arguments that are kept, in one copy. */
+  readonly bytes: Uint8Array;
+  /** Of each of these as a whole. */
+  readonly lengths: readonly number[];
+}
+
+export class SlowLog {
+  /** Negative for none. */
+  thresholdMicroseconds = 10_000;
+  readonly #clock: Pick<Clock, "soon">;
+  #entriesMax = 128;
+  /** The newest last. */
+  #entries: Entry[] = [];
+  /** Those of this turn: the first ones, and the slowest of each name among the others. */
+  #noted: SlowCommand[] = [];
+  readonly #slowest = new Map<string, SlowCommand>();
+  #nextId = 0;
+
+  constructor(clock: Pick<Clock, "soon">) {
+    this.#clock = clock;
+  }
+
+  get length(): number {
+    this.#settle();
+    return this.#entries.length;
+  }
+
+  set entriesMax(entriesMax: number) {
+    this.#entriesMax = entriesMax;
+    this.#settle();
+  }
+
+  wants(name: string, microseconds: number): boolean {
+    return (
+      this.thresholdMicroseconds >= 0 &&
+      microseconds >= this.thresholdMicroseconds &&
+      (this.#noted.length < turnCommandsMax ||
+        microseconds > (this.#slowest.get(name)?.microseconds ?? -1))
+    );
+  }
+
+  add(command: SlowCommand): void {
+    if (this.#noted.length === 0) {
+      this.#clock.soon(() => this.#settle());
+    }
+    if (this.#noted.length < turnCommandsMax) {
+      this.#noted.push(command);
+    } else {
+      this.#slowest.set(command.name, command);
+    }
+  }
+
+  /** The newest first. */
+  first(count: number): Reply {
+    const { length } = this;
+    return this.#entries
+      .slice(Math.max(0, length - count))
+      .reverse()
+      .map(replyOf);
+  }
+
+  reset(): void {
+    this.#settle();
+    this.#entries = [];
+  }
+
+  #settle(): void {
+    for (const command of [...this.#noted, ...this.#slowest.values()]) {
+      this.#entries.push(entryOf(this.#nextId++, command));
+    }
+    this.#noted = [];
+    this.#slowest.clear();
+    this.#entries.splice(0, Math.max(0, this.#entries.length - this.#entriesMax));
+  }
+}
+
+function entryOf(id: number, { name, typedName, args, ...rest }: SlowCommand): Entry {
+  const all = [typedName ?? utf8(name), ...shownArguments(name, args)];
+  const shown = all.length > argumentsMax ? all.slice(0, argumentsMax - 1) : all;
+  return {
+    id,
+    ...rest,
+    bytes: concatBytes(
+      shown.map((arg) => (arg.length > argumentBytesMax ? arg.subarray(0, argumentBytesMax) : arg)),
+    ),
+    count: all.length,
+    lengths: shown.map(({ length }) => length),
+  };
+}
+
+function replyOf(entry: Entry): Reply {
+  const { id, seconds, microseconds, bytes, count, lengths, address, clientName } = entry;
+  let at = 0;
+  const words = lengths.map((length) => {
+    const arg = bytes.subarray(at, at + Math.min(length, argumentBytesMax));
+    at += arg.length;
+    const left = length - arg.length;
+    return left === 0 ? arg : Buffer.concat([arg, utf8(`... (${left} more bytes)`)]);
+  });
+  if (lengths.length < count) {
+    words.push(utf8(`... (${count - lengths.length} more arguments)`));
+  }
+  return [id, seconds, Math.round(microseconds), words, utf8(address), utf8(clientName)];
+}

@@ -1,0 +1,66 @@
+// What one entry of the log has changed under one prefix. All clients with that prefix share it,
+// and those with the same rights share the message too.
+
+import type { Session } from "../connection/session.ts";
+import { Invalidation } from "./invalidation.ts";
+
+export interface ChangedKey {
+  /** Its place among the events of the entry. */
+  readonly at: number;
+  readonly key: Uint8Array;
+  /** The key, with a character for each byte. */
+  readonly name: string;
+  readonly databaseIndex: number;
+}
+
+export class Broadcast {
+  readonly time: number;
+  readonly prefix: string;
+  /** In their order; not empty. */
+  readonly keys: readonly ChangedKey[];
+  /** Tells it from all others of its prefix. */
+  readonly #id: string;
+  /** Of the runs of broadcasts that end with this one. */
+  readonly #messages = new Map<string, Invalidation | undefined>();
+
+  constructor(time: number, prefix: string, keys: readonly ChangedKey[]) {
+    this.time = time;
+    this.prefix = prefix;
+    this.keys = keys;
+    this.#id = `${time}.${keys[0]?.at}.${keys.length}`;
+  }
+
+  /** What came before that place, and the rest. */
+  split(time: number, at: number): readonly [Broadcast | undefined, Broadcast | undefined] {
+    if (time !== this.time) {
+      return time > this.time ? [this, undefined] : [undefined, this];
+    }
+    const count = this.keys.findIndex((each) => each.at >= at);
+    if (count <= 0) {
+      return count < 0 ? [this, undefined] : [undefined, this];
+    }
+    const part = (keys: readonly ChangedKey[]): Broadcast => new Broadcast(time, this.prefix, keys);
+    return [part(this.keys.slice(0, count)), part(this.keys.slice(count))];
+  }
+
+  /** Names each key once that the client may read; undefined if there is none. */
+  static messageOf(run: readonly Broadcast[], session: Session): Invalidation | undefined {
+    const { enabled, revision } = session.member.requests.handle.auth;
+    const isLimited = enabled || session.acl !== undefined;
+    const rights = isLimited ? `${revision} ${session.isLoggedIn} ${session.user}` : "";
+    const id = `${run.map((each) => each.#id).join()} ${rights}`;
+    const messages = (run.at(-1) as Broadcast).#messages;
+    if (!messages.has(id)) {
+      const readable = new Map<string, Uint8Array>();
+      for (const { keys } of run) {
+        for (const { key, name, databaseIndex } of keys) {
+          if (session.mayRead(databaseIndex, key)) {
+            readable.set(name, key);
+          }
+        }
+      }
+      messages.set(id, readable.size === 0 ? undefined : new Invalidation([...readable.values()]));
+    }
+    return messages.get(id);
+  }
+}

@@ -1,0 +1,209 @@
+// The HTTP routes of the client port.
+//
+// Probes, load balancers and Prometheus find health, readiness, version and metrics here, as in
+// etcd. POST /v3/... is etcd's JSON gateway, and /dashboard the dashboard. Unknown paths are
+// answered with 404 and other methods with 405, in Go's words.
+//
+// Rules:
+// - Only the gateway changes anything, and only through the services, whose checks and errors are
+//   those of gRPC.
+// - The origin and the host name of a request are checked first.
+// - Addresses for monitoring serve only health and /metrics, under any host name.
+// - WebSockets work only over HTTP/1.1.
+
+import { setImmediate } from "node:timers/promises";
+import type { Server } from "node:http";
+import type { Logger, MetricsRegistry, WaitMeter } from "../../base/index.ts";
+import type { HttpReply, HttpRequest } from "../../net/http2/contract.ts";
+import type { NodeHandle } from "../../node/handle.ts";
+import { BufferedTotal, type UnreadLimits } from "../../net/listener/index.ts";
+import {
+  type AccessLists,
+  AccessRules,
+  createHttpServer,
+  type DoorHandlers,
+  type DoorReply,
+  type DoorRequest,
+  errorReply,
+  type HttpHandler,
+  notFound,
+  onlyGet,
+  pathOf,
+  reply,
+  type StreamSink,
+} from "../../net/http/index.ts";
+import { DashboardData, type DashboardOptions, dashboardReply } from "../../dashboard/index.ts";
+import { Gateway, type GatewayOptions, openGatewaySocket } from "../../protocols/etcd/index.ts";
+import { HealthChecks } from "./health.ts";
+import { registerProcessMetrics } from "./process-metrics.ts";
+import { variablesReply } from "./variables.ts";
+import { type HttpVersions, registerVersions, versionReply } from "./versions.ts";
+
+export interface HttpOptions {
+  readonly handle: NodeHandle;
+  readonly metrics: MetricsRegistry;
+  readonly logger: Logger;
+  readonly versions: HttpVersions;
+  /** Largest request body, bytes. */
+  readonly bodyBytesMax: number;
+  /** What POST /v3/... calls; undefined turns the JSON gateway off. */
+  readonly gateway?: GatewayOptions | undefined;
+  /** What the dashboard shows. It needs the gateway; undefined turns it off. */
+  readonly dashboard?: DashboardOptions | undefined;
+  /** What is shared with the gRPC server. */
+  readonly buffered?: BufferedTotal | undefined;
+  /** Counts the time for which large requests wait. */
+  readonly requestWaits?: WaitMeter | undefined;
+  /** Bounds of a connection other than the defaults. */
+  readonly limits?: Partial<UnreadLimits> | undefined;
+  /** Unless told: no foreign page, and any host name. */
+  readonly access?: AccessLists | undefined;
+}
+
+/** One way in: the same paths over HTTP/2 and HTTP/1.1. */
+export interface HttpEntrance {
+  /** For GrpcServerOptions.onHttpRequest: what comes over HTTP/2 without being gRPC. */
+  readonly handle: (request: HttpRequest) => Promise<DoorReply>;
+  /** For an Http1Door: what comes over HTTP/1.1. */
+  readonly server: Server;
+}
+
+export interface HttpDoor extends HttpEntrance {
+  /** Health and metrics alone, for addresses of their own. */
+  readonly monitoring: HttpEntrance;
+  /** Stops what it samples; connections are the client port's to close. */
+  close(): void;
+}
+
+/** The text format of Prometheus that base/metrics.ts writes. */
+const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
+
+/** Rendering takes milliseconds, so the requests of one turn share it. */
+function metricsHandler(metrics: MetricsRegistry): HttpHandler {
+  let next: Promise<HttpReply> | undefined;
+  const render = (): HttpReply => {
+    next = undefined;
+    return reply(200, metricsContentType, metrics.render());
+  };
+  return () => (next ??= setImmediate().then(render));
+}
+
+export function createHttpDoor(options: HttpOptions): HttpDoor {
+  registerVersions(options.metrics, options.versions);
+  const stopSampling = registerProcessMetrics(options.metrics);
+  const monitoring = new Map<string, HttpHandler>([
+    ...new HealthChecks(options.handle, options.metrics, options.logger).routes(),
+    ["/metrics", metricsHandler(options.metrics)],
+  ]);
+  const routes = new Map<string, HttpHandler>([
+    ...monitoring,
+    ["/version", onlyGet(() => versionReply(options.versions))],
+    ["/debug/vars", onlyGet(() => variablesReply(options.handle.status()))],
+  ]);
+  const dashboard =
+    options.gateway && options.dashboard && new DashboardData(options.dashboard, options.metrics);
+  const access = new AccessRules(
+    options.access ?? { corsOrigins: [], hostNames: ["*"], ownUrls: [] },
+  );
+  const monitor = (request: DoorRequest): DoorReply | Promise<DoorReply> =>
+    access.pageRefusal(request) ?? monitoring.get(pathOf(request))?.(request) ?? notFound();
+  return {
+    ...entrance(clientHandlers(routes, access, options, dashboard), options),
+    monitoring: entrance({ handle: monitor }, options),
+    close: () => {
+      stopSampling();
+      dashboard?.close();
+    },
+  };
+}
+
+function entrance(
+  handlers: DoorHandlers,
+  { bodyBytesMax, logger, buffered = new BufferedTotal(), requestWaits, limits }: HttpOptions,
+): HttpEntrance {
+  return {
+    handle: async (request) => {
+      try {
+        return await handlers.handle(request);
+      } catch (error) {
+        logger.error({ err: error, path: request.path }, "an HTTP request failed unexpectedly");
+        return errorReply(500, "Internal Server Error");
+      }
+    },
+    server: createHttpServer(handlers, bodyBytesMax, logger, { buffered, requestWaits, limits }),
+  };
+}
+
+/** Everything, by the rules of access. */
+function clientHandlers(
+  routes: ReadonlyMap<string, HttpHandler>,
+  access: AccessRules,
+  options: HttpOptions,
+  dashboard: DashboardData | undefined,
+): DoorHandlers {
+  const gateway = options.gateway && new Gateway(options.gateway, options.logger);
+  return {
+    handle: async (request) => {
+      const refusal = access.hostRefusal(request);
+      if (refusal !== undefined) {
+        options.logger.warn({ host: request.authority }, "refused an HTTP request for that host");
+        return refusal;
+      }
+      // A foreign page would not see the answer, but a write would be done.
+      const pageRefusal = access.pageRefusal(request);
+      if (pageRefusal !== undefined) {
+        return pageRefusal;
+      }
+      const cors = access.corsHeaders(request);
+      if (request.method === "OPTIONS") {
+        return { status: 200, headers: cors, body: new Uint8Array(0) };
+      }
+      const path = pathOf(request);
+      const answer =
+        routes.get(path)?.(request) ??
+        gateway?.handle(path, request) ??
+        (dashboard && (dashboard.reply(path, request) ?? dashboardReply(path, request)));
+      return withHeaders(cors, await (answer ?? notFound()));
+    },
+    openWebSocket: (request, connection) => {
+      const refusal = access.hostRefusal(request) ?? access.pageRefusal(request);
+      if (refusal !== undefined) {
+        return refusal;
+      }
+      const target = gateway?.find(pathOf(request));
+      if (gateway === undefined || target === undefined) {
+        return notFound();
+      }
+      openGatewaySocket(gateway, target, request, connection, {
+        messageBytesMax: options.bodyBytesMax,
+        onUnexpected: (error) =>
+          options.logger.error({ err: error }, "a call over a WebSocket failed unexpectedly"),
+      });
+      return undefined;
+    },
+  };
+}
+
+function withHeaders(added: HttpReply["headers"], answer: DoorReply): DoorReply {
+  if (!("stream" in answer)) {
+    return { ...answer, headers: [...added, ...answer.headers] };
+  }
+  return { stream: (sink) => answer.stream(sinkWithHeaders(added, sink)) };
+}
+
+function sinkWithHeaders(added: HttpReply["headers"], sink: StreamSink): StreamSink {
+  return {
+    start: (status, headers) => sink.start(status, [...added, ...headers]),
+    write: (text) => sink.write(text),
+    hasRoom: () => sink.hasRoom(),
+    hold: (bytes) => sink.hold(bytes),
+    end: () => sink.end(),
+    abort: () => sink.abort(),
+    replyInstead: (answer) =>
+      sink.replyInstead({ ...answer, headers: [...added, ...answer.headers] }),
+    onDrain: (callback) => sink.onDrain(callback),
+    get queuedBytes() {
+      return sink.queuedBytes;
+    },
+  };
+}

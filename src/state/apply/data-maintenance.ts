@@ -1,0 +1,140 @@
+// Executes the maintenance of the data store that the leader proposes.
+
+import { boundedRemovalLevel, correctedDateLevel, pacedRemovalLevel } from "../../base/index.ts";
+import type { Revision } from "../../base/index.ts";
+import {
+  evict,
+  isRemovalDue,
+  KeySpace,
+  moveClock,
+  readClock,
+  removedBytesMax,
+  removeExpired,
+  resumedClockMs,
+  type StateClock,
+  sweep,
+  sweepFirst,
+} from "../keyspace/index.ts";
+import type { DataMaintenance } from "../../wire/index.ts";
+import type {
+  CommandResult,
+  CommitSink,
+  DataMaintenanceResult,
+  DataStoreResult,
+} from "./command.ts";
+import { transactInParts } from "./data-operation.ts";
+import type { Position, ReplicatedParts, TrialTransaction } from "./definition.ts";
+import { tryOut } from "./recording-transaction.ts";
+
+/** The date may be off by so much. Each correction changes what EXPIRETIME answers. */
+const dateToleranceMs = 100;
+
+export type DateBounds = Pick<DataMaintenance, "earliestMs" | "latestMs">;
+
+/** The same Unix time, unless a majority of the wall clocks contradicts it. */
+export function correctedDateMs(unixMs: number, { earliestMs, latestMs }: DateBounds): number {
+  const isBehind = unixMs < earliestMs - dateToleranceMs;
+  const isAhead = latestMs > 0 && unixMs > latestMs + dateToleranceMs;
+  if (!isBehind && !isAhead) {
+    return unixMs;
+  }
+  // Wide bounds may come from one wrong clock, so their middle means nothing.
+  if (latestMs - earliestMs > dateToleranceMs) {
+    return isBehind ? earliestMs : latestMs;
+  }
+  return Math.ceil((earliestMs + latestMs) / 2);
+}
+
+function nextClock(old: StateClock, request: DataMaintenance, level: number): StateClock {
+  const { isWallTime, clockMs: toldMs } = request;
+  const clockMs = isWallTime ? resumedClockMs(old, toldMs) : Math.max(old.clockMs, toldMs);
+  const unixMs = Math.max(clockMs + old.clockOffsetMs, isWallTime ? toldMs : 0);
+  const dateMs = level >= correctedDateLevel ? correctedDateMs(unixMs, request) : unixMs;
+  return { clockMs, clockOffsetMs: dateMs - clockMs };
+}
+
+export function isOfDataStore(result: CommandResult): result is DataStoreResult {
+  const { kind } = result;
+  return kind === "operation" || kind === "dataMaintenance" || kind === "dataSettings";
+}
+
+/**
+ * An error that nobody expected leaves out the part that has thrown it, as in a client's operation:
+ * every member would meet with it.
+ */
+export function maintainData(
+  { data, features }: ReplicatedParts,
+  request: DataMaintenance,
+  sink: CommitSink,
+  position: Position,
+): DataMaintenanceResult {
+  const { term, expiredMax, sweptMax, compact } = request;
+  const entry = {
+    index: position.index,
+    term: position.term,
+    toldMs: request.clockMs,
+    chosen: request.evicted.length,
+  };
+  const nothing = {
+    clockMs: 0,
+    clockOffsetMs: 0,
+    expired: [],
+    evicted: [],
+    swept: 0,
+    isRemovalDue: false,
+    isComplete: true,
+  };
+  if (term !== position.term) {
+    return { kind: "dataMaintenance", revision: data.revision, ...entry, ...nothing };
+  }
+  const { value } = transactInParts(
+    data,
+    (transaction, parts) => {
+      const clock = nextClock(readClock(transaction), request, features.value);
+      moveClock(transaction, transaction, clock.clockMs, clock.clockOffsetMs);
+      const keySpace = new KeySpace(transaction, transaction);
+      let isComplete = true;
+      const part = <T>(run: () => T, otherwise: T): T => {
+        if (parts.begin() === undefined) {
+          return run();
+        }
+        isComplete = false;
+        return otherwise;
+      };
+      const bytesLeft =
+        features.value >= boundedRemovalLevel ? removedBytesMax : Number.POSITIVE_INFINITY;
+      const expired = part(
+        () => removeExpired(transaction, transaction, keySpace, expiredMax, { bytesLeft }),
+        [],
+      );
+      const chosenAt = request.evictedRevision as Revision;
+      const evicted = part(
+        () => evict(transaction, transaction, keySpace, request.evicted, chosenAt),
+        [],
+      );
+      const sweepStep = features.value >= pacedRemovalLevel ? sweep : sweepFirst;
+      const swept = part(() => sweepStep(transaction, transaction, sweptMax, { bytesLeft }), 0);
+      parts.end();
+      return {
+        ...clock,
+        expired,
+        evicted,
+        swept,
+        isRemovalDue: isComplete && isRemovalDue(transaction, keySpace),
+        isComplete,
+      };
+    },
+    () => ({ ...nothing, isComplete: false }),
+    sink,
+  );
+  if (compact && data.revision > data.compactedRevision) {
+    data.compact(data.revision as Revision);
+  }
+  return { kind: "dataMaintenance", revision: data.revision, ...entry, ...value };
+}
+
+/** Keys that are evicted were not used for long: mostly they are not in memory. */
+export function touchEvicted(trial: TrialTransaction, { evicted }: DataMaintenance): void {
+  const always = Number.MAX_SAFE_INTEGER as Revision;
+  tryOut(() => evict(trial, trial, new KeySpace(trial, trial), evicted, always));
+}

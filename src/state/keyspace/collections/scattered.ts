@@ -1,0 +1,99 @@
+// The order of elements that have a name only, such as the fields of a hash and the members of a
+// set: by a number of 32 bits that is calculated from the name. So a cursor of HSCAN or SSCAN is a
+// number that keeps its meaning through all changes, on every member.
+//
+//   tag(1) number(4) name
+
+import { partOf, putBytes, readU32, successor, writeU32 } from "../../../base/index.ts";
+import type { ValueRow } from "../../mvcc/contract.ts";
+import type { Collection } from "./collection.ts";
+import { elementKeys } from "./passing-keys.ts";
+import { hashOf } from "../records.ts";
+
+/** Of the members of sets and of sorted sets. */
+export const memberTag = 0x6d;
+/** Where the name begins in the key of an element. */
+export const nameAt = 5;
+/** Exclusive bound of the numbers. */
+const numberEnd = 2 ** 32;
+
+/**
+ * The key of an element in its collection, good until the next one is made. Tags keep other records
+ * of the collection apart.
+ */
+export function scatteredKey(tag: number, name: Uint8Array): Uint8Array {
+  const key = elementKeys.make(nameAt + name.length);
+  key[0] = tag;
+  writeU32(key, 1, hashOf(name) % numberEnd);
+  putBytes(key, nameAt, name);
+  return key;
+}
+
+export function scatteredName(key: Uint8Array): Uint8Array {
+  return partOf(key, nameAt);
+}
+
+/** The same for a row. */
+export function nameOfRow(row: ValueRow): Uint8Array {
+  return row.keyFrom?.(nameAt) ?? scatteredName(row.key);
+}
+
+function boundOf(tag: number, number: number): Uint8Array {
+  if (number >= numberEnd) {
+    return Uint8Array.of(tag + 1);
+  }
+  const bound = new Uint8Array(nameAt);
+  bound[0] = tag;
+  writeU32(bound, 1, number);
+  return bound;
+}
+
+/** Where one of so many equal slices of the order begins. */
+export function sliceBound(tag: number, slice: number, sliceCount: number): Uint8Array {
+  return boundOf(tag, Math.floor((slice / sliceCount) * numberEnd));
+}
+
+export interface ScannedNames {
+  /** Where to go on; 0 at the end. */
+  readonly cursor: number;
+  /** As stored; `scatteredName` gives the name. */
+  readonly keys: readonly Uint8Array[];
+}
+
+export interface ScannedRows {
+  readonly cursor: number;
+  readonly rows: readonly ValueRow[];
+}
+
+/**
+ * About `limit` elements from a cursor on, 0 for the first; all of a small collection. What is
+ * there from the first call to the last one is returned once.
+ */
+export function scanNames(
+  collection: Collection,
+  tag: number,
+  cursor: number,
+  limit: number,
+): ScannedNames {
+  const count = collection.id === 0 ? Number.MAX_SAFE_INTEGER : limit;
+  const keys = collection.keys(count, boundOf(tag, cursor), boundOf(tag, numberEnd));
+  const last = keys.at(-1);
+  if (last === undefined || keys.length < count) {
+    return { cursor: 0, keys };
+  }
+  const next = readU32(last, 1) + 1;
+  // Elements of the same number cannot be told apart by a cursor.
+  const rest = collection.keys(Number.MAX_SAFE_INTEGER, successor(last), boundOf(tag, next));
+  return { cursor: next === numberEnd ? 0 : next, keys: [...keys, ...rest] };
+}
+
+/** The same with the values. */
+export function scanScattered(
+  collection: Collection,
+  tag: number,
+  cursor: number,
+  limit: number,
+): ScannedRows {
+  const { cursor: next, keys } = scanNames(collection, tag, cursor, limit);
+  return { cursor: next, rows: collection.rows(keys.length, keys[0]) };
+}

@@ -1,0 +1,30 @@
+// Keys whose time is up and that are still stored: mostly none. What lists or counts keys looks
+// these up, so that it need not read each key.
+
+import type { CollectionStore } from "../collections/collection.ts";
+import { checkDeadline } from "./expiry-horizon.ts";
+import { deadlineRange, hashOfHead, parseDeadline, spaceOfHead } from "../records.ts";
+
+const dueKeysMax = 1000;
+
+/** In a read also those whose time may be up. */
+function dueKeys({ reader, horizon }: CollectionStore, expiredMs: number) {
+  const endMs = Math.max(0, expiredMs + 1, horizon?.() ?? 0);
+  return reader.keys(...deadlineRange(endMs), dueKeysMax, false).map(parseDeadline);
+}
+
+/** Undefined when there are many. */
+export function dueHashes(store: CollectionStore, expiredMs: number): Set<number> | undefined {
+  const due = dueKeys(store, expiredMs);
+  return due.length === dueKeysMax ? undefined : new Set(due.map(({ head }) => hashOfHead(head)));
+}
+
+/** Of very many it counts the first ones. Throws ClockBehind. */
+export function expiredCount(store: CollectionStore, expiredMs: number, space: number): number {
+  const due = dueKeys(store, expiredMs);
+  store.work.read(due.length, 0);
+  const own = due.filter(({ head }) => spaceOfHead(head) === space);
+  const latestMs = own.at(-1)?.deadlineMs ?? 0;
+  checkDeadline(latestMs > expiredMs ? latestMs : 0, store.horizon);
+  return own.length;
+}

@@ -1,0 +1,17 @@
+// Keys are hidden by the clock of the state, which lags behind the true time. A read that meets a
+// deadline between the two must not answer before the log has told which side of it the time is on.
+
+import { StacklessError } from "../../../base/index.ts";
+
+/** The latest time that the leader's clock may show now. Only asked where a deadline is met. */
+export type ExpiryHorizon = () => number;
+
+/** The read is to be made again once the leader has had the chance to move the clock. */
+export class ClockBehind extends StacklessError {}
+
+/** For a deadline that the clock of the state has not passed, or 0. Throws ClockBehind. */
+export function checkDeadline(deadlineMs: number, horizon: ExpiryHorizon | undefined): void {
+  if (deadlineMs !== 0 && horizon !== undefined && deadlineMs < horizon()) {
+    throw new ClockBehind("a deadline may have passed");
+  }
+}

@@ -1,0 +1,86 @@
+// types: strings, hashes, lists, sets, sorted sets and streams under keys that may expire.
+//
+// They live in the data store: a second store beside that of etcd's keys, on the same engine and
+// fed by the same log. Nothing here knows a protocol. Everything is a pure function of the store,
+// since every member does the same with it.
+//
+// Read records.ts first (what is stored), then key-space.ts, database.ts and key-entry.ts (one key
+// in a transaction), then collections/collection.ts, and what the elements of each type are in
+// collections/hash-fields.ts, collections/list-elements.ts, collections/set-members.ts,
+// collections/scored-members.ts, and the files named stream-*.ts.
+//
+// - A small collection is one record. Beyond a bound each element is one, under an id. Long strings
+//   that are changed in places lie in such elements as well (strings/long-string.ts).
+// - Deleting or replacing a key takes the same time whatever its size: what is left over is removed
+//   bit by bit (expiry/maintenance.ts).
+// - A transaction keeps the keys that it uses as objects and writes each once, in the end.
+// - Elements and bytes are counted as they are used, so that a command can be bounded (work.ts).
+
+export { ByteRun } from "./byte-run.ts";
+export * from "./expiry/clock.ts";
+export type { Collection, ElementSearch, Matches } from "./collections/collection.ts";
+export type { CollectionRow } from "./collections/collection-rows.ts";
+export { Database, type OnUse, type ScannedKeys, WrongTypeError } from "./database.ts";
+export { NumberList } from "./number-list.ts";
+export { hashOf, settingsKey } from "./records.ts";
+export * from "./expiry/eviction.ts";
+export * from "./expiry/expiring-keys.ts";
+export type { DataReader, DataWriter, TakePart } from "./data-store.ts";
+export type { HashField, HashFields, PlacedField } from "./collections/hash-fields.ts";
+export { type CollectionType, type DataType, dataTypes } from "./key-entry.ts";
+export {
+  roundingMs,
+  commonDatabase,
+  databasesMax,
+  functionDatabase,
+  KeySpace,
+  scriptDatabase,
+  transientDatabase,
+} from "./key-space.ts";
+export { KnownPlaces } from "./known-places.ts";
+export { ListElements } from "./collections/list-elements.ts";
+export { joinedBytesMax, pieceBytes, type StringPart } from "./strings/long-string.ts";
+export * from "./expiry/maintenance.ts";
+export { packedElementsMax } from "./collections/packed-map.ts";
+export { positionAfter } from "./collections/positions.ts";
+export { anyHash, discardOf } from "./reservations.ts";
+export * from "./collections/scored-members.ts";
+export {
+  type Algebra,
+  isWorthMerging,
+  isWorthReadingAll,
+  MergedMembers,
+} from "./collections/merged-members.ts";
+export { rowOfSetMember, SetMembers, unionOf } from "./collections/set-members.ts";
+export { SharedCount } from "./collections/shared-count.ts";
+export { GroupCosts } from "./streams/stream-costs.ts";
+export {
+  encodeFields,
+  fieldsBytes,
+  type StreamEntry,
+  StreamEntries,
+  type StreamState,
+} from "./streams/stream-entries.ts";
+export * from "./streams/stream-groups.ts";
+export {
+  formatStreamId,
+  type StreamId,
+  streamId,
+  streamIdMax,
+  timeOfId,
+} from "./streams/stream-ids.ts";
+export * from "./streams/stream-producers.ts";
+export type { Visit } from "./collections/visit.ts";
+export { removedBytesMax } from "./expiry/removal-budget.ts";
+export { ClockBehind, type ExpiryHorizon } from "./expiry/expiry-horizon.ts";
+export { Abort } from "./abort.ts";
+export { TooMuchWork, Work } from "./work.ts";
+export {
+  type Cas,
+  casOf,
+  noMarks,
+  type StringMarks,
+  readCas,
+  writeCas,
+} from "./strings/string-marks.ts";
+export { notPlain } from "./strings/plain-text.ts";

@@ -1,0 +1,276 @@
+// The keys of all databases in one transaction, or in one read.
+//
+// The state has a clock that only the log moves (expiry/clock.ts). So all members agree on what has
+// expired, and a key is gone for everybody at the same entry.
+
+import { AssertionError, emptyBytes, noLease, readU64, writeU64 } from "../../base/index.ts";
+import { readClock, type StateClock } from "./expiry/clock.ts";
+import type { CollectionStore } from "./collections/collection.ts";
+import type { DataReader, DataWriter } from "./data-store.ts";
+import { Database, type OnUse } from "./database.ts";
+import { checkDeadline, type ExpiryHorizon } from "./expiry/expiry-horizon.ts";
+import {
+  deadlineKey,
+  emptiedKey,
+  hashOf,
+  hashOfHead,
+  headKey,
+  nameOfHead,
+  nextIdKey,
+  readU48,
+  spaceKey,
+  spaceOfHead,
+  writeU48,
+} from "./records.ts";
+import { anyHash, discardOf, hasReservations, Reservations } from "./reservations.ts";
+import { readDeadline } from "./expiry/stored-deadline.ts";
+import { Work } from "./work.ts";
+
+/** Databases that clients choose by a number. */
+export const databasesMax = 16;
+/** One more, for clients that know of no databases. */
+export const commonDatabase: number = databasesMax;
+/** And one for the scripts that clients have loaded: a string for each. */
+export const scriptDatabase: number = databasesMax + 1;
+/** And one for their libraries of functions. */
+export const functionDatabase: number = databasesMax + 2;
+/** And one for commands under way: clients that wait for elements, and drafts of large results. */
+export const transientDatabase: number = databasesMax + 3;
+const databaseCount = databasesMax + 4;
+
+/** The space of a database that is empty for whoever reads it; no database ever gets it. */
+const unusedSpace = 2 ** 48 - 2;
+
+/**
+ * A key is hidden so long after its deadline. That was counted from a time without fractions, and
+ * nothing may expire early.
+ */
+export const roundingMs = 1;
+
+/** The writer of a read. */
+const readOnly: DataWriter = {
+  put: () => refuse(),
+  delete: () => refuse(),
+};
+
+function refuse(): never {
+  throw new AssertionError("a read writes nothing");
+}
+
+export class KeySpace implements StateClock {
+  readonly reader: DataReader;
+  readonly clockMs: number;
+  readonly clockOffsetMs: number;
+  /** Without a bound until somebody sets one. */
+  readonly work: Work;
+  /** Hears of each expired key that the transaction removes or replaces, before it does. */
+  onExpired: ((databaseIndex: number, key: Uint8Array) => void) | undefined;
+  /** What the transaction has discarded, in its order, as `discardOf` names it. */
+  discarded: number[] | undefined;
+  /** A bit for each database in use that may have reservations. */
+  #reservedBits = 0;
+  readonly #writer: DataWriter;
+  readonly #store: CollectionStore;
+  readonly #databases: (Database | undefined)[] = [];
+  /** Of databases in use that are to be cleared later. */
+  readonly #clearsAtMs: number[] = [];
+  readonly #onUse: OnUse | undefined;
+  readonly #known: KeySpace | undefined;
+
+  /**
+   * `known` is of an earlier read at the same revision, so that this one need not read it again.
+   */
+  constructor(reader: DataReader, writer: DataWriter = readOnly, onUse?: OnUse, known?: KeySpace) {
+    this.#known = known;
+    this.#onUse = onUse;
+    this.reader = reader;
+    this.#writer = writer;
+    this.work = new Work(writer.onWork);
+    const { clockMs, clockOffsetMs } = known ?? readClock(reader);
+    this.clockMs = clockMs;
+    this.clockOffsetMs = clockOffsetMs;
+    const isReadOnly = writer === readOnly;
+    this.#store = {
+      reader,
+      writer,
+      isReadOnly,
+      work: this.work,
+      horizon: undefined,
+      nextId: () => this.takeId(),
+      onExpired: isReadOnly ? undefined : (head) => this.#tellExpired(head),
+      onDiscarded: isReadOnly ? undefined : (index, hash) => this.discard(index, hash),
+    };
+  }
+
+  /** Unlike `indexOf` it reads no record, which would count towards the bounds of a command. */
+  #tellExpired(head: Uint8Array): void {
+    const space = spaceOfHead(head);
+    const index = this.#databases.findIndex((database) => database?.space === space);
+    this.discard(index, hashOfHead(head));
+    this.onExpired?.(index, nameOfHead(head));
+  }
+
+  /** A key of a database in use is deleted or replaced as a whole, whether it exists or not. */
+  discard(index: number, hash: number): void {
+    if (index < 0 || index >= databasesMax) {
+      return;
+    }
+    this.discarded ??= [];
+    this.discarded.push(discardOf(index, hash));
+    if ((this.#reservedBits & (1 << index)) !== 0) {
+      this.reservationsOf(index).discard(hash);
+    }
+  }
+
+  /** `index` is below `databasesMax`. */
+  reservationsOf(index: number): Reservations {
+    return new Reservations(this.reader, this.#writer, index, this.database(index).space);
+  }
+
+  /** Returns the id of the reservation. */
+  reserve(index: number, key: Uint8Array): number {
+    const id = this.takeId();
+    this.reservationsOf(index).add(hashOf(key), id);
+    this.#reservedBits |= 1 << index;
+    return id;
+  }
+
+  /** For a linearizable read, before it begins: it may throw ClockBehind from then on. */
+  within(horizon: ExpiryHorizon | undefined): this {
+    this.#store.horizon = horizon;
+    return this;
+  }
+
+  get isReadOnly(): boolean {
+    return this.#store.isReadOnly;
+  }
+
+  /** `index` is below `databasesMax`, or one of the databases above. */
+  database(index: number): Database {
+    let database = this.#databases[index];
+    if (database === undefined) {
+      const space = this.#known?.database(index).space ?? this.#spaceOf(index);
+      checkDeadline((this.#known ?? this).#clearsAtMs[index] ?? 0, this.#store.horizon);
+      const expiredMs = this.clockMs - roundingMs;
+      database = new Database(this.#store, index, space, expiredMs, this.#onUse);
+      this.#databases[index] = database;
+    }
+    return database;
+  }
+
+  #spaceOf(index: number): number {
+    const record = this.reader.value(spaceKey(index));
+    const space = record === undefined ? index : readU48(record, 0);
+    if (record !== undefined && hasReservations(record)) {
+      this.#reservedBits |= 1 << index;
+    }
+    const clearedMs = record === undefined || record.length === 6 ? 0 : readDeadline(record, 6);
+    const isCleared = clearedMs !== 0 && clearedMs + roundingMs <= this.clockMs;
+    if (clearedMs !== 0 && !isCleared) {
+      this.#clearsAtMs[index] = clearedMs;
+    }
+    return isCleared ? this.#leave(index, space) : space;
+  }
+
+  /** The number of the database whose keys are stored under `space`; undefined for none. */
+  indexOf(space: number): number | undefined {
+    for (let index = 0; index < databaseCount; index++) {
+      if (this.database(index).space === space) {
+        return index;
+      }
+    }
+    return undefined;
+  }
+
+  /** Deletes all keys of a database, at a cost that does not depend on their number. */
+  clear(index: number): void {
+    const { space, keyCount } = this.database(index);
+    // A time to clear it, or reservations.
+    const hasMore = (this.reader.value(spaceKey(index))?.length ?? 6) > 6;
+    if (keyCount > 0) {
+      this.#writer.put(emptiedKey(space), emptyBytes, noLease);
+      this.#place(index, this.takeId());
+    } else if (hasMore) {
+      this.#place(index, space);
+    }
+    this.discard(index, anyHash);
+  }
+
+  /**
+   * The same once the clock has reached `atMs`, for the keys that are there by then. Only the last
+   * call for a database has an effect, and none if `clear` follows.
+   */
+  clearLater(index: number, atMs: number): void {
+    const { space } = this.database(index);
+    const record = new Uint8Array(14);
+    writeU48(record, 0, space);
+    writeU64(record, 6, atMs);
+    this.#writer.put(spaceKey(index), record, noLease);
+    // Without a key that expires then nothing would move the clock.
+    const nameless = headKey(space, 0, emptyBytes);
+    this.#writer.put(deadlineKey(atMs, nameless), emptyBytes, noLease);
+  }
+
+  /** Clears a database whose time has come, and returns the space that it has now. */
+  #leave(index: number, space: number): number {
+    if (this.#writer === readOnly) {
+      return unusedSpace;
+    }
+    const next = this.takeId();
+    const record = new Uint8Array(6);
+    writeU48(record, 0, next);
+    this.#writer.put(emptiedKey(space), emptyBytes, noLease);
+    this.#writer.put(spaceKey(index), record, noLease);
+    return next;
+  }
+
+  swap(first: number, second: number): void {
+    if (first !== second) {
+      const { space } = this.database(first);
+      this.#place(first, this.database(second).space);
+      this.#place(second, space);
+      this.discard(first, anyHash);
+      this.discard(second, anyHash);
+    }
+  }
+
+  #place(index: number, space: number): void {
+    const record = new Uint8Array(6);
+    writeU48(record, 0, space);
+    this.#writer.put(spaceKey(index), record, noLease);
+    this.database(index).flush();
+    this.#databases[index] = undefined;
+    this.#reservedBits &= ~(1 << index);
+  }
+
+  /** As that of `DataWriter`. */
+  expect(reads: number, writes: number): void {
+    this.#writer.expect?.(reads, writes);
+  }
+
+  /** These keys are about to be used. Reads no record, so it needs a database that is in use. */
+  prefetch(databaseIndex: number, keys: readonly Uint8Array[]): void {
+    const space = this.#databases[databaseIndex]?.space;
+    if (space !== undefined) {
+      this.#writer.prefetch?.(keys.map((key) => headKey(space, hashOf(key), key)));
+    }
+  }
+
+  /** Writes all changes; to be called once, in the end. */
+  flush(): void {
+    for (const database of this.#databases) {
+      database?.flush();
+    }
+  }
+
+  /** A number above all that were taken before. */
+  takeId(): number {
+    const record = this.reader.value(nextIdKey);
+    // Databases begin with their own numbers as ids.
+    const id = record === undefined ? databaseCount : readU64(record, 0);
+    const next = new Uint8Array(8);
+    writeU64(next, 0, id + 1);
+    this.#writer.put(nextIdKey, next, noLease);
+    return id;
+  }
+}

@@ -1,0 +1,152 @@
+// A long string that is changed in places: its bytes lie in pieces, so that APPEND, SETRANGE and
+// SETBIT cost what they change. Bytes that nobody has written are zero, and take no room.
+//
+// A piece is an element of a large collection, under its number (4 bytes). The collection's counter
+// is the length of the string. What a stored piece lacks at its end is zero.
+
+import { hugeStringsLevel, readU32, writeU32 } from "../../../base/index.ts";
+import type { Collection, CollectionState } from "../collections/collection.ts";
+import { TooMuchWork, type Work } from "../work.ts";
+
+export const pieceBytes = 2048;
+/** More is never put together: that would keep a member busy for seconds, and fill its memory. */
+export const joinedBytesMax: number = 64 * 1024 * 1024;
+/** Changed pieces that wait to be stored. */
+const changedMax = 64;
+/** To look for the pieces of a range, also where it has none. */
+const stepsPerSearch = 300;
+
+export interface StringPart {
+  readonly offset: number;
+  readonly bytes: Uint8Array;
+}
+
+/** Whether so many bytes of a string can be used only part by part. */
+export function isHuge(lengthBytes: number, { featureLevel }: Work): boolean {
+  return lengthBytes > joinedBytesMax && featureLevel >= hugeStringsLevel;
+}
+
+export class LongString implements CollectionState {
+  readonly #pieces: Collection;
+  readonly #work: Work;
+  /** By number. Each is as long as a piece may be. */
+  readonly #changed = new Map<number, Uint8Array>();
+
+  constructor(pieces: Collection, work: Work) {
+    this.#work = work;
+    this.#pieces = pieces;
+  }
+
+  get length(): number {
+    return this.#pieces.counter;
+  }
+
+  /** At most. */
+  get pieceCount(): number {
+    return this.#pieces.size + this.#changed.size;
+  }
+
+  /** At most so many bytes are in pieces. */
+  get storedBytes(): number {
+    return Math.min(this.length, this.pieceCount * pieceBytes);
+  }
+
+  /** The bytes from `start` up to `end`, which is not beyond the length. */
+  read(start: number, end: number): Uint8Array {
+    this.#checkRead(end - start);
+    this.#work.read(0, end - start);
+    const bytes = new Uint8Array(end - start);
+    const put = (number: number, piece: Uint8Array): void => {
+      const at = number * pieceBytes - start;
+      const part = piece.subarray(Math.max(0, -at), Math.max(0, bytes.length - at));
+      bytes.set(part, Math.max(0, at));
+    };
+    const first = Math.floor(start / pieceBytes);
+    const last = Math.floor((end - 1) / pieceBytes);
+    if (first === last) {
+      put(first, this.#changed.get(first) ?? this.#stored(first));
+      return bytes;
+    }
+    for (const { key, value } of this.#pieces.walk(keyOf(first), keyOf(last + 1))) {
+      put(readU32(key, 0), value);
+    }
+    this.#changed.forEach((piece, number) => {
+      if (number >= first && number <= last) {
+        put(number, piece);
+      }
+    });
+    return bytes;
+  }
+
+  /** What pieces have from `start` up to `end`, in order. All else is zero. */
+  *writtenParts(start: number, end: number): Generator<StringPart, void, undefined> {
+    this.#work.spend(stepsPerSearch);
+    this.store();
+    const [first, next] = [Math.floor(start / pieceBytes), Math.ceil(end / pieceBytes)];
+    if (isHuge(end - start, this.#work)) {
+      this.#checkRead(this.#pieces.count(keyOf(first), keyOf(next)) * pieceBytes);
+    }
+    for (const { key, value } of this.#pieces.walk(keyOf(first), keyOf(next))) {
+      const at = readU32(key, 0) * pieceBytes;
+      const offset = Math.max(at, start);
+      const bytes = value.subarray(offset - at, end - at);
+      if (bytes.length > 0) {
+        yield { offset, bytes };
+      }
+    }
+  }
+
+  /** Before anything is loaded. */
+  #checkRead(sizeBytes: number): void {
+    if (isHuge(sizeBytes, this.#work)) {
+      throw new TooMuchWork("too much of a string is read at once");
+    }
+  }
+
+  /** Writes `part` at an offset, which may be beyond the end. */
+  write(offset: number, part: Uint8Array): void {
+    const end = offset + part.length;
+    this.#pieces.counter = Math.max(this.length, end);
+    this.#pieces.isChanged = true;
+    this.#pieces.state = this;
+    for (let from = offset; from < end;) {
+      const number = Math.floor(from / pieceBytes);
+      const start = number * pieceBytes;
+      const to = Math.min(end, start + pieceBytes);
+      this.#changedPiece(number).set(part.subarray(from - offset, to - offset), from - start);
+      from = to;
+    }
+  }
+
+  store(): void {
+    this.#changed.forEach((piece, number) => {
+      const left = this.length - number * pieceBytes;
+      this.#pieces.set(keyOf(number), left < pieceBytes ? piece.subarray(0, left) : piece);
+    });
+    this.#changed.clear();
+  }
+
+  #stored(number: number): Uint8Array {
+    return this.#pieces.get(keyOf(number)) ?? new Uint8Array();
+  }
+
+  #changedPiece(number: number): Uint8Array {
+    let piece = this.#changed.get(number);
+    if (piece === undefined) {
+      if (this.#changed.size === changedMax) {
+        this.store();
+      }
+      this.#work.read(0, pieceBytes);
+      piece = new Uint8Array(pieceBytes);
+      piece.set(this.#stored(number));
+      this.#changed.set(number, piece);
+    }
+    return piece;
+  }
+}
+
+function keyOf(number: number): Uint8Array {
+  const key = new Uint8Array(4);
+  writeU32(key, 0, number);
+  return key;
+}

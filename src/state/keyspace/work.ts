@@ -1,0 +1,114 @@
+// Counts what commands do with keys that are in memory, so that one which would keep the member
+// busy for long, or fill its memory, can be ended. Counting records is not enough for that: one
+// record may have megabytes or a hundred elements, and a script may use it again and again.
+//
+// The unit is a step, some 10 nanoseconds. All members must count the same for a command of the
+// log, so nothing is counted that depends on what a member has cached.
+
+import { boundedKeysLevel, countedUnpackingLevel, storedKeyBytesMax } from "../../base/index.ts";
+
+/** To find an element or a key, and to hand it out. */
+const stepsPerElement = 20;
+const stepsPerComparison = 18;
+/** Bytes that are compared, hashed or copied in a step. */
+const readBytesPerStep = 8;
+/** Bytes that stay in memory until the command has ended count for more. */
+const keptBytesPerStep = 4;
+
+/** About a millisecond. */
+const stepsPerReport = 100_000;
+
+/** Thrown beyond a bound on the work of a command; a result, and no fault. */
+export class TooMuchWork extends Error {
+  override name = "TooMuchWork";
+}
+
+export class Work {
+  /** Of all commands so far. */
+  steps = 0;
+  /** The one at which Redis commands are executed; 0 for all other work. */
+  featureLevel = 0;
+  #stepsMax = Number.POSITIVE_INFINITY;
+  readonly #onWork: (() => void) | undefined;
+  #unreportedSteps = 0;
+
+  /** `onWork` is as that of a `DataWriter`. */
+  constructor(onWork?: () => void) {
+    this.#onWork = onWork;
+  }
+
+  get isBounded(): boolean {
+    return this.#stepsMax < Number.POSITIVE_INFINITY;
+  }
+
+  /** `read` throws for more. */
+  get readableBytes(): number {
+    return (this.#stepsMax - this.steps + 1) * readBytesPerStep;
+  }
+
+  /** `compare` throws for so many. */
+  get comparableElements(): number {
+    return Math.ceil((this.#stepsMax - this.steps + 1) / stepsPerComparison);
+  }
+
+  /** What follows may take so many steps. */
+  allow(steps: number): void {
+    this.#stepsMax = this.steps + steps;
+  }
+
+  /** Throws TooMuchWork, as do the methods below. */
+  spend(steps: number): void {
+    this.steps += steps;
+    if (this.steps > this.#stepsMax) {
+      throw new TooMuchWork("a command takes too many steps");
+    }
+    this.report(steps);
+  }
+
+  /** Also for steps that have a bound of their own. */
+  report(steps: number): void {
+    this.#unreportedSteps += steps;
+    if (this.#unreportedSteps >= stepsPerReport) {
+      this.#unreportedSteps = 0;
+      this.#onWork?.();
+    }
+  }
+
+  /** So many elements are looked at, which have so many bytes together. */
+  read(elements: number, bytes: number): void {
+    this.spend(elements * stepsPerElement + Math.floor(bytes / readBytesPerStep));
+  }
+
+  /** The same for elements that are only compared, where they lie. */
+  compare(elements: number, bytes: number): void {
+    this.spend(elements * stepsPerComparison + Math.floor(bytes / readBytesPerStep));
+  }
+
+  /** As `read`, for what is made of far fewer bytes: of a dump, or of an entry of a stream. */
+  unpack(elements: number, bytes: number): void {
+    if (this.featureLevel >= countedUnpackingLevel) {
+      this.read(elements, bytes);
+    } else {
+      this.report(elements * stepsPerElement);
+    }
+  }
+
+  /** A key or name that is copied on the way, which earlier versions do not count. */
+  readKey(key: Uint8Array | undefined): void {
+    if (this.featureLevel >= boundedKeysLevel && key !== undefined) {
+      this.read(0, key.length);
+    }
+  }
+
+  /** For a key or an element that may get a record. */
+  checkKey(key: Uint8Array): void {
+    if (key.length > storedKeyBytesMax && this.featureLevel >= boundedKeysLevel && this.isBounded) {
+      throw new TooMuchWork("a key is too long");
+    }
+  }
+
+  /** As `read`, for what is written or becomes part of a reply. */
+  keep(elements: number, bytes: number): void {
+    this.spend(elements * stepsPerElement + Math.floor(bytes / keptBytesPerStep));
+  }
+}

@@ -1,0 +1,75 @@
+// The contract of the write-ahead log, for the node, the simulator's disk and the tests.
+
+import type {
+  ClusterId,
+  Entry,
+  HardState,
+  LogIndex,
+  LogSlice,
+  MemberId,
+  SnapshotMeta,
+} from "../../base/index.ts";
+
+/** Who a data directory belongs to; written once, when it is made. */
+export interface WalIdentity {
+  readonly clusterId: ClusterId;
+  readonly memberId: MemberId;
+}
+
+export interface WalBatch {
+  readonly hardState: HardState | undefined;
+  readonly entries: readonly Entry[];
+  /** A received snapshot that replaces the log up to its index. */
+  readonly snapshot: SnapshotMeta | undefined;
+}
+
+/** What opening found. `entries` are contiguous and follow `snapshot.index` (or 0). */
+export interface WalRecovered {
+  readonly identity: WalIdentity;
+  readonly hardState: HardState;
+  /** The newest snapshot mark, from `markSnapshot` or a received one; undefined if none. */
+  readonly snapshot: SnapshotMeta | undefined;
+  readonly entries: readonly Entry[];
+}
+
+/** Entries for members that need older ones than the leader has in memory. */
+export interface LogArchive {
+  /**
+   * Entries after `index` stay when the log is cut, as long as the disk has room. Those that were
+   * kept before it go; all of them for undefined.
+   */
+  keepAfter(index: LogIndex | undefined): void;
+  /** About what the entries after `index` take; undefined when they are not all here. */
+  bytesAfter(index: LogIndex): number | undefined;
+  /**
+   * Some of the entries after `index`, none beyond `through`; undefined when the first is not here.
+   * Throws StorageError.
+   */
+  readAfter(index: LogIndex, through: LogIndex): Promise<LogSlice | undefined>;
+}
+
+export interface Wal {
+  /** A log in memory has none. */
+  readonly archive?: LogArchive;
+  /**
+   * Resolves when the batch is durable. One call at a time; a failure is final (StorageError)
+   * and the node must stop: a write is never retried (a failed fsync marks its pages clean).
+   */
+  append(batch: WalBatch): Promise<void>;
+  /**
+   * The state at `meta` is durable elsewhere (a synced engine batch): remembers it and removes
+   * segments that lie wholly at or below `keepFrom` (exclusive).
+   */
+  markSnapshot(meta: SnapshotMeta, keepFrom: LogIndex): Promise<void>;
+  /**
+   * From now on the log may reuse its files, which versions before data format 3 would misread. A
+   * log in memory has none.
+   */
+  reuseSegments?(): void;
+  /** From now on entries may share records, which versions before data format 4 cannot read. */
+  joinEntries?(): void;
+  sizeBytes(): number;
+  /** Bytes written since it was opened. */
+  writtenBytes(): number;
+  close(): Promise<void>;
+}

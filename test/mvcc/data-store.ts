@@ -1,7 +1,0 @@
-import type { ValueStore } from "../../src/mvcc/contract.ts";
-import { dataRecords, Recovery, storeConfigDefault } from "../../src/mvcc/index.ts";
-
-/** A data store in memory, with nothing in it. */
-export function emptyDataStore(): ValueStore {
-  return new Recovery({ ...storeConfigDefault, records: dataRecords }, undefined).finish();
-}

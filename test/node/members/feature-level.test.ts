@@ -1,0 +1,95 @@
+// Members of different versions agree on what they may use.
+
+import { expect, it } from "vitest";
+import { nobody } from "../../../src/base/index.ts";
+import { RedisCluster } from "../../protocols/redis/support/redis-cluster.ts";
+import { doNothing, type SimMember } from "../../sim/member.ts";
+import { VirtualCluster } from "../virtual-cluster.ts";
+
+/** Asks `member` for something that the first release does not know; what came of it. */
+async function useOperation(cluster: VirtualCluster, member: SimMember): Promise<string> {
+  let outcome = "no answer";
+  member.process?.run(() => {
+    member.node?.execute(doNothing, undefined).then(
+      (result) => {
+        outcome = result.kind;
+      },
+      (error: { readonly code: string }) => {
+        outcome = error.code;
+      },
+    );
+  });
+  await cluster.run(2_000);
+  return outcome;
+}
+
+const levelsOf = ({ world }: VirtualCluster): (number | undefined)[] =>
+  world.members.map((member) => member.featureLevel);
+
+it("keeps the level down while a member runs an older version", async () => {
+  const cluster = await VirtualCluster.start(3, { olderMembers: 1 });
+  const [older] = cluster.world.members as [SimMember];
+  for (const member of cluster.world.members) {
+    expect(await useOperation(cluster, member)).toBe("clusterUpgrading");
+  }
+  expect(levelsOf(cluster)).toEqual([0, 0, 0]);
+
+  // With its third start it is upgraded.
+  for (let start = 2; start <= 3; start++) {
+    cluster.world.kill(older, false);
+    cluster.world.start(older);
+    await cluster.run(5_000);
+  }
+  expect(levelsOf(cluster)).toEqual([0, 0, 0]);
+  expect(cluster.world.members.map(({ disk }) => disk.format)).toEqual([1, 1, 1]);
+  // The virtual network introduces members with their first message: the leader has met them all.
+  expect(await useOperation(cluster, cluster.leader)).toBe("operation");
+  expect(levelsOf(cluster)).toEqual([32, 32, 32]);
+  // Not even alone can the first release go on with this data.
+  expect(cluster.world.members.map(({ disk }) => disk.format)).toEqual([4, 4, 4]);
+});
+
+it("refuses a policy of eviction that a member does not know", async () => {
+  const redis = await RedisCluster.start(3, { olderMembers: 1, olderLevel: 4 });
+  const newer = redis.cluster.world.members[1] as SimMember;
+  const change = (evictionPolicy: "allkeys-lru" | "allkeys-lfu") =>
+    redis.on(newer, () =>
+      newer.node?.data.changeSettings(nobody, { evictionPolicy }).then(
+        ({ kind }) => kind,
+        (error: { readonly code: string }) => error.code,
+      ),
+    );
+  expect(await change("allkeys-lru")).toBe("dataSettings");
+  expect(await change("allkeys-lfu")).toBe("clusterUpgrading");
+});
+
+it("uses a level that rose while it was away, though another member is down", async () => {
+  const cluster = await VirtualCluster.start(5);
+  const { leader, world } = cluster;
+  const [away, down] = world.members.filter((each) => each !== leader) as [SimMember, SimMember];
+  world.kill(away, false);
+  expect(await useOperation(cluster, leader)).toBe("operation");
+  world.kill(down, false);
+  world.start(away);
+  while (away.node === undefined) {
+    await cluster.run(1);
+  }
+  expect(away.featureLevel).toBe(0);
+  expect(await useOperation(cluster, away)).toBe("operation");
+});
+
+it("tells the first release from a state that was received, too", async () => {
+  const cluster = await VirtualCluster.start(3, { snapshotCount: 5, catchUpEntries: 0 });
+  const { leader, follower, world } = cluster;
+  world.kill(follower, false);
+  expect(await useOperation(cluster, leader)).toBe("operation");
+  for (let i = 0; i < 20; i++) {
+    cluster.put(leader, `key ${i}`, () => {});
+    await cluster.run(100);
+  }
+  expect(follower.disk.format).toBe(1);
+  world.start(follower);
+  await cluster.run(5_000);
+  expect(follower.disk.statesInstalled).toBe(1);
+  expect(follower.disk.format).toBe(4);
+});

@@ -1,0 +1,53 @@
+// A write that a leader took while the others were electing the next one.
+
+import { expect, test } from "vitest";
+import { must, system, utf8 } from "../../../src/base/index.ts";
+import { healthyLink, type LinkFault } from "../../sim/devices/network.ts";
+import type { SimMember } from "../../sim/member.ts";
+import { electionTimeoutMs, VirtualCluster } from "../virtual-cluster.ts";
+
+function setLinks({ world }: VirtualCluster, member: SimMember, fault: LinkFault): void {
+  for (const other of world.members.filter((each) => each !== member)) {
+    world.network.setFault(member.id, other.id, fault);
+    world.network.setFault(other.id, member.id, fault);
+  }
+}
+
+/** How often the key was written, as the newest leader knows it. */
+async function versionOf(cluster: VirtualCluster, key: string): Promise<number> {
+  let version: number | undefined;
+  const { leader } = cluster;
+  leader.process?.run(() => {
+    const node = must(leader.node, "it runs");
+    const read = node.read(system, true, ({ store }) => store.meta(utf8(key))?.version ?? 0);
+    void Promise.resolve(read).then((found) => {
+      version = found;
+    });
+  });
+  await cluster.run(electionTimeoutMs);
+  return must(version, "the leader answers");
+}
+
+// With leases the cluster agrees on the feature level from which on commands are proposed again.
+test.each([
+  { leaseReads: true, outcome: "put", version: 1 },
+  { leaseReads: false, outcome: "timeoutLeaderFailure", version: 0 },
+])("its client soon hears $outcome if leaseReads is $leaseReads", async (expected) => {
+  const { leaseReads, outcome, version } = expected;
+  const cluster = await VirtualCluster.start(3, { leaseReads });
+  const old = cluster.leader;
+  expect(old.featureLevel > 0).toBe(leaseReads);
+  setLinks(cluster, old, { ...healthyLink, cut: true });
+  let heard: string | undefined;
+  cluster.put(old, "lost", (kind) => {
+    heard = kind;
+  });
+  await cluster.run(3 * electionTimeoutMs);
+  expect(cluster.leader).not.toBe(old);
+  expect(heard).toBeUndefined();
+  setLinks(cluster, old, healthyLink);
+  // Well before its time limit of seven seconds.
+  await cluster.run(2 * electionTimeoutMs);
+  expect(heard).toBe(outcome);
+  expect(await versionOf(cluster, "lost")).toBe(version);
+});

@@ -1,0 +1,121 @@
+// Clients that wait for elements, under random faults of simulated members.
+
+import { expect, it } from "vitest";
+import { SeededRng } from "../../../../src/base/index.ts";
+import { memberFaults } from "../../../node/member-faults.ts";
+import type { VirtualCluster } from "../../../node/virtual-cluster.ts";
+import type { SimMember } from "../../../sim/member.ts";
+import { healthyLink } from "../../../sim/devices/network.ts";
+import { pick } from "../../../sim/options.ts";
+import { chosenSeed } from "../../../support/seed.ts";
+import { RedisCluster } from "../support/redis-cluster.ts";
+import { elementsIn, type QueueKind, WaitingLife } from "./waiting-life.ts";
+
+const group = "XREADGROUP GROUP g c";
+const kinds: Record<string, QueueKind> = {
+  lists: {
+    prepare: [],
+    waits: ["BLPOP K T", "BRPOP K L T", "BLMPOP T 2 K L LEFT COUNT 2", "BLMOVE K L LEFT RIGHT T"],
+    supplies: [
+      "RPUSH K E",
+      "RPUSH K E E",
+      "RPUSH K E;LPOP K",
+      "EVAL redis.call('RPUSH','K','E') 0",
+    ],
+    rest: "LPOP K 1000",
+  },
+  "lists with batches": {
+    prepare: [],
+    waits: [
+      "BLPOP K T",
+      "BLMOVEM K L LEFT RIGHT T COUNT 2 OBO",
+      "BLMOVEM K L RIGHT LEFT T EXACTLY 2 BULK",
+      "BLMOVEM K L LEFT LEFT T EXACTLY 3 BULK",
+    ],
+    supplies: ["RPUSH K E", "RPUSH K E E", "RPUSH K E E E;LPOP K", "LMOVEM K L LEFT LEFT"],
+    rest: "LPOP K 1000",
+  },
+  "sorted sets": {
+    prepare: [],
+    waits: [
+      "BZPOPMIN K T",
+      "BZPOPMAX K L T",
+      "BZMPOP T 2 K L MIN COUNT 2",
+      "BZMOVE K L MAX T COUNT 2",
+    ],
+    supplies: ["ZADD K 1 E", "ZADD K 1 E 2 E", "ZPOPMIN K", "RENAMENX K L"],
+    rest: "ZPOPMIN K 1000",
+  },
+  streams: {
+    prepare: ["XGROUP CREATE a g 0 MKSTREAM", "XGROUP CREATE b g 0 MKSTREAM"],
+    waits: [
+      `${group} COUNT 1 BLOCK 0 CLAIM 86400000 STREAMS K L > >`,
+      `${group} COUNT 2 BLOCK T STREAMS K >`,
+      `${group} COUNT 1 BLOCK T STREAMS K L > >`,
+    ],
+    supplies: ["XADD K * f E", "XADD K * f E;XADD K * f E", "XADD K * f E;XADD L * f E"],
+    rest: `${group} STREAMS K >`,
+    staysPending: true,
+  },
+};
+/** By one wait. */
+const takenMax = 2;
+
+/** Its commands still reach the others, and time out. */
+function deafen(cluster: VirtualCluster, member: SimMember): () => void {
+  const { members, network } = cluster.world;
+  members.forEach(({ id }) => network.setFault(id, member.id, { ...healthyLink, cut: true }));
+  return () => cluster.setCut(member, false);
+}
+
+/** Ends when the cluster has been well for long. */
+async function playRound(cluster: VirtualCluster, life: WaitingLife, rng: SeededRng) {
+  const heals = new Map<SimMember, () => void>();
+  const faultsMax = rng.below(3);
+  const toggleFault = (member: SimMember): void => {
+    heals.get(member)?.();
+    if (!heals.delete(member) && heals.size < faultsMax) {
+      heals.set(member, pick(rng, [...memberFaults, deafen, deafen])(cluster, member));
+    }
+  };
+  const wait = (member: SimMember): void => life.wait(member);
+  const supply = (member: SimMember): void => life.supply(member);
+  const actions = [wait, wait, wait, supply, supply, toggleFault, toggleFault, () => life.leave()];
+  const pausesMs = [0, 0.3, 1, 2, ...pick(rng, [[], [50, 600, 9_000]])];
+  for (let step = 0; step < 12; step++) {
+    pick(rng, actions)(pick(rng, cluster.world.members));
+    await cluster.run(pick(rng, pausesMs));
+  }
+  await cluster.run(pick(rng, [0, 20_000]));
+  heals.forEach((heal) => heal());
+  await cluster.run(25_000);
+}
+
+it.each(Object.entries(kinds))(
+  "gives each element of %s to one client, and lets nobody wait beside one",
+  async (_, kind) => {
+    const seed = chosenSeed();
+    const rng = new SeededRng(seed);
+    const options = { seed, redis: true, snapshotCount: 5, catchUpEntries: pick(rng, [0, 100]) };
+    const redis = await RedisCluster.start(3, options);
+    const { cluster } = redis;
+    await redis.run(cluster.leader, ...kind.prepare);
+    const life = new WaitingLife(rng, kind);
+    for (let round = 0; round < 30; round++) {
+      await playRound(cluster, life, rng);
+      const killed = [...life.waiters].filter(({ door }) => !door.process.alive);
+      killed.forEach((waiter) => life.waiters.delete(waiter));
+      for (const key of ["a", "b"]) {
+        const waiters = [...life.waiters].filter(({ keys }) => keys.includes(key));
+        const rest = elementsIn(await redis.run(cluster.leader, kind.rest.replace(/\bK\b/, key)));
+        expect(waiters.some(({ takenMin }) => takenMin <= rest.length) ? rest : []).toEqual([]);
+        life.taken.push(...rest);
+      }
+      const taken = new Set(life.taken);
+      expect(taken.size).toBe(life.taken.length);
+      const missing = life.acknowledged.splice(0).filter((element) => !taken.has(element));
+      expect(missing.length).toBeLessThanOrEqual(takenMax * (life.takeExcuses() + killed.length));
+    }
+    expect(life.taken.length).toBeGreaterThan(10);
+  },
+);

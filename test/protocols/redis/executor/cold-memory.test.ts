@@ -1,0 +1,83 @@
+// What commands of the log have loaded from the disk at a time.
+
+import { expect, it, onTestFinished, vi } from "vitest";
+import { GuardedTransaction } from "../../../../src/state/apply/guarded-transaction.ts";
+import { nobody, utf8 } from "../../../../src/base/index.ts";
+import { MvccStore } from "../../../../src/state/mvcc/store.ts";
+import { KeySpace, TooMuchWork } from "../../../../src/state/keyspace/index.ts";
+import { CommandWorld, plain } from "../support/command-world.ts";
+import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
+
+const mebibyte = 1024 * 1024;
+const sizes = {
+  memoryBudgetBytes: 4 * mebibyte,
+  pageSizeBytesMax: 8_192,
+  blockSizeBytesTarget: 8_192,
+};
+
+async function evaluate(redis: RedisCluster, script: string): Promise<unknown> {
+  const command = { databaseIndex: 0, name: "eval", args: [script, "0"].map(utf8) };
+  return plain(await redis.on(redis.cluster.leader, (data) => data.run(nobody, [command])));
+}
+
+/** Returns what tells the most memory that a store had when a transaction began. */
+function watchMemory(): () => number {
+  const transact: MvccStore["transact"] = Reflect.get(MvccStore.prototype, "transact");
+  let bytesMax = 0;
+  const spy = vi.spyOn(MvccStore.prototype, "transact");
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function (this: MvccStore, body, argument) {
+    bytesMax = Math.max(bytesMax, this.memoryBytes);
+    return transact.call(this, body, argument);
+  });
+  return () => bytesMax;
+}
+
+it("loads ahead for a few of many commands on large values", async () => {
+  const redis = await RedisCluster.start(1, sizes);
+  const keys = Array.from({ length: 60 }, (_, at) => `k${at}`);
+  for (const key of keys) {
+    await evaluate(redis, `redis.call('hset', '${key}', 'f', ('x'):rep(1e6))`);
+  }
+  await redis.cluster.run(5_000);
+  const bytesMax = watchMemory();
+  const replies = await redis.on(redis.cluster.leader, (data) =>
+    Promise.all(
+      keys.map((key) => data.transact(nobody, ["DEL none", `HSTRLEN ${key} f`].map(commandOf), [])),
+    ),
+  );
+  expect(replies).toEqual(keys.map(() => [0, 1e6]));
+  expect(bytesMax()).toBeLessThan(30 * mebibyte);
+});
+
+it("does not keep a block for each of many small elements", async () => {
+  const redis = await RedisCluster.start(1, sizes);
+  const push = "redis.call('rpush', 'jobs', job) redis.call('rpush', 'ids', i)";
+  for (let round = 0; round < 14; round++) {
+    await evaluate(redis, `local job = ('x'):rep(7000) for i = 1, 1000 do ${push} end`);
+  }
+  await redis.cluster.run(5_000);
+  // Simulated loads take no time, so blocking ones would never end a round.
+  const blocking = vi.spyOn(MvccStore.prototype, "withSource");
+  blocking.mockImplementation((_source, work) => work());
+  onTestFinished(() => blocking.mockRestore());
+  const bytesMax = watchMemory();
+  expect(await evaluate(redis, "return #redis.call('lrange', 'ids', 0, -1)")).toEqual([14_000]);
+  expect(bytesMax()).toBeLessThan(60 * mebibyte);
+});
+
+it("lists no more of a collection than a command may read", () => {
+  const world = new CommandWorld();
+  world.run("SADD", "s", ...Array.from({ length: 500 }, (_, at) => String(at).padEnd(1_000)));
+  world.store.transact((transaction) => {
+    const [keys, rows] = [vi.spyOn(transaction, "keys"), vi.spyOn(transaction, "rows")];
+    const guard = new GuardedTransaction(transaction);
+    const keySpace = new KeySpace(guard, guard);
+    const collection = keySpace.database(0).collection(utf8("s"), "set");
+    collection.rows(500);
+    expect(rows.mock.lastCall?.[4]?.bytesLeft).toBeLessThan(500_000_000);
+    keySpace.work.allow(1_000);
+    expect(() => collection.keys(500)).toThrow(TooMuchWork);
+    expect(keys.mock.results.at(-1)?.value.length).toBeLessThan(10);
+  });
+});

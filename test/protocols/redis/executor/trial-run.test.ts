@@ -1,0 +1,64 @@
+// Before a command is executed it is tried out, to learn which records it will need. The trial must
+// come as far as the command does, though it is not shown rows but lists them.
+
+import { expect, it } from "vitest";
+import { tryOnData } from "../../../../src/state/apply/data-operation.ts";
+import type { DataTransaction } from "../../../../src/state/apply/operation.ts";
+import {
+  dataTrialLimits,
+  RecordingTransaction,
+  tryOut,
+} from "../../../../src/state/apply/recording-transaction.ts";
+import { MissingRecords } from "../../../../src/state/mvcc/index.ts";
+import { redisTransaction } from "../../../../src/protocols/redis/executor/operation.ts";
+import { RedisTransaction } from "../../../../src/wire/index.ts";
+import { copyBytes, utf8 } from "../../../../src/base/index.ts";
+import { CommandWorld } from "../support/command-world.ts";
+
+const members = 200;
+
+it("tries out what a command stores from large collections", () => {
+  const world = new CommandWorld();
+  const names = Array.from({ length: members }, (_, at) => `member${at}`);
+  world.run("ZADD", "zset", ...names.flatMap((name, at) => [at, name]));
+  let writes = 0;
+  world.store.transact((inner) => {
+    const trial: DataTransaction = {
+      value: (key) => inner.value(key),
+      presence: (key) => inner.presence(key),
+      isUnchangedSince: (...query) => inner.isUnchangedSince(...query),
+      meta: (key) => inner.meta(key),
+      count: (...range) => inner.count(...range),
+      search: (query) => inner.search(query),
+      keyAt: (...query) => inner.keyAt(...query),
+      rows: (...query) => inner.rows(...query),
+      keys: (...query) => inner.keys(...query),
+      put: () => writes++,
+      delete: () => ({ deleted: 0 }),
+    };
+    const args = ["target", "1", "zset"].map(utf8);
+    const command = { databaseIndex: 0, name: "zunionstore", args, ticket: undefined };
+    tryOnData(redisTransaction, trial, RedisTransaction.create({ commands: [command] }));
+  });
+  // Each member has two records.
+  expect(writes).toBeGreaterThanOrEqual(2 * members);
+});
+
+it("does not have gigabytes loaded for a script that will be refused", () => {
+  const { store } = new CommandWorld();
+  const sizeBytes = 1024 * 1024;
+  const onDisk = {
+    value: () => undefined,
+    count: () => 0,
+    presence(key: Uint8Array) {
+      throw new MissingRecords([copyBytes(key)], false, sizeBytes);
+    },
+  };
+  const trial = new RecordingTransaction(store, onDisk as never, dataTrialLimits);
+  const args = ["for i = 1, 5000 do redis.call('get', i) end", "0"].map(utf8);
+  const request = RedisTransaction.create({
+    commands: [{ databaseIndex: 0, name: "eval_ro", args }],
+  });
+  tryOut(() => tryOnData(redisTransaction, trial, request));
+  expect(trial.missing.length).toBe(dataTrialLimits.missingBytesMax / sizeBytes + 1);
+});

@@ -1,0 +1,27 @@
+// Executes the first transaction of an entry of the log, as apply does it.
+
+import { expect } from "vitest";
+import { newestFeatureLevel } from "../../../../src/base/index.ts";
+import { transactInParts } from "../../../../src/state/apply/data-operation.ts";
+import type { ValueStore } from "../../../../src/state/mvcc/contract.ts";
+import { redisTransactionWith } from "../../../../src/protocols/redis/commands/transaction.ts";
+import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
+import { luaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
+import { RedisTransaction } from "../../../../src/wire/index.ts";
+
+export function apply(
+  { store }: { readonly store: ValueStore },
+  given: Partial<RedisTransaction>,
+  featureLevel: number = newestFeatureLevel,
+): { replies: readonly Reply[]; next: number | undefined } {
+  const request = RedisTransaction.create(given);
+  const operation = redisTransactionWith(luaEngine);
+  const context = { featureLevel, clockAgeMs: 0 };
+  const { value, next } = transactInParts(
+    store,
+    (transaction, parts) => operation.execute(transaction, request, parts, context),
+    (failure) => operation.failed(request, failure, 0),
+    { fault: (error) => expect.unreachable(String(error)) },
+  );
+  return { replies: value.replies as readonly Reply[], next };
+}

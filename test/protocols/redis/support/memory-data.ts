@@ -1,0 +1,205 @@
+// The data of a member without a member: one store in memory, and a log that commits in a later
+// turn of the event loop.
+
+import { setImmediate } from "node:timers/promises";
+import type { Caller } from "../../../../src/base/index.ts";
+import { realClock } from "../../../../src/node/real-clock.ts";
+import type { Command } from "../../../../src/protocols/redis/commands/command.ts";
+import type { KeyEvent } from "../../../../src/protocols/redis/commands/execution.ts";
+import { commands } from "../../../../src/protocols/redis/commands/index.ts";
+import { isWrite } from "../../../../src/protocols/redis/commands/rights.ts";
+import type {
+  DataAccess,
+  DataCommand,
+  Happened,
+  Lookups,
+  Message,
+  OnExecuted,
+  Place,
+  WatchedKey,
+} from "../../../../src/protocols/redis/executor/data-access.ts";
+import { usageOf } from "../../../../src/protocols/redis/commands/keys/memory-usage.ts";
+import type { LineNews } from "../../../../src/protocols/redis/commands/blocking/waiting-lines.ts";
+import { Pause } from "../../../../src/protocols/redis/connection/pause.ts";
+import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
+import {
+  type ExpiringKeys,
+  expiringKeys,
+  KeySpace,
+  notPlain,
+} from "../../../../src/state/keyspace/index.ts";
+import type { RedisPlace, RedisTransaction } from "../../../../src/wire/index.ts";
+import { CommandWorld } from "./command-world.ts";
+
+export class MemoryData implements DataAccess {
+  readonly lookups: Lookups = { hits: 0, misses: 0 };
+  readonly world = new CommandWorld();
+  readonly memberStart = "1.1";
+  followersMin = 0;
+  readonly pause = new Pause(realClock, async ({ name, args }) => [
+    this.world.execute(0, name, args),
+  ]);
+  readonly mixesPipelines = false;
+  /** How many commands were executed together, time after time. */
+  readonly batches: number[] = [];
+  readonly #listeners = new Set<(happened: Happened) => void>();
+  /** By database and key, the last change. */
+  readonly #changes = new Map<string, number>();
+  #changeCount = 0;
+
+  /** Whether GET is answered at once, as by a member that leads. */
+  readsAtOnce = false;
+
+  /** Whether each read takes the whole time that it is given. */
+  hasSlowReads = false;
+
+  get streamNodeEntries(): number {
+    return this.world.streamNodeEntries;
+  }
+
+  set streamNodeEntries(count: number) {
+    this.world.streamNodeEntries = count;
+  }
+
+  get streamNodeBytes(): number {
+    return this.world.streamNodeBytes;
+  }
+
+  set streamNodeBytes(sizeBytes: number) {
+    this.world.streamNodeBytes = sizeBytes;
+  }
+
+  replyAtOnce({ databaseIndex, name, args: [key] }: DataCommand): Reply | undefined {
+    if (!this.readsAtOnce || name !== "get") {
+      return undefined;
+    }
+    const database = new KeySpace(this.world.store).database(databaseIndex);
+    const text = database.plainString(key as Uint8Array);
+    return text === notPlain ? undefined : (text ?? null);
+  }
+
+  run(
+    _caller: Caller,
+    batch: readonly DataCommand[],
+    onExecuted?: OnExecuted,
+    readsMsMax = Number.POSITIVE_INFINITY,
+  ): readonly Reply[] | Promise<readonly Reply[]> {
+    this.batches.push(batch.length);
+    if (batch.some(({ name, args }) => isWrite(commands.get(name) as Command, args))) {
+      return setImmediate().then(() => this.#execute(batch, onExecuted));
+    }
+    const isShort = this.hasSlowReads && readsMsMax < Number.POSITIVE_INFINITY;
+    return this.#execute(isShort ? batch.slice(0, 1) : batch, onExecuted);
+  }
+
+  async transact(
+    _caller: Caller,
+    batch: readonly DataCommand[],
+    watched: readonly WatchedKey[],
+    onExecuted?: OnExecuted,
+    messages: readonly Message[] = [],
+  ): Promise<readonly Reply[] | undefined> {
+    await setImmediate();
+    const isSame = ({ databaseIndex, key, revision }: WatchedKey): boolean =>
+      this.#revisionOf(databaseIndex, key) === revision;
+    return watched.every(isSame) ? this.#execute(batch, onExecuted, messages) : undefined;
+  }
+
+  async watch(
+    _caller: Caller,
+    databaseIndex: number,
+    keys: readonly Uint8Array[],
+  ): Promise<readonly WatchedKey[]> {
+    return keys.map((key) => {
+      return { databaseIndex, key, revision: this.#revisionOf(databaseIndex, key), spaceMark: 0 };
+    });
+  }
+
+  async usage(
+    _caller: Caller,
+    databaseIndex: number,
+    key: Uint8Array,
+    samples: number,
+  ): Promise<number | null> {
+    return usageOf(new KeySpace(this.world.store).database(databaseIndex), key, samples);
+  }
+
+  async expiringKeys(): Promise<ReadonlyMap<number, ExpiringKeys>> {
+    return expiringKeys(new KeySpace(this.world.store), this.world.nowMs);
+  }
+
+  async publish(_caller: Caller, message: Message): Promise<void> {
+    await setImmediate();
+    this.#tell({ events: [], messages: [message] });
+  }
+
+  leave(places: readonly Place[]): void {
+    const left = places.map((place) => ({ ...place, member: this.memberStart }));
+    this.#tellLines({ left });
+  }
+
+  pass(place: RedisPlace): void {
+    this.#tellLines({ passed: [place] });
+  }
+
+  #tellLines(request: Partial<RedisTransaction>): void {
+    void setImmediate().then(() => {
+      this.#tell({ events: [], messages: [], lines: this.world.takeTurns(request).lines });
+    });
+  }
+
+  follow(listener: (happened: Happened) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  #execute(
+    batch: readonly DataCommand[],
+    onExecuted?: OnExecuted,
+    messages: readonly Message[] = [],
+  ): readonly Reply[] {
+    const events: KeyEvent[] = [];
+    const eventEnds: number[] = [];
+    let lines: LineNews | undefined;
+    const called: Happened["called"][] = [];
+    const replies = batch.map((command, at) => {
+      const { databaseIndex, name, args, ticket } = command;
+      this.world.events = [];
+      let reply: Reply;
+      if (ticket === undefined) {
+        reply = this.world.execute(databaseIndex, name, args);
+      } else {
+        const waiters = [{ commandIndex: 0, member: this.memberStart, ticket }];
+        const taken = this.world.takeTurns({ commands: [command], waiters });
+        reply = taken.replies[0] as Reply;
+        lines = taken.lines;
+      }
+      events.push(...this.world.events);
+      eventEnds.push(events.length);
+      this.world.called?.reads.end(at);
+      called.push(this.world.called);
+      return reply;
+    });
+    for (const { databaseIndex, key } of events) {
+      this.#changes.set(nameOf(databaseIndex, key), ++this.#changeCount);
+    }
+    const happened = { events, messages, eventEnds, lines };
+    this.#tell(happened);
+    batch.forEach((_, at) => onExecuted?.(at, happened, at, called[at]));
+    return replies;
+  }
+
+  #revisionOf(databaseIndex: number, key: Uint8Array): number {
+    return this.#changes.get(nameOf(databaseIndex, key)) ?? 0;
+  }
+
+  #tell(happened: Happened): void {
+    for (const listener of this.#listeners) {
+      listener(happened);
+    }
+  }
+}
+
+function nameOf(databaseIndex: number, key: Uint8Array): string {
+  return `${databaseIndex} ${Buffer.from(key).toString("latin1")}`;
+}

@@ -1,0 +1,44 @@
+// Changes and reads the key space of a data store in memory.
+
+import type { ValueStore } from "../../../src/state/mvcc/contract.ts";
+import { dataRecords, Recovery, storeConfigDefault } from "../../../src/state/mvcc/index.ts";
+import { type Database, hasLeftovers, KeySpace, sweep } from "../../../src/state/keyspace/index.ts";
+
+/** Numbers from 0 to below 1, the same for the same seed. */
+export function randomOf(seed: number): () => number {
+  let state = seed;
+  return () => {
+    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
+    return state / 2 ** 32;
+  };
+}
+
+export class TypeWorld {
+  readonly store: ValueStore = new Recovery(
+    { ...storeConfigDefault, records: dataRecords },
+    undefined,
+  ).finish();
+
+  change<T>(run: (database: Database) => T): T {
+    return this.store.transact((transaction) => {
+      const keySpace = new KeySpace(transaction, transaction);
+      const result = run(keySpace.database(0));
+      keySpace.flush();
+      return result;
+    }).value;
+  }
+
+  read<T>(run: (database: Database) => T): T {
+    return run(new KeySpace(this.store).database(0));
+  }
+
+  /** Sweeps all leftovers; returns how many records are there then, the clock and ids included. */
+  countRecords(): number {
+    while (hasLeftovers(this.store)) {
+      this.store.transact((transaction) =>
+        sweep(transaction, transaction, 1000, { bytesLeft: 1e9 }),
+      );
+    }
+    return this.store.count(Uint8Array.of(0), Uint8Array.of(0xff));
+  }
+}
