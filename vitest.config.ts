@@ -4,7 +4,7 @@ import { defineConfig, type Plugin } from "vitest/config";
 
 /**
  * What takes long: processes beside etcd's own tools, terminals, packages, power cuts, fuzzing,
- * long random histories, recipes under faults, the dashboard in a browser, and requests as large as
+ * long random histories, outages, timeouts, the dashboard in a browser, and requests as large as
  * the limits allow.
  */
 const system = [
@@ -16,12 +16,8 @@ const system = [
 const busy = "test/client/sdk/busy-connection.test.ts";
 /** Members killed, stopped, added and removed. */
 const cluster = "test/cluster/**/*.test.ts";
-/** Of these, what measures how soon a killed member serves again. */
-const killed = "test/cluster/kill.test.ts";
 /** The package as others install it, from a registry. */
 const installed = "test/package/installed/**/*.test.ts";
-/** Files whose tests measure. */
-const alone = "test/**/*.alone.test.ts";
 
 /**
  * For workers that outnumber the cores. Helper threads of the collector would only take from the
@@ -87,13 +83,11 @@ export default defineConfig({
     ],
     projects: [
       // More workers than there are cores, as a rule: many tests wait for time to pass.
-      group("together", 0, 4, ["test/**/*.test.ts"], [...system, busy, alone, cluster, installed]),
-      group("alone", 1, 1, [alone], []),
-      group("system", 2, 4, system, [alone, installed]),
-      group("busy", 3, 1, [busy], []),
-      group("cluster", 4, 2, [cluster], [killed]),
-      group("killed", 5, 1, [killed], []),
-      group("installed", 6, 1, [installed], []),
+      group("unit", 0, 4, ["test/**/*.test.ts"], [...system, busy, cluster, installed]),
+      group("system", 1, 4, system, [installed]),
+      group("busy", 2, 1, [busy], []),
+      group("cluster", 3, 2, [cluster], []),
+      group("installed", 4, 1, [installed], []),
     ],
   },
 });

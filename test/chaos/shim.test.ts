@@ -180,7 +180,7 @@ test.for([0.8, 1.2])("all clocks and timers run at %f of true time", async (rate
   const { shim } = await shimOf(`rate${rate}`);
   const { ms, changedMs, spent, isBack, timerMs } = await spend(shim, rate);
   for (const seenMs of spent) {
-    // What the process was late in being told, on a busy machine, is longer by its clock too.
+    // Both bounds follow from what passed outside, however long that was.
     expect(seenMs).toBeGreaterThan(changedMs * rate - 50);
     expect(seenMs).toBeLessThan(ms * rate + 500);
   }

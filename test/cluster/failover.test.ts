@@ -8,9 +8,6 @@ import { ClusterProcesses, type MemberProcess } from "../support/processes.ts";
 import { bytes, prefixEnd, RawClient, type RawStream, text } from "../conformance/raw-client.ts";
 import { eventually, leaderOf } from "../conformance/targets.ts";
 
-/** Longest gap in acknowledged writes when a leader is told to stop, milliseconds. */
-const handoverGapMsMax = 300;
-
 function watchFrom(
   client: RawClient,
   prefix: string,
@@ -27,13 +24,12 @@ function others(cluster: ClusterProcesses, member: MemberProcess): MemberProcess
   return cluster.members.filter((other) => other !== member);
 }
 
-/** Puts one after the other through `client` until told to stop; the longest time between two. */
+/** Puts one after the other through `client` until told to stop. */
 class SteadyWriter {
   readonly #client: RawClient;
   readonly #prefix: string;
   readonly #done: Promise<void>;
   #stopping = false;
-  #longestGapMs = 0;
   acknowledged = 0;
   readonly failures: string[] = [];
 
@@ -44,14 +40,10 @@ class SteadyWriter {
   }
 
   async #run(): Promise<void> {
-    let lastMs = performance.now();
     while (!this.#stopping) {
       const request = { key: bytes(this.#prefix + String(this.acknowledged)) };
       try {
         await this.#client.call("put", request, { deadlineMs: 5_000 });
-        const nowMs = performance.now();
-        this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - lastMs);
-        lastMs = nowMs;
         this.acknowledged++;
       } catch (error) {
         this.failures.push((error as Error).message);
@@ -65,14 +57,6 @@ class SteadyWriter {
       (value) => expect(value).toBeGreaterThan(count),
       20_000,
     );
-  }
-
-  restartGap(): void {
-    this.#longestGapMs = 0;
-  }
-
-  get longestGapMs(): number {
-    return this.#longestGapMs;
   }
 
   async stop(): Promise<void> {
@@ -246,30 +230,25 @@ test("one node told to stop says that it is ready again, with all it had", async
   await eventually(gone, (value) => expect(value).toBe(0), 22_000);
 }, 60_000);
 
-test("told to stop, a leader hands over first: a short gap, no failed write", async () => {
+test("told to stop, a leader has a successor before it exits, and no write fails", async () => {
   await using cluster = await ClusterProcesses.start(3);
-  const gapsMs: number[] = [];
-  // Without a handover each gap would be an election, of a second and more; a single one may be
-  // the machine's.
-  while (gapsMs.length < 3 && Math.min(...gapsMs) > handoverGapMsMax) {
-    const leader = await leaderOf(cluster);
-    const [survivor] = others(cluster, leader);
-    using client = new RawClient(survivor?.endpoint ?? "");
-    const prefix = `steady${gapsMs.length}/`;
-    const writer = new SteadyWriter(client, prefix);
-    await writer.reach(100);
-    writer.restartGap();
-    await leader.stop("SIGTERM");
-    await writer.reach(writer.acknowledged + 100);
-    await writer.stop();
-    expect(writer.failures).toEqual([]);
-    gapsMs.push(writer.longestGapMs);
-    const lives = leader.log.split("ready to serve client requests").length;
-    await leader.start();
-    expect(leader.log.split("ready to serve client requests")).toHaveLength(lives + 1);
-    using back = new RawClient(leader.endpoint);
-    const range = { key: bytes(prefix), rangeEnd: prefixEnd(prefix), countOnly: true };
-    expect((await back.call("range", range)).count).toBe(writer.acknowledged);
-  }
-  expect(Math.min(...gapsMs), gapsMs.join(" ms, ")).toBeLessThan(handoverGapMsMax);
+  const leader = await leaderOf(cluster);
+  const [one, other] = others(cluster, leader);
+  using client = new RawClient(one?.endpoint ?? "");
+  using second = new RawClient(other?.endpoint ?? "");
+  const writer = new SteadyWriter(client, "steady/");
+  await writer.reach(100);
+  const before = await client.call("status");
+  await leader.stop("SIGTERM");
+  // Without a handover, the others would still be waiting for their election timeout.
+  const statuses = await Promise.all([client.call("status"), second.call("status")]);
+  const leading = statuses.filter((status) => status.leader === status.header?.memberId);
+  expect(leading.map((status) => status.raftTerm)).toEqual([before.raftTerm + 1]);
+  await writer.reach(writer.acknowledged + 100);
+  await writer.stop();
+  expect(writer.failures).toEqual([]);
+  await leader.start();
+  using back = new RawClient(leader.endpoint);
+  const range = { key: bytes("steady/"), rangeEnd: prefixEnd("steady/"), countOnly: true };
+  expect((await back.call("range", range)).count).toBe(writer.acknowledged);
 }, 90_000);

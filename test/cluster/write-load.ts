@@ -18,8 +18,6 @@ export class WriteLoad {
   readonly #writers: Promise<void>[] = [];
   #running = true;
   #acknowledgedCount = 0;
-  #lastAcknowledgedMs = performance.now();
-  #longestGapMs = 0;
 
   constructor(endpoints: readonly string[], writersPerEndpoint: number) {
     this.#clients = endpoints.map((endpoint) => new KvClient(endpoint));
@@ -32,17 +30,6 @@ export class WriteLoad {
 
   get acknowledgedCount(): number {
     return this.#acknowledgedCount;
-  }
-
-  /** Forgets gaps so far. */
-  restartGap(): void {
-    this.#lastAcknowledgedMs = performance.now();
-    this.#longestGapMs = 0;
-  }
-
-  /** Longest time without any acknowledged write since `restartGap`, milliseconds. */
-  longestGapMs(): number {
-    return Math.max(this.#longestGapMs, performance.now() - this.#lastAcknowledgedMs);
   }
 
   /** Resolves once `count` more writes have been acknowledged. */
@@ -100,19 +87,12 @@ export class WriteLoad {
       try {
         await client.put(key, String(round), 1_000);
         this.#written.set(key, { acknowledged: acknowledged + 1, value: round });
-        this.#onAcknowledged();
+        this.#acknowledgedCount++;
       } catch {
         // Its outcome is unknown and may yet show, over later values: leave these keys alone.
         epoch++;
         await new Promise((resolve) => setTimeout(resolve, 20));
       }
     }
-  }
-
-  #onAcknowledged(): void {
-    const nowMs = performance.now();
-    this.#acknowledgedCount++;
-    this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - this.#lastAcknowledgedMs);
-    this.#lastAcknowledgedMs = nowMs;
   }
 }

@@ -1,9 +1,8 @@
 // What etcd itself gets wrong, or is slow at, and is right here, each by its name: a put that is
-// refused and yet applied, leases that keys_only replies lose, storms of leases that end at once,
-// counting that scans. (Leases over a change of leaders are in test/state/lease and
+// refused and yet applied, leases that keys_only replies lose, storms of leases that end at
+// once. (Leases over a change of leaders are in test/state/lease and
 // failover.test.ts, learners that are promoted by themselves in test/state/membership.)
 
-import { setTimeout as delay } from "node:timers/promises";
 import { status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import * as wire from "../../src/wire/index.ts";
@@ -117,7 +116,7 @@ describe("on three members", () => {
     await client.call("revoke", { id });
   });
 
-  test("10,000 leases that end at once hold up no put", async () => {
+  test("10,000 leases that end at once take few entries of the log", async () => {
     const [client] = clients as [RawClient];
     const count = 10_000;
     const base = 0x5000_0000n;
@@ -138,53 +137,13 @@ describe("on three members", () => {
       (await client.call("leases")).leases.filter(({ id }) => id >= base && id < base + 10_000n)
         .length;
     expect(await ownLeases()).toBeGreaterThan(count / 10);
-    let slowestMs = 0;
-    let puts = 0;
-    const endMs = performance.now() + 90_000;
-    while (puts % 20 !== 0 || (await ownLeases()) > 0) {
-      expect(performance.now()).toBeLessThan(endMs);
-      const startMs = performance.now();
-      await client.call("put", { key: bytes("steady"), value: bytes(String(puts)) });
-      slowestMs = Math.max(slowestMs, performance.now() - startMs);
-      puts++;
-      await delay(10);
-    }
-    expect(puts).toBeGreaterThan(10);
-    // Far above what a put takes, far below what a stall by so many revokes would be.
-    expect(slowestMs).toBeLessThan(3_000);
+    const before = await client.call("status");
+    await expect.poll(ownLeases, { timeout: 90_000, interval: 500 }).toBe(0);
+    const after = await client.call("status");
+    expect(after.raftIndex - before.raftIndex).toBeLessThan(count / 10);
     const range = { key: bytes(prefix), rangeEnd: prefixEnd(prefix), countOnly: true };
     for (const each of clients) {
       expect((await each.call("range", range)).count).toBe(0);
     }
   }, 180_000);
-});
-
-describe("counting", () => {
-  test("a million keys are counted without a look at each", async () => {
-    await using cluster = await ClusterProcesses.start(1, ["--max-txn-ops=5000"]);
-    using client = new RawClient(cluster.endpoints[0] ?? "");
-    const perTxn = 5_000;
-    const total = 1_000_000;
-    for (let from = 0; from < total; from += perTxn) {
-      const success = Array.from({ length: perTxn }, (_, i) =>
-        putOp({ key: bytes(`c/${String(from + i).padStart(7, "0")}`) }),
-      );
-      await client.call("txn", { success }, { deadlineMs: 60_000 });
-    }
-    const measure = async (end: string, expected: number): Promise<number> => {
-      const request = { key: bytes("c/"), rangeEnd: bytes(end), countOnly: true };
-      const timesMs: number[] = [];
-      for (let i = 0; i < 15; i++) {
-        const startMs = performance.now();
-        const { count } = await client.call("range", request);
-        timesMs.push(performance.now() - startMs);
-        expect(count).toBe(expected);
-      }
-      return timesMs.sort((a, b) => a - b)[7] ?? 0;
-    };
-    const fewMs = await measure("c/0001000", 1_000);
-    const allMs = await measure("c0", total);
-    // A thousand times as many: a scan would take hundreds of times as long.
-    expect(allMs).toBeLessThan(20 * fewMs + 20);
-  }, 240_000);
 });

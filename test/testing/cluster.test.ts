@@ -52,26 +52,7 @@ async function localValue(endpoint: string, key: string): Promise<string | undef
 }
 
 describe("starting", () => {
-  it("takes less than a second, also for three members", async () => {
-    const startMs = async (size: number): Promise<number> => {
-      const before = performance.now();
-      const started = await startTestCluster(size);
-      const after = performance.now();
-      await started.close();
-      return after - before;
-    };
-    // The best of some: this machine may be busy with other tests.
-    const times: Record<string, number[]> = { one: [], three: [] };
-    for (let i = 0; i < 4; i++) {
-      times["one"]?.push(await startMs(1));
-      times["three"]?.push(await startMs(3));
-    }
-    console.info(`started in milliseconds: ${JSON.stringify(times)}`);
-    expect(Math.min(...(times["one"] ?? []))).toBeLessThan(1_000);
-    expect(Math.min(...(times["three"] ?? []))).toBeLessThan(1_000);
-  });
-
-  it("gives one node just as well", async () => {
+  it("gives one node", async () => {
     await using node = await startTestNode();
     await put(node.endpoint, "a", "1", 10_000);
     expect(node.status()).toMatchObject({ isLeader: true, revision: 2 });

@@ -167,15 +167,12 @@ class OrdersServer implements AsyncDisposable {
   readonly id: string;
   readonly store = new Quorate({ endpoints: cluster.endpoints });
   readonly #server = new Server();
-  /** When it was called last. */
-  calledAtMs = 0;
 
   constructor(id: string) {
     this.id = id;
     const definition: ServiceDefinition = { WhoIsThere: whoIsThere };
     this.#server.addService(definition, {
       WhoIsThere: (_call: unknown, reply: (error: null, id: string) => void) => {
-        this.calledAtMs = performance.now();
         reply(null, this.id);
       },
     });
@@ -223,8 +220,7 @@ describe("a grpc-js client that dials quorate:///orders", () => {
     await using b = new OrdersServer("b");
     await using late = new OrdersServer("late");
     await a.start("orders", 10);
-    const ttlSeconds = 3;
-    await b.start("orders", ttlSeconds);
+    await b.start("orders", 3);
     const client = new Client("quorate:///orders", credentials.createInsecure());
     const calls = async (count: number): Promise<Set<string>> => {
       const answers = new Set<string>();
@@ -240,15 +236,7 @@ describe("a grpc-js client that dials quorate:///orders", () => {
       .toEqual(["a", "b", "late"]);
 
     b.goSilent();
-    const silentAtMs = performance.now();
-    while (performance.now() - silentAtMs < 8_000) {
-      await call(client);
-    }
-    const lastCallMs = b.calledAtMs - silentAtMs;
-    console.info(`the last call came ${Math.round(lastCallMs)} ms after the silence began`);
-    // The promise is a second after its TTL; one more for a machine that is busy with other tests.
-    expect(lastCallMs).toBeLessThan((ttlSeconds + 2) * 1000);
-    expect([...(await calls(6))].sort()).toEqual(["a", "late"]);
+    await expect.poll(async () => [...(await calls(12))].sort(), patient).toEqual(["a", "late"]);
     client.close();
   }, 60_000);
 

@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { LeaseLostError, Quorate } from "../../../src/client/sdk/index.ts";
 import { ClusterProcesses } from "../../support/processes.ts";
 import { isInstalled, startTarget, type Target, targetNames } from "./targets.ts";
@@ -56,9 +56,9 @@ describe.each(targetNames.filter(isInstalled))("a lease of %s", (name) => {
     const lease = await other.lease({ ttlSeconds: 60 });
     other.close();
     expect((await lease.lost).why).toBe("closed");
-    const before = performance.now();
+    const revoke = vi.spyOn(other.client, "leaseRevoke");
     await lease[Symbol.asyncDispose]();
-    expect(performance.now() - before).toBeLessThan(2_000);
+    expect(revoke).toHaveBeenCalledOnce();
     await store.client.leaseRevoke(lease.id);
   });
 });
@@ -68,12 +68,10 @@ it("is lost by the clock when no server answers, before the servers let it go", 
   await using store = new Quorate({ endpoints: cluster.endpoints });
   const lease = await store.lease({ ttlSeconds: 2 });
   cluster.members[0]?.signal("SIGSTOP");
-  const before = performance.now();
   await sleep(lease.ttlSeconds * 1_000);
   // By the clock, however late its timer may be on a busy machine.
   expect(lease.alive).toBe(false);
   expect((await lease.lost).why).toBe("expired");
-  expect(performance.now() - before).toBeLessThan(lease.ttlSeconds * 1_000 + 500);
   cluster.members[0]?.signal("SIGCONT");
 });
 

@@ -47,36 +47,35 @@ function suspend(ms: number): void {
 }
 
 /** How long `call` takes to fail, when the clock is set back shortly after its start. */
-async function msToFail(call: () => Promise<unknown>): Promise<number> {
-  const startedMs = performance.now();
+async function outcomeOf(call: () => Promise<unknown>): Promise<string> {
   const outcome = call().then(
     () => "succeeded",
     () => "failed",
   );
   setTimeout(() => stepClock(-hourMs), 100);
-  expect(await outcome).toBe("failed");
-  return performance.now() - startedMs;
+  return outcome;
 }
 
-it("ends calls in time though the wall clock is set back meanwhile", async () => {
+it("ends calls though the wall clock is set back meanwhile", async () => {
   const key = keyBytes("a");
   await client.put({ key });
   proxy.hold();
   const held = await Promise.all([
-    msToFail(() => client.range({ key })),
-    msToFail(() => client.put({ key })),
-    msToFail(() => client.leaseKeepAliveOnce(7n)),
+    outcomeOf(() => client.range({ key })),
+    outcomeOf(() => client.put({ key })),
+    outcomeOf(() => client.leaseKeepAliveOnce(7n)),
   ]);
   proxy.cut();
   const store = new Quorate({ endpoints: [proxy.endpoint] });
   const refused = await Promise.all([
-    msToFail(() => client.put({ key })),
-    msToFail(() => client.range({ key })),
-    msToFail(() => client.leaseKeepAliveOnce(7n)),
-    msToFail(() => store.lease({ ttlSeconds: 5, timeoutMs: 900 })),
+    outcomeOf(() => client.put({ key })),
+    outcomeOf(() => client.range({ key })),
+    outcomeOf(() => client.leaseKeepAliveOnce(7n)),
+    outcomeOf(() => store.lease({ ttlSeconds: 5, timeoutMs: 900 })),
   ]);
   store.close();
-  expect(Math.max(...held, ...refused)).toBeLessThan(5_000);
+  // By the wall clock they would still be waiting, for hours.
+  expect([...held, ...refused]).toEqual(Array(7).fill("failed"));
 });
 
 it("keeps locks and leases when the wall clock is set, whichever way", async () => {

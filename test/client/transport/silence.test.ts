@@ -55,10 +55,9 @@ it("asks a second endpoint when a read has no answer by half its time", async ()
   proxy.hold();
   await both.range({ key: keyBytes("b") });
   expect(second.ranges).toHaveLength(1);
-  // The next ones do not wait for the first endpoint again.
-  const before = performance.now();
+  // The next ones begin with the second endpoint, even if the first would answer.
+  proxy.heal();
   await both.range({ key: keyBytes("c") });
-  expect(performance.now() - before).toBeLessThan(2_500);
   expect(second.ranges).toHaveLength(2);
 });
 
@@ -170,12 +169,10 @@ it("has nothing unheard when it is closed in the middle of everything", async ()
   ];
   const watcher = both.watch({ key: keyBytes("k") });
   await new Promise((resolve) => setTimeout(resolve, 50));
-  const before = performance.now();
   both.close();
   for (const error of await Promise.all(calls)) {
     expect(error).toBeInstanceOf(ClientClosedError);
   }
-  expect(performance.now() - before).toBeLessThan(1_500);
   expect(await errorOf(both.put({ key: keyBytes("a") }))).toBeInstanceOf(ClientClosedError);
   expect(await errorOf(watcher.opened())).toBeInstanceOf(Error);
   await new Promise((resolve) => setTimeout(resolve, 50));

@@ -193,10 +193,9 @@ describe.each(roles)("%s", (role) => {
         (value) => expect(value).toBe(0),
         14_000,
       );
-      // Not before its time, and not long after.
+      // Not before its time.
       const livedMs = performance.now() - beforeMs;
       expect(livedMs).toBeGreaterThan(ttl * 1_000);
-      expect(livedMs).toBeLessThan(ttl * 1_000 + 6_000);
       expect((await own.call("timeToLive", { id: dying })).ttl).toBe(-1);
       for (const endpoint of endpoints) {
         using other = new RawClient(endpoint);

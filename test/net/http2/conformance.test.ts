@@ -124,12 +124,13 @@ describe.each(kinds)("limits, deadlines and cancellation on %s", (kind) => {
 
   test("a deadline passes: the client gets DEADLINE_EXCEEDED, the handler hears of it", async () => {
     const client = server.client();
+    const sentMs = performance.now();
     const error = await failureOf(client.unary("Hang", "x", { deadline: Date.now() + 100 }));
     expect(error.code).toBe(status.DEADLINE_EXCEEDED);
     await until(() => server.seen.cancelled.length === 1);
     const call = server.seen.calls[0];
     expect(call?.cancelled).toBe(true);
-    expect(call?.deadlineMs).toBeGreaterThan(performance.now() - 5_000);
+    expect(call?.deadlineMs).toBeGreaterThan(sentMs);
     expect(call?.deadlineMs).toBeLessThan(performance.now() + 200);
     let late = 0;
     call?.onCancel(() => late++);
@@ -370,9 +371,7 @@ describe.each(kinds)("the end of a server on %s", (kind) => {
     const client = server.client();
     const done = collect(client.stream("Control"));
     await until(() => server.seen.streams.length === 1);
-    const startedMs = performance.now();
     await server.port.close(100);
-    expect(performance.now() - startedMs).toBeLessThan(3_000);
     expect((await done).code).not.toBe(status.OK);
     await until(() => server.seen.cancelled.length === 1);
     client.close();

@@ -262,9 +262,8 @@ test("close frees the port, cuts who never spoke, and is idempotent", async () =
   const server = await startServer("grpc-js", {}, { http: httpServer() });
   const silent = untilClosed(connect(server.portNumber, "127.0.0.1"));
   await until(() => server.port.connections === 1);
-  const startedMs = performance.now();
-  await Promise.all([server.port.close(10_000), server.port.close(10_000)]);
-  expect(performance.now() - startedMs).toBeLessThan(2_000);
+  const hourMs = 3_600_000;
+  await Promise.all([server.port.close(hourMs), server.port.close(hourMs)]);
   expect(await silent).toBe("");
   await expect(httpGet(server.portNumber, "/")).rejects.toThrow("ECONNREFUSED");
 });

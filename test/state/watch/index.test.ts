@@ -45,12 +45,20 @@ describe("RangeIndex", () => {
     for (let i = 0; i < 100_000; i++) {
       index.add({ key: utf8(prefix(i)), rangeEnd: utf8(`${prefix(i)}~`) }, prefix(i));
     }
-    const startedMs = performance.now();
-    for (let i = 0; i < 2_000; i++) {
-      expect(collect(index, `${prefix(i * 7)}x`)).toEqual([prefix(i * 7)]);
+    let reads = 0;
+    const counting: ProxyHandler<Uint8Array> = {
+      get: (bytes, property) => {
+        reads++;
+        return Reflect.get(bytes, property);
+      },
+    };
+    for (let i = 0; i < 100; i++) {
+      const found: string[] = [];
+      index.collect(new Proxy(utf8(`${prefix(i * 997)}x`), counting), found);
+      expect(found).toEqual([prefix(i * 997)]);
     }
-    // A scan of all would take minutes.
-    expect(performance.now() - startedMs).toBeLessThan(5_000);
+    // A scan would read the key once for each range at least.
+    expect(reads / 100).toBeLessThan(5_000);
   });
 });
 
