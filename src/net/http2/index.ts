@@ -31,8 +31,8 @@
 // - Answers made in one turn of the event loop leave in one write. A handler that answers at once
 //   is answered while the chunk with its request is read, without a promise.
 // - Everything that an attacker could make grow has a limit with a name in limits.ts, and a test
-//   that attacks it (test/net/http2/attacks.test.ts). A client that exceeds one gets GOAWAY with
-//   the reason. The budget that large requests of all connections share is in
+//   that attacks it (test/net/http2/attacks.system.test.ts). A client that exceeds one gets GOAWAY
+//   with the reason. The budget that large requests of all connections share is in
 //   flow/receive-budget.ts.
 // - A call counts as running until its handler is done, also after the client has reset its stream.
 // - Header blocks are encoded when they are written and decoded when they are read, in order,

@@ -1,5 +1,6 @@
 // Attacks a server, all at once and again and again, until SIGTERM; then prints how often each ran.
-// Run by attacks.test.ts in a process of its own, so that only the server's work delays its others.
+// Run by attacks.system.test.ts in a process of its own, so that only the server's work delays its
+// others.
 
 import { frameFlag, frameType, settingId } from "../../../src/net/http2/frame.ts";
 import { utf8 } from "../../../src/base/index.ts";
