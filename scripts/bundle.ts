@@ -1,5 +1,5 @@
 // `npm run bundle`: joins the modules of `quorate` into one file in dist/cli, those of `quoratectl`
-// into a few (docs/decisions/bundled-commands.md), and those of the dashboard's page into one. It
+// into a few (docs/decisions/memory.md), and those of the dashboard's page into one. It
 // also writes dist/cli/callers.json, a table with the place of each log call in these files and in
 // the sources, which src/cli/log/caller.ts reads, and the server's bytecode to dist/code-cache.
 
@@ -60,7 +60,7 @@ const server = await build({
   footer: { js: "})" },
 });
 if (server.outputFiles.some(({ text }) => text.includes("__esm("))) {
-  throw new Error("the server must not use import(): see docs/decisions/bundled-commands.md");
+  throw new Error("the server must not use import(): see docs/decisions/memory.md");
 }
 const outputFiles = [...client.outputFiles, ...server.outputFiles];
 const texts = new Map(outputFiles.map(({ path, text }) => [path, text]));

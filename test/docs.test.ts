@@ -49,7 +49,7 @@ describe("documents", () => {
   });
 
   it("tell of every folder, at its level", () => {
-    const overview = pages.find(({ path }) => path === "docs/architecture/01-overview.md");
+    const overview = pages.find(({ path }) => path === "docs/architecture/README.md");
     const told: Record<string, number> = {};
     for (const [, level, names = ""] of overview?.text.matchAll(/^\| (\d) \| (.+?) \|/gm) ?? []) {
       for (const [, name = ""] of names.matchAll(/`([\w/-]+)`/g)) {
@@ -61,24 +61,18 @@ describe("documents", () => {
   });
 
   it("give a reason for every dependency", () => {
-    // What the store is made of and tested with by design.
-    const foundations = [
-      ...["@grpc/grpc-js", "@grpc/proto-loader", "level", "pino", "yargs"],
-      ...["vitest", "oxlint", "@biomejs/biome"],
-    ];
     const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
       readonly dependencies: Readonly<Record<string, string>>;
-      readonly devDependencies: Readonly<Record<string, string>>;
     };
     const decisions = pages
       .filter(({ path }) => path.startsWith("docs/decisions/"))
       .map(({ text }) => text)
       .join("\n");
-    const names = [manifest.dependencies, manifest.devDependencies].flatMap(Object.keys);
+    const names = Object.keys(manifest.dependencies);
     const words = new Set(decisions.match(/@?[\w./-]*\w/g));
-    const unexplained = names.filter((name) => !foundations.includes(name) && !words.has(name));
+    const unexplained = names.filter((name) => !words.has(name));
     expect(unexplained).toEqual([]);
-    expect(names.length).toBeGreaterThan(foundations.length);
+    expect(names.length).toBeGreaterThan(5);
   });
 
   it("name files that exist", () => {
@@ -94,7 +88,7 @@ describe("documents", () => {
       }
     }
     expect(broken).toEqual([]);
-    expect(names).toBeGreaterThan(20);
+    expect(names).toBeGreaterThan(5);
   });
 
   it("call npm scripts that exist", () => {

@@ -1,5 +1,5 @@
 // Has V8's middle compiler, Maglev, take a function after fewer calls, so that the first requests
-// run on optimised code sooner (docs/decisions/process-settings.md).
+// run on optimised code sooner (docs/decisions/memory.md).
 
 import { setFlagsFromString } from "node:v8";
 

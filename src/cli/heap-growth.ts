@@ -3,7 +3,7 @@
 // By default V8 collects a small heap over and over while it fills slowly. It keeps its main thread
 // free for 97% of the time, but counts neither its helper threads nor memory outside the heap. A
 // server can trade memory for that time. A larger heap, in turn, may grow to several times its live
-// data, which no budget covers. Measurements: docs/decisions/process-settings.md.
+// data, which no budget covers. Measurements: docs/decisions/memory.md.
 
 import { constants, PerformanceObserver } from "node:perf_hooks";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";

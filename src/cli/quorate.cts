@@ -5,7 +5,7 @@
 //
 // The build joins the code of the server into one file, and code-cache.ts stores its bytecode. If
 // that is missing, damaged or of other code, starting takes longer
-// (docs/decisions/process-settings.md).
+// (docs/decisions/memory.md).
 
 /** A process that ends sooner stores nothing, and a member has found its leader by then. */
 const storeDelayMs = 10_000;

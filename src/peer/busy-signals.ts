@@ -1,5 +1,5 @@
 // Tells other members that this one is alive while its main thread is busy, whatever with
-// (docs/decisions/long-commands.md).
+// (docs/decisions/one-thread.md).
 //
 // A second thread watches the ticks. When they stay out while the process computes, it sends a byte
 // in place of each, on connections of its own: those of the main thread cannot be shared, and over

@@ -1,4 +1,4 @@
-// Tells members from strangers where there are no certificates (docs/decisions/dialback.md).
+// Tells members from strangers where there are no certificates (docs/decisions/member-identity.md).
 //
 // A caller shows a key that it has made for this member. This member connects to the peer URL of
 // the member that the caller claims to be, and asks whether the key is its own.

@@ -12,7 +12,7 @@
 //
 // Limits: log writes, LevelDB and gzip share libuv's thread pool, whose size belongs to the
 // process. The `quorate` command sets 16 threads. An embedding program sets UV_THREADPOOL_SIZE
-// before it starts, or has 4 (docs/decisions/process-settings.md).
+// before it starts, or has 4 (docs/decisions/memory.md).
 
 export {
   checkTimes,

@@ -1,4 +1,4 @@
-// The settings by which a member keeps its optimised code (docs/decisions/process-settings.md).
+// The settings by which a member keeps its optimised code (docs/decisions/memory.md).
 
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";

@@ -1,5 +1,5 @@
 // Bounds the time that one kind of work takes in a turn of the event loop. What comes after that
-// waits for later turns, in its order (docs/decisions/many-clients.md).
+// waits for later turns, in its order (docs/architecture/protocols.md).
 
 import type { Clock } from "../environment.ts";
 import { Fifo } from "../collections/fifo.ts";

@@ -1,4 +1,4 @@
-// Backups in a bucket of an S3-compatible storage, by AWS's SDK (docs/decisions/s3-client.md). The
+// Backups in a bucket of an S3-compatible storage, by AWS's SDK. The
 // SDK is an optional dependency, so only a dynamic import may name this file.
 
 import { createHash } from "node:crypto";

@@ -1,5 +1,5 @@
 // Reads the bodies of HTTP/1.1 requests. Large ones take turns as those of gRPC do, and wait in
-// their clients meanwhile (docs/decisions/bursts.md).
+// their clients meanwhile (docs/architecture/protocols.md).
 
 import type { IncomingMessage } from "node:http";
 import {

@@ -1,5 +1,5 @@
 // What the calls of a connection do while much waits for its client
-// (docs/decisions/busy-connections.md). Unary calls are not begun, streams are asked to wait, and
+// (docs/decisions/http2.md). Unary calls are not begun, streams are asked to wait, and
 // replies are made again later. Only what can do none of that is refused.
 
 import type { BufferedTotal } from "../listener/index.ts";

@@ -1,4 +1,4 @@
-// How many streams a connection may have open (docs/decisions/busy-connections.md).
+// How many streams a connection may have open (docs/decisions/http2.md).
 //
 // A client holds back all calls beyond SETTINGS_MAX_CONCURRENT_STREAMS, also the one that would end
 // a wait. So the setting follows the number of long-lived calls, such as watches.

@@ -1,5 +1,5 @@
 // Tells when requests should wait, so that waiting connections are accepted
-// (docs/decisions/many-clients.md).
+// (docs/architecture/protocols.md).
 //
 // Node.js accepts one connection in each turn of the event loop (github.com/libuv/libuv/pull/3696),
 // and a busy member makes few turns. Without requests they are short. The length of the system's

@@ -1,5 +1,4 @@
-// Keeps the event loop awake for a moment while one client sends request after request
-// (docs/decisions/busy-polling.md).
+// Keeps the event loop awake for a moment while one client sends request after request.
 //
 // Falling asleep and being woken takes longer than answering a read. But polling takes CPU time, so
 // it has a budget, which only the requests that it catches refill quickly.

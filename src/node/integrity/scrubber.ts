@@ -1,7 +1,7 @@
 // Reads all data in the engine, slowly and repeatedly, and verifies its checksums. So damage is
 // found while other members still have intact copies. Damage is a CorruptionError, which stops the
 // node. A row that LevelDB has brought back under an earlier version is none, and is removed
-// (docs/decisions/deletions.md).
+// (docs/decisions/leveldb.md).
 
 import { emptyBytes, successor } from "../../base/index.ts";
 import type { Clock, Timer } from "../../base/index.ts";

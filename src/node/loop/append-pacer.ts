@@ -1,4 +1,4 @@
-// Decides which appends of a busy leader leave at once (docs/decisions/thrifty-replication.md).
+// Decides which appends of a busy leader leave at once.
 //
 // Each append costs a follower a wake-up and a write to its disk, but a commit waits for a quorum
 // only. So while appends follow each other closely, they leave at once for the fastest followers

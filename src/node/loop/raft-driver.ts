@@ -4,7 +4,7 @@
 // the event loop. Each run sends messages, starts the log write in parallel, and passes committed
 // entries to the state machine. Whatever arrives during a write becomes the next batch; there is
 // no delay timer. A busy member puts a run off for a few turns while input keeps coming
-// (docs/decisions/put-rate.md#gathering).
+// (docs/architecture/README.md).
 //
 // Messages in `Ready.persist.thenSend` are sent only when the write is durable. A failed write is
 // final: `onFatal` stops the node.

@@ -1,5 +1,5 @@
 // Decides for which members the leader keeps its log on disk, and reads it for them
-// (docs/decisions/catching-up.md).
+// (docs/architecture/consensus.md).
 //
 // A member that gets a snapshot needs all that is written meanwhile. Without that it would need
 // another snapshot, and so on for as long as clients write.

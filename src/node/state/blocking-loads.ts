@@ -1,5 +1,5 @@
 // Loads records in the middle of an execution, while the thread waits for the disk
-// (docs/decisions/blocking-loads.md).
+// (docs/architecture/storage.md).
 //
 // A trial run cannot tell what depends on a record that is missing, or on the command's own writes.
 // Such a command would begin anew for each record, at a cost that grows with the square of their

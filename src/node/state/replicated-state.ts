@@ -35,7 +35,7 @@ const appliedBytes = 16;
 
 /**
  * What a start applies again in the data store. Its values are often small, and it may have changed
- * more pages than fit into memory (docs/decisions/restart.md).
+ * more pages than fit into memory (docs/architecture/storage.md).
  */
 const dataRedo = { redoEventsMax: 500_000, redoKeysMany: 3_000_000 };
 /** What clients put into a cache is there to be read, the first time as fast as later. */

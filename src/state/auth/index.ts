@@ -15,7 +15,7 @@
 // - Everything else is denied: to unknown callers, deleted users and roles, and by permissions of
 //   an unknown kind.
 // - Password hashes leave this folder only for comparison and are never printed. Those of ACL
-//   users are shown by Redis' ACL LIST and GETUSER (docs/decisions/redis-acl.md).
+//   users are shown by Redis' ACL LIST and GETUSER (docs/architecture/state.md).
 //
 // Limits: a put with a lease checks the rights to every key of that lease. A member that restarts
 // or receives a whole state has forgotten its simple tokens; clients log in again.

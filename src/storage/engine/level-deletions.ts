@@ -1,4 +1,4 @@
-// Writes batches so that LevelDB cannot bring a deleted row back (docs/decisions/deletions.md).
+// Writes batches so that LevelDB cannot bring a deleted row back (docs/decisions/leveldb.md).
 //
 // It may do so if it merges the deletion while an older snapshot is open. Such a deletion is
 // *unsettled*: it is written again, with the first batch that no snapshot outlasts. Until then a

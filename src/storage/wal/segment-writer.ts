@@ -1,6 +1,6 @@
 // Appends to the segment in use. Each write is durable when it returns.
 //
-// Where it is known to pay, writes bypass the page cache (docs/decisions/put-rate.md). They then
+// Where it is known to pay, writes bypass the page cache (docs/architecture/README.md). They then
 // consist of whole blocks: the last block of the log is written again with the new bytes behind its
 // own, and zeros behind these. The disk gets the same blocks as it would from the page cache, so a
 // crash leaves the same either way.
@@ -112,7 +112,7 @@ class DirectFile {
   readonly #file: number;
   /**
    * V8 maps the pages of a resizable buffer by themselves, so it is aligned as no other is. It must
-   * never shrink (docs/decisions/process-settings.md).
+   * never shrink (docs/decisions/memory.md).
    */
   readonly #memory = new ArrayBuffer(stagingBytes, { maxByteLength: stagingBytes });
   /** Between writes it begins with the log's last block. */

@@ -1,6 +1,5 @@
 // Files of segments that have left the log, kept to become later segments. Their blocks are
-// allocated, so they need no zeros, and the file system need not free them
-// (docs/decisions/segment-reuse.md).
+// allocated, so they need no zeros, and the file system need not free them.
 
 import { rm, stat } from "node:fs/promises";
 import { nameDurably, syncDirectory } from "../durable-files.ts";

@@ -1,5 +1,5 @@
 // Reads entries back from the log's segments for members that lag, and keeps segments for them
-// after the log was cut (docs/decisions/catching-up.md).
+// after the log was cut (docs/architecture/consensus.md).
 //
 // It knows the entries that this process has written, since the last one that replaced another or
 // followed a snapshot. So they have no gaps and no older versions. Segments that are kept here are

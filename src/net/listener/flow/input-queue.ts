@@ -1,5 +1,5 @@
 // Gives the clients of one protocol a time slice in each turn of the event loop
-// (docs/decisions/many-clients.md).
+// (docs/architecture/protocols.md).
 //
 // Node.js reads all connections that have something before it runs a timer. With thousands of busy
 // clients that takes a second, for which heartbeats and each step of a write would wait. So what is

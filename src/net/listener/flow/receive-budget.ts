@@ -1,5 +1,5 @@
 // Bounds the large requests of all connections together, from when they may be sent until
-// they are answered (docs/decisions/bursts.md). The others wait in their clients.
+// they are answered (docs/architecture/protocols.md). The others wait in their clients.
 
 import { WaitingSet, type WaitMeter } from "../../../base/index.ts";
 

@@ -1,5 +1,5 @@
 // Turns the replies of one call into JSON as its client reads them, in time slices that all calls
-// share (docs/decisions/json-gateway.md).
+// share (docs/architecture/protocols.md).
 
 import { Fifo, type TimeSlices } from "../../../base/index.ts";
 import type { StreamSink } from "../../../net/http/index.ts";

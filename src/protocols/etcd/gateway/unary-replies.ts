@@ -1,5 +1,5 @@
 // Gets the reply to a call with one request. One that is long and finds no memory is dropped, and
-// made again in its turn (docs/decisions/bursts.md).
+// made again in its turn (docs/architecture/protocols.md).
 
 import { grpcStatus, type TimeSlices } from "../../../base/index.ts";
 import type { UnaryHandler } from "../../../net/http2/contract.ts";

@@ -154,7 +154,7 @@ export class Execution implements ScriptSurroundings, Deferring {
     keySpace.work.featureLevel = featureLevel;
     if (!keySpace.isReadOnly) {
       // A function literal here would keep this execution alive until a full collection
-      // (docs/decisions/redis-rate.md).
+      // (docs/decisions/memory.md).
       keySpace.onExpired = this.#noteExpired.bind(this);
     }
     this.nowMs = nowMs;

@@ -1,4 +1,4 @@
-// Commands that read so much that they do it in steps (docs/decisions/long-reads.md). They find
+// Commands that read so much that they do it in steps (docs/decisions/large-commands.md). They find
 // their key and check their arguments as usual, and leave the rest for later. All of it sees the
 // data of the moment at which they were executed.
 

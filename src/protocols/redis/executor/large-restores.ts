@@ -1,4 +1,4 @@
-// RESTORE, where it is too much work for one entry of the log (docs/decisions/large-results.md).
+// RESTORE, where it is too much work for one entry of the log (docs/decisions/large-commands.md).
 // The member unpacks the dump into a draft part by part, and has that replace the key.
 
 import { utf8 } from "../../../base/index.ts";

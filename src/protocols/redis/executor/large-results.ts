@@ -1,5 +1,5 @@
 // ZUNIONSTORE, COPY and their kin, where they are too much work for one entry of the log
-// (docs/decisions/large-results.md). The member makes the result in a long read, sends it to a
+// (docs/decisions/large-commands.md). The member makes the result in a long read, sends it to a
 // draft in parts, and has that replace the target (collections/drafts.ts).
 
 import { type Caller, system, utf8 } from "../../../base/index.ts";

@@ -1,4 +1,4 @@
-// The exports that clients of this member have under way (docs/decisions/long-reads.md).
+// The exports that clients of this member have under way (docs/decisions/large-commands.md).
 //
 // Each holds a pinned revision, for which compaction rests. So it ends with its connection, or when
 // its client stops asking, and there are few at a time.

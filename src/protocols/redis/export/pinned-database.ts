@@ -1,5 +1,5 @@
 // What an export needs of the data store: steps and visits on one pinned revision, as long reads
-// have them (docs/decisions/long-reads.md).
+// have them (docs/decisions/large-commands.md).
 
 import type { PinnedReader, ReadSteps } from "../../../state/mvcc/contract.ts";
 import { type Database, KeySpace, type Visit } from "../../../state/keyspace/index.ts";

@@ -1,5 +1,5 @@
 // Tells a walk through history which events were the newest of their keys at a revision, without a
-// search in the index for each (docs/decisions/backups.md). The store must not change meanwhile.
+// search in the index for each (docs/architecture/storage.md). The store must not change meanwhile.
 //
 // The index is read in its own order, and the positions that it names are kept in sorted runs. For
 // keys that were changed after the revision, the later history is read in its order: their first

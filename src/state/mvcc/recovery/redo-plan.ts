@@ -1,5 +1,5 @@
 // Divides a redo into parts if the pages that it changes would not fit into memory
-// (docs/decisions/restart.md). A part is a set of page groups. Each part is redone and written by
+// (docs/architecture/storage.md). A part is a set of page groups. Each part is redone and written by
 // itself (recovery.ts), so no page is loaded twice.
 //
 // The caller gives it the rows that a redo would get: `addGroups`, then `addBlocks` unless the

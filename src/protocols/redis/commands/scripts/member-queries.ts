@@ -1,7 +1,7 @@
 // What scripts ask that is not in the replicated state: INFO, and who has subscribed to what. Every
 // member must give a script the same answers, so they come with its entry of the log. A script that
 // misses one goes on with a guess, to find its other queries, and is then rolled back. The member
-// of its client sends it again with the answers (docs/decisions/script-queries.md).
+// of its client sends it again with the answers (docs/decisions/command-log.md).
 
 import type { RedisAnswer } from "../../../../wire/index.ts";
 import { latin1 } from "../arguments/arguments.ts";
