@@ -1,4 +1,4 @@
-// Lives that failed once. Each is a file with all its options, so that it stays the same life when
+// Runs that failed once. Each is a file with all its options, so that it stays the same run when
 // the way options are drawn from a seed changes; every run plays them first.
 
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
@@ -43,7 +43,7 @@ export function regressions(): Regression[] {
     });
 }
 
-/** Writes a failing life to the corpus; returns the file's path. */
+/** Writes a failing run to the corpus; returns the file's path. */
 export function keep(report: Report): string {
   mkdirSync(directory, { recursive: true });
   const path = join(directory, `seed-${report.options.seed}.json`);

@@ -1,10 +1,10 @@
-// npm run sim -- [--seed N | --seeds A..B | --lives N] [--faults a,b,...] [--secs S] [--trace]
+// npm run sim -- [--seed N | --seeds A..B | --runs N] [--faults a,b,...] [--secs S] [--trace]
 //                [--jobs N] [--twice N] [--shrink] [--until-failure] [--no-corpus]
 //                [--auth] [--redis] [--cache] [--lease-reads] [--least-speed H]
 //
-// Plays lives of simulated clusters and fails when a promise was broken, or when the run was too
+// Plays runs of simulated clusters and fails when a promise was broken, or when the batch was too
 // small to prove anything, or slower than so many simulated hours a CPU-minute. Without a seed it
-// plays fresh ones, one or as many as --lives says, and prints which. With --auth all lives have
+// plays fresh ones, one or as many as --runs says, and prints which. With --auth all runs have
 // users, with --redis Redis clients, with --cache those of a cache, and with --lease-reads leaders
 // that read by a lease, not only those whose seed says so. With --twice so many, from the first on,
 // are played again in other processes, and must go the same way.
@@ -19,7 +19,7 @@ import type { Played } from "./workload/player.ts";
 import { playAll } from "./workload/players.ts";
 import { ProgressBar } from "./checks/progress.ts";
 import { playAgain } from "./repeat.ts";
-import { playLife } from "./run.ts";
+import { simulate } from "./run.ts";
 import type { Report } from "./run.ts";
 import { shrink } from "./shrink.ts";
 import { Summary } from "./summary.ts";
@@ -33,7 +33,7 @@ const { values } = readArguments(() =>
     options: {
       seed: { type: "string" },
       seeds: { type: "string" },
-      lives: { type: "string" },
+      runs: { type: "string" },
       jobs: { type: "string", default: "1" },
       twice: { type: "string", default: "0" },
       faults: { type: "string" },
@@ -62,12 +62,12 @@ function chosenSeeds(): readonly number[] {
   const text = values.seeds ?? values.seed;
   if (text === undefined) {
     const fresh = randomInt(freshSeedMax);
-    const lives = Number(values.lives ?? 1);
-    if (!(lives >= 1)) {
-      throw new Error(`not a number of lives: ${values.lives}`);
+    const runs = Number(values.runs ?? 1);
+    if (!(runs >= 1)) {
+      throw new Error(`not a number of runs: ${values.runs}`);
     }
-    say(`seeds ${fresh}..${fresh + lives - 1}`);
-    return seedsFrom(fresh, lives);
+    say(`seeds ${fresh}..${fresh + runs - 1}`);
+    return seedsFrom(fresh, runs);
   }
   const [from, to = from] = text.split("..").map(Number);
   if (from === undefined || to === undefined || !Number.isSafeInteger(from) || !(to >= from)) {
@@ -76,11 +76,11 @@ function chosenSeeds(): readonly number[] {
   return seedsFrom(from, to - from + 1);
 }
 
-function seedsFrom(first: number, lives: number): readonly number[] {
-  return Array.from({ length: lives }, (_, i) => first + i);
+function seedsFrom(first: number, runs: number): readonly number[] {
+  return Array.from({ length: runs }, (_, i) => first + i);
 }
 
-/** How many lives are played at once. */
+/** How many runs are played at once. */
 function chosenJobs(): number {
   const jobs = Number(values.jobs);
   if (!(jobs >= 1)) {
@@ -89,16 +89,16 @@ function chosenJobs(): number {
   return jobs;
 }
 
-/** The seeds whose lives are to be played again. */
+/** The seeds whose runs are to be played again. */
 function seedsToRepeat(seeds: readonly number[]): readonly number[] {
-  const lives = Number(values.twice);
-  if (!(lives >= 0 && lives <= seeds.length)) {
-    throw new Error(`not a number of these ${seeds.length} lives: ${values.twice}`);
+  const runs = Number(values.twice);
+  if (!(runs >= 0 && runs <= seeds.length)) {
+    throw new Error(`not a number of these ${seeds.length} runs: ${values.twice}`);
   }
-  return seeds.slice(0, lives);
+  return seeds.slice(0, runs);
 }
 
-/** What a life can be told to have, whatever its seed says. */
+/** What a run can be told to have, whatever its seed says. */
 const wantedParts = {
   ...(values.auth && { auth: true }),
   ...(values.redis && { redis: true, cache: false }),
@@ -124,7 +124,7 @@ function overrides(): Partial<SimOptions> {
   return wanted;
 }
 
-/** The lives of the corpus; returns how many failed. */
+/** The runs of the corpus; returns how many failed. */
 async function replayCorpus(): Promise<number> {
   let failed = 0;
   const corpus = regressions();
@@ -138,17 +138,17 @@ async function replayCorpus(): Promise<number> {
     onPlayed: ({ report: { options, failure } }) => {
       if (failure !== undefined) {
         failed++;
-        const name = corpus.find((life) => life.options.seed === options.seed)?.name;
+        const name = corpus.find((run) => run.options.seed === options.seed)?.name;
         say(`regression ${name} FAILED: ${failure}`);
       }
       return true;
     },
   });
-  say(`${corpus.length} lives that failed once, ${failed} failed`);
+  say(`${corpus.length} runs that failed once, ${failed} failed`);
   return failed;
 }
 
-/** Plays lives in processes of their own, as they may never end; here when they are traced. */
+/** Plays runs in processes of their own, as they may never end; here when they are traced. */
 async function play(
   seeds: readonly number[],
   wanted: Partial<SimOptions>,
@@ -161,7 +161,7 @@ async function play(
   }
   for (const seed of seeds) {
     const started = process.cpuUsage();
-    const report = await playLife(chooseOptions(seed, wanted), say);
+    const report = await simulate(chooseOptions(seed, wanted), say);
     const { user, system } = process.cpuUsage(started);
     if (!onPlayed({ report, cpuSeconds: (user + system) / 1e6 })) {
       return;
@@ -182,7 +182,7 @@ async function main(): Promise<boolean> {
     const { report } = played;
     summary.add(played);
     hashes.set(report.options.seed, report.hash);
-    bar.show(summary.lives, `${summary.failures.length} failed`);
+    bar.show(summary.runs, `${summary.failures.length} failed`);
     if (report.failure !== undefined) {
       bar.clear();
       say(`seed ${report.options.seed} FAILED: ${report.failure}`);
@@ -199,8 +199,8 @@ async function main(): Promise<boolean> {
     }
   }
   say(summary.render());
-  const otherLives = await playAgain(repeated, hashes, wanted);
-  for (const line of [...otherLives, `${repeated.length} lives were played again`]) {
+  const otherRuns = await playAgain(repeated, hashes, wanted);
+  for (const line of [...otherRuns, `${repeated.length} runs were played again`]) {
     say(line);
   }
   const shortfalls = summary.shortfalls(
@@ -215,7 +215,7 @@ async function main(): Promise<boolean> {
   for (const shortfall of shortfalls) {
     say(`TOO LITTLE: ${shortfall}`);
   }
-  const failures = summary.failures.length + failedRegressions + otherLives.length;
+  const failures = summary.failures.length + failedRegressions + otherRuns.length;
   return failures === 0 && shortfalls.length === 0;
 }
 

@@ -1,5 +1,5 @@
-// One member of the simulated cluster over all its lives: its disk stays, its processes come and
-// go. A life starts by the steps of src/node/files/open-member.ts.
+// One member of the simulated cluster over all its restarts: its disk stays, its processes come and
+// go. A run starts by the steps of src/node/files/open-member.ts.
 
 import {
   CorruptionError,
@@ -28,7 +28,7 @@ import type { ClockFault } from "./process.ts";
 import { SimScriptEngine } from "./redis/script-engine.ts";
 import type { Scheduler } from "./devices/scheduler.ts";
 
-/** Short, so that tokens run out in a life. */
+/** Short, so that tokens run out in a run. */
 const authTokenTtlMs = 5_000;
 
 /** Gauges one by one: to render them all takes longer than the checks that need one. */
@@ -79,7 +79,7 @@ export const doNothing: Operation<undefined, undefined> = {
  */
 const randomCommandsDebtBytesMin = 40_000;
 /** How often a member starts with an older version before it is upgraded. */
-const olderLives = 2;
+const olderStarts = 2;
 
 export interface MemberSurroundings {
   readonly scheduler: Scheduler;
@@ -103,7 +103,7 @@ export class SimMember {
   readonly #around: MemberSurroundings;
   #disk: VirtualDisk;
   #lostDisk: VirtualDisk | undefined;
-  #lives = 0;
+  #starts = 0;
   #process: SimProcess | undefined;
   #device: Device | undefined;
   #node: QuorateNode | undefined;
@@ -113,7 +113,7 @@ export class SimMember {
   isLost = false;
   /** No longer part of the cluster, and knows it. */
   isRemoved = false;
-  /** A fault was put into this life's disk: the node may stop because of it. */
+  /** A fault was put into this run's disk: the node may stop because of it. */
   mayFail = false;
   /** Something on its disk was damaged: nothing is to be expected of it. */
   isSuspect = false;
@@ -159,8 +159,8 @@ export class SimMember {
     return `m${this.position + 1}`;
   }
 
-  get lives(): number {
-    return this.#lives;
+  get starts(): number {
+    return this.#starts;
   }
 
   get process(): SimProcess | undefined {
@@ -228,7 +228,7 @@ export class SimMember {
     return this.#node?.data.read(system, [], false, isPending, true) !== false;
   }
 
-  /** The versions that compaction has freed in this life, in both stores. It must be up. */
+  /** The versions that compaction has freed in this run, in both stores. It must be up. */
   get freedVersions(): number {
     const freedIn = (store: unknown): number => (store as Store).compactedVersions;
     return [
@@ -251,11 +251,11 @@ export class SimMember {
     const { scheduler, options } = this.#around;
     // Who joins later is of this version: an older one would be refused once the level has risen.
     const isFounder = this.position < options.members;
-    this.isOlder = isFounder && this.position < options.olderMembers && this.#lives < olderLives;
-    this.#lives++;
+    this.isOlder = isFounder && this.position < options.olderMembers && this.#starts < olderStarts;
+    this.#starts++;
     this.mayFail = this.isSuspect || this.hasForgotten || this.failsNextStart;
     const process = new SimProcess(scheduler, this.#clockFaultNow());
-    const stream = 1000 * this.#lives + 10 * this.position;
+    const stream = 1000 * this.#starts + 10 * this.position;
     const device = new Device(
       scheduler,
       process,
@@ -330,7 +330,7 @@ export class SimMember {
       electionTickAdvance: options.electionTickAdvance,
       leaseReads: options.leaseReads && !this.isOlder,
       authTokenTtlMs: options.auth ? authTokenTtlMs : undefined,
-      // Scaled down with the store's other bounds, so that lives compact by volume too.
+      // Scaled down with the store's other bounds, so that runs compact by volume too.
       overwrittenBytesMin: 4 * options.redoSizeBytesMax,
       store: {
         pageSizeBytesMax: options.pageSizeBytesMax,

@@ -1,5 +1,5 @@
-// What one life of a cluster is made from: everything is drawn from the seed, and printed when the
-// life fails, so that a part of it can be fixed or left out when it is played again.
+// What one run of a cluster is made from: everything is drawn from the seed, and printed when the
+// run fails, so that a part of it can be fixed or left out when it is played again.
 
 import { type Rng, SeededRng } from "../../src/base/index.ts";
 
@@ -45,7 +45,7 @@ export type FaultKind = (typeof faultKinds)[number];
 export interface SimOptions {
   readonly seed: number;
   readonly members: number;
-  /** Faults that this life meets. */
+  /** Faults that this run meets. */
   readonly faults: readonly FaultKind[];
   /** Length of the first phase, with faults; simulated seconds. */
   readonly faultSecs: number;
@@ -116,7 +116,7 @@ export function pick<T>(rng: Rng, choices: readonly T[]): T {
 const laterKinds: ReadonlyMap<FaultKind, { readonly stream: number; readonly oneIn: number }> =
   new Map([
     ["readError", { stream: 11, oneIn: 4 }],
-    // Not possible in every life that has them.
+    // Not possible in every run that has them.
     ["diskLost", { stream: 15, oneIn: 2 }],
     ["diskSetBack", { stream: 16, oneIn: 2 }],
     // Only where leaders read by a lease, which it attacks.

@@ -1,4 +1,4 @@
-// One life of a member's process: everything that calls into it (timers, frames, finished disk
+// One run of a member's process: everything that calls into it (timers, frames, finished disk
 // operations) goes through `run`, so that a paused process hears nothing until it resumes and a
 // dead one hears nothing ever again. Its clock may run fast or slow and its wall clock may jump.
 

@@ -1,11 +1,11 @@
-// Whether the same seeds give the same lives: in other processes, with other threads beside
-// the event loop, after other lives, and while another process keeps the machine busy.
+// Whether the same seeds give the same runs: in other processes, with other threads beside
+// the event loop, after other runs, and while another process keeps the machine busy.
 
 import type { SimOptions } from "./options.ts";
 import { playAll } from "./workload/players.ts";
 
 /**
- * Plays the lives of `seeds` again, from the last one on, two at a time; returns a line for each
+ * Plays the runs of `seeds` again, from the last one on, two at a time; returns a line for each
  * whose hash is another than in `hashes`.
  */
 export async function playAgain(
@@ -28,7 +28,7 @@ export async function playAgain(
     },
   });
   if (played !== seeds.length) {
-    apart.push(`only ${played} of ${seeds.length} lives were played again`);
+    apart.push(`only ${played} of ${seeds.length} runs were played again`);
   }
   return apart;
 }

@@ -1,4 +1,4 @@
-// One life of a cluster from a seed: a phase with faults, a phase in which a quorum is healed and
+// One run of a cluster from a seed: a phase with faults, a phase in which a quorum is healed and
 // must make progress, and the checks.
 
 import { crc32 } from "node:zlib";
@@ -8,7 +8,7 @@ import { RangeRequest, PutRequest } from "../../src/wire/index.ts";
 import { checkRights } from "./auth/auth-check.ts";
 import { Callers, Identity, authUsers } from "./auth/auth-callers.ts";
 import { authStateOf } from "./auth/auth-state.ts";
-import { AuthSteward } from "./auth/auth-steward.ts";
+import { AuthAdmin } from "./auth/auth-admin.ts";
 import { Client } from "./workload/clients.ts";
 import { checkGarbage } from "./checks/garbage-check.ts";
 import { checkHistory } from "./checks/history-check.ts";
@@ -21,7 +21,7 @@ import { healthyLink } from "./devices/network.ts";
 import { Nemesis } from "./faults/nemesis.ts";
 import { answerWithinMs, type FaultKind, type SimOptions } from "./options.ts";
 import { Patrol } from "./checks/patrol.ts";
-import { RedisLife } from "./redis/life.ts";
+import { RedisWorkload } from "./redis/workload.ts";
 import { Upgrade } from "./faults/upgrade.ts";
 import { Registers } from "./workload/registers.ts";
 import { Requests } from "./workload/requests.ts";
@@ -40,12 +40,12 @@ export interface Report {
   readonly answered: number;
   readonly faults: ReadonlyMap<FaultKind, number>;
   readonly marks: ReadonlyMap<string, number>;
-  /** Equal for equal lives. */
+  /** Equal for equal runs. */
   readonly hash: number;
 }
 
-/** One life, for `playLife` and for the tests of the checks. */
-export class Life {
+/** One run, for `simulate` and for the tests of the checks. */
+export class Simulation {
   readonly #world: World;
   readonly #options: SimOptions;
   readonly #history = new History();
@@ -56,8 +56,8 @@ export class Life {
   readonly #watchers: Watcher[];
   readonly #prober: Client;
   readonly #callers: Callers | undefined;
-  readonly #steward: AuthSteward | undefined;
-  readonly #redis: RedisLife | undefined;
+  readonly #admin: AuthAdmin | undefined;
+  readonly #redis: RedisWorkload | undefined;
   readonly #upgrade: Upgrade;
   #healed: SimMember[] = [];
 
@@ -96,9 +96,9 @@ export class Life {
     if (callers !== undefined) {
       const root = client(options.clients + 4, false);
       const meddler = client(options.clients + 5, false, userOf(options.clients));
-      this.#steward = new AuthSteward(world, new SeededRng(seed, 10), callers, root, meddler);
+      this.#admin = new AuthAdmin(world, new SeededRng(seed, 10), callers, root, meddler);
     }
-    this.#redis = options.redis ? new RedisLife(world) : undefined;
+    this.#redis = options.redis ? new RedisWorkload(world) : undefined;
     this.#upgrade = new Upgrade(world, new SeededRng(seed, 16));
     this.#nemesis.onStale = (leader) => poker.poke(leader);
     if (options.readsDuringInstall) {
@@ -129,7 +129,7 @@ export class Life {
     for (const each of [...this.#clients, ...this.#watchers]) {
       each.begin();
     }
-    this.#steward?.begin();
+    this.#admin?.begin();
     this.#redis?.begin();
     this.#upgrade.begin();
     if (this.#options.auth) {
@@ -250,12 +250,12 @@ export class Life {
     const fromMs = scheduler.nowMs;
     this.#redis?.healed();
     const probes = this.#healed.map((member, i) => this.#probe(member, i));
-    // A short life stays short in this as well.
+    // A short run stays short in this as well.
     await world.run(fromMs + Math.min(answerWithinMs / 3, this.#options.faultSecs * 1000));
     for (const client of this.#clients) {
       client.end();
     }
-    this.#steward?.end();
+    this.#admin?.end();
     this.#redis?.end();
     this.#upgrade.end();
     for (const watcher of this.#watchers) {
@@ -443,7 +443,7 @@ function describe(failure: unknown): string {
   return failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
 }
 
-/** Plays one life to its end, or to the first broken promise. */
-export function playLife(options: SimOptions, trace?: (line: string) => void): Promise<Report> {
-  return new Life(options, trace).play();
+/** Plays one run to its end, or to the first broken promise. */
+export function simulate(options: SimOptions, trace?: (line: string) => void): Promise<Report> {
+  return new Simulation(options, trace).play();
 }

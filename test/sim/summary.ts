@@ -1,4 +1,4 @@
-// What a run of many lives adds up to, and whether that was enough to mean something: a harness
+// What a batch of many runs adds up to, and whether that was enough to mean something: a harness
 // that quietly does nothing must fail.
 
 import { Marks } from "./marks.ts";
@@ -8,8 +8,8 @@ import type { Played } from "./workload/player.ts";
 import type { Report } from "./run.ts";
 
 /**
- * Marks that must be hit in every thousand lives, so often at least: far below what they are on
- * average, as a few lives may bring most of them.
+ * Marks that must be hit in every thousand runs, so often at least: far below what they are on
+ * average, as a few runs may bring most of them.
  */
 const requiredMarks: Readonly<Record<string, number>> = {
   crash: 3000,
@@ -140,23 +140,23 @@ const requiredMarks: Readonly<Record<string, number>> = {
 /** Registers of a hundred that the second opinion may leave undecided, at most. */
 const undecidedPercentMax = 1;
 
-/** Lives of a hundred that may end without a quorum that could go on, at most. */
+/** Runs of a hundred that may end without a quorum that could go on, at most. */
 const stuckPercentMax = 2;
 
-/** Lives in a row that the figures above are for, and from how many on they are looked at. */
-const perLives = 1000;
-const judgedFromLives = 200;
-/** What is wanted less often in a run is too rare to judge by it: single lives bring most of it. */
+/** Runs in a row that the figures above are for, and from how many on they are looked at. */
+const perRuns = 1000;
+const judgedFromRuns = 200;
+/** What is wanted less often in a batch is too rare to judge by it: single runs bring most of it. */
 const judgedFromTimes = 20;
 
-/** Each kind of fault comes in one of so many lives, at least. */
-const livesPerFaultMax = 10;
+/** Each kind of fault comes in one of so many runs, at least. */
+const runsPerFaultMax = 10;
 
 export class Summary {
   readonly #marks = new Marks();
-  readonly #faults = new Map<FaultKind, { lives: number; times: number }>();
+  readonly #faults = new Map<FaultKind, { runs: number; times: number }>();
   readonly failures: Report[] = [];
-  lives = 0;
+  runs = 0;
   simulatedMs = 0;
   events = 0;
   operations = 0;
@@ -164,7 +164,7 @@ export class Summary {
   cpuSeconds = 0;
 
   add({ report, cpuSeconds }: Played): void {
-    this.lives++;
+    this.runs++;
     this.cpuSeconds += cpuSeconds;
     this.simulatedMs += report.simulatedMs;
     this.events += report.events;
@@ -172,8 +172,8 @@ export class Summary {
     this.answered += report.answered;
     this.#marks.add(report.marks);
     for (const [kind, times] of report.faults) {
-      const sum = this.#faults.get(kind) ?? { lives: 0, times: 0 };
-      this.#faults.set(kind, { lives: sum.lives + 1, times: sum.times + times });
+      const sum = this.#faults.get(kind) ?? { runs: 0, times: 0 };
+      this.#faults.set(kind, { runs: sum.runs + 1, times: sum.times + times });
     }
     if (report.failure !== undefined) {
       this.failures.push(report);
@@ -181,12 +181,12 @@ export class Summary {
   }
 
   /** Why the run proves too little; empty when it is fine. */
-  shortfalls(wantedLives: number, allFaults: boolean): string[] {
+  shortfalls(wantedRuns: number, allFaults: boolean): string[] {
     const missing: string[] = [];
-    if (this.lives < wantedLives && this.failures.length === 0) {
-      missing.push(`only ${this.lives} of ${wantedLives} lives were played`);
+    if (this.runs < wantedRuns && this.failures.length === 0) {
+      missing.push(`only ${this.runs} of ${wantedRuns} runs were played`);
     }
-    if (this.operations < 20 * this.lives || this.answered < this.operations / 2) {
+    if (this.operations < 20 * this.runs || this.answered < this.operations / 2) {
       missing.push(`only ${this.answered} of ${this.operations} requests were answered`);
     }
     const undecided = this.#marks.counts.get("register undecided") ?? 0;
@@ -195,21 +195,21 @@ export class Summary {
       missing.push(`${undecided} registers were left undecided, ${decided} were decided`);
     }
     const stuck = this.#marks.counts.get("no quorum left") ?? 0;
-    if (stuck * 100 > stuckPercentMax * this.lives + 100) {
-      missing.push(`${stuck} of ${this.lives} lives ended without a quorum`);
+    if (stuck * 100 > stuckPercentMax * this.runs + 100) {
+      missing.push(`${stuck} of ${this.runs} runs ended without a quorum`);
     }
-    if (this.lives < judgedFromLives || !allFaults) {
+    if (this.runs < judgedFromRuns || !allFaults) {
       return missing;
     }
     for (const kind of faultKinds) {
-      const lives = this.#faults.get(kind)?.lives ?? 0;
-      if (lives * livesPerFaultMax < this.lives) {
-        missing.push(`fault ${kind} came in only ${lives} of ${this.lives} lives`);
+      const runs = this.#faults.get(kind)?.runs ?? 0;
+      if (runs * runsPerFaultMax < this.runs) {
+        missing.push(`fault ${kind} came in only ${runs} of ${this.runs} runs`);
       }
     }
     for (const [name, times] of Object.entries(requiredMarks)) {
       const hit = this.#marks.counts.get(name) ?? 0;
-      const wanted = Math.floor((times * this.lives) / perLives);
+      const wanted = Math.floor((times * this.runs) / perRuns);
       if (hit < wanted && wanted >= judgedFromTimes) {
         missing.push(`mark "${name}" was hit ${hit} times, ${wanted} are wanted`);
       }
@@ -228,16 +228,16 @@ export class Summary {
 
   render(): string {
     const lines = [
-      `${this.lives} lives, ${this.failures.length} failed`,
+      `${this.runs} runs, ${this.failures.length} failed`,
       `${this.hours.toFixed(2)} simulated hours in ${this.cpuSeconds.toFixed(1)} s of CPU: ` +
         `${this.hoursPerMinute.toFixed(2)} h per CPU-minute`,
       `${this.events} events, ${this.operations} requests, ${this.answered} answered`,
       "",
-      "fault               lives    times",
+      "fault                runs    times",
     ];
     for (const kind of faultKinds) {
-      const { lives, times } = this.#faults.get(kind) ?? { lives: 0, times: 0 };
-      lines.push(`${kind.padEnd(16)}${pad(lives)}${pad(times)}`);
+      const { runs, times } = this.#faults.get(kind) ?? { runs: 0, times: 0 };
+      lines.push(`${kind.padEnd(16)}${pad(runs)}${pad(times)}`);
     }
     lines.push("", "mark");
     const names = [...this.#marks.counts.keys()].sort();

@@ -5,7 +5,7 @@ import { causeOfEnd } from "./watchdog.ts";
 
 const secondsMax = 1;
 
-/** What becomes of a process that runs `work` as a player runs a life. */
+/** What becomes of a process that runs `work` as a player runs a run. */
 async function outcomeOf(work: string): Promise<string> {
   const program = `
     import { watched } from ${JSON.stringify(new URL("watchdog.ts", import.meta.url))};
@@ -24,11 +24,11 @@ async function outcomeOf(work: string): Promise<string> {
   }
 }
 
-test.concurrent("a life that never stops computing is ended", async () => {
+test.concurrent("a simulation that never stops computing is ended", async () => {
   expect(await outcomeOf("() => { for (;;); }")).toBe("it computes without end");
 });
 
-test.concurrent("a life that waits for nothing is ended", async () => {
+test.concurrent("a simulation that waits for nothing is ended", async () => {
   expect(await outcomeOf("() => new Promise(() => {})")).toBe(
     "it waits for something that never comes",
   );

@@ -1,4 +1,4 @@
-// Ends a player whose life hangs. Time on the clock cannot tell: beside other work, a process of
+// Ends a player whose run hangs. Time on the clock cannot tell: beside other work, a process of
 // low priority gets a second of the processor in a minute.
 
 import { Worker } from "node:worker_threads";
@@ -8,7 +8,7 @@ const overtimeSignal = "SIGVTALRM";
 /** Node's own, for a module that waits for a promise which nothing can settle. */
 const unsettledExitCode = 13;
 
-/** In a thread of its own, since a life that hangs does not let go of the main one. */
+/** In a thread of its own, since a run that hangs does not let go of the main one. */
 const watcher = `
   let limitMicroseconds = Infinity;
   const used = () => process.cpuUsage().user + process.cpuUsage().system;

@@ -397,13 +397,13 @@ export class World {
   }
 
   #leave(member: SimMember, error: unknown): void {
-    const life = member.lives;
+    const run = member.starts;
     if (error instanceof CorruptionError) {
       this.marks.hit("corruption found");
       member.isLost = true;
     }
     this.scheduler.after(exitMs, () => {
-      if (member.lives === life && member.isUp) {
+      if (member.starts === run && member.isUp) {
         this.kill(member, false);
         this.onDown(member);
       }

@@ -20,7 +20,7 @@ import type { CallOptions } from "../transport/index.ts";
 import { type Lease, type LeaseLostError, type Quorate, text } from "../sdk/index.ts";
 import { type AnyStore, checkContendOptions, type ContendOptions } from "./contender.ts";
 import { HoldLostError } from "./hold-lost.ts";
-import { anyOf, giveBack, giveBackSoon, untilAnswered } from "./patience.ts";
+import { anyOf, revokeWithRetry, revokeInBackground, withRetry } from "./retry.ts";
 
 const held = "held";
 /** The value of a released barrier. The key stays, so that a delayed request finds it changed. */
@@ -41,12 +41,12 @@ export class Barrier {
    * Rejects with ClientError.
    */
   async hold(signal?: AbortSignal): Promise<void> {
-    await this.#turn(held, signal);
+    await this.#setState(held, signal);
   }
 
   /** Opens the barrier. Rejects with ClientError. */
   async release(signal?: AbortSignal): Promise<void> {
-    await this.#turn(open, signal);
+    await this.#setState(open, signal);
   }
 
   /** Resolves when the barrier is open. Rejects with ClientError. */
@@ -67,15 +67,15 @@ export class Barrier {
   }
 
   /** The write requires the previous state, so a delayed request cannot close the barrier again. */
-  async #turn(value: string, signal: AbortSignal | undefined): Promise<void> {
+  async #setState(value: string, signal: AbortSignal | undefined): Promise<void> {
     const { name } = this;
     const store = this.#store;
     for (;;) {
-      const there = await untilAnswered((call) => store.get(name, call), signal);
+      const there = await withRetry((call) => store.get(name, call), signal);
       if ((there?.value ?? open) === value) {
         return;
       }
-      await untilAnswered(
+      await withRetry(
         (call) =>
           store
             .txn()
@@ -119,7 +119,7 @@ export class Together implements AsyncDisposable {
    */
   async leave(signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted();
-    await giveBack(this.#lease);
+    await revokeWithRetry(this.#lease);
     const inside = { prefix: `${this.#name}/in/` };
     await using watch = this.#store.watch(inside, { initial: true, resync: true, signal });
     const there = new Set<string>();
@@ -145,13 +145,13 @@ export class Together implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await giveBack(this.#lease).catch(() => undefined);
+    await revokeWithRetry(this.#lease).catch(() => undefined);
   }
 
   /** Deletes the keys of the round, unless somebody has joined late. */
   async #sweep(signal: AbortSignal | undefined): Promise<void> {
     const store = this.#store;
-    await untilAnswered(async (call) => {
+    await withRetry(async (call) => {
       for (let isOver = false; !isOver;) {
         const { count, revision } = await countInside(store, this.#name, call);
         const nobodyJoined = store
@@ -200,16 +200,16 @@ export async function enterTogether(
     throw new RangeError(`at least one must come together (not ${count})`);
   }
   const store = anyStore.withCodec(text);
-  const lease = await untilAnswered((call) => store.lease({ ttlSeconds, ...call }), signal);
+  const lease = await withRetry((call) => store.lease({ ttlSeconds, ...call }), signal);
   const either = anyOf(signal, lease.signal);
   const key = `${name}/in/${lease.id.toString(16)}`;
   const ready = `${name}/ready`;
   try {
-    await untilAnswered((call) => store.put(key, "", { lease, ...call }), either);
+    await withRetry((call) => store.put(key, "", { lease, ...call }), either);
     // Whoever sees enough opens for all: it stays open though some may leave at once.
-    const inside = await untilAnswered((call) => countInside(store, name, call), either);
+    const inside = await withRetry((call) => countInside(store, name, call), either);
     if (inside.count >= count) {
-      await untilAnswered((call) => store.put(ready, "", call), either);
+      await withRetry((call) => store.put(ready, "", call), either);
     }
     await using watch = store.watch(ready, { initial: true, resync: true, signal: either });
     for await (const event of watch) {
@@ -220,7 +220,7 @@ export async function enterTogether(
     signal?.throwIfAborted();
     throw new HoldLostError(key, "lease", { cause: lease.signal.reason });
   } catch (error) {
-    giveBackSoon(lease);
+    revokeInBackground(lease);
     if (lease.signal.aborted && signal?.aborted !== true && !(error instanceof HoldLostError)) {
       throw new HoldLostError(key, "lease", { cause: error });
     }

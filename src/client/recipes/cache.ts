@@ -25,8 +25,8 @@ import {
   optionCheck,
 } from "../transport/index.ts";
 import type { Entry, KeyRange, Quorate, ResyncEvent, Watch } from "../sdk/index.ts";
-import { pause } from "./patience.ts";
-import { tellAll } from "./tell.ts";
+import { pause } from "./retry.ts";
+import { notifyAll } from "./notify.ts";
 
 export interface CacheOptions {
   /** How often the cache checks whether its copy is current, milliseconds; 1,000 by default. */
@@ -316,7 +316,7 @@ export class Cache<V> implements AsyncDisposable {
     this.#revision = Math.max(this.#revision, revision);
     this.#judgeProbe();
     if (changes.length > 0) {
-      tellAll(this.#listeners, changes, this.#revision);
+      notifyAll(this.#listeners, changes, this.#revision);
     }
     this.#wake();
   }

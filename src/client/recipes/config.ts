@@ -48,8 +48,8 @@ import { Cache, type Freshness } from "./cache.ts";
 import { type ConfigIssue, ignoredKeys, InvalidConfigError, readLeaves } from "./config-reading.ts";
 import { changedKeys, type Leaves, leavesOf } from "./config-tree.ts";
 import type { AnyStore } from "./contender.ts";
-import { pause, untilAnswered } from "./patience.ts";
-import { tellAll } from "./tell.ts";
+import { pause, withRetry } from "./retry.ts";
+import { notifyAll } from "./notify.ts";
 
 export interface ConfigChange<Out> {
   readonly value: Out;
@@ -333,7 +333,7 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
     }
     const problem = new InvalidConfigError(this.prefix, revision, issues);
     this.#problem = problem;
-    tellAll(this.#problemListeners, problem);
+    notifyAll(this.#problemListeners, problem);
     if (this.#problemListeners.size === 0 && problem.message !== before?.message) {
       process.emitWarning(`${problem.message}; its last valid value stays in use`);
     }
@@ -345,7 +345,7 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
     this.#current = keys.length === 0 ? { ...next, value: before.value } : next;
     if (keys.length > 0) {
       const { value, revision } = next;
-      tellAll(this.#listeners, { value, before: before.value, keys, revision });
+      notifyAll(this.#listeners, { value, before: before.value, keys, revision });
     }
   }
 
@@ -403,7 +403,7 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
     const guarded = entries.size <= guardedLeavesMax ? [...entries.keys()] : keys;
     /** The last attempt that may have taken place all the same. */
     let unsure: ClientError | undefined;
-    const done = await untilAnswered(async (call) => {
+    const done = await withRetry(async (call) => {
       try {
         return await commit(guarded, call).catch((error: unknown) =>
           error instanceof TooManyOpsError ? commit(keys, call) : Promise.reject(error),
@@ -426,7 +426,7 @@ export class LiveConfig<Out, In = Out> implements AsyncDisposable {
 
   async #readNow({ signal }: ChangeConfigOptions): Promise<Pick<Stored, "leaves" | "revision">> {
     const range = this.#store.range({ prefix: "" }, { signal });
-    const { entries, revision } = await untilAnswered(() => range.list(), signal);
+    const { entries, revision } = await withRetry(() => range.list(), signal);
     return { leaves: new Map(entries.map(({ key, value }) => [key, value])), revision };
   }
 }

@@ -17,7 +17,7 @@ import {
 import { type Condition, type Lease, type Quorate, text } from "../sdk/index.ts";
 import { EventType, type RangeRequest, RangeResponse, type RequestOp } from "../../wire/index.ts";
 import { HoldLostError, onHoldLost } from "./hold-lost.ts";
-import { anyOf, giveBack, giveBackSoon, untilAnswered, wasLeaseLost } from "./patience.ts";
+import { anyOf, revokeWithRetry, revokeInBackground, withRetry, wasLeaseLost } from "./retry.ts";
 
 /** A store with any codec. Recipes encode their values themselves. */
 export type AnyStore = Quorate<unknown, never>;
@@ -74,12 +74,12 @@ export class Contender {
     const { ttlSeconds = ttlSecondsDefault, signal } = options;
     const store = anyStore.withCodec(text);
     for (;;) {
-      const lease = await untilAnswered((call) => store.lease({ ttlSeconds, ...call }), signal);
+      const lease = await withRetry((call) => store.lease({ ttlSeconds, ...call }), signal);
       try {
         return await Contender.#enter(store, name, value, lease, signal);
       } catch (error) {
         const wasLost = wasLeaseLost(lease, error) && signal?.aborted !== true;
-        giveBackSoon(lease);
+        revokeInBackground(lease);
         // The store was away for longer than the TTL: nothing is lost by beginning anew.
         if (!wasLost) {
           throw error;
@@ -122,7 +122,7 @@ export class Contender {
     const prefix = `${name}/`;
     const key = `${prefix}${contenderId(lease.id)}`;
     // Nobody else has this lease: a key that is there already is the one of a lost answer.
-    const token = await untilAnswered(
+    const token = await withRetry(
       async (call) => {
         const done = await store
           .txn()
@@ -140,7 +140,7 @@ export class Contender {
   /** Whether no older contender is left. Rejects with ClientError. */
   async isOldest(signal?: AbortSignal): Promise<boolean> {
     const either = anyOf(signal, this.#over.signal);
-    return (await untilAnswered((call) => this.#older(call), either)).next === undefined;
+    return (await withRetry((call) => this.#older(call), either)).next === undefined;
   }
 
   /**
@@ -151,7 +151,7 @@ export class Contender {
     const either = anyOf(signal, this.#over.signal);
     try {
       for (;;) {
-        const { next, revision } = await untilAnswered((call) => this.#older(call), either);
+        const { next, revision } = await withRetry((call) => this.#older(call), either);
         if (next === undefined) {
           break;
         }
@@ -197,7 +197,7 @@ export class Contender {
     const either = anyOf(signal, this.#over.signal);
     const { key, lease } = this;
     for (;;) {
-      const done = await untilAnswered(
+      const done = await withRetry(
         (call) =>
           this.#store
             .txn()
@@ -231,7 +231,7 @@ export class Contender {
    */
   async leave(): Promise<void> {
     this.#end(new HoldLostError(this.key, "released"));
-    await giveBack(this.lease);
+    await revokeWithRetry(this.lease);
   }
 
   #end(reason: HoldLostError): void {

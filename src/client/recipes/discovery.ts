@@ -31,7 +31,14 @@ import { type Codec, type Entry, json, type Lease, type Quorate } from "../sdk/i
 import { Cache, type CacheOptions, type Freshness } from "./cache.ts";
 import type { AnyStore } from "./contender.ts";
 import { isDirectlyBelow } from "./nested-names.ts";
-import { anyOf, giveBack, giveBackSoon, pause, untilAnswered, wasLeaseLost } from "./patience.ts";
+import {
+  anyOf,
+  revokeWithRetry,
+  revokeInBackground,
+  pause,
+  withRetry,
+  wasLeaseLost,
+} from "./retry.ts";
 
 /** One instance of a service. */
 export interface Instance<M = unknown> {
@@ -158,11 +165,11 @@ export class Registration<M = unknown> implements AsyncDisposable {
     // When the lease is lost it registers anew, with the new value.
     while (lease?.alive === true && this.#value === value) {
       const either = anyOf(lease.signal, this.#stop.signal);
-      const there = await untilAnswered((call) => this.#store.get(this.#key, call), either);
+      const there = await withRetry((call) => this.#store.get(this.#key, call), either);
       if (there?.leaseId !== lease.id) {
         return;
       }
-      const done = await untilAnswered(
+      const done = await withRetry(
         (call) =>
           this.#store
             .txn()
@@ -184,7 +191,7 @@ export class Registration<M = unknown> implements AsyncDisposable {
   async close(): Promise<void> {
     this.#stop.abort();
     if (this.#lease !== undefined) {
-      await giveBack(this.#lease).catch(() => undefined);
+      await revokeWithRetry(this.#lease).catch(() => undefined);
     }
     await this.#keeping;
   }
@@ -200,14 +207,11 @@ export class Registration<M = unknown> implements AsyncDisposable {
   async #enter(signal: AbortSignal): Promise<Lease> {
     const ttlSeconds = this.#ttlSeconds;
     for (;;) {
-      const lease = await untilAnswered(
-        (call) => this.#store.lease({ ttlSeconds, ...call }),
-        signal,
-      );
+      const lease = await withRetry((call) => this.#store.lease({ ttlSeconds, ...call }), signal);
       try {
         const both = anyOf(signal, lease.signal);
         // A second time, or late, it does nothing: what it says of itself may have changed by then.
-        await untilAnswered(
+        await withRetry(
           (call) =>
             this.#store
               .txn()
@@ -219,7 +223,7 @@ export class Registration<M = unknown> implements AsyncDisposable {
         return lease;
       } catch (error) {
         const wasLost = wasLeaseLost(lease, error) && !signal.aborted;
-        giveBackSoon(lease);
+        revokeInBackground(lease);
         if (!wasLost) {
           throw error;
         }

@@ -17,7 +17,7 @@ import type { Entry, Quorate } from "../sdk/index.ts";
 import { text } from "../sdk/index.ts";
 import { type AnyStore, Contender, type ContendOptions, Holding } from "./contender.ts";
 import { isDirectlyBelow } from "./nested-names.ts";
-import { untilAnswered } from "./patience.ts";
+import { withRetry } from "./retry.ts";
 
 /** The current leader, as observers see it. */
 export interface Leader {
@@ -71,7 +71,7 @@ export class Election {
 
   /** The current leader, or undefined if there is none. Rejects with ClientError. */
   async leader(signal?: AbortSignal): Promise<Leader | undefined> {
-    const { entries } = await untilAnswered(
+    const { entries } = await withRetry(
       (call) => this.#store.range({ prefix: `${this.name}/` }, call).list(),
       signal,
     );

@@ -28,7 +28,7 @@ import { json, type Quorate, text } from "../sdk/index.ts";
 import { Cache, type Freshness } from "./cache.ts";
 import { withoutMark } from "./config-tree.ts";
 import type { AnyStore } from "./contender.ts";
-import { tellAll } from "./tell.ts";
+import { notifyAll } from "./notify.ts";
 
 /** The settings of a flag. */
 export interface Flag {
@@ -268,7 +268,7 @@ export class FeatureFlags implements AsyncDisposable {
     for (const name of new Set([...before.keys(), ...next.keys()])) {
       const [flag, old] = [next.get(name), before.get(name)];
       if (JSON.stringify(flag) !== JSON.stringify(old)) {
-        tellAll(this.#listeners, { name, flag, before: old });
+        notifyAll(this.#listeners, { name, flag, before: old });
       }
     }
     this.#save();

@@ -20,7 +20,7 @@
 // - Recipes use only etcd's API, so they work with etcd as well. Where etcd's own packages have
 //   the same recipe, both use the same keys.
 // - Every step is idempotent. So steps can be repeated while members do not answer or the leader
-//   changes (patience.ts). Steps that cannot be idempotent, such as adding and pushing, use
+//   changes (retry.ts). Steps that cannot be idempotent, such as adding and pushing, use
 //   once-writer.ts.
 // - Locks, leaderships and queue items know by the local clock whether they are still held
 //   (`held`). `onLost` reports a loss, and `await using` releases them.

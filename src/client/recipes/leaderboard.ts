@@ -23,7 +23,7 @@ import { type CallOptions, CompactedError, optionCheck } from "../transport/inde
 import { type Entry, type Quorate, text } from "../sdk/index.ts";
 import type { AnyStore } from "./contender.ts";
 import { OnceWriter } from "./once-writer.ts";
-import { inTime, untilAnswered } from "./patience.ts";
+import { inTime, withRetry } from "./retry.ts";
 import { sortableNumber } from "./sortable.ts";
 
 export interface LeaderboardOptions {
@@ -105,7 +105,7 @@ export class Leaderboard implements AsyncDisposable {
       }
     }
     const limit = from - 1 + count;
-    const { entries } = await untilAnswered(
+    const { entries } = await withRetry(
       (call) => this.#store.range(orderRange, { limit, ...call }).list(),
       signal,
     );
@@ -130,7 +130,7 @@ export class Leaderboard implements AsyncDisposable {
 
   /** The score and rank of a member, at the same revision. */
   async of(member: string, { signal }: LeaderboardCall = {}): Promise<RankedScore | undefined> {
-    return await untilAnswered(async (call) => {
+    return await withRetry(async (call) => {
       for (;;) {
         try {
           return await this.#ranked(member, call);
@@ -146,7 +146,7 @@ export class Leaderboard implements AsyncDisposable {
 
   /** The number of members. */
   size({ signal }: LeaderboardCall = {}): Promise<number> {
-    return untilAnswered((call) => this.#store.count(orderRange, call), signal);
+    return withRetry((call) => this.#store.count(orderRange, call), signal);
   }
 
   /** Resolves when all calls have ended. */
@@ -245,7 +245,7 @@ export class Leaderboard implements AsyncDisposable {
   }
 
   #entry(member: string, signal: AbortSignal | undefined): Promise<Entry<string> | undefined> {
-    return untilAnswered((call) => this.#store.get(memberKey(member), call), signal);
+    return withRetry((call) => this.#store.get(memberKey(member), call), signal);
   }
 
   #orderKey({ member, score }: Score): string {

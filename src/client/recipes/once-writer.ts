@@ -20,7 +20,7 @@ import {
   text,
 } from "../sdk/index.ts";
 import type { AnyStore } from "./contender.ts";
-import { inTime, untilAnswered } from "./patience.ts";
+import { inTime, withRetry } from "./retry.ts";
 
 const ttlSeconds = 30;
 
@@ -114,7 +114,7 @@ export class OnceWriter implements AsyncDisposable {
         }
       };
       try {
-        const result = await untilAnswered(attempt, signal);
+        const result = await withRetry(attempt, signal);
         if (result !== undefined) {
           return result;
         }
@@ -142,10 +142,7 @@ export class OnceWriter implements AsyncDisposable {
 
   async #alive(signal: AbortSignal | undefined): Promise<Identity> {
     if (this.#identity?.lease.alive !== true) {
-      const lease = await untilAnswered(
-        (call) => this.#store.lease({ ttlSeconds, ...call }),
-        signal,
-      );
+      const lease = await withRetry((call) => this.#store.lease({ ttlSeconds, ...call }), signal);
       const key = `${this.#prefix}${lease.id.toString(16)}`;
       this.#identity = { lease, key, revision: 0, count: 0 };
     }

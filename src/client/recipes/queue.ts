@@ -28,7 +28,7 @@ import {
   CompactedError,
   onAbort,
   optionCheck,
-  takeTurn,
+  requestPermit,
   TooManyOpsError,
 } from "../transport/index.ts";
 import {
@@ -45,7 +45,14 @@ import {
 import type { AnyStore } from "./contender.ts";
 import { HoldLostError, onHoldLost } from "./hold-lost.ts";
 import { OnceWriter } from "./once-writer.ts";
-import { anyOf, giveBack, giveBackSoon, inTime, untilAnswered, wasLeaseLost } from "./patience.ts";
+import {
+  anyOf,
+  revokeWithRetry,
+  revokeInBackground,
+  inTime,
+  withRetry,
+  wasLeaseLost,
+} from "./retry.ts";
 import {
   countItems,
   findFreeItems,
@@ -142,7 +149,7 @@ export class QueueItem<V> implements AsyncDisposable {
   async done(signal?: AbortSignal): Promise<void> {
     const store = this.#store;
     const { item, claim, receipt } = this.#keys;
-    const result = await untilAnswered(
+    const result = await withRetry(
       (call) =>
         store
           .txn()
@@ -159,7 +166,7 @@ export class QueueItem<V> implements AsyncDisposable {
     // With a receipt of ours there, only an answer was lost.
     const isDone = result.succeeded || result.results[0] !== undefined;
     this.#end(isDone ? "released" : "lease");
-    giveBackSoon(this.#lease);
+    revokeInBackground(this.#lease);
     if (!isDone) {
       throw this.#over.signal.reason;
     }
@@ -168,7 +175,7 @@ export class QueueItem<V> implements AsyncDisposable {
   /** Returns the item to the queue, before all later ones. Idempotent. */
   async release(): Promise<void> {
     this.#end("released");
-    await giveBack(this.#lease).catch(() => undefined);
+    await revokeWithRetry(this.#lease).catch(() => undefined);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -227,35 +234,35 @@ export class Queue<V = unknown> implements AsyncDisposable {
     checkTakeOptions(options);
     const { signal } = options;
     for (;;) {
-      const turn = takeTurn(this.#looking);
+      const permit = requestPermit(this.#looking);
       try {
-        await inTime(turn.begun, signal);
+        await inTime(permit.granted, signal);
         const free = await this.#untilFree(signal);
         const isAlone = this.#claimingCount === 0 && !this.#looking.hasWaiting;
         if (free.length > this.#claimingCount + 1) {
           // There are items enough for the next worker too.
-          turn.end();
+          permit.release();
         }
         const item = await this.#takeOneOf(isAlone ? free.slice(0, 1) : free, signal);
         if (item !== undefined) {
           return item;
         }
       } finally {
-        turn.end();
+        permit.release();
       }
     }
   }
 
   /** Takes an item if one is free; else resolves with undefined. */
   async tryTake(options: TakeOptions = {}): Promise<QueueItem<V> | undefined> {
-    const { free } = await untilAnswered((call) => this.#look(call), options.signal);
+    const { free } = await withRetry((call) => this.#look(call), options.signal);
     return await this.#takeOneOf(free.slice(0, 1), options.signal);
   }
 
   /** The number of items, including those in work. */
   async size(options: TakeOptions = {}): Promise<number> {
     try {
-      return await untilAnswered((call) => countItems(this.#store, call), options.signal);
+      return await withRetry((call) => countItems(this.#store, call), options.signal);
     } catch (error) {
       if (error instanceof CompactedError) {
         return await this.size(options);
@@ -272,7 +279,7 @@ export class Queue<V = unknown> implements AsyncDisposable {
   async #push(value: V, priority: number, signal: AbortSignal | undefined): Promise<string> {
     // A push that begins after another has ended reads a revision at least as large as that of the
     // other's item, which is larger than the one in the other's key.
-    const { revision } = await untilAnswered(
+    const { revision } = await withRetry(
       (call) => this.#store.txn().do(this.#store.op.get("items/")).commit(call),
       signal,
     );
@@ -285,7 +292,7 @@ export class Queue<V = unknown> implements AsyncDisposable {
 
   async #untilFree(signal: AbortSignal | undefined): Promise<readonly string[]> {
     for (;;) {
-      const { free, revision } = await untilAnswered((call) => this.#look(call), signal);
+      const { free, revision } = await withRetry((call) => this.#look(call), signal);
       if (free.length > 0) {
         return free;
       }
@@ -303,7 +310,7 @@ export class Queue<V = unknown> implements AsyncDisposable {
     this.#claimingCount++;
     try {
       for (let free = ids; free.length > 0;) {
-        lease ??= await untilAnswered((call) => this.#store.lease({ ttlSeconds, ...call }), signal);
+        lease ??= await withRetry((call) => this.#store.lease({ ttlSeconds, ...call }), signal);
         try {
           const item = await this.#claimInLimit(free, lease, signal);
           if (item !== undefined) {
@@ -315,13 +322,13 @@ export class Queue<V = unknown> implements AsyncDisposable {
           lease = undefined;
           endAfter(failed, error, signal);
         }
-        ({ free } = await untilAnswered((call) => this.#look(call), signal));
+        ({ free } = await withRetry((call) => this.#look(call), signal));
       }
       return undefined;
     } finally {
       this.#claimingCount--;
       if (lease !== undefined) {
-        giveBackSoon(lease);
+        revokeInBackground(lease);
       }
     }
   }
@@ -364,7 +371,7 @@ export class Queue<V = unknown> implements AsyncDisposable {
       .if(store.when(claims).lease("!=", lease))
       .do(...this.#claimFirst(ids, lease))
       .else(store.op.list(claims));
-    const done = await untilAnswered((call) => txn.commit(call), either);
+    const done = await withRetry((call) => txn.commit(call), either);
     const itemOf = (entry: Entry<V> | undefined, token: number): QueueItem<V> | undefined =>
       entry && new QueueItem(store, idOf(entry.key), entry.value, token, lease);
     if (done.succeeded) {
@@ -373,10 +380,10 @@ export class Queue<V = unknown> implements AsyncDisposable {
     // A claim with this lease is ours: only the answer was lost.
     const claim = must(done.results[0].entries.find(({ leaseId }) => leaseId === lease.id));
     const key = `items/${idOf(claim.key)}`;
-    const entry = await untilAnswered((call) => this.#items.get(key, call), either);
+    const entry = await withRetry((call) => this.#items.get(key, call), either);
     if (entry === undefined) {
       // Somebody has deleted the item. With its claim the lease could claim no other.
-      await giveBack(lease);
+      await revokeWithRetry(lease);
     }
     return itemOf(entry, claim.createRevision);
   }
@@ -410,7 +417,7 @@ function endAfter(lease: Lease, error: unknown, signal: AbortSignal | undefined)
     throw error;
   }
   const wasLost = wasLeaseLost(lease, error);
-  giveBackSoon(lease);
+  revokeInBackground(lease);
   signal?.throwIfAborted();
   // The store was away for longer than the TTL: nothing is lost by beginning anew.
   if (!wasLost) {

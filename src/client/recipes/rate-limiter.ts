@@ -24,7 +24,7 @@ import { ClientError, optionCheck, timerMs } from "../transport/index.ts";
 import { type Entry, type Quorate, text } from "../sdk/index.ts";
 import type { AnyStore } from "./contender.ts";
 import { OnceWriter } from "./once-writer.ts";
-import { untilAnswered } from "./patience.ts";
+import { withRetry } from "./retry.ts";
 
 export interface RateLimiterOptions {
   /** Units per window. */
@@ -190,7 +190,7 @@ export class RateLimiter implements AsyncDisposable {
         if (isNewest) {
           return this.#answers(meter, allowed, used);
         }
-        const entry = await untilAnswered((call) => this.#store.get(keyOf(key), call), undefined);
+        const entry = await withRetry((call) => this.#store.get(keyOf(key), call), undefined);
         await this.#learn(meter, entry);
         isNewest = true;
         continue;
@@ -249,7 +249,7 @@ export class RateLimiter implements AsyncDisposable {
   }
 
   async #isOver(leaseId: bigint): Promise<boolean> {
-    const { ttl } = await untilAnswered(
+    const { ttl } = await withRetry(
       (call) => this.#store.client.leaseTimeToLive({ id: leaseId }, call),
       undefined,
     );
@@ -258,7 +258,7 @@ export class RateLimiter implements AsyncDisposable {
 
   async #beginWindow(meter: Meter): Promise<bigint> {
     const ttl = this.windowSeconds;
-    const { id, ttl: granted } = await untilAnswered(
+    const { id, ttl: granted } = await withRetry(
       (call) => this.#store.client.leaseGrant({ ttl }, call),
       undefined,
     );
@@ -275,7 +275,7 @@ export class RateLimiter implements AsyncDisposable {
     }
     meter.window = { used: Number(entry.value), modRevision: entry.modRevision, leaseId };
     if (meter.endsLeaseId !== leaseId) {
-      const { ttl } = await untilAnswered(
+      const { ttl } = await withRetry(
         (call) => this.#store.client.leaseTimeToLive({ id: leaseId }, call),
         undefined,
       );

@@ -29,7 +29,7 @@ import {
   optionCheck,
 } from "../transport/index.ts";
 import type { AnyStore } from "./contender.ts";
-import { signalAfter, untilAnswered } from "./patience.ts";
+import { signalAfter, withRetry } from "./retry.ts";
 
 export interface SessionsOptions<D> {
   /** A prefix for the keys of all sessions; "sessions/" by default. */
@@ -328,7 +328,7 @@ export class Sessions<D = Record<string, unknown>> {
     }
   }
 
-  /** When patience is over it rejects with what has stood in the way. */
+  /** After the timeout it rejects with the last error. */
   async #patiently<T>(work: (call: CallOptions) => Promise<T>): Promise<T> {
     const end = signalAfter(this.#patienceMs);
     let obstacle: unknown;
@@ -338,7 +338,7 @@ export class Sessions<D = Record<string, unknown>> {
         throw error;
       });
     try {
-      return await untilAnswered(attempt, end);
+      return await withRetry(attempt, end);
     } catch (error) {
       if (!end.aborted || error !== end.reason) {
         throw error;

@@ -32,7 +32,7 @@ import {
 import type { AnyStore } from "./contender.ts";
 import { isDirectlyBelow } from "./nested-names.ts";
 import { OnceWriter } from "./once-writer.ts";
-import { inTime, untilAnswered } from "./patience.ts";
+import { inTime, withRetry } from "./retry.ts";
 import { padNumber } from "./sortable.ts";
 
 export interface TopicOptions<V> {
@@ -146,7 +146,7 @@ export class Topic<V = unknown> implements AsyncDisposable {
 
   /** The offset of the newest message; 0 if there is none. */
   async lastOffset(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<number> {
-    const entry = await untilAnswered((call) => this.#store.get(lastKey, call), options.signal);
+    const entry = await withRetry((call) => this.#store.get(lastKey, call), options.signal);
     return Number(entry?.value ?? 0);
   }
 
@@ -172,7 +172,7 @@ export class Topic<V = unknown> implements AsyncDisposable {
             yield message;
           }
         }
-        for await (const message of this.#news(offset, revision, signal)) {
+        for await (const message of this.#newMessages(offset, revision, signal)) {
           signal?.throwIfAborted();
           offset = message.offset;
           yield message;
@@ -198,7 +198,7 @@ export class Topic<V = unknown> implements AsyncDisposable {
   ): AsyncGenerator<Listing<Uint8Array>> {
     for (let from = padNumber(after + 1, offsetDigits); ;) {
       const range = { from, to: offsetsEnd };
-      const { value } = await untilAnswered(
+      const { value } = await withRetry(
         (call) =>
           this.#encoded
             .range(range, { pageSize, ...call })
@@ -218,7 +218,7 @@ export class Topic<V = unknown> implements AsyncDisposable {
   }
 
   /** Messages put after a revision; ends when the store's history does not reach back to it. */
-  async *#news(
+  async *#newMessages(
     after: number,
     revision: number,
     signal: AbortSignal | undefined,

@@ -17,7 +17,7 @@
 //   "AbortError"; an aborted watch ends.
 //
 // Files: quorate.ts (the class), keys.ts and codecs.ts (keys and values), entry.ts and
-// entries.ts, range.ts, operations.ts and transaction.ts, memory.ts (`stm`), watch.ts, lease.ts,
+// entries.ts, range.ts, operations.ts and transaction.ts, stm.ts (`stm`), watch.ts, lease.ts,
 // timed-puts.ts and shared-cache.ts (keys with a time to live), errors.ts. The recipes (locks,
 // elections, discovery, ...) use this folder and stand in recipes/.
 //
@@ -38,7 +38,7 @@ export type { Entry } from "./entry.ts";
 export * from "./errors.ts";
 export type { KeyRange } from "./keys.ts";
 export type { Lease, LeaseOptions } from "./lease.ts";
-export type { MemoryOptions, MemoryResult, MemoryView } from "./memory.ts";
+export type { MemoryOptions, MemoryResult, MemoryView } from "./stm.ts";
 export type {
   Comparison,
   Condition,

@@ -15,7 +15,7 @@ import type { Entry } from "./entry.ts";
 import { KeyExistsError, RevisionMismatchError } from "./errors.ts";
 import { type KeyRange, Keyspace } from "./keys.ts";
 import { grantLease, type Lease, type LeaseOptions } from "./lease.ts";
-import { type MemoryOptions, type MemoryResult, type MemoryView, runInMemory } from "./memory.ts";
+import { type MemoryOptions, type MemoryResult, type MemoryView, runInMemory } from "./stm.ts";
 import {
   checkDeleteOptions,
   type DeleteOptions,

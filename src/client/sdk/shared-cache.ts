@@ -22,9 +22,10 @@ import {
 } from "../transport/index.ts";
 import type { Codec } from "./codecs.ts";
 import type { Entry } from "./entry.ts";
-import type { Operation } from "./operations.ts";
-import type { Quorate } from "./quorate.ts";
+import type { KeyRange } from "./keys.ts";
+import type { DeleteResult, Operation, Operations, PutOptions, When } from "./operations.ts";
 import type { ReadOptions } from "./range.ts";
+import type { Transaction } from "./transaction.ts";
 
 export interface SharedCacheOptions<V = unknown> {
   /** A prefix for the keys of the cache; "cache/" by default. */
@@ -40,6 +41,17 @@ export interface SetOptions extends CallOptions {
   readonly ttl?: number | undefined;
 }
 
+/** What a cache needs of its store. */
+interface CacheStore<V> {
+  readonly op: Operations<V, V>;
+  get(key: string, options: ReadOptions): Promise<Entry<V> | undefined>;
+  count(range: KeyRange, options: ReadOptions): Promise<number>;
+  put(key: string, value: V, options: PutOptions & CallOptions): Promise<unknown>;
+  delete(range: KeyRange, options: CallOptions): Promise<DeleteResult<V>>;
+  when(range: KeyRange): When<V, V>;
+  txn(): Transaction;
+}
+
 export const checkCacheOptions = optionCheck<SharedCacheOptions>("cache", {
   prefix: true,
   ttl: true,
@@ -53,12 +65,12 @@ const keysPerCallMax = 100;
 
 /** All calls reject with ClientError, or with InvalidValueError if the codec refuses a value. */
 export class SharedCache<V = unknown> {
-  readonly #store: Quorate<V>;
+  readonly #store: CacheStore<V>;
   readonly #ttl: number | undefined;
   readonly #loading = new Map<string, Promise<V>>();
 
   /** Made by `Quorate.cache`. `store` has the keys and the codec of the cache. */
-  constructor(store: Quorate<V>, ttl: number | undefined) {
+  constructor(store: CacheStore<V>, ttl: number | undefined) {
     this.#store = store;
     this.#ttl = ttl;
   }

@@ -12,7 +12,7 @@ import { type CallLimits, inLimits } from "./call-limits.ts";
 import { type ClientError, DeadlineExceededError } from "./client-error.ts";
 import { errorOf, toClientError } from "./failures.ts";
 import { methods, type UnaryMethod } from "./methods.ts";
-import { takeTurn } from "./take-turn.ts";
+import { requestPermit } from "./permits.ts";
 import { reachOf, type TlsOptions } from "./tls.ts";
 
 /** Streams of encoded messages. */
@@ -48,7 +48,7 @@ const channelOptions = {
 const callsMax = 1_000;
 /** Late enough that a member does not count the cancellation as premature. */
 const cancelAgainMs = 50;
-const turnLate = "the call was not sent in time, since too many others were before it";
+const permitLate = "the call was not sent in time, since too many others were before it";
 
 function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -165,15 +165,15 @@ export class Channel {
   }
 
   async #inTurn<T>(limits: CallLimits, send: () => Promise<T>): Promise<T> {
-    const turn = takeTurn(this.#window);
+    const permit = requestPermit(this.#window);
     try {
-      await inLimits(turn.begun, limits, turnLate);
+      await inLimits(permit.granted, limits, permitLate);
       if (limits.deadlineMs !== undefined && performance.now() >= limits.deadlineMs) {
-        throw new DeadlineExceededError(turnLate, { unsent: true });
+        throw new DeadlineExceededError(permitLate, { unsent: true });
       }
       return await send();
     } finally {
-      turn.end();
+      permit.release();
     }
   }
 
@@ -240,15 +240,15 @@ export class Channel {
     options: StreamOptions,
     isWanted: () => boolean,
   ): Promise<ByteStream | undefined> {
-    const turn = takeTurn(this.#window);
-    await turn.begun;
+    const permit = requestPermit(this.#window);
+    await permit.granted;
     let stream: ByteStream | undefined;
     try {
       stream = isWanted() ? this.stream(path, options) : undefined;
-      return stream?.on("metadata", turn.end).on("status", turn.end);
+      return stream?.on("metadata", permit.release).on("status", permit.release);
     } finally {
       if (stream === undefined) {
-        turn.end();
+        permit.release();
       }
     }
   }

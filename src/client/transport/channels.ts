@@ -273,8 +273,9 @@ export class Channels {
     const unsent = neverBegun(error);
     const endMs = unsent ? call.dialEndMs : (limits.deadlineMs ?? 0);
     const unavailable = error.status === grpcStatus.unavailable && (unsent || call.repeatable);
-    const torn = call.repeatable && isTorn(error) && attempt <= this.#endpoints.channels.length;
-    const again = (unavailable || torn) && performance.now() < endMs;
+    const interrupted =
+      call.repeatable && isInterrupted(error) && attempt <= this.#endpoints.channels.length;
+    const again = (unavailable || interrupted) && performance.now() < endMs;
     if (!again || limits.signal?.aborted === true) {
       throw error;
     }
@@ -347,6 +348,6 @@ export class Channels {
 }
 
 /** How connections that end in the middle of a call look, other than as unavailable. */
-function isTorn({ code, status }: ClientError): boolean {
+function isInterrupted({ code, status }: ClientError): boolean {
   return code === undefined && (status === grpcStatus.internal || status === grpcStatus.cancelled);
 }

@@ -44,7 +44,7 @@ export { findContender, type FoundContender } from "./contenders.ts";
 export * from "./errors.ts";
 export { elapsedMs, type Moment, momentNow } from "./elapsed.ts";
 export type { Balancing } from "./endpoints.ts";
-export { takeTurn } from "./take-turn.ts";
+export { requestPermit } from "./permits.ts";
 export { abortedBy, errorOf } from "./failures.ts";
 export { callOptionNames, optionCheck } from "./options.ts";
 export { keyBytes, oneKey, openEnd, prefixEnd, prefixRange } from "./ranges.ts";

@@ -31,7 +31,7 @@ export async function keepAliveOnce(
     try {
       return await renewals.renew(id, { signal, deadlineMs: performance.now() + shareMs });
     } catch (error) {
-      if (!(error instanceof ClientError) || signal?.aborted === true || !isPassing(error)) {
+      if (!(error instanceof ClientError) || signal?.aborted === true || !isTransient(error)) {
         throw error;
       }
       if (channels.closed || performance.now() + retryPauseMs >= deadlineMs) {
@@ -42,7 +42,7 @@ export async function keepAliveOnce(
   }
 }
 
-function isPassing(error: ClientError): boolean {
+function isTransient(error: ClientError): boolean {
   return (
     error.status === grpcStatus.unavailable ||
     error.status === grpcStatus.deadlineExceeded ||

@@ -189,7 +189,7 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
     this.#stream = undefined;
     this.#streamIsOpen = false;
     const stale = this.#channels.mayAskAgain(error, token, this.#refusals);
-    if ((!stale && !this.#isPassing(error)) || this.#channels.closed) {
+    if ((!stale && !this.#isTransient(error)) || this.#channels.closed) {
       this.#finish(this.#channels.closed ? new ClientClosedError() : error);
       return;
     }
@@ -201,7 +201,7 @@ export class Watcher implements AsyncIterable<WatchResponse>, AsyncDisposable {
   }
 
   /** The login before a watch is resumed may also be late. */
-  #isPassing({ status }: ClientError): boolean {
+  #isTransient({ status }: ClientError): boolean {
     return passing.has(status) || (this.#isOpen && status === grpcStatus.deadlineExceeded);
   }
 

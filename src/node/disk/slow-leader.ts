@@ -1,5 +1,6 @@
 // Hands leadership over when this member's disk is much slower than the others'
-// (docs/architecture/consensus.md). Leases, expiry and its own clients all wait for a leader's disk.
+// (docs/architecture/consensus.md). Leases, expiry and its own clients all wait for a leader's
+// disk.
 
 import { type Logger, type MemberId, noMember } from "../../base/index.ts";
 import type { RaftStatus } from "../../raft/index.ts";

@@ -33,7 +33,7 @@ interface Lookup {
   readonly index: number;
 }
 
-/** What all clients of one life know of users. */
+/** What all clients of one run know of users. */
 export class Callers {
   readonly marks: Marks;
   readonly rng: Rng;

@@ -1,4 +1,4 @@
-// The checks of rights check: what a life with users has recorded passes, and lies in it are found.
+// The checks of rights check: what a run with users has recorded passes, and lies in it are found.
 
 import { beforeAll, describe, expect, it } from "vitest";
 import { checkRights, refusalIn } from "./auth-check.ts";
@@ -6,21 +6,21 @@ import { History } from "../history.ts";
 import type { Operation } from "../history.ts";
 import { Marks } from "../marks.ts";
 import { chooseOptions } from "../options.ts";
-import { Life } from "../run.ts";
+import { Simulation } from "../run.ts";
 import { Violation } from "../violation.ts";
 
 const faults = ["crash", "loss", "stop"] as const;
 const seedsTried = 10;
-let life: Life;
+let simulation: Simulation;
 
 function check(operation: Operation): void {
   const history = new History();
   history.operations.push(operation);
-  checkRights(history, life.ledger, new Marks());
+  checkRights(history, simulation.ledger, new Marks());
 }
 
 /** Answered in the state that they were asked in, so that one verdict alone is right. */
-function steady(kinds: readonly string[], refusal: string | undefined, of = life): Operation[] {
+function steady(kinds: readonly string[], refusal: string | undefined, of = simulation): Operation[] {
   return of.history.operations.filter((operation) => {
     const { asked, answer, kind } = operation;
     const states = [asked?.fromIndex, asked?.toIndex].map(
@@ -36,11 +36,11 @@ function steady(kinds: readonly string[], refusal: string | undefined, of = life
   });
 }
 
-/** The first life in which a member restarted while authentication was on, and logins failed. */
-async function findLife(): Promise<Life> {
+/** The first run in which a member restarted while authentication was on, and logins failed. */
+async function findSimulation(): Promise<Simulation> {
   const wanted = { faults, members: 3, faultSecs: 20, thinkMs: 50, clients: 4, auth: true };
   for (let seed = 1; seed <= seedsTried; seed++) {
-    const candidate = new Life(chooseOptions(seed, wanted));
+    const candidate = new Simulation(chooseOptions(seed, wanted));
     const { failure, marks } = await candidate.play();
     expect(failure).toBeUndefined();
     const hasWrongPasswords = steady(["login"], "authFailed", candidate).length > 5;
@@ -49,17 +49,17 @@ async function findLife(): Promise<Life> {
     }
   }
   throw new Error(
-    `no life of ${seedsTried} had wrong passwords, and a restart with authentication`,
+    `no run of ${seedsTried} had wrong passwords, and a restart with authentication`,
   );
 }
 
 beforeAll(async () => {
-  life = await findLife();
+  simulation = await findSimulation();
 }, 120_000);
 
 describe("the check of rights", () => {
   it("accepts what was recorded", () => {
-    checkRights(life.history, life.ledger, new Marks());
+    checkRights(simulation.history, simulation.ledger, new Marks());
   });
 
   it("finds who was served without a right", () => {
@@ -82,14 +82,14 @@ describe("the check of rights", () => {
     const wrong = steady(["login"], "authFailed");
     expect(wrong.length).toBeGreaterThan(5);
     for (const operation of wrong) {
-      const revision = life.ledger.at(operation.asked?.toIndex ?? 0)?.auth.revision;
+      const revision = simulation.ledger.at(operation.asked?.toIndex ?? 0)?.auth.revision;
       expect(() => check({ ...operation, answer: `right at ${revision}` })).toThrow(Violation);
     }
   });
 
   it("finds a write that came into the log under another name", () => {
-    const writes = life.history.operations.filter(
-      ({ id, caller }) => caller !== undefined && life.ledger.outcome(id) !== undefined,
+    const writes = simulation.history.operations.filter(
+      ({ id, caller }) => caller !== undefined && simulation.ledger.outcome(id) !== undefined,
     );
     expect(writes.length).toBeGreaterThan(100);
     for (const operation of writes.slice(0, 300)) {

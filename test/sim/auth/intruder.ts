@@ -5,7 +5,7 @@ import { QuorateError } from "../../../src/base/index.ts";
 import type { Rng } from "../../../src/base/index.ts";
 import { rpcPath, rpcTable } from "../../../src/protocols/etcd/index.ts";
 import type { QuorateNode } from "../../../src/node/index.ts";
-import { Door } from "../door.ts";
+import { Door } from "../front-end.ts";
 import type { SimMember } from "../member.ts";
 import { briefly, demand } from "../violation.ts";
 import type { World } from "../world.ts";

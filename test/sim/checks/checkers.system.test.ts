@@ -1,4 +1,4 @@
-// The checks check: what a life has recorded passes, and every small lie in it is found.
+// The checks check: what a run has recorded passes, and every small lie in it is found.
 
 import { beforeAll, describe, expect, it } from "vitest";
 import { SeededRng } from "../../../src/base/index.ts";
@@ -8,41 +8,41 @@ import type { Operation } from "../history.ts";
 import { chooseOptions } from "../options.ts";
 import { checkRegister } from "./register-check.ts";
 import type { RegisterCall } from "./register-check.ts";
-import { Life } from "../run.ts";
+import { Simulation } from "../run.ts";
 import { Violation } from "../violation.ts";
 
-const life = new Life(
+const simulation = new Simulation(
   chooseOptions(5, { faults: ["crash", "loss"], members: 3, faultSecs: 20, thinkMs: 50 }),
 );
 
 function withOne(lie: Operation): History {
   const history = new History();
-  for (const operation of life.history.operations) {
+  for (const operation of simulation.history.operations) {
     history.operations.push(operation.id === lie.id ? lie : operation);
   }
   return history;
 }
 
 function answered(kinds: readonly string[]): Operation[] {
-  return life.history.operations.filter(
+  return simulation.history.operations.filter(
     ({ kind, answer }) => kinds.includes(kind) && answer !== undefined,
   );
 }
 
 beforeAll(async () => {
-  expect((await life.play()).failure).toBeUndefined();
+  expect((await simulation.play()).failure).toBeUndefined();
 });
 
 describe("the check by revisions", () => {
   it("accepts what was recorded", () => {
     expect(answered(["put"]).length).toBeGreaterThan(100);
-    checkHistory(life.history, life.ledger);
+    checkHistory(simulation.history, simulation.ledger);
   });
 
   it("finds every changed answer to a write", () => {
     for (const operation of answered(["put", "txn", "deleteRange", "leaseGrant"]).slice(0, 300)) {
       const lie = { ...operation, answer: `${operation.answer}1` };
-      expect(() => checkHistory(withOne(lie), life.ledger)).toThrow(Violation);
+      expect(() => checkHistory(withOne(lie), simulation.ledger)).toThrow(Violation);
     }
   });
 
@@ -51,7 +51,7 @@ describe("the check by revisions", () => {
     for (const operation of reads.slice(0, 300)) {
       const answer = operation.answer?.replace(/@(\d+)/, (_, n: string) => `@${Number(n) + 1}`);
       const lie = { ...operation, answer };
-      expect(() => checkHistory(withOne(lie), life.ledger)).toThrow(Violation);
+      expect(() => checkHistory(withOne(lie), simulation.ledger)).toThrow(Violation);
     }
   });
 
@@ -60,22 +60,22 @@ describe("the check by revisions", () => {
       const lie = { ...operation, id: 1_000_000 + operation.id };
       const history = new History();
       history.operations.push(lie);
-      expect(() => checkHistory(history, life.ledger)).toThrow(Violation);
+      expect(() => checkHistory(history, simulation.ledger)).toThrow(Violation);
     }
   });
 
   it("finds writes in an order that real time forbids", () => {
     for (const operation of answered(["put"]).slice(0, 100)) {
       const lie = { ...operation, callMs: operation.callMs + 100_000 };
-      expect(() => checkHistory(withOne(lie), life.ledger)).toThrow(Violation);
+      expect(() => checkHistory(withOne(lie), simulation.ledger)).toThrow(Violation);
     }
   });
 });
 
 describe("the check of watches", () => {
   it("accepts what was recorded, and finds a skipped revision", () => {
-    const { model } = life.ledger;
-    const records = life.watchRecords.filter((record) => record.eventCount > 0);
+    const { model } = simulation.ledger;
+    const records = simulation.watchRecords.filter((record) => record.eventCount > 0);
     expect(records.length).toBeGreaterThan(0);
     for (const record of records) {
       record.check(model);

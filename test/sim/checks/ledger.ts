@@ -52,7 +52,7 @@ export interface Applied {
 }
 
 interface Seen {
-  life: number;
+  start: number;
   applied: number;
   commit: number;
   term: number;
@@ -289,8 +289,8 @@ export class Ledger {
       return;
     }
     let seen = this.#seen.get(member.id);
-    if (seen?.life !== member.lives) {
-      seen = { life: member.lives, applied: 0, commit: 0, term: 0, wasLeader: false };
+    if (seen?.start !== member.starts) {
+      seen = { start: member.starts, applied: 0, commit: 0, term: 0, wasLeader: false };
       this.#seen.set(member.id, seen);
       this.#checkRestart(member, status.applied);
       seen.applied = status.applied;

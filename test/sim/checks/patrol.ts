@@ -11,14 +11,14 @@ import type { World } from "../world.ts";
 
 /** Rounds of which one looks at queues. */
 const roundsPerCount = 16;
-/** More than the clients of a life, or a log that comes all at once, can have under way. */
+/** More than the clients of a run, or a log that comes all at once, can have under way. */
 const queueMax = 1000;
 
 /** From the first failure of its disk until a member is gone, milliseconds. */
 const stopMsMax = 100;
 
 interface Reign {
-  readonly life: number;
+  readonly start: number;
   readonly term: number;
   readonly sinceMs: number;
 }
@@ -82,8 +82,8 @@ export class Patrol {
       return;
     }
     const { term } = status;
-    if (reign?.life !== member.lives || reign.term !== term) {
-      this.#reigns.set(member, { life: member.lives, term, sinceMs: nowMs });
+    if (reign?.start !== member.starts || reign.term !== term) {
+      this.#reigns.set(member, { start: member.starts, term, sinceMs: nowMs });
       return;
     }
     const silentMs = 4 * options.electionTimeoutMs;

@@ -3,7 +3,7 @@
 // linearizability", 2017): time is walked once, and a set of configurations (which of the calls
 // under way have taken effect, and the value) is kept that explain everything returned so far.
 //
-// Calls whose outcome is unknown may have taken effect at any later time, or never; in a life with
+// Calls whose outcome is unknown may have taken effect at any later time, or never; in a run with
 // many of them they would make the set explode. They do not, as they are placed only where they
 // are seen. Leaving a write out of an order changes nothing when no read follows it before the next
 // write, so:

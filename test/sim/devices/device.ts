@@ -1,4 +1,4 @@
-// The block device under one life of a member's process: how long an operation takes, when its
+// The block device under one run of a member's process: how long an operation takes, when its
 // effect is durable, what a crash leaves of those under way, and when it begins to fail. An
 // operation goes on while its process is paused, and ends with the machine, not with the process.
 

@@ -1,5 +1,5 @@
 // One member's disk: its log, its states and the pointer to the one in use. It outlives processes;
-// `open` gives one life of a process what openDataDirectory would.
+// `open` gives one run of a process what openDataDirectory would.
 
 import { CorruptionError, assert } from "../../../src/base/index.ts";
 import type { Entry, HardState, MemberId, Rng, SnapshotMeta } from "../../../src/base/index.ts";

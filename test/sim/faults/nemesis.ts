@@ -222,17 +222,17 @@ export class Nemesis {
   #restartLater(member: SimMember): void {
     const { scheduler, options } = this.#world;
     const most = this.#rng.below(2) === 0 ? 200 : 10 * options.electionTimeoutMs;
-    const life = member.lives;
+    const start = member.starts;
     const downMs = this.#rng.below(most);
     if (options.faults.includes("powerCut") && this.#rng.below(3) === 0) {
       scheduler.after(downMs / 2, () => {
-        if (member.lives === life && !member.isUp) {
+        if (member.starts === start && !member.isUp) {
           this.#world.cutPower(member);
         }
       });
     }
     scheduler.after(downMs, () => {
-      if (member.lives === life && (!this.#isOver || this.#healed.includes(member))) {
+      if (member.starts === start && (!this.#isOver || this.#healed.includes(member))) {
         this.#setClock(member);
         this.#world.start(member);
       }

@@ -7,7 +7,7 @@ import type { Member, QuorateNode } from "../../../src/node/index.ts";
 import type { SimMember } from "../member.ts";
 import type { World } from "../world.ts";
 
-/** Machines made in one life, at most. */
+/** Machines made in one run, at most. */
 const machinesMax = 9;
 const lookEveryMs = 500;
 /** After this the operator no longer waits for a change, milliseconds. */

@@ -18,7 +18,7 @@ export class Upgrade {
     this.#rng = rng;
   }
 
-  /** Asks now and then, if this life has older members at all. */
+  /** Asks now and then, if this run has older members at all. */
   begin(): void {
     const { scheduler, options } = this.#world;
     if (options.olderMembers > 0) {

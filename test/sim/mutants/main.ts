@@ -1,5 +1,5 @@
 // npm run sim:mutants -- [--only a,b] [--seeds N] [--jobs N]: plants each mutant into a copy of the
-// sources and plays lives until one fails. A mutant that survives fails the run, and so does a life
+// sources and plays runs until one fails. A mutant that survives fails the batch, and so does a run
 // that fails without it too.
 
 import { spawn } from "node:child_process";
@@ -18,8 +18,8 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
 const widthMax = 110;
 
 interface Outcome {
-  /** Lives until it was found; undefined when it was not. */
-  readonly lives: number | undefined;
+  /** Runs until it was found; undefined when it was not. */
+  readonly runs: number | undefined;
   readonly failure: string;
 }
 
@@ -79,7 +79,7 @@ function play(copy: string, args: readonly string[]): Promise<string> {
   return run(copy, [join(copy, "build/sim/test/sim/main.js"), "--no-corpus", ...args]);
 }
 
-/** Plays lives until one fails. */
+/** Plays runs until one fails. */
 async function hunt(
   copy: string,
   flags: readonly string[],
@@ -89,9 +89,9 @@ async function hunt(
   const range = ["--seeds", `1..${seeds}`, ...flags];
   const output = await play(copy, ["--until-failure", "--jobs", jobs, ...range]);
   const found = /^seed (\d+) FAILED: (.*)$/m.exec(output);
-  const lives = found === null ? undefined : Number(found[1]);
+  const runs = found === null ? undefined : Number(found[1]);
   const shortfall = /^TOO LITTLE: .*$/m.exec(output)?.[0] ?? "";
-  return { lives, failure: (found?.[2] ?? shortfall).slice(0, widthMax) };
+  return { runs, failure: (found?.[2] ?? shortfall).slice(0, widthMax) };
 }
 
 /** Plants it and hunts it. */
@@ -102,13 +102,13 @@ async function outcomeOf(mutant: Mutant, seeds: number, jobs: string): Promise<O
     await compile(copy);
     const { flags = [] } = mutant;
     const outcome = await hunt(copy, flags, seeds, jobs);
-    if (outcome.lives === undefined) {
+    if (outcome.runs === undefined) {
       return outcome;
     }
-    const unchanged = await play(root, ["--seed", String(outcome.lives), ...flags]);
-    return /^1 lives, 0 failed$/m.test(unchanged)
+    const unchanged = await play(root, ["--seed", String(outcome.runs), ...flags]);
+    return /^1 runs, 0 failed$/m.test(unchanged)
       ? outcome
-      : { lives: undefined, failure: `seed ${outcome.lives} does not pass without it either` };
+      : { runs: undefined, failure: `seed ${outcome.runs} does not pass without it either` };
   } finally {
     rmSync(copy, { recursive: true });
   }
@@ -127,12 +127,12 @@ async function main(): Promise<boolean> {
   const only = values.only?.split(",");
   let survivors = 0;
   await compile(root);
-  process.stdout.write("mutant                       lives  how it was found\n");
+  process.stdout.write("mutant                        runs  how it was found\n");
   for (const mutant of mutants) {
     if (only === undefined || only.includes(mutant.name)) {
-      const { lives, failure } = await outcomeOf(mutant, Number(values.seeds), values.jobs);
-      survivors += lives === undefined ? 1 : 0;
-      const count = String(lives ?? "none").padStart(6);
+      const { runs, failure } = await outcomeOf(mutant, Number(values.seeds), values.jobs);
+      survivors += runs === undefined ? 1 : 0;
+      const count = String(runs ?? "none").padStart(6);
       process.stdout.write(`${mutant.name.padEnd(28)}${count}  ${failure}\n`);
     }
   }

@@ -10,6 +10,6 @@ export interface Mutant extends Change {
   readonly bug: string;
   /** A second safeguard that must go too: without either alone nothing would go wrong. */
   readonly also?: Change;
-  /** Flags of `npm run sim` for the lives to play, where ordinary ones would seldom find it. */
+  /** Flags of `npm run sim` for the runs to play, where ordinary ones would seldom find it. */
   readonly flags?: readonly string[];
 }

@@ -2,7 +2,7 @@
 
 import type { Mutant } from "./mutant.ts";
 
-/** Each needs faults that seldom come together in ordinary lives. */
+/** Each needs faults that seldom come together in ordinary runs. */
 const flagsFor = (faults: string): readonly string[] => ["--lease-reads", "--faults", faults];
 /** Two clocks at their limits, and a leader that loses the member on which it relies. */
 const flagsForClocks = flagsFor("lostSupporter,drift");

@@ -22,7 +22,7 @@ const pushedPieces = 6;
 const keysOfEachKind = 40;
 /** Without a deadline. They are deleted so often that they stay far below the limit. */
 const lastingKeys = 3;
-/** No life lasts so long. */
+/** No run lasts so long. */
 const lifeSecondsMin = 90_000_000;
 const full = { missed: /^OOM / };
 /** In this time a healed cluster has evicted what a lowered limit asks for. */

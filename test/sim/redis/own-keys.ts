@@ -61,7 +61,7 @@ const drawn: Readonly<Record<string, Draw>> = {
   many: dozen((number) => [long(number)]),
   pairs: dozen((number) => [long(number), String(number)]),
   scored: dozen((number) => [String(number % 5), long(number)]),
-  // No life lasts so many milliseconds.
+  // No run lasts so many milliseconds.
   seconds: (rng) => pick(rng, ["90000000", "90000000", "0", "x"]),
 };
 

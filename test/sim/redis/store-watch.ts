@@ -11,7 +11,7 @@ import type { SimMember } from "../member.ts";
 import { demand, Violation } from "../violation.ts";
 import type { World } from "../world.ts";
 
-/** Of what is read at once: the store of a life has some hundred records. */
+/** Of what is read at once: the store of a run has some hundred records. */
 const recordsMax = 100_000;
 const everything = [Uint8Array.of(0), Uint8Array.of(0xff)] as const;
 const heads = [Uint8Array.of(1), Uint8Array.of(2)] as const;

@@ -1,12 +1,12 @@
-// A process that plays the lives it is told to, one at a time, and tells how each went.
+// A process that plays the runs it is told to, one at a time, and tells how each went.
 
 import { chooseOptions } from "../options.ts";
 import type { SimOptions } from "../options.ts";
-import { playLife } from "../run.ts";
+import { simulate } from "../run.ts";
 import type { Report } from "../run.ts";
 import { watched } from "../watchdog.ts";
 
-/** Of the processor's time. The longest lives take a tenth of it on a slow machine. */
+/** Of the processor's time. The longest runs take a tenth of it on a slow machine. */
 const lifeSecondsMax = 240;
 
 export interface PlayOrder {
@@ -24,7 +24,7 @@ Error.stackTraceLimit = 3;
 
 async function play({ seed, wanted }: PlayOrder): Promise<void> {
   const started = process.cpuUsage();
-  const report = await watched(() => playLife(chooseOptions(seed, wanted)), lifeSecondsMax);
+  const report = await watched(() => simulate(chooseOptions(seed, wanted)), lifeSecondsMax);
   const { user, system } = process.cpuUsage(started);
   const played: Played = { report, cpuSeconds: (user + system) / 1e6 };
   process.send?.(played);

@@ -1,5 +1,5 @@
-// Plays lives in processes of their own, some at once. One that dies or does not come to its end
-// is a life that failed, and does not take the others with it.
+// Plays runs in processes of their own, some at once. One that dies or does not come to its end
+// is a run that failed, and does not take the others with it.
 
 import { fork } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
@@ -11,10 +11,10 @@ import type { PlayOrder, Played } from "./player.ts";
 import type { Report } from "../run.ts";
 import { causeOfEnd } from "../watchdog.ts";
 
-/** Most of what a life allocates is garbage soon, and costs nothing if it dies young. */
+/** Most of what a run allocates is garbage soon, and costs nothing if it dies young. */
 const youngGeneration = ["--min-semi-space-size=64", "--max-semi-space-size=64"];
 
-/** Fewer full collections, and bytecode that only some lives run is not compiled again. */
+/** Fewer full collections, and bytecode that only some runs run is not compiled again. */
 const rareCollections = [
   "--initial-old-space-size=512",
   "--heap-growing-percent=300",
@@ -23,7 +23,7 @@ const rareCollections = [
 ];
 
 /**
- * V8's helper threads take CPU from the life beside this one, and half as much again as the same
+ * V8's helper threads take CPU from the run beside this one, and half as much again as the same
  * work takes in place.
  */
 const usualThreads = {
@@ -40,18 +40,18 @@ export interface PlayersConfig {
   readonly jobs: number;
   /** Played in this order. */
   readonly orders: readonly PlayOrder[];
-  /** In processes with other threads beside the event loop, which must not change a life. */
+  /** In processes with other threads beside the event loop, which must not change a run. */
   readonly withOtherThreads?: boolean;
   /** Another run with as many jobs follows at once, and takes over the processes. */
   readonly isFollowed?: boolean;
-  /** Hears of every life that was played, in any order; false ends the run. */
+  /** Hears of every run that was played, in any order; false ends the run. */
   onPlayed(played: Played): boolean;
 }
 
 /** Players between two runs. A new one takes half a minute until its code is optimised. */
 const resting: ChildProcess[] = [];
 
-/** One life with just these options. */
+/** One run with just these options. */
 export async function playAlone(options: SimOptions): Promise<Report> {
   const { seed } = options;
   let report = lost({ seed, wanted: options }, "it was not played");
@@ -66,7 +66,7 @@ export async function playAlone(options: SimOptions): Promise<Report> {
   return report;
 }
 
-/** Resolves when all lives were played, or `onPlayed` has had enough. */
+/** Resolves when all runs were played, or `onPlayed` has had enough. */
 export async function playAll(config: PlayersConfig): Promise<void> {
   const orders = config.orders.values();
   const threads = config.withOtherThreads === true ? otherThreads : usualThreads;
@@ -98,7 +98,7 @@ export async function playAll(config: PlayersConfig): Promise<void> {
   await Promise.all(Array.from({ length: config.jobs }, player));
 }
 
-/** How the life went; what became of the player, when it did not tell. */
+/** How the run went; what became of the player, when it did not tell. */
 function playIn(child: ChildProcess, order: PlayOrder): Promise<Played | string> {
   return new Promise((resolve) => {
     const settle = (outcome: Played | string): void => {

@@ -17,7 +17,7 @@ import type { World } from "../world.ts";
 class Session implements CallerWatchSink {
   readonly record: WatchRecord;
   readonly member: SimMember;
-  readonly life: number;
+  readonly start: number;
   stream: CallerWatchStream | undefined;
   writable = true;
   readonly callerNow = (): Caller => system;
@@ -37,7 +37,7 @@ class Session implements CallerWatchSink {
   ) {
     this.record = record;
     this.member = member;
-    this.life = member.lives;
+    this.start = member.starts;
     this.#marks = marks;
     this.#onNotice = onNotice;
   }
@@ -55,7 +55,7 @@ class Session implements CallerWatchSink {
   }
 
   notify(notice: CallerWatchNotice): void {
-    if (this.isOver || this.member.lives !== this.life || !this.member.isUp) {
+    if (this.isOver || this.member.starts !== this.start || !this.member.isUp) {
       return;
     }
     if (notice.kind === "denied") {
@@ -107,7 +107,7 @@ export class Watcher {
   settle(): void {
     this.#isOver = true;
     const session = this.#session;
-    if (session !== undefined && this.#lives(session)) {
+    if (session !== undefined && this.#runs(session)) {
       session.member.process?.run(() => session.open());
     } else {
       this.#open();
@@ -119,15 +119,15 @@ export class Watcher {
     const session = this.#session;
     return session !== undefined &&
       healed.includes(session.member) &&
-      this.#lives(session) &&
+      this.#runs(session) &&
       !session.record.isEnded
       ? session.record
       : undefined;
   }
 
-  #lives(session: Session): boolean {
-    const { member, life } = session;
-    return member.lives === life && member.node !== undefined && !session.isOver;
+  #runs(session: Session): boolean {
+    const { member, start } = session;
+    return member.starts === start && member.node !== undefined && !session.isOver;
   }
 
   #next(afterMs: number): void {
@@ -141,7 +141,7 @@ export class Watcher {
 
   #turn(): void {
     const session = this.#session;
-    if (session === undefined || !this.#lives(session) || session.record.isEnded) {
+    if (session === undefined || !this.#runs(session) || session.record.isEnded) {
       this.#open();
       return;
     }

@@ -13,7 +13,7 @@ import { ClientClosedError } from "../../transport/index.ts";
 import { type EventOf, Quorate, type QuorateOptions, text, type Watch } from "../../sdk/index.ts";
 import type { AnyStore } from "../contender.ts";
 import { storeOf } from "./store-of.ts";
-import { tellAll } from "../tell.ts";
+import { notifyAll } from "../notify.ts";
 
 interface OwnOptions {
   /** A prefix for all keys; "unstorage/" by default. */
@@ -102,7 +102,7 @@ async function follow(
 ): Promise<void> {
   const tell: ChangeListener = (change, key) => {
     known[change === "update" ? "add" : "delete"](key);
-    tellAll([listener], change, key);
+    notifyAll([listener], change, key);
   };
   try {
     for await (const event of watch) {

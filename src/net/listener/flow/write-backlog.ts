@@ -1,4 +1,5 @@
-// Lets clients that write much take turns while the member is behind (docs/architecture/protocols.md).
+// Lets clients that write much take turns while the member is behind
+// (docs/architecture/protocols.md).
 //
 // Nothing tells the size of a pipeline before it is read. So a client is judged by its last writes:
 // if they were large, what it sends next stays in the buffers of the system until there is room.

@@ -1,4 +1,5 @@
-// Lets puts and transactions of some kilobytes and more take turns (docs/architecture/protocols.md).
+// Lets puts and transactions of some kilobytes and more take turns
+// (docs/architecture/protocols.md).
 //
 // A burst of them would fill the log's bound on bytes, and the rest would be refused. They wait
 // here instead, where small writes and reads pass them.

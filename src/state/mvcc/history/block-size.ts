@@ -18,7 +18,9 @@ interface SizedStore {
   readonly sizeInUseBytes: number;
 }
 
-/** For a block whose first event has a body of `bodyBytes`. Those that follow are taken as alike. */
+/**
+ * For a block whose first event has a body of `bodyBytes`. Those that follow are taken as alike.
+ */
 export function blockCapacityBytes(store: SizedStore, bodyBytes: number): number {
   const { blockSizeBytesTarget, memoryBudgetBytes } = store.config;
   if (bodyBytes * eventsMin <= blockSizeBytesTarget) {

@@ -1,6 +1,6 @@
 // Divides a redo into parts if the pages that it changes would not fit into memory
-// (docs/architecture/storage.md). A part is a set of page groups. Each part is redone and written by
-// itself (recovery.ts), so no page is loaded twice.
+// (docs/architecture/storage.md). A part is a set of page groups. Each part is redone and written
+// by itself (recovery.ts), so no page is loaded twice.
 //
 // The caller gives it the rows that a redo would get: `addGroups`, then `addBlocks` unless the
 // headers alone show that everything fits.

@@ -1,5 +1,4 @@
-// Waits for conditions that pass by themselves: members that do not answer, changes of the
-// leader.
+// Retries calls with exponential backoff while members are unavailable or the leader changes.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { grpcStatus } from "../../base/index.ts";
@@ -19,20 +18,20 @@ const pauseMsMax = 1_000;
 const timeoutMsMin = 1_000;
 const timeoutMsMax = 8_000;
 
-const passing: ReadonlySet<number> = new Set([
+const transientStatuses: ReadonlySet<number> = new Set([
   grpcStatus.unavailable,
   grpcStatus.deadlineExceeded,
   grpcStatus.resourceExhausted,
 ]);
 
-/** A refusal for size has the same status as one for a lack of room, which passes. */
+/** A refusal for size has the same status as one for a full store, which is transient. */
 const tooLargeWords = /larger than max|too much to return/;
 
 /** So many connections in a row may break in the middle of an answer. */
-const tornMax = 5;
+const interruptionsMax = 5;
 
 /** Whether a connection seems to have ended in the middle of a call. */
-function isTorn(error: unknown): boolean {
+function isInterrupted(error: unknown): boolean {
   return (
     error instanceof ClientError &&
     !(error instanceof CallAbortedError) &&
@@ -43,12 +42,12 @@ function isTorn(error: unknown): boolean {
 }
 
 /** Whether the same call may succeed later. */
-function isPassing(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   return (
     error instanceof ClientError &&
     !(error instanceof CallAbortedError) &&
     !(error instanceof ClientClosedError) &&
-    (passing.has(error.status) || error.code === "tooManyRequests") &&
+    (transientStatuses.has(error.status) || error.code === "tooManyRequests") &&
     !tooLargeWords.test(error.message)
   );
 }
@@ -59,14 +58,14 @@ function isPassing(error: unknown): boolean {
  * keep a request and pass it on when it is back). So writes are tied to what they replace, or to a
  * lease that ends with them. Each attempt gets a time limit, short at first: a member that is cut
  * off from the others holds a call for as long as it may, while another would answer at once.
- * Rejects with the first error that does not pass, and with the signal's reason when it aborts.
+ * Rejects with the first error that is not transient, and with the signal's reason when it aborts.
  */
-export async function untilAnswered<T>(
+export async function withRetry<T>(
   work: (call: CallOptions) => Promise<T>,
   signal: AbortSignal | undefined,
 ): Promise<T> {
   let timeoutMs = timeoutMsMin;
-  let torn = 0;
+  let interruptions = 0;
   let hasWarned = false;
   for (let pauseMs = pauseMsMin; ; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
     signal?.throwIfAborted();
@@ -74,8 +73,8 @@ export async function untilAnswered<T>(
       return await work({ timeoutMs, signal });
     } catch (error) {
       signal?.throwIfAborted();
-      torn = isTorn(error) ? torn + 1 : 0;
-      if (!isPassing(error) && (torn === 0 || torn > tornMax)) {
+      interruptions = isInterrupted(error) ? interruptions + 1 : 0;
+      if (!isTransient(error) && (interruptions === 0 || interruptions > interruptionsMax)) {
         throw error;
       }
       if (error instanceof NoSpaceError && !hasWarned) {
@@ -93,10 +92,10 @@ export async function untilAnswered<T>(
  * live: one that is left behind stands in others' way, and every new leader of the store gives it
  * its full time again. Rejects with ClientError for what asking again cannot mend.
  */
-export async function giveBack(lease: Lease): Promise<void> {
+export async function revokeWithRetry(lease: Lease): Promise<void> {
   const end = signalAfter(lease.ttlSeconds * 1000);
   try {
-    await untilAnswered((call) => lease.revoke(call), end);
+    await withRetry((call) => lease.revoke(call), end);
   } catch (error) {
     if (!end.aborted) {
       throw error;
@@ -105,8 +104,8 @@ export async function giveBack(lease: Lease): Promise<void> {
 }
 
 /** The same for whoever does not wait for it. */
-export function giveBackSoon(lease: Lease): void {
-  giveBack(lease).catch(() => undefined);
+export function revokeInBackground(lease: Lease): void {
+  revokeWithRetry(lease).catch(() => undefined);
 }
 
 /** Whether a call failed since its lease had ended. The store may know that before its holder. */

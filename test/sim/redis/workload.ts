@@ -1,4 +1,4 @@
-// Redis clients in the life of a cluster.
+// Redis clients in the run of a cluster.
 
 import { newestFeatureLevel, SeededRng } from "../../../src/base/index.ts";
 import type { SimMember } from "../member.ts";
@@ -26,7 +26,7 @@ const ownerClient = 9;
 const fieldClient = 15;
 const cacheClients = [10, 11, 12, 13];
 
-export class RedisLife {
+export class RedisWorkload {
   readonly #world: World;
   readonly #clients: readonly RedisClient[];
   readonly #observer: SimulatedClient;

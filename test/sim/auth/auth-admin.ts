@@ -29,7 +29,7 @@ const roles = ["r0", "r1", "r2", "r3"];
 /** To what was not answered, milliseconds. */
 const againMs = 100;
 
-export class AuthSteward {
+export class AuthAdmin {
   readonly #world: World;
   readonly #rng: Rng;
   readonly #callers: Callers;
