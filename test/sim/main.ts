@@ -17,7 +17,7 @@ import { chooseOptions, faultKinds } from "./options.ts";
 import type { FaultKind, SimOptions } from "./options.ts";
 import type { Played } from "./workload/player.ts";
 import { playAll } from "./workload/players.ts";
-import { ProgressBar } from "./checks/progress.ts";
+import { ProgressBar } from "./progress-bar.ts";
 import { playAgain } from "./repeat.ts";
 import { simulate } from "./run.ts";
 import type { Report } from "./run.ts";

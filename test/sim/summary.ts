@@ -146,7 +146,9 @@ const stuckPercentMax = 2;
 /** Runs in a row that the figures above are for, and from how many on they are looked at. */
 const perRuns = 1000;
 const judgedFromRuns = 200;
-/** What is wanted less often in a batch is too rare to judge by it: single runs bring most of it. */
+/**
+ * What is wanted less often in a batch is too rare to judge by it: single runs bring most of it.
+ */
 const judgedFromTimes = 20;
 
 /** Each kind of fault comes in one of so many runs, at least. */

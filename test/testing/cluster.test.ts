@@ -1,7 +1,6 @@
-// What quorate/testing promises to other people's tests: quick starts, kills that are kills,
+// What quorate/testing promises to other people's tests: kills that are kills,
 // partitions that are silent, restarts with what was acknowledged.
 
-import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startTestCluster, startTestNode, type TestCluster } from "../../src/testing/index.ts";

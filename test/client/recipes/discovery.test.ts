@@ -2,7 +2,6 @@
 // while the store changes its leader.
 
 import { getEventListeners } from "node:events";
-import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   Client,

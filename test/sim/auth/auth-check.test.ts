@@ -20,7 +20,11 @@ function check(operation: Operation): void {
 }
 
 /** Answered in the state that they were asked in, so that one verdict alone is right. */
-function steady(kinds: readonly string[], refusal: string | undefined, of = simulation): Operation[] {
+function steady(
+  kinds: readonly string[],
+  refusal: string | undefined,
+  of = simulation,
+): Operation[] {
   return of.history.operations.filter((operation) => {
     const { asked, answer, kind } = operation;
     const states = [asked?.fromIndex, asked?.toIndex].map(
@@ -48,9 +52,7 @@ async function findSimulation(): Promise<Simulation> {
       return candidate;
     }
   }
-  throw new Error(
-    `no run of ${seedsTried} had wrong passwords, and a restart with authentication`,
-  );
+  throw new Error(`no run of ${seedsTried} had wrong passwords, and a restart with authentication`);
 }
 
 beforeAll(async () => {

@@ -13,7 +13,7 @@ import { Operator } from "./operator.ts";
 import type { FaultKind } from "../options.ts";
 import { loseSupporter } from "./lost-supporter.ts";
 import type { SimProcess } from "../process.ts";
-import { stallReads } from "../checks/stalled-reads.ts";
+import { stallReads } from "./stalled-reads.ts";
 import type { World } from "../world.ts";
 
 const effectPoints: readonly EffectPoint[] = [
