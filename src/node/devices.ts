@@ -28,10 +28,7 @@ export interface NodeConfig {
   readonly clientUrls: readonly string[];
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;
-  /**
-   * Whether a leader may read by a lease instead of asking the others; not when not given. It
-   * raises the feature level for that, from which an upgraded cluster cannot return.
-   */
+  /** Whether a leader may read by a lease instead of asking the others; not when not given. */
   readonly leaseReads?: boolean | undefined;
   /** Whether a start may shorten the wait for a leader (--initial-election-tick-advance). */
   readonly electionTickAdvance: boolean;

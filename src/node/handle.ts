@@ -76,7 +76,7 @@ export interface NodeStatus {
   readonly sizeBytes: number;
   readonly sizeInUseBytes: number;
   readonly quotaBytes: number;
-  /** What the members have agreed to use beyond the first release. */
+  /** The feature level that the members have agreed on. */
   readonly featureLevel: number;
   /** How many followers at least have every write that was acknowledged. */
   readonly safeFollowerCount: number;
@@ -224,14 +224,6 @@ export interface DataHandle {
    * the log. `isLate` if this member has proposed it and given up on it. Returns what ends it.
    */
   follow(listener: (result: DataResult, isLate?: boolean) => void): () => void;
-  /** Whether members check each key that a command uses, named or not (base/feature-levels.ts). */
-  readonly areRightsExact: boolean;
-  /** Whether members know transactions and messages within a pipeline. */
-  readonly mixesPipelines: boolean;
-  /** Whether members tell a script how many have heard its message. */
-  readonly countsScriptReceivers: boolean;
-  /** Whether members store scripts that only read. */
-  readonly storesReadScripts: boolean;
   /** The one in force. */
   readonly featureLevel: number;
   /** Finds or raises the highest level that all members know. Undefined if that is in force. */

@@ -5,7 +5,7 @@ import {
   idToHex,
   type MemberId,
   newestFeatureLevel,
-  operationsLevel,
+  release02Level,
   system,
 } from "../base/index.ts";
 import { ElectionPromise } from "./loop/election-promise.ts";
@@ -60,7 +60,6 @@ function makeFeatureAgreement(
 ): FeatureAgreement {
   return new FeatureAgreement(
     config.featureLevel ?? newestFeatureLevel,
-    config.leaseReads === true,
     {
       level: () => core.machine.state.features.value,
       others: () =>
@@ -209,7 +208,7 @@ export function makeDataService(
   const reads = new KeyReads(() => core.machine.state.data.revision);
   // It names no setting, so it changes none. Members of all versions with a data store know it.
   const probeLog = () =>
-    proposer.proposeOnData("dataSettings", encodeSettings({}), system, operationsLevel);
+    proposer.proposeOnData("dataSettings", encodeSettings({}), system, release02Level);
   const evictedRoom = new RoomQueue(devices.clock, probeLog);
   const eviction = new Eviction(limits, reads, devices, () => evictedRoom.giveUp());
   const debt = new RemovalDebt(

@@ -5,10 +5,9 @@
 import {
   adviceToRejoin,
   CorruptionError,
-  newestFeatureLevel,
   nobody,
   noMember,
-  operationsLevel,
+  release02Level,
   permit,
   QuorateError,
   system,
@@ -198,7 +197,7 @@ export class QuorateNode implements NodeHandle {
       this.#scrubber.start();
     }
     this.#devices.disk.crashChecked?.catch((error: unknown) => this.#fail(error));
-    this.#catchUp.begin(() => this.#peers.features.found());
+    this.#catchUp.begin(() => this.#peers.features.beforeServing());
     this.#published = this.#catchUp
       .done()
       .then(() => publishAttributes(this, this.#config, this.#devices.clock, () => this.#isOver));
@@ -284,7 +283,7 @@ export class QuorateNode implements NodeHandle {
     deadlineMs?: number,
   ): Promise<OperationResult<Value> | ErrorResult> {
     const body = encodeOperation(operation, request);
-    const result = this.#atLevel(operationsLevel, () =>
+    const result = this.#peers.features.use(release02Level, () =>
       this.propose("operation", body, caller, onPart as OnPart, deadlineMs),
     );
     return result as Promise<OperationResult<Value>>;
@@ -297,15 +296,7 @@ export class QuorateNode implements NodeHandle {
     caller: Caller,
     level: number,
   ): Promise<CommandResult> {
-    return this.#atLevel(level, () => this.propose(kind, encoded, caller));
-  }
-
-  #atLevel(level: number, propose: () => Promise<CommandResult>): Promise<CommandResult> {
-    return this.#peers.features.use(
-      level,
-      propose,
-      this.#config.featureLevel ?? newestFeatureLevel,
-    );
+    return this.#peers.features.use(level, () => this.propose(kind, encoded, caller));
   }
 
   advanceFeatureLevel(): Promise<void> | undefined {
@@ -457,7 +448,6 @@ export class QuorateNode implements NodeHandle {
     this.data.tick(nowMs);
     this.#corruption.forEach((check) => check.tick(nowMs));
     this.#promotion.tick(nowMs);
-    this.#peers.features.tick(this.#core.status.role === "leader");
     this.#peers.tick(nowMs);
     this.#snapshots.tick();
   }

@@ -60,12 +60,11 @@ export interface PeerHandlers {
   introduction(): Uint8Array;
   /**
    * A link for messages is open, and `from` has not been asked yet what it is. What follows its
-   * introduction on the link is handed on once the judge has accepted that. Members of the first
-   * release do not say anything.
+   * introduction on the link is handed on once the judge has accepted that.
    */
   expectIntroduction(from: MemberId): IntroductionJudge;
-  /** `id` cannot introduce itself: it is of the first release. Whether it may stay. */
-  onFirstRelease(id: MemberId): boolean;
+  /** `id` does not know introductions: it runs release 0.1. */
+  onUnsupportedPeer(id: MemberId): void;
   onFrame(from: MemberId, frame: IncomingFrame): void;
   /** More of a large frame has come, but not all. */
   onPartOfFrame(from: MemberId): void;
@@ -84,7 +83,7 @@ export interface PeerHandlers {
   onRefused(to: MemberId, reason: RefusalReason): void;
   /** Members that were removed and are not needed any more are refused at the handshake. */
   isRemoved(id: MemberId): boolean;
-  /** So are those of the first release when the cluster uses what they do not know. */
+  /** So are those whose version is known to be too old. */
   isOutdated(id: MemberId): boolean;
 }
 

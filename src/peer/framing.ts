@@ -6,8 +6,8 @@
 //   frame := length u32 of what follows | kind u8 | body                        (big endian)
 //
 // On a connection for messages, the first frame is a request in which the caller introduces itself.
-// The answer contains a verdict as above and the introduction of the other member. Members of the
-// first release do not know introductions: they answer with an error and send none.
+// The answer contains a verdict as above and the introduction of the other member. Members of
+// release 0.1 answer with an error and send none, and are refused.
 //
 // A connection for busy signals has no frames: each byte behind the hello is a signal.
 

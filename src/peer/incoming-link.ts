@@ -119,6 +119,7 @@ export class IncomingLink {
   #onFrame(kind: number, body: Uint8Array): void {
     switch (kind) {
       case frameKinds.message:
+        this.#checkIntroduced();
         this.#context.handlers.onFrame(this.#from, readMessage(body));
         return;
       case frameKinds.request:
@@ -137,6 +138,12 @@ export class IncomingLink {
     }
   }
 
+  #checkIntroduced(): void {
+    if (!this.#isIntroduced) {
+      throw new DecodeError("no introduction came first: the peer may run Quorate 0.1.0");
+    }
+  }
+
   #onRequest(body: Uint8Array): void {
     if (body.length < 5) {
       throw new DecodeError("a call without number and kind");
@@ -146,6 +153,7 @@ export class IncomingLink {
       this.#onIntroduction(id, body.subarray(5));
       return;
     }
+    this.#checkIntroduced();
     if (this.#callsUnderWay >= callsMax) {
       this.#answer(frameKinds.responseError, id, [utf8("too many calls at once")]);
       return;

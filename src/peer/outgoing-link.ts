@@ -45,7 +45,7 @@ type LinkState =
       readonly kind: "connected";
       readonly frames: FrameSocket;
       readonly judge: IntroductionJudge;
-      /** The peer has introduced itself, or is of the first release, which cannot. */
+      /** The peer has introduced itself, and was accepted. */
       isIntroduced: boolean;
       readonly route: AcceptedLink["route"];
     }
@@ -311,11 +311,9 @@ export class OutgoingLink {
   #onIntroduced(state: LinkState & { kind: "connected" }, answer: Uint8Array | undefined): void {
     const { frames } = state;
     if (answer === undefined) {
-      state.isIntroduced = this.#context.handlers.onFirstRelease(this.#to);
-      if (!state.isIntroduced) {
-        this.#pauseMs = pauseMsMax;
-        frames.destroy(new PeerError("unreachable", "the peer runs an earlier version"));
-      }
+      this.#context.handlers.onUnsupportedPeer(this.#to);
+      this.#pauseMs = pauseMsMax;
+      frames.destroy(new PeerError("unreachable", "the peer runs Quorate 0.1.0"));
       return;
     }
     const refusal = decodeVerdict(answer);

@@ -329,7 +329,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     if (context.handlers.isRemoved(hello.from)) {
       return "removed";
     }
-    // The nearest reason that the first release knows.
+    // The nearest reason that release 0.1 knows.
     if (context.handlers.isOutdated(hello.from)) {
       return "protocolVersion";
     }

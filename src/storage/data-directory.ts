@@ -84,6 +84,7 @@ export interface NewDirectoryOptions extends WalOptions {
 export function diskAt(path: string, walDirectory?: string): MemberDisk {
   return {
     name: path,
+    path,
     hasData: () => hasDataDirectory(path),
     create: (contents) => createDataDirectory(path, contents, { walDirectory }),
     open: () => openDataDirectory(path, {}, { walDirectory }),

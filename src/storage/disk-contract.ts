@@ -55,6 +55,8 @@ export interface DataDirectory {
 export interface MemberDisk {
   /** What to call it in a message. */
   readonly name: string;
+  /** Of the data directory; absent in memory. */
+  readonly path?: string;
   /** As hasDataDirectory. */
   hasData(): Promise<boolean>;
   /** As createDataDirectory. */

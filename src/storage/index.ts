@@ -88,3 +88,4 @@ export type { ReadLog } from "./wal/wal-reader.ts";
 export type { WalRecord } from "./wal/wal-records.ts";
 export type * from "./engine/engine.ts";
 export type * from "./wal/wal-contract.ts";
+export { readPointer } from "./state-pointer.ts";

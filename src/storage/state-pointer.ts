@@ -13,7 +13,7 @@
 // read must add a format here, still read the earlier ones, and be listed in docs/upgrades.md.
 
 import { join } from "node:path";
-import { joinedEntriesLevel, LaterVersionError, reusedSegmentsLevel } from "../base/index.ts";
+import { LaterVersionError, release02Level } from "../base/index.ts";
 import type { ConfState, LogIndex, MemberId, SnapshotMeta, Term } from "../base/index.ts";
 import { readCheckedJson, writeCheckedJson } from "./checked-json.ts";
 
@@ -36,11 +36,8 @@ export interface StatePointer {
 
 /** The format of a directory whose state has reached a feature level. */
 export function dataFormatAt(featureLevel: number): DataFormat {
-  if (featureLevel >= joinedEntriesLevel) {
+  if (featureLevel >= release02Level) {
     return joinedEntriesFormat;
-  }
-  if (featureLevel >= reusedSegmentsLevel) {
-    return reusedSegmentsFormat;
   }
   return featureLevel > 0 ? 2 : 1;
 }

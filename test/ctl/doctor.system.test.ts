@@ -121,12 +121,6 @@ const cases: [string, Draft[], Partial<ClusterFacts>, RegExp][] = [
     /^warning: the data of Redis and Memcached clients takes 85% of its quota on m1/,
   ],
   [
-    "no data yet",
-    [{ metrics: "quorate_feature_level 0" }, {}, {}],
-    {},
-    /^warning: Redis and Memcached clients are refused/,
-  ],
-  [
     "expired keys pile up",
     [{ metrics: "quorate_data_expired_keys 30000" }, {}, {}],
     { before: [reading(1, { metrics: "quorate_data_expired_keys 20000" })] },
@@ -281,7 +275,6 @@ test("top prints the columns of its first release in their places", () => {
 describe("from facts", () => {
   test("a cluster that is well gets no word", () => {
     expect(say(well)).toEqual([]);
-    expect(say(well.map(() => ({ metrics: "quorate_feature_level 0" })))).toEqual([]);
     const full = "quorate_data_quota_bytes 9\nquorate_data_size_in_use_bytes 9";
     expect(say([{ metrics: `${full}\nquorate_data_evicts 1` }, {}, {}])).toEqual([]);
     const withRedisData = 'quorate_version{version="1"} 1\netcd_server_quota_backend_bytes 5000';

@@ -4,7 +4,6 @@
 
 import { expect, it } from "vitest";
 import { SeededRng, utf8 } from "../../src/base/index.ts";
-import { editions } from "../../src/protocols/redis/commands/scripts/script-engine.ts";
 import { ErrorReply, MapReply, type Reply } from "../../src/protocols/redis/resp/reply.ts";
 import { LuaEngine } from "../../src/protocols/redis/scripting/engine.ts";
 import { LuaHeap } from "../../src/protocols/redis/scripting/lua-heap.ts";
@@ -118,10 +117,7 @@ it("scripts touch only the memory that they have allocated", () => {
   expect(succeededCalls).toBeGreaterThan((finished * callsPerRound) / 4);
 });
 
-it("finds what Lua does without its patches", () => {
+it("leaves no parameters of a variadic function beyond the stack", () => {
   const script = `${prologue} for depth = 0, 50 do try(depth, variadic) end collect()`;
-  expect(() => run(new LuaEngine(stepsMax, editions.exact), script, 0xa5)).toThrow(
-    /^Error: written beyond a block/,
-  );
   expect(run(new LuaEngine(stepsMax), script, 0xa5)).toBe(null);
 });

@@ -54,7 +54,7 @@ async function start(): Promise<{ readonly network: TcpPeerNetwork; readonly por
     onRefused: () => undefined,
     isRemoved: () => false,
     isOutdated: () => false,
-    onFirstRelease: () => true,
+    onUnsupportedPeer: () => undefined,
   });
   return { network, port: network.ports[0] as number };
 }

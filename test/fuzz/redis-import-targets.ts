@@ -2,7 +2,6 @@
 
 import { isDeepStrictEqual } from "node:util";
 import * as fc from "fast-check";
-import { newestFeatureLevel } from "../../src/base/index.ts";
 import { RedisReplyError, ReplyReader } from "../../src/ctl/transfer/redis/redis-replies.ts";
 import {
   ByteReader,
@@ -88,7 +87,6 @@ const ofOthers = [
 
 /** A few bytes may be a bitmap of 512 MiB. */
 const meter = {
-  featureLevel: newestFeatureLevel,
   unpack(_: number, bytes: number): void {
     if (bytes > 2 ** 26) {
       throw new RdbFormatError("too much work");

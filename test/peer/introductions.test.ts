@@ -1,5 +1,5 @@
 // What members say of themselves comes first on each link, and decides whether anything else on it
-// is heard. Members of the first release say nothing, and are heard.
+// is heard. Members of release 0.1 say nothing, and are refused.
 
 import { once } from "node:events";
 import { createServer } from "node:net";
@@ -126,7 +126,7 @@ test("an introduction may be said again, and then holds nothing up", async () =>
   await until(() => told.length === 3 && b.frames.length === 1);
 });
 
-test("a caller that does not introduce itself is heard", async () => {
+test("a caller that does not introduce itself is cut off", async () => {
   const { told, overrides } = judging(() => Promise.resolve("diskLost"));
   const b = await startMember(2, { overrides });
   const socket = await rawSocket(b.url);
@@ -135,12 +135,12 @@ test("a caller that does not introduce itself is heard", async () => {
   socket.write(encodeHello({ version: 1, purpose, clusterId, from, to: b.id }));
   await once(socket, "data");
   socket.write(message("old"));
-  await until(() => b.frames.length === 1);
-  expect(b.frames).toEqual(["9:1:old"]);
+  await once(socket.resume(), "close");
+  expect(b.frames).toEqual([]);
   expect(told).toEqual([]);
 });
 
-test("a peer that does not know introductions is heard on the link to it", async () => {
+test("a peer that does not know introductions is reported, and not heard", async () => {
   const sockets: Socket[] = [];
   const server = createServer((socket) => {
     sockets.push(socket);
@@ -163,10 +163,12 @@ test("a peer that does not know introductions is heard on the link to it", async
     server.close();
   });
   const { told, overrides } = judging(() => Promise.resolve("diskLost"));
-  const b = await startMember(2, { overrides });
+  const unsupported: MemberId[] = [];
+  const onUnsupportedPeer = (id: MemberId): void => void unsupported.push(id);
+  const b = await startMember(2, { overrides: { ...overrides, onUnsupportedPeer } });
   const { port } = server.address() as AddressInfo;
   b.network.setPeers([{ id: 9n as MemberId, urls: [`http://127.0.0.1:${port}`] }]);
-  await until(() => b.frames.length === 1);
-  expect(b.frames).toEqual(["9:1:old"]);
+  await until(() => unsupported.includes(9n as MemberId));
+  expect(b.frames).toEqual([]);
   expect(told).toEqual([]);
 });

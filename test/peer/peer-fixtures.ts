@@ -99,7 +99,7 @@ export async function startMember(
     onRefused: (_to, reason) => refused.push(reason),
     isRemoved: (from) => removed.has(from),
     isOutdated: () => false,
-    onFirstRelease: () => true,
+    onUnsupportedPeer: () => undefined,
     ...options.overrides,
   };
   await network.start(handlers);

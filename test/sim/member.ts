@@ -5,6 +5,7 @@ import {
   CorruptionError,
   MetricsRegistry,
   QuorateError,
+  release02Level,
   SeededRng,
   system,
 } from "../../src/base/index.ts";
@@ -117,7 +118,7 @@ export class SimMember {
   mayFail = false;
   /** Something on its disk was damaged: nothing is to be expected of it. */
   isSuspect = false;
-  /** It runs a version that knows no feature level. */
+  /** It stands for a member of the previous release. */
   isOlder = false;
   /** The disk cannot be read when it starts next. */
   failsNextStart = false;
@@ -323,12 +324,12 @@ export class SimMember {
       messageSizeBytesMax: options.messageSizeBytesMax,
       progressNotifyIntervalMs: options.progressNotifyIntervalMs,
       introductionIntervalMs: options.introductionIntervalMs,
-      featureLevel: this.isOlder ? (options.olderLevel ?? 0) : undefined,
+      featureLevel: this.isOlder ? release02Level : undefined,
       isNewCluster: options.isNewCluster && options.olderMembers === 0,
       learnersMax: 1,
       strictReconfiguration: true,
       electionTickAdvance: options.electionTickAdvance,
-      leaseReads: options.leaseReads && !this.isOlder,
+      leaseReads: options.leaseReads,
       authTokenTtlMs: options.auth ? authTokenTtlMs : undefined,
       // Scaled down with the store's other bounds, so that runs compact by volume too.
       overwrittenBytesMin: 4 * options.redoSizeBytesMax,

@@ -86,12 +86,10 @@ export interface SimOptions {
   readonly readsDuringInstall: boolean;
   /** How long a state is on its way to a member, while the log goes on, milliseconds. */
   readonly transferMs: number;
-  /** Members that begin with a version that knows no feature level, while others ask for one. */
+  /** Members that begin with the previous release, while others ask for the level of this one. */
   readonly olderMembers: number;
   /** Whether this version founds the cluster, or it stands for one that was upgraded at level 0. */
   readonly isNewCluster: boolean;
-  /** The level that they know instead, if any. */
-  readonly olderLevel?: number;
   /** Whether there are users, and authentication is turned on and off. */
   readonly auth: boolean;
   /** Whether clients ask for an operation that was registered from outside of apply. */

@@ -217,9 +217,8 @@ describe("a data directory", () => {
   });
 
   test.for([
-    [27, 2, 1],
-    [28, 3, 2],
-    [29, 4, 2],
+    [1, 2, 1],
+    [31, 4, 2],
   ] as const)("at level %i has format %i, and log segments of version %i", async (row) => {
     const [level, format, version] = row;
     const path = await newDirectory();
@@ -233,8 +232,8 @@ describe("a data directory", () => {
   });
 
   test.for([
-    [28, 480],
-    [29, 152],
+    [1, 480],
+    [31, 152],
   ] as const)("at level %i ten small entries take %i bytes of the log", async (row) => {
     const [level, sizeBytes] = row;
     const directory = await openDataDirectory(await newDirectory(), identity, options);

@@ -4,40 +4,16 @@ import { type MemberReading, titleOf } from "./cluster-facts.ts";
 import type { Finding } from "./finding.ts";
 
 const quotaShareMax = 0.8;
-/** From this feature level on there is such data. */
-const dataLevel = 1;
 const backlogMax = 10_000;
 
 export function checkData(
   before: readonly MemberReading[],
   after: readonly MemberReading[],
 ): Finding[] {
-  return [
-    ...checkFeatureLevel(after),
-    ...after.flatMap((reading, at) => [
-      ...checkQuota(reading),
-      ...checkBacklog(before[at], reading),
-    ]),
-  ];
-}
-
-function checkFeatureLevel(readings: readonly MemberReading[]): Finding[] {
-  const levels = readings
-    .map(({ metrics }) => metrics?.sum("quorate_feature_level"))
-    .filter((level) => level !== undefined);
-  // If all members have the metric, none is of the first release: a request will raise the level.
-  return levels.length === 0 ||
-    levels.length === readings.length ||
-    Math.max(...levels) >= dataLevel
-    ? []
-    : [
-        {
-          severity: "warning",
-          what: "Redis and Memcached clients are refused: the feature level is 0",
-          cause: "a member runs a version that does not know them, or has not answered since",
-          mend: ["upgrade or start the other members: the level then rises by itself"],
-        },
-      ];
+  return after.flatMap((reading, at) => [
+    ...checkQuota(reading),
+    ...checkBacklog(before[at], reading),
+  ]);
 }
 
 function checkQuota({ member, metrics }: MemberReading): Finding[] {

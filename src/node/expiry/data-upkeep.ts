@@ -12,14 +12,7 @@
 // - No client asks for old revisions of this store. They are compacted once they may take a third
 //   as much space as what is current, and some time after the last change.
 
-import {
-  type Clock,
-  correctedDateLevel,
-  type Logger,
-  StorageError,
-  type Term,
-  type Timer,
-} from "../../base/index.ts";
+import { type Clock, type Logger, StorageError, type Term, type Timer } from "../../base/index.ts";
 import {
   clockAgeMsMax,
   type CommandResult,
@@ -226,8 +219,7 @@ export class DataUpkeep {
 
   /** Not in a cluster that only etcd's clients use. */
   get #comparesClocks(): boolean {
-    const isUsed = this.time.stored.clockMs > 0 && !this.#isStopped;
-    return isUsed && this.#node.state().features.value >= correctedDateLevel;
+    return this.time.stored.clockMs > 0 && !this.#isStopped;
   }
 
   /** Looks at every result that concerns the data store, in the order of the log. */

@@ -1,5 +1,6 @@
 // Opens a member's disk with the state on it. On the first start it creates both.
 
+import { refuseUnmigratedDirectory, refuseUnmigratedLog } from "./unmigrated-log.ts";
 import {
   CorruptionError,
   StorageError,
@@ -74,11 +75,12 @@ export async function openMember(
   if (isFirstStart) {
     await (founding.state === "new" ? found : join)(place, name, founding, rng);
   }
-  const disk = await place.open();
+  const disk = await openChecked(place, options);
   try {
     const opened = await openState(disk.engine, options);
     const { clusterId, memberId } = disk.recovered.identity;
     checkPosition(place.name, disk, opened);
+    refuseUnmigratedLog(opened, disk.recovered.entries);
     const urlAdvice = adviceOnUrls(opened.state.membership.member(memberId), name, founding);
     // Without data there is nothing to go on with alone: a first start is like any other.
     if (founding.forceNewCluster && !isFirstStart) {
@@ -110,6 +112,15 @@ export async function openMember(
     await disk.close();
     throw withAdvice(error);
   }
+}
+
+async function openChecked(place: MemberDisk, options: StateOptions): Promise<DataDirectory> {
+  if (place.path !== undefined) {
+    await refuseUnmigratedDirectory(place.path, options).catch((error: unknown) => {
+      throw withAdvice(error);
+    });
+  }
+  return place.open();
 }
 
 async function found(place: MemberDisk, name: string, founding: Founding, rng: Rng): Promise<void> {

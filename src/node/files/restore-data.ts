@@ -1,7 +1,6 @@
 // Fills the data store of a new member with what a snapshot has of the other protocols' data.
 
-import { noLease, operationsLevel } from "../../base/index.ts";
-import { FeatureLevel } from "../../state/apply/index.ts";
+import { noLease } from "../../base/index.ts";
 import type { EtcdSnapshot } from "../../storage/etcd-snapshot/index.ts";
 import { dataRecords } from "../../state/mvcc/index.ts";
 import type { Engine, Row } from "../../storage/engine/engine.ts";
@@ -52,8 +51,4 @@ export async function restoreData(
   do {
     await write();
   } while (!store.isWrittenBack || store.pendingBytes > 0);
-  // Members that do not know such data must not join.
-  const features = new FeatureLevel();
-  features.raise(operationsLevel);
-  await engine.write(features.collectDirty(), { sync: false });
 }

@@ -7,19 +7,19 @@
 // causes are checked again.
 
 import {
-  aclUsersLevel,
   compareBytes,
   concatBytes,
   DecodeError,
   equalBytes,
   fromUtf8Exactly,
+  newestFeatureLevel,
   toLeaseId,
   toLogIndex,
   utf8,
   writeU32,
 } from "../../base/index.ts";
 import type { LeaseId, Rng } from "../../base/index.ts";
-import { featureLevelKey, bumpedRevisionMax, RevisionBumps } from "../../state/apply/index.ts";
+import { bumpedRevisionMax, FeatureLevel, RevisionBumps } from "../../state/apply/index.ts";
 import { authKey, roleRange, userRange } from "../../state/auth/index.ts";
 import { countingReads, EtcdSnapshot } from "../../storage/etcd-snapshot/index.ts";
 import type { SnapshotEvent, SnapshotLease } from "../../storage/etcd-snapshot/index.ts";
@@ -28,14 +28,7 @@ import { HistoryImport, storeConfigDefault } from "../../state/mvcc/index.ts";
 import { createDataDirectory, openFile } from "../../storage/index.ts";
 import type { NewDataDirectory } from "../../storage/index.ts";
 import type { BatchOperation, Engine } from "../../storage/engine/engine.ts";
-import {
-  AuthRecord,
-  FeatureLevelRecord,
-  LeaseRecord,
-  Role,
-  User,
-  UserExtension,
-} from "../../wire/index.ts";
+import { AuthRecord, LeaseRecord, Role, User, UserExtension } from "../../wire/index.ts";
 import { foundingState } from "./open-member.ts";
 import { OriginHash } from "./origin-hash.ts";
 import { restoreData } from "./restore-data.ts";
@@ -122,7 +115,11 @@ async function fill(
   // Also where revisions are kept: a backup does not have those that cas tokens are made of.
   const bumps = new RevisionBumps();
   bumps.request(toLogIndex(foundingIndex), { keepsRevision: options.bumpRevision !== "atStart" });
-  await engine.write(bumps.collectDirty(), { sync: false });
+  // Part of the origin, so that members which different versions have restored do not meet.
+  const features = new FeatureLevel();
+  features.raise(newestFeatureLevel);
+  hash.addNumbers(newestFeatureLevel);
+  await engine.write([...bumps.collectDirty(), ...features.collectDirty()], { sync: false });
   return new HistoryRestore(engine, leases, options).run(snapshot, hash);
 }
 
@@ -212,7 +209,7 @@ class HistoryRestore {
   }
 }
 
-/** What a page of the index can hold. The first release took keys beyond `storedKeyBytesMax`. */
+/** What a page of the index can hold. Release 0.1 took keys beyond `storedKeyBytesMax`. */
 const restoredKeyBytesMax = 2 ** 24 - 64 * 1024;
 
 /** Writes after a bump to the maximum have gone beyond it, and their backups must be taken. */
@@ -298,11 +295,6 @@ async function restoreAuth(
     const sorted = { ...user, roles: sortedByBytes(user.roles) };
     const value = concatBytes([User.encode(sorted), UserExtension.encode(user)]);
     batch.push(named(userRange.from, user.name, value));
-  }
-  if (users.some(({ acl }) => acl !== undefined)) {
-    // A member of an earlier version would execute their commands differently.
-    const value = FeatureLevelRecord.encode({ level: aclUsersLevel });
-    batch.push({ kind: "put", key: featureLevelKey, value });
   }
   for (const role of roles) {
     const keyPermission = [...role.keyPermission].sort(

@@ -25,10 +25,10 @@ export class CatchUp {
     return this.#isCurrent;
   }
 
-  /** `found` completes the state of a new cluster. */
-  begin(found: () => Promise<void> | undefined): void {
+  /** `raiseLevel` resolves when the cluster has the feature level that serving needs. */
+  begin(raiseLevel: () => Promise<void> | undefined): void {
     void this.#core.proposer.pauseUntilCurrent();
-    this.#done = this.#run(found);
+    this.#done = this.#run(raiseLevel);
   }
 
   /** Resolves when the state is current, or the node stops. */
@@ -36,11 +36,11 @@ export class CatchUp {
     return this.#done;
   }
 
-  async #run(found: () => Promise<void> | undefined): Promise<void> {
+  async #run(raiseLevel: () => Promise<void> | undefined): Promise<void> {
     while (!this.#isOver()) {
       try {
         await this.#core.linearize();
-        await found();
+        await raiseLevel();
         this.#core.machine.state.auth.tokens.clear();
         this.#isCurrent = true;
         return;

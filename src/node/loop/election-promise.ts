@@ -3,7 +3,6 @@
 // --election-timeout or without --lease-reads. Therefore it is on the disk before it is told. A
 // member without that flag promises nothing, and neither writes nor waits for this.
 
-import { leaseReadsLevel } from "../../base/index.ts";
 import type { Incarnations } from "../../storage/index.ts";
 import type { NodeConfig } from "../devices.ts";
 
@@ -52,15 +51,12 @@ export class ElectionPromise {
 
   /**
    * Writes the promise down if it is not the one on the disk. A longer one of an earlier start must
-   * have passed before. Nobody can rely on one below `leaseReadsLevel`, so that none is made there.
-   * Resolves with whether there is something else to tell.
+   * have passed before. Resolves with whether there is something else to tell.
    */
-  async tick(nowMs: number, featureLevel: number): Promise<boolean> {
+  async tick(nowMs: number): Promise<boolean> {
     const writtenMs = this.#incarnations.promiseMs;
     const isDue =
-      this.#ownMs > writtenMs
-        ? featureLevel >= leaseReadsLevel
-        : this.#ownMs < writtenMs && nowMs - this.#startedMs > writtenMs;
+      this.#ownMs > writtenMs || (this.#ownMs < writtenMs && nowMs - this.#startedMs > writtenMs);
     if (this.#isWriting || !isDue) {
       return false;
     }

@@ -101,7 +101,7 @@ export class MemberCore {
     const { clock, rng, disk } = devices;
     const raft = makeRaft(config, devices, opened);
     this.#raft = raft;
-    const node = { features: () => this.machine.state.features, linearize: () => this.linearize() };
+    const node = { linearize: () => this.linearize() };
     this.#cooldown = new Cooldown(clock, (over) => this.proposer.restartOperations(over));
     const current = {
       ...node,

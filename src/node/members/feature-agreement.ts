@@ -1,17 +1,14 @@
-// Lets the members agree on a feature level before they use what earlier versions do not know
-// (base/feature-levels.ts).
+// Negotiates the cluster's feature level (base/feature-levels.ts).
 //
-// Members tell each other the highest level that they know when they introduce themselves. Members
-// of the first release do not, and know level 0. The level is raised when a request first needs it,
-// not as soon as all members are upgraded. Until then every member can return to its old version. A
-// leader that is told to use what no request asks for (--lease-reads) raises it by itself.
+// Members announce the highest level that they know when they introduce themselves. One that was
+// not heard yet knows that of release 0.2, the oldest that can be a peer. An upgraded cluster rises
+// when a write of Redis or Memcached first asks for it. Until then a member can be downgraded.
 //
-// A new or restored cluster has no old version. It rises to the level of its members before any of
-// them serves a client or publishes its name, and does not wait for those that have not started.
-// That is an entry of the log, not a part of the first state: a member that starts much later, with
-// a later version, must begin with the same state as the others did.
+// A new cluster rises to the level of its members before any of them serves a client or publishes
+// its name, and does not wait for those that have not started. That is an entry of the log, not a
+// part of the first state: founders may run different versions, and must begin with the same state.
 
-import { idToHex, QuorateError } from "../../base/index.ts";
+import { idToHex, QuorateError, release02Level } from "../../base/index.ts";
 import type { Logger, MemberId } from "../../base/index.ts";
 import type { CommandResult } from "../handle.ts";
 
@@ -20,7 +17,7 @@ export interface FeatureAgreementNode {
   level(): number;
   /** All other members. */
   others(): readonly MemberId[];
-  /** Whether the cluster is new or restored, and no member has published its name yet. */
+  /** Whether the cluster is new, and no member has published its name yet. */
   isFounding(): boolean;
   /** Resolves when everything is applied here that was committed before. */
   linearize(): Promise<void>;
@@ -30,7 +27,6 @@ export interface FeatureAgreementNode {
 export class FeatureAgreement {
   /** The highest level that this member knows. */
   readonly own: number;
-  readonly #raisesUnasked: boolean;
   readonly #node: FeatureAgreementNode;
   readonly #logger: Logger;
   /** What the other members said when they were last heard. */
@@ -38,9 +34,8 @@ export class FeatureAgreement {
   #raising: Promise<void> | undefined;
   #hasCaughtUp = false;
 
-  constructor(own: number, raisesUnasked: boolean, node: FeatureAgreementNode, logger: Logger) {
+  constructor(own: number, node: FeatureAgreementNode, logger: Logger) {
     this.own = own;
-    this.#raisesUnasked = raisesUnasked;
     this.#node = node;
     this.#logger = logger;
   }
@@ -49,31 +44,33 @@ export class FeatureAgreement {
     return this.#node.level();
   }
 
-  /** `from` knows levels up to `level`. False when that is less than what is in use. */
+  /** `from` knows levels up to `level`. False when that is too little to be a peer. */
   heard(from: MemberId, level: number): boolean {
-    if (level < this.inForce && this.#known.get(from) !== level) {
+    const isNew = this.#known.get(from) !== level;
+    this.#known.set(from, level);
+    if (isNew && this.isOutdated(from)) {
       this.#logger.warn(
         { peer: idToHex(from), "level-known": level, "level-in-use": this.inForce },
-        "refused a member whose version does not know what the cluster uses: upgrade it",
+        level < release02Level
+          ? "refused a member of Quorate 0.1.0: upgrade all members to 0.2.0 first"
+          : "refused a member whose version does not know what the cluster uses: upgrade it",
       );
     }
-    this.#known.set(from, level);
-    return level >= this.inForce;
+    return !this.isOutdated(from);
   }
 
-  /** Whether `id` was heard to know less than what is in use. */
+  /** Whether `id` was heard to know too little to be a peer. */
   isOutdated(id: MemberId): boolean {
     const known = this.#known.get(id);
-    return known !== undefined && known < this.inForce;
+    return known !== undefined && known < Math.max(this.inForce, release02Level);
   }
 
   /**
-   * Does what needs a level, after the members have agreed on that. Rejects with QuorateError while
-   * one of them does not know the level, or was not heard yet. They go on towards `wanted` as far
-   * as all of them know.
+   * Does `work` at the highest level that all members know. Rejects with QuorateError if that is
+   * less than `needed`.
    */
-  use<T>(needed: number, work: () => Promise<T>, wanted: number = needed): Promise<T> {
-    const level = Math.max(needed, this.inForce < wanted ? Math.min(wanted, this.#common) : 0);
+  use<T>(needed: number, work: () => Promise<T>): Promise<T> {
+    const level = Math.max(needed, this.inForce < this.own ? this.#common : 0);
     return this.inForce >= level ? work() : this.#agree(level).then(work);
   }
 
@@ -94,24 +91,23 @@ export class FeatureAgreement {
     return this.inForce < this.#common ? this.#agree(this.#common) : undefined;
   }
 
-  /** For a member that has caught up, before it serves: a new cluster gets its level. */
-  found(): Promise<void> | undefined {
-    return this.#node.isFounding() ? this.#raiseToCommon() : undefined;
-  }
-
-  /** Some times a second. */
-  tick(isLeader: boolean): void {
-    const isDue = this.#raisesUnasked && isLeader && this.inForce < this.own;
-    if (isDue && this.#raising === undefined) {
-      // It is tried again.
-      this.#raiseToCommon()?.catch(() => undefined);
+  /**
+   * For a member that has caught up. A new cluster gets its level, and so does one that release 0.2
+   * has left below its own, where its members would take writes that this version cannot apply.
+   */
+  beforeServing(): Promise<void> | undefined {
+    if (this.#node.isFounding()) {
+      return this.#raiseToCommon();
     }
+    return this.inForce > 0 ? this.#agree(release02Level) : undefined;
   }
 
   /** The highest level that all members know. */
   get #common(): number {
-    const unheard = this.#node.isFounding() ? this.own : 0;
-    return Math.min(this.own, ...this.#node.others().map((id) => this.#known.get(id) ?? unheard));
+    const unheard = this.#node.isFounding() ? this.own : release02Level;
+    const levels = this.#node.others().map((id) => this.#known.get(id) ?? unheard);
+    // A member of release 0.1 is refused, and holds nobody back.
+    return Math.max(release02Level, Math.min(this.own, ...levels));
   }
 
   async #agree(level: number): Promise<void> {

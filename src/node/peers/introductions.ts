@@ -21,8 +21,7 @@
 // A member that founded its cluster alone calls nobody when it begins anew, so nobody can refuse
 // it. It finds out by itself when a member calls that it would have had to add.
 //
-// Members of the first release do not introduce themselves. They are accepted until the cluster
-// uses features that they do not know (members/feature-agreement.ts).
+// A member that does not know the feature level in force is refused too.
 
 import { idToHex } from "../../base/index.ts";
 import type { Logger, LogIndex, MemberId } from "../../base/index.ts";
@@ -100,7 +99,7 @@ export class Introductions {
 
   /** Writes down what this member promises, now and then; `tell` is called when that is news. */
   keepPromise(nowMs: number, tell: () => void): void {
-    this.#promise.tick(nowMs, this.features.inForce).then(
+    this.#promise.tick(nowMs).then(
       (isNews) => {
         if (isNews) {
           tell();

@@ -116,8 +116,8 @@ export class PeerExchange implements PeerHandlers {
     return this.#introductions.expect(from);
   }
 
-  onFirstRelease(id: MemberId): boolean {
-    return this.#introductions.features.heard(id, 0);
+  onUnsupportedPeer(id: MemberId): void {
+    this.#introductions.features.heard(id, 0);
   }
 
   isOutdated(id: MemberId): boolean {

@@ -1,8 +1,8 @@
 // Gives this member's commands to the core, and again when they were lost.
 //
 // While there is no leader, or leadership is being transferred, they wait here, at most until their
-// deadline. What a leader was given may be lost with it, or on the way to it. From feature level 1
-// on a command therefore names the last term in which it is valid, and is proposed again
+// deadline. What a leader was given may be lost with it, or on the way to it. A command
+// therefore names the last term in which it is valid, and is proposed again
 //
 // - for the present term, once an entry of a later term than its own was applied here: the log has
 //   executed it by then, or never will;
@@ -10,7 +10,7 @@
 //   (peers/forwarded-numbers.ts).
 //
 // After a received state was put in place nobody knows whether it includes a command. Those who
-// wait are told then that the outcome is unknown, as below level 1.
+// wait are told then that the outcome is unknown.
 //
 // While too much is not committed or not applied, etcd's commands are refused, as by etcd.
 // They wait if only the bytes are too many, and entries are applied within some seconds.
@@ -19,8 +19,7 @@
 // their operations waits before it gets numbers, so other commands pass it (operation-window.ts).
 
 import { encodeCommand } from "../../state/apply/index.ts";
-import type { FeatureLevel } from "../../state/apply/index.ts";
-import { must, QuorateError, repeatedCommandsLevel } from "../../base/index.ts";
+import { must, QuorateError } from "../../base/index.ts";
 import type { Caller, Clock, ErrorCode, Term } from "../../base/index.ts";
 import type { RaftStatus } from "../../raft/index.ts";
 import { withLastTerm } from "../../wire/index.ts";
@@ -48,7 +47,6 @@ export interface ProposerCore {
   isBehind(): boolean;
   /** For how long the oldest committed entry has waited to be applied. */
   backlogMs(): number;
-  features(): Pick<FeatureLevel, "value">;
   /** As that of `MemberCore`. */
   linearize(): Promise<void>;
   /** So many commands are proposed again. */
@@ -163,7 +161,7 @@ export class CommandProposer {
     }
     const { origin } = this.#proposals;
     const sequence = this.#proposals.nextSequence();
-    const lastTerm = this.#lastTerm;
+    const lastTerm = this.#core.status().term;
     const envelope = { origin, sequence, user, authRevision, lastTerm };
     const command = encodeCommand(kind, encoded, envelope);
     const answer = this.#proposals.wait(sequence, deadlineMs, command, lastTerm, onPart);
@@ -268,12 +266,6 @@ export class CommandProposer {
     return this.#proposals.waiting().filter((each) => each.lastTerm > 0 && !parked.has(each));
   }
 
-  /** Members of the first release do not know that a command may be valid up to a term only. */
-  get #lastTerm(): Term | undefined {
-    const isKnown = this.#core.features().value >= repeatedCommandsLevel;
-    return isKnown ? this.#core.status().term : undefined;
-  }
-
   /** Large values reach the bound on bytes within a checkpoint or two, where etcd refuses none. */
   get #isBacklogShort(): boolean {
     const backlogMs = this.#core.backlogMs();
@@ -285,8 +277,8 @@ export class CommandProposer {
     if (waiter.isPatient && this.#core.isBehind()) {
       return false;
     }
-    const lastTerm = this.#lastTerm;
-    if (lastTerm !== undefined && lastTerm !== waiter.lastTerm) {
+    const lastTerm = this.#core.status().term;
+    if (lastTerm !== waiter.lastTerm) {
       waiter.command = withLastTerm(waiter.command, lastTerm);
       waiter.lastTerm = lastTerm;
     }

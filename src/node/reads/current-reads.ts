@@ -6,21 +6,13 @@
 // right for the moment at which the clock was read, however long the process stands still before or
 // after it: the state may be newer by then, but not older.
 
-import { type FeatureLevel } from "../../state/apply/index.ts";
-import {
-  type Clock,
-  leaseReadsLevel,
-  type LogIndex,
-  QuorateError,
-  TimeSlices,
-} from "../../base/index.ts";
+import { type Clock, type LogIndex, QuorateError, TimeSlices } from "../../base/index.ts";
 import type { ClockReading, RaftCore } from "../../raft/index.ts";
 import type { Cooldown } from "../proposals/cooldown.ts";
 
 export interface CurrentReadsNode {
   readonly raft: Pick<RaftCore, "readAtOnce">;
   readonly cooldown: Pick<Cooldown, "run">;
-  features(): FeatureLevel;
   applied(): LogIndex;
   /** Resolves when the state applied here includes everything acknowledged before this call. */
   linearize(): Promise<void>;
@@ -48,9 +40,9 @@ export class CurrentReads {
     this.#slices = { keys: new TimeSlices(clock), data: new TimeSlices(clock) };
   }
 
-  /** The time for leases; none while some member may run a version that does not know of them. */
+  /** The time for leases; undefined if they are off. */
   now(): ClockReading | undefined {
-    return this.#usesLeases && this.#node.features().value >= leaseReadsLevel
+    return this.#usesLeases
       ? { monotonicMs: this.#clock.monotonicMs(), wallMs: this.#clock.wallMs() }
       : undefined;
   }

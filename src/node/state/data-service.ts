@@ -11,23 +11,16 @@ import {
 } from "../../state/apply/index.ts";
 import type { AuthReader } from "../../state/auth/index.ts";
 import {
-  aclUsersLevel,
-  release03Level,
   type Caller,
   type Clock,
   emptyBytes,
-  exactRightsLevel,
-  frequencyEvictionLevel,
   greatestOf,
   InternalError,
-  mixedPipelinesLevel,
-  operationsLevel,
-  pacedRemovalLevel,
   permit,
+  release02Level,
+  release03Level,
   type Revision,
   type Rng,
-  scriptReceiversLevel,
-  storedReadScriptsLevel,
 } from "../../base/index.ts";
 import type { KeyRange, PinnedReader, ReadSteps } from "../../state/mvcc/contract.ts";
 import { MissingRecords } from "../../state/mvcc/index.ts";
@@ -277,22 +270,6 @@ export class DataService implements DataHandle {
     return () => this.#listeners.delete(listener);
   }
 
-  get areRightsExact(): boolean {
-    return this.#core.machine.state.features.value >= exactRightsLevel;
-  }
-
-  get mixesPipelines(): boolean {
-    return this.#core.machine.state.features.value >= mixedPipelinesLevel;
-  }
-
-  get countsScriptReceivers(): boolean {
-    return this.#core.machine.state.features.value >= scriptReceiversLevel;
-  }
-
-  get storesReadScripts(): boolean {
-    return this.#core.machine.state.features.value >= storedReadScriptsLevel;
-  }
-
   get featureLevel(): number {
     return this.#core.machine.state.features.value;
   }
@@ -365,19 +342,16 @@ export class DataService implements DataHandle {
   }
 
   changeSettings(caller: Caller, settings: Partial<DataStoreSettings>): Promise<CommandResult> {
-    const level = evictsByFrequency(settings.evictionPolicy)
-      ? frequencyEvictionLevel
-      : operationsLevel;
     return this.#parts.proposer.proposeOnData(
       "dataSettings",
       encodeSettings(settings),
       caller,
-      level,
+      release02Level,
     );
   }
 
   changeUsers(caller: Caller, kind: CommandKind, body: Uint8Array): Promise<CommandResult> {
-    const level = kind === "signOut" ? release03Level : aclUsersLevel;
+    const level = kind === "signOut" ? release03Level : release02Level;
     return this.#parts.proposer.proposeOnData(kind, body, caller, level);
   }
 
@@ -428,11 +402,7 @@ export class DataService implements DataHandle {
       this.#readSettings();
       this.#parts.debt.clear();
     } else {
-      const { data, features } = this.#core.machine.state;
-      // Under an earlier leader, clients of this member would wait for what all others add.
-      if (features.value >= pacedRemovalLevel) {
-        this.#parts.debt.applied(result, data);
-      }
+      this.#parts.debt.applied(result, this.#core.machine.state.data);
       this.upkeep.applied(result);
     }
     if (result.kind === "dataSettings") {

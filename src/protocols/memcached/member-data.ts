@@ -1,19 +1,13 @@
 // The data of Memcached clients in the replicated state of a member.
 
-import { type Caller, type Clock, laterMetaFlagsLevel, system } from "../../base/index.ts";
+import { type Caller, type Clock, system } from "../../base/index.ts";
 import type { DataRead, NodeHandle } from "../../node/handle.ts";
 import type { LargeReplies } from "../../net/listener/index.ts";
 import { GatheredWrites, RenewedWrites } from "../../admission/index.ts";
 import { commonDatabase, hashOf, KeySpace, KnownPlaces } from "../../state/keyspace/index.ts";
 import { MemcachedCommand, MemcachedCommandAction } from "../../wire/index.ts";
 import { makeCasSeparation } from "./cas-separation.ts";
-import {
-  hasLaterFlags,
-  isRead,
-  itemOverheadBytes,
-  needsWrite,
-  read,
-} from "./commands/execution.ts";
+import { isRead, itemOverheadBytes, needsWrite, read } from "./commands/execution.ts";
 import { type ClientCommand, deletionFor } from "./commands/outdated.ts";
 import { type Answer, Item, Refusal, type Result } from "./commands/result.ts";
 import { everything, rangeOf, refusalOf as missingRight } from "./commands/rights.ts";
@@ -25,7 +19,6 @@ import {
   outOfMemory,
   refusalOf,
   refusalOfCode,
-  stillUpgrading,
   tooLarge,
 } from "./refusals.ts";
 
@@ -122,9 +115,8 @@ export class MemberData implements DataAccess {
     refusals: readonly (Refusal | undefined)[],
   ): Promise<void> | undefined {
     const { data } = this.#handle;
-    const advanced = refusals.includes(stillUpgrading) ? data.advanceFeatureLevel() : undefined;
-    if (advanced !== undefined || !refusals.includes(outOfMemory)) {
-      return advanced;
+    if (!refusals.includes(outOfMemory)) {
+      return undefined;
     }
     const refused = commands.filter((_, at) => refusals[at] === outOfMemory);
     return data.roomFor(refused.map(({ key, value }) => key.length + value.length));
@@ -237,9 +229,6 @@ export class MemberData implements DataAccess {
       if (missingRight(rights, command) !== undefined) {
         return notPermitted;
       }
-    }
-    if (hasLaterFlags(command) && data.featureLevel < laterMetaFlagsLevel) {
-      return stillUpgrading;
     }
     const { action, key, value, creates } = command;
     if (!storing.has(action) && !creates) {

@@ -31,10 +31,6 @@ export const notPermitted: Refusal = new Refusal(
   "CLIENT_ERROR permission denied",
   statuses.authenticationFailed,
 );
-export const stillUpgrading: Refusal = new Refusal(
-  "SERVER_ERROR this flag cannot be used before all members are upgraded",
-  statuses.temporaryFailure,
-);
 export const internalError: Refusal = new Refusal(
   "SERVER_ERROR internal error",
   statuses.internalError,

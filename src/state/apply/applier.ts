@@ -1,6 +1,7 @@
 // Applier: decodes one committed command after the other, checks alarms and rights, and executes
 // it. Alarms and rights are replicated state, so every member refuses the same commands.
 
+import { checkReplayable } from "./release-0-2/unmigrated-log.ts";
 import { CorruptionError, DecodeError, isSystem, LaterVersionError } from "../../base/index.ts";
 import type { ErrorCode, LogIndex, Steps } from "../../base/index.ts";
 import type { Commit } from "../mvcc/contract.ts";
@@ -174,6 +175,9 @@ export class Applier {
       const result = { kind: "error", code: "leaderChanged" } as const;
       return this.#outcome({ ...command, ...unasked }, definition, result);
     }
+    if (definition.isOnData === true) {
+      checkReplayable(entry, this.#parts.features.value);
+    }
     const request = read?.request ?? definition.message.decode(command.body);
     const rights = this.#rightsOf(command);
     const code = this.#refusal(definition, request, rights);
@@ -219,11 +223,11 @@ export class Applier {
     request: unknown,
     rights: CallerRights | undefined,
   ): ErrorCode | undefined {
-    const { alarms, features } = this.#parts;
+    const { alarms } = this.#parts;
     const stopping = alarms.areRaised
       ? alarms.raised().find((alarm) => definition.stoppedBy(alarm, request))
       : undefined;
-    return stopping ?? (rights && definition.rights(rights, request, features));
+    return stopping ?? (rights && definition.rights(rights, request));
   }
 
   /** Undefined where everything is permitted. */

@@ -1,7 +1,7 @@
 // Finds the definition of a command: a kind from the table in commands.ts, or a registered
 // operation.
 
-import { assert, exactRightsLevel } from "../../base/index.ts";
+import { assert } from "../../base/index.ts";
 import type { WriteTransaction } from "../mvcc/contract.ts";
 import { commandFieldOf, encodeRawCommand, OperationCall, setTaken } from "../../wire/index.ts";
 import type { CommandEnvelope, RawCommand } from "../../wire/index.ts";
@@ -84,12 +84,11 @@ function onData(operation: DataOperation<unknown, unknown>): Run {
     isOnData: true,
     touch: (trial, request, part) => tryOut(() => tryOnData(operation, trial, request, part)),
     execute({ data, features, bumps }, request, sink, { part = 0, clockAgeMs, rights }) {
-      const featureLevel = features.value;
       const context = {
-        featureLevel,
+        featureLevel: features.value,
         clockAgeMs,
         casOffset: bumps.casOffset,
-        rights: featureLevel >= exactRightsLevel ? rights : undefined,
+        rights,
       };
       const { value, next } = transactInParts(
         data,
@@ -111,8 +110,7 @@ function definitionWithout(operation: AnyOperation): Omit<CommandDefinition<unkn
       decode: (body) => operation.request.decode(OperationCall.decode(body).request),
     },
     stoppedBy: (alarm, request) => operation.stoppedBy(alarm, request),
-    rights: (caller, request, features) =>
-      operation.rights(caller, request, features.value >= exactRightsLevel),
+    rights: (caller, request) => operation.rights(caller, request),
   };
 }
 

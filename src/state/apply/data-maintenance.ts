@@ -1,6 +1,6 @@
 // Executes the maintenance of the data store that the leader proposes.
 
-import { boundedRemovalLevel, correctedDateLevel, pacedRemovalLevel } from "../../base/index.ts";
+import { maintenanceRulesAt } from "./release-0-2/maintenance.ts";
 import type { Revision } from "../../base/index.ts";
 import {
   evict,
@@ -8,12 +8,9 @@ import {
   KeySpace,
   moveClock,
   readClock,
-  removedBytesMax,
   removeExpired,
   resumedClockMs,
   type StateClock,
-  sweep,
-  sweepFirst,
 } from "../keyspace/index.ts";
 import type { DataMaintenance } from "../../wire/index.ts";
 import type {
@@ -45,11 +42,11 @@ export function correctedDateMs(unixMs: number, { earliestMs, latestMs }: DateBo
   return Math.ceil((earliestMs + latestMs) / 2);
 }
 
-function nextClock(old: StateClock, request: DataMaintenance, level: number): StateClock {
+function nextClock(old: StateClock, request: DataMaintenance, correctsDate: boolean): StateClock {
   const { isWallTime, clockMs: toldMs } = request;
   const clockMs = isWallTime ? resumedClockMs(old, toldMs) : Math.max(old.clockMs, toldMs);
   const unixMs = Math.max(clockMs + old.clockOffsetMs, isWallTime ? toldMs : 0);
-  const dateMs = level >= correctedDateLevel ? correctedDateMs(unixMs, request) : unixMs;
+  const dateMs = correctsDate ? correctedDateMs(unixMs, request) : unixMs;
   return { clockMs, clockOffsetMs: dateMs - clockMs };
 }
 
@@ -87,10 +84,11 @@ export function maintainData(
   if (term !== position.term) {
     return { kind: "dataMaintenance", revision: data.revision, ...entry, ...nothing };
   }
+  const { correctsDate, sweep, bytesLeft } = maintenanceRulesAt(features.value);
   const { value } = transactInParts(
     data,
     (transaction, parts) => {
-      const clock = nextClock(readClock(transaction), request, features.value);
+      const clock = nextClock(readClock(transaction), request, correctsDate);
       moveClock(transaction, transaction, clock.clockMs, clock.clockOffsetMs);
       const keySpace = new KeySpace(transaction, transaction);
       let isComplete = true;
@@ -101,8 +99,6 @@ export function maintainData(
         isComplete = false;
         return otherwise;
       };
-      const bytesLeft =
-        features.value >= boundedRemovalLevel ? removedBytesMax : Number.POSITIVE_INFINITY;
       const expired = part(
         () => removeExpired(transaction, transaction, keySpace, expiredMax, { bytesLeft }),
         [],
@@ -112,8 +108,7 @@ export function maintainData(
         () => evict(transaction, transaction, keySpace, request.evicted, chosenAt),
         [],
       );
-      const sweepStep = features.value >= pacedRemovalLevel ? sweep : sweepFirst;
-      const swept = part(() => sweepStep(transaction, transaction, sweptMax, { bytesLeft }), 0);
+      const swept = part(() => sweep(transaction, transaction, sweptMax, { bytesLeft }), 0);
       parts.end();
       return {
         ...clock,

@@ -57,7 +57,7 @@ export interface CommandDefinition<Request> {
   /** Whether it is refused while any member has raised `alarm`. */
   stoppedBy(alarm: AlarmKind, request: Request): boolean;
   /** The first right that the caller lacks; not asked while authentication is off. */
-  rights(caller: CallerRights, request: Request, features: FeatureLevel): Refusal;
+  rights(caller: CallerRights, request: Request): Refusal;
   /** Whether it uses the data store and not etcd's keys. */
   readonly isOnData?: boolean;
   /**

@@ -1,6 +1,6 @@
 // The feature level of the cluster (base/feature-levels.ts), as part of the replicated state.
 //
-// Level 0 has no record, so the state equals that of members of the first release.
+// Level 0 has no record.
 
 import { CorruptionError, LaterVersionError, newestFeatureLevel } from "../../base/index.ts";
 import type { BatchOperation } from "../../storage/engine/engine.ts";

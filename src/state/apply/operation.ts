@@ -40,11 +40,8 @@ interface OperationBase<Request> {
   };
   /** Whether it is refused while any member has raised `alarm`. */
   stoppedBy(alarm: AlarmKind, request: Request): boolean;
-  /**
-   * The first right that the caller lacks; not asked while authentication is off. `areExact` says
-   * that `exactRightsLevel` is in force.
-   */
-  rights(caller: Rights, request: Request, areExact: boolean): Refusal;
+  /** The first right that the caller lacks; not asked while authentication is off. */
+  rights(caller: Rights, request: Request): Refusal;
 }
 
 /** An operation on etcd's keys. */
@@ -106,10 +103,7 @@ export interface OperationContext {
   readonly casOffset?: number;
   /** The operation does what it did in the versions that know no higher one. */
   readonly featureLevel: number;
-  /**
-   * Of the caller, for keys that the request does not name. Undefined while authentication is off,
-   * and below `exactRightsLevel`.
-   */
+  /** Of the caller, for keys that the request does not name. Undefined without authentication. */
   readonly rights?: Rights | undefined;
 }
 

@@ -4,13 +4,7 @@
 // transactions. If a check fails, nothing is written. Only the ranges and puts that run afterwards
 // see earlier writes of the same transaction.
 
-import {
-  assert,
-  AssertionError,
-  boundedTxnLevel,
-  emptyBytes,
-  toLeaseId,
-} from "../../base/index.ts";
+import { assert, AssertionError, release02Level, emptyBytes, toLeaseId } from "../../base/index.ts";
 import type { ErrorCode, LeaseId, Revision, Steps } from "../../base/index.ts";
 import type {
   Deletion,
@@ -300,7 +294,7 @@ export function executeTxn(
   request: TxnRequest,
   commits: CommitSink,
 ): TxnResult | ErrorResult | Steps<TxnResult | ErrorResult> {
-  const reads = new TxnReads(features.value >= boundedTxnLevel);
+  const reads = new TxnReads(features.value >= release02Level);
   try {
     const path = choose(store, reads, request);
     const code = check(store, lessor, path);

@@ -3,7 +3,6 @@
 import {
   copyOfPart,
   emptyBytes,
-  linearCommandsLevel,
   release03Level,
   successor,
   totalLength,
@@ -471,7 +470,7 @@ export class Database {
       work.spend(this.#usedSince.size);
       this.#usedSince.forEach((entry) => entry.flush());
     }
-    if (work.featureLevel >= linearCommandsLevel) {
+    if (work.isOfRedis) {
       this.#usedSince = new Set();
       this.#last = undefined;
     }

@@ -5,7 +5,7 @@
 // The unit is a step, some 10 nanoseconds. All members must count the same for a command of the
 // log, so nothing is counted that depends on what a member has cached.
 
-import { boundedKeysLevel, countedUnpackingLevel, storedKeyBytesMax } from "../../base/index.ts";
+import { storedKeyBytesMax } from "../../base/index.ts";
 
 /** To find an element or a key, and to hand it out. */
 const stepsPerElement = 20;
@@ -35,6 +35,11 @@ export class Work {
   /** `onWork` is as that of a `DataWriter`. */
   constructor(onWork?: () => void) {
     this.#onWork = onWork;
+  }
+
+  /** Memcached's commands and background removal use the same structures, with fewer bounds. */
+  get isOfRedis(): boolean {
+    return this.featureLevel > 0;
   }
 
   get isBounded(): boolean {
@@ -86,23 +91,19 @@ export class Work {
 
   /** As `read`, for what is made of far fewer bytes: of a dump, or of an entry of a stream. */
   unpack(elements: number, bytes: number): void {
-    if (this.featureLevel >= countedUnpackingLevel) {
-      this.read(elements, bytes);
-    } else {
-      this.report(elements * stepsPerElement);
-    }
+    this.read(elements, bytes);
   }
 
-  /** A key or name that is copied on the way, which earlier versions do not count. */
+  /** A key or name that is copied on the way. */
   readKey(key: Uint8Array | undefined): void {
-    if (this.featureLevel >= boundedKeysLevel && key !== undefined) {
+    if (key !== undefined) {
       this.read(0, key.length);
     }
   }
 
   /** For a key or an element that may get a record. */
   checkKey(key: Uint8Array): void {
-    if (key.length > storedKeyBytesMax && this.featureLevel >= boundedKeysLevel && this.isBounded) {
+    if (key.length > storedKeyBytesMax && this.isBounded) {
       throw new TooMuchWork("a key is too long");
     }
   }

@@ -33,17 +33,15 @@ it("relies on what a member has written down, even if its timeout is shorter aft
   const disk: { record?: IncarnationRecord } = {};
   const first = await startWith(usual, disk);
   expect(first).toMatchObject({ boundTicks: 0, promise: { toldMs: 0 } });
-  expect(await first.promise.tick(0, 0)).toBe(false);
-  expect(first.promise.toldMs).toBe(0);
-  expect(await first.promise.tick(0, 1)).toBe(true);
+  expect(await first.promise.tick(0)).toBe(true);
   expect(first.promise.toldMs).toBe(900);
-  expect(await first.promise.tick(1, 1)).toBe(false);
+  expect(await first.promise.tick(1)).toBe(false);
 
   const second = await startWith(shorter, disk);
   expect(second).toMatchObject({ boundTicks: 10, promise: { toldMs: 400 } });
-  await second.promise.tick(900, 1);
+  await second.promise.tick(900);
   expect((await startWith(shorter, disk)).boundTicks).toBe(10);
-  await second.promise.tick(901, 1);
+  await second.promise.tick(901);
   expect((await startWith(shorter, disk)).boundTicks).toBe(5);
 });
 
@@ -52,14 +50,14 @@ it("binds no member that does not use leases, but for what it promised before", 
   const disk: { record?: IncarnationRecord } = {};
   const first = await startWith(without, disk);
   const { record } = disk;
-  expect(await first.promise.tick(5_000, 1)).toBe(false);
+  expect(await first.promise.tick(5_000)).toBe(false);
   expect(disk.record).toBe(record);
   expect(await startWith(without, disk)).toMatchObject({ boundTicks: 0, promise: { toldMs: 0 } });
 
   const using = await startWith({ ...without, leaseReads: true }, disk);
-  await using.promise.tick(0, 1);
+  await using.promise.tick(0);
   const after = await startWith(without, disk);
   expect(after).toMatchObject({ boundTicks: 10, promise: { toldMs: 0 } });
-  await after.promise.tick(901, 1);
+  await after.promise.tick(901);
   expect((await startWith(without, disk)).boundTicks).toBe(0);
 });

@@ -30,14 +30,12 @@ async function call<T>(
 }
 
 test("a leader that dies at any moment of a forwarded call leaves no outcome open", async () => {
-  // The cluster agrees on the newest feature level then, from which on commands are proposed again.
-  const cluster = await VirtualCluster.start(3, { leaseReads: true });
+  const cluster = await VirtualCluster.start(3);
   const { world } = cluster;
   const lease = toLeaseId(7n);
   const grant = LeaseGrantRequest.encode(LeaseGrantRequest.create({ id: lease, ttl: 600 }));
   await call(cluster, cluster.leader, (node) => node.propose("leaseGrant", grant));
   await cluster.run(electionTimeoutMs);
-  expect(cluster.leader.featureLevel).toBeGreaterThan(0);
   // A message takes half a millisecond, and a change of the members some five of them.
   for (let lifeMs = 0; lifeMs < 5; lifeMs += 0.7) {
     const { leader, follower } = cluster;

@@ -1,12 +1,10 @@
 // Members of different versions agree on what they may use.
 
 import { expect, it } from "vitest";
-import { nobody } from "../../../src/base/index.ts";
-import { RedisCluster } from "../../protocols/redis/support/redis-cluster.ts";
 import { doNothing, type SimMember } from "../../sim/member.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
-/** Asks `member` for something that the first release does not know; what came of it. */
+/** Asks `member` for something that needs a feature level; what came of it. */
 async function useOperation(cluster: VirtualCluster, member: SimMember): Promise<string> {
   let outcome = "no answer";
   member.process?.run(() => {
@@ -30,9 +28,9 @@ it("keeps the level down while a member runs an older version", async () => {
   const cluster = await VirtualCluster.start(3, { olderMembers: 1 });
   const [older] = cluster.world.members as [SimMember];
   for (const member of cluster.world.members) {
-    expect(await useOperation(cluster, member)).toBe("clusterUpgrading");
+    expect(await useOperation(cluster, member)).toBe("operation");
   }
-  expect(levelsOf(cluster)).toEqual([0, 0, 0]);
+  expect(levelsOf(cluster)).toEqual([31, 31, 31]);
 
   // With its third start it is upgraded.
   for (let start = 2; start <= 3; start++) {
@@ -40,27 +38,10 @@ it("keeps the level down while a member runs an older version", async () => {
     cluster.world.start(older);
     await cluster.run(5_000);
   }
-  expect(levelsOf(cluster)).toEqual([0, 0, 0]);
-  expect(cluster.world.members.map(({ disk }) => disk.format)).toEqual([1, 1, 1]);
+  expect(levelsOf(cluster)).toEqual([31, 31, 31]);
   // The virtual network introduces members with their first message: the leader has met them all.
   expect(await useOperation(cluster, cluster.leader)).toBe("operation");
   expect(levelsOf(cluster)).toEqual([32, 32, 32]);
-  // Not even alone can the first release go on with this data.
-  expect(cluster.world.members.map(({ disk }) => disk.format)).toEqual([4, 4, 4]);
-});
-
-it("refuses a policy of eviction that a member does not know", async () => {
-  const redis = await RedisCluster.start(3, { olderMembers: 1, olderLevel: 4 });
-  const newer = redis.cluster.world.members[1] as SimMember;
-  const change = (evictionPolicy: "allkeys-lru" | "allkeys-lfu") =>
-    redis.on(newer, () =>
-      newer.node?.data.changeSettings(nobody, { evictionPolicy }).then(
-        ({ kind }) => kind,
-        (error: { readonly code: string }) => error.code,
-      ),
-    );
-  expect(await change("allkeys-lru")).toBe("dataSettings");
-  expect(await change("allkeys-lfu")).toBe("clusterUpgrading");
 });
 
 it("uses a level that rose while it was away, though another member is down", async () => {

@@ -1,7 +1,13 @@
 // Whom a member refuses for what it says of itself.
 
 import { beforeEach, expect, test, vi } from "vitest";
-import { silentLogger, toClusterId, toMemberId } from "../../../src/base/index.ts";
+import {
+  release02Level,
+  release03Level,
+  silentLogger,
+  toClusterId,
+  toMemberId,
+} from "../../../src/base/index.ts";
 import type { MemberId } from "../../../src/base/index.ts";
 import { Membership } from "../../../src/state/membership/index.ts";
 import { DataClock } from "../../../src/node/expiry/data-clock.ts";
@@ -59,8 +65,7 @@ async function restart(): Promise<void> {
     },
     await Incarnations.begin(store, () => 1n),
     new FeatureAgreement(
-      1,
-      false,
+      release03Level,
       {
         level: () => levelInUse,
         others: () => [],
@@ -96,7 +101,7 @@ const usual = {
   term: 5,
   lastIndex: 100,
   appliedIndex: 90,
-  featureLevel: 1,
+  featureLevel: release03Level,
   dataClockMs: 0,
   timeSource: undefined,
   wallClockMs: 0,
@@ -113,20 +118,20 @@ function judge(id: MemberId, told: Partial<Introduction>): Promise<string | unde
 }
 
 test("who does not know what the cluster uses is refused until it was upgraded", async () => {
-  expect(await judge(started, { featureLevel: 0 })).toBeUndefined();
-  levelInUse = 1;
-  expect(await judge(started, { featureLevel: 0 })).toBe("featureLevel");
+  expect(await judge(started, { featureLevel: release02Level })).toBeUndefined();
+  levelInUse = release03Level;
+  expect(await judge(started, { featureLevel: release02Level })).toBe("featureLevel");
   expect(introductions.features.isOutdated(started)).toBe(true);
-  expect(await judge(started, { featureLevel: 1 })).toBeUndefined();
+  expect(await judge(started, { featureLevel: release03Level })).toBeUndefined();
   expect(introductions.features.isOutdated(started)).toBe(false);
-  // The first release does not introduce itself.
+  // Release 0.1 does not introduce itself.
   expect(introductions.features.heard(started, 0)).toBe(false);
 });
 
 test("who was removed is not told to upgrade", async () => {
-  levelInUse = 1;
+  levelInUse = release03Level;
   vi.spyOn(membership, "isRemoved").mockReturnValue(true);
-  expect(await judge(started, { featureLevel: 0 })).toBeUndefined();
+  expect(await judge(started, { featureLevel: release02Level })).toBeUndefined();
 });
 
 test("origins count only where both members know theirs", async () => {

@@ -17,7 +17,6 @@ const noLeader: ProposeOutcome = { kind: "refused", reason: "noLeader" };
 let outcome: ProposeOutcome;
 let status: Pick<RaftStatus, "term" | "role">;
 let memberCount: number;
-let level: number;
 let isBehind: boolean;
 let repeated: number;
 /** Sequence number and last term of each command that the core was given. */
@@ -29,7 +28,6 @@ beforeEach(() => {
   outcome = forwarded;
   status = { term: toTerm(3), role: "follower" };
   memberCount = 3;
-  level = 1;
   isBehind = false;
   repeated = 0;
   given = [];
@@ -43,7 +41,6 @@ beforeEach(() => {
     status: () => ({ ...status, conf: confOf(memberCount) }),
     isBehind: () => isBehind,
     backlogMs: () => 0,
-    features: () => ({ value: level }),
     linearize: () => Promise.resolve(),
     onRepeated: (count: number) => {
       repeated += count;
@@ -203,17 +200,6 @@ test("nothing is proposed again that a received state may include", async () => 
   expect(take()).toEqual([[2, 4]]);
   expect(proposals.giveUp(2, "timeoutLeaderFailure")).toBe(1);
   expect(await first).toMatchObject({ code: "timeoutLeaderFailure" });
-});
-
-test("members of the first release get no command twice", () => {
-  level = 0;
-  void propose();
-  expect(take()).toEqual([[1, undefined]]);
-  status = { term: toTerm(4), role: "follower" };
-  proposer.applied(toTerm(4));
-  proposer.tick(100);
-  proposer.tick(6_000);
-  expect(take()).toEqual([]);
 });
 
 test("commands that were given up while no member led leave their room to others", () => {

@@ -28,15 +28,9 @@ async function versionOf(cluster: VirtualCluster, key: string): Promise<number> 
   return must(version, "the leader answers");
 }
 
-// With leases the cluster agrees on the feature level from which on commands are proposed again.
-test.each([
-  { leaseReads: true, outcome: "put", version: 1 },
-  { leaseReads: false, outcome: "timeoutLeaderFailure", version: 0 },
-])("its client soon hears $outcome if leaseReads is $leaseReads", async (expected) => {
-  const { leaseReads, outcome, version } = expected;
-  const cluster = await VirtualCluster.start(3, { leaseReads });
+test("its client is soon answered, and the command takes effect once", async () => {
+  const cluster = await VirtualCluster.start(3);
   const old = cluster.leader;
-  expect(old.featureLevel > 0).toBe(leaseReads);
   setLinks(cluster, old, { ...healthyLink, cut: true });
   let heard: string | undefined;
   cluster.put(old, "lost", (kind) => {
@@ -48,6 +42,6 @@ test.each([
   setLinks(cluster, old, healthyLink);
   // Well before its time limit of seven seconds.
   await cluster.run(2 * electionTimeoutMs);
-  expect(heard).toBe(outcome);
-  expect(await versionOf(cluster, "lost")).toBe(version);
+  expect(heard).toBe("put");
+  expect(await versionOf(cluster, "lost")).toBe(1);
 });

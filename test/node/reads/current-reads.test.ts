@@ -2,13 +2,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { type FeatureLevel } from "../../../src/state/apply/index.ts";
-import {
-  leaseReadsLevel,
-  type LogIndex,
-  newestFeatureLevel,
-  system,
-} from "../../../src/base/index.ts";
+import { type LogIndex, newestFeatureLevel, system } from "../../../src/base/index.ts";
 import { CurrentReads, type CurrentReadsNode } from "../../../src/node/reads/current-reads.ts";
 import { doNothing, type SimMember } from "../../sim/member.ts";
 import { ManualLoop } from "../../support/manual-loop.ts";
@@ -39,27 +33,11 @@ it("does not while others vote and leases are off", async () => {
   expect(answersAtOnce(cluster.leader)).toBe(false);
 });
 
-it("does so once the last member was upgraded to a version that knows of leases", async () => {
-  const cluster = await VirtualCluster.start(3, { olderMembers: 3, leaseReads: true });
-  const { world } = cluster;
-  for (const member of world.members) {
-    expect(answersAtOnce(cluster.leader)).toBe(false);
-    // With its third start it is upgraded.
-    for (let start = 2; start <= 3; start++) {
-      world.kill(member, false);
-      world.start(member);
-      await cluster.run(5_000);
-    }
-  }
-  expect(answersAtOnce(cluster.leader)).toBe(true);
-});
-
 /** Of a leader with a lease that has committed entry 5. Rounds are confirmed at once. */
 function readsOf(applied: () => number, loop = new ManualLoop()): CurrentReads {
   const node: CurrentReadsNode = {
     raft: { readAtOnce: () => 5 as LogIndex },
     cooldown: { run: (read) => read() },
-    features: () => ({ value: leaseReadsLevel }) as FeatureLevel,
     applied: () => applied() as LogIndex,
     linearize: () => Promise.resolve(),
     onRoundSaved: () => {},

@@ -223,30 +223,17 @@ it("asks one client to renew a value that is missing, ending or out of date", as
   expect(await marks(renew("a"))).toBe("claimed stale 60");
 });
 
-it("keeps later meta flags out of the log until the last member is upgraded", async () => {
-  const cluster = await VirtualCluster.start(3, { olderMembers: 1, olderLevel: 30 });
+it("replicates a chosen cas, an emptying delete and a creating append", async () => {
+  const cluster = await VirtualCluster.start(3);
   const memcached = new Memcached(cluster);
-  const [older, newer] = cluster.world.members as [SimMember, SimMember];
-  // Here only the leader has met all members, so it must raise the feature level.
+  const { follower } = cluster;
   await memcached.run(cluster.leader, set("a", "0"));
   const later: Line[] = [
     { ...set("a", "2"), chosenCas: 2n ** 60n },
     { action: action.DELETE, key: "a", empties: true },
     { action: action.APPEND, key: "b", value: "3", creates: true },
   ];
-  const refusals = later.map(() => expect.stringContaining("all members are upgraded"));
-  expect(await memcached.values(newer, set("a", "1"), ...later, get("a"))).toEqual([
-    "done",
-    ...refusals,
-    "1",
-  ]);
-  // With its third start it is upgraded.
-  for (let starts = 2; starts <= 3; starts++) {
-    cluster.world.kill(older, false);
-    cluster.world.start(older);
-    await cluster.run(5_000);
-  }
   expect(await memcached.values(cluster.leader, ...later)).toEqual(["done", "done", "done"]);
-  expect(await memcached.run(older, get("a"))).toMatchObject([{ cas: 2n ** 60n }]);
-  expect(await memcached.values(older, get("a"), get("b"))).toEqual(["", "3"]);
+  expect(await memcached.run(follower, get("a"))).toMatchObject([{ cas: 2n ** 60n }]);
+  expect(await memcached.values(follower, get("a"), get("b"))).toEqual(["", "3"]);
 });

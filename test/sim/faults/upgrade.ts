@@ -1,8 +1,9 @@
 // Members that begin with an older version while others want to use what that does not know: nobody
 // may agree to that before the last one was upgraded.
 
+import { encodeSettings } from "../../../src/state/apply/index.ts";
+import { release02Level, release03Level, system } from "../../../src/base/index.ts";
 import type { Rng } from "../../../src/base/index.ts";
-import { doNothing } from "../member.ts";
 import { demand } from "../violation.ts";
 import type { World } from "../world.ts";
 
@@ -42,7 +43,7 @@ export class Upgrade {
     const up = members.filter((member) => member.node !== undefined);
     const asked = up[this.#rng.below(Math.max(1, up.length))];
     asked?.process?.run(() => {
-      asked.node?.execute(doNothing, undefined).then(
+      asked.node?.proposeOnData("dataSettings", encodeSettings({}), system, release03Level).then(
         () => marks.hit("feature used"),
         (error: { readonly code?: string }) => {
           marks.count("feature refused", error.code === "clusterUpgrading" ? 1 : 0);
@@ -55,7 +56,7 @@ export class Upgrade {
     const { members, ledger } = this.#world;
     const listed = new Set(ledger.membership.members().map(({ id }) => id));
     const older = members.find((member) => member.isOlder && listed.has(member.id));
-    const raised = members.find((member) => member.featureLevel > 0);
+    const raised = members.find((member) => member.featureLevel > release02Level);
     demand(
       older === undefined || raised === undefined,
       () => `${raised?.name} uses what ${older?.name} does not know`,

@@ -11,13 +11,9 @@ import { getNumber, increment, incrementAndFail, incrementAndFollow } from "./sc
 const counters = 2;
 /** Several of them are executed in parts, with others between. */
 const slowIncrement = "for\tat=1,200000\tdo\tend\treturn\tredis.call('incr',KEYS[1])";
-/**
- * Is rolled back and sent again, and once more whenever another client has counted meanwhile.
- * During an upgrade the feature level may be too low for PUBSUB.
- */
+/** Is rolled back and sent again, and once more whenever another client has counted meanwhile. */
 const askingIncrement =
-  "local\tn=redis.call('incr',KEYS[1])\tlocal\tr=redis.pcall('pubsub','numsub',n)\t" +
-  "return\tr.err\tand(r.err:find('Unknown')and\tn\tor\tr)or\tn+r[2]";
+  "local\tn=redis.call('incr',KEYS[1])\tlocal\tr=redis.call('pubsub','numsub',n)\treturn\tn+r[2]";
 
 export interface CounterCall {
   readonly isIncrement: boolean;

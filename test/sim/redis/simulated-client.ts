@@ -2,7 +2,6 @@
 // answer as long as its patience lasts.
 
 import {
-  newestFeatureLevel,
   QuorateError,
   release03Level,
   StorageError,
@@ -151,7 +150,7 @@ export class SimulatedClient implements RedisClient {
     const runWhole = (): Promise<Reply> => run(command.name, command.args);
     const store = () => results.store(system, command, undefined, runWhole);
     const stepMax = 1 + this.rng.below(4);
-    const reply = await retryInSteps(run, command, stepMax, newestFeatureLevel, store);
+    const reply = await retryInSteps(run, command, stepMax, store);
     return [reply === tooLarge ? await runWhole() : reply];
   }
 
@@ -195,11 +194,7 @@ export class SimulatedClient implements RedisClient {
         this.#world.fail(new Error("others had their turn in the middle of a transaction"));
       }
     };
-    return this.ask(transactions.flat(), ({ data }) =>
-      data.mixesPipelines
-        ? execute(data, commands, onReplies)
-        : data.transact(system, commands, []),
-    );
+    return this.ask(transactions.flat(), ({ data }) => execute(data, commands, onReplies));
   }
 
   async watch(

@@ -4,7 +4,7 @@
 import { expect, it, vi } from "vitest";
 import { touchTxn } from "../../../src/state/apply/touch.ts";
 import { executeTxn, readTxn } from "../../../src/state/apply/txn.ts";
-import { boundedTxnLevel, finish, noLease, utf8 } from "../../../src/base/index.ts";
+import { release02Level, finish, noLease, utf8 } from "../../../src/base/index.ts";
 import {
   Compare,
   DeleteRangeRequest,
@@ -28,7 +28,7 @@ const times = (count: number, operation: RequestOp): RequestOp[] =>
   new Array(count).fill(operation);
 
 /** "txn", or the code of the error. */
-function execute(cold: ColdStore, success: RequestOp[], level: number = boundedTxnLevel): string {
+function execute(cold: ColdStore, success: RequestOp[], level: number = release02Level): string {
   const parts = { store: cold.store, features: { value: level } } as never;
   const result = cold.attempt(() => {
     const execution = executeTxn(parts, TxnRequest.create({ success }), [] as never);
@@ -55,7 +55,7 @@ it("takes a txn back that reads its own put too often, once all members do", () 
   expect(execute(cold, [{ request: deletion }, ...operations])).toBe("tooManyOps");
   expect(cold.store.keyCount).toBe(0);
   expect(execute(cold, operations.slice(0, 500))).toBe("txn");
-  expect(execute(cold, operations, boundedTxnLevel - 1)).toBe("txn");
+  expect(execute(cold, operations, 0)).toBe("txn");
 });
 
 it.each([

@@ -110,7 +110,7 @@ it("returns what stays during a scan exactly once, whatever else is changed mean
     });
   const scanHash = (cursor: number) =>
     world.read((database) => {
-      const scanned = database.hash(other).scan(cursor, 20, true);
+      const scanned = database.hash(other).scan(cursor, 20);
       return { cursor: scanned.cursor, names: scanned.fields.map(({ field }) => field) };
     });
   add(staying);

@@ -3,7 +3,7 @@
 
 import { expect, it, vi } from "vitest";
 import { maintainData } from "../../../src/state/apply/data-maintenance.ts";
-import { boundedRemovalLevel, utf8 } from "../../../src/base/index.ts";
+import { release02Level, utf8 } from "../../../src/base/index.ts";
 import { findEvictable, KeySpace, noMarks } from "../../../src/state/keyspace/index.ts";
 import { DataMaintenance } from "../../../src/wire/index.ts";
 import { CommandWorld } from "../../protocols/redis/support/command-world.ts";
@@ -53,8 +53,8 @@ it.each<[string, string | number, string]>([
   ["expired fields of hashes with long names", "HSETEX # PX 5 FIELDS 1 f 1", "DBSIZE"],
   ["expired items", 5, "DBSIZE"],
   ["items of an emptied database", 9_000, "FLUSHALL"],
-])("removes 40 MiB of %s in three steps, once all members do", (_, adding, deleting) => {
-  const steps = [boundedRemovalLevel - 1, boundedRemovalLevel].map((level) => {
+])("removes 40 MiB of %s in three steps, or in one at level 17", (_, adding, deleting) => {
+  const steps = [17, release02Level].map((level) => {
     const world = new CommandWorld();
     if (typeof adding === "string") {
       add(world, adding);

@@ -5,7 +5,7 @@
 import type { Cas } from "../../../state/keyspace/index.ts";
 import type { MemcachedCommand } from "../../../wire/index.ts";
 
-/** For the field `cas`, the only one that versions below feature level 31 read. */
+/** For the field `cas`. */
 export function safeCasOf(cas: Cas): number {
   return typeof cas === "bigint" ? Number.MAX_SAFE_INTEGER : cas;
 }

@@ -40,11 +40,6 @@ export function needsWrite(command: MemcachedCommand, result: Result): boolean {
   return result instanceof Item ? result.isWon : command.creates;
 }
 
-/** Whether members below `laterMetaFlagsLevel` would execute it in another way. */
-export function hasLaterFlags({ action, chosenCas, empties, creates }: MemcachedCommand): boolean {
-  return chosenCas !== 0n || empties || (creates && (action === APPEND || action === PREPEND));
-}
-
 /** A GET that changes nothing yet. */
 export function read(
   keySpace: KeySpace,

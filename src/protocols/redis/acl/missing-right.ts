@@ -22,7 +22,7 @@ export function missingRight(
   entry: CommandEntry,
   args: readonly Uint8Array[],
 ): MissingRight | undefined {
-  const { auth, data } = member.requests.handle;
+  const { auth } = member.requests.handle;
   if (!auth.enabled || auth.checkRoot(caller) === undefined) {
     return undefined;
   }
@@ -35,7 +35,7 @@ export function missingRight(
     });
   if (onData !== undefined) {
     // It may reach further than its keys, as KEYS and MOVE do.
-    return refusalOf(rights, onData, databaseIndex, args, data.areRightsExact) === undefined
+    return refusalOf(rights, onData, databaseIndex, args) === undefined
       ? undefined
       : (deniedKey(keysAmong(entry, args), isWrite(onData, args)) ?? deniedCommand(name));
   }

@@ -126,16 +126,6 @@ export interface StoredResult {
   readonly copied?: Copied;
 }
 
-/**
- * Options that need a later level than their command. Below it `execute` fails in the log as
- * earlier versions do, so the member tells the cause before.
- */
-export interface LaterOptions {
-  readonly featureLevel: number;
-  /** Must not throw. */
-  areUsed(args: readonly Uint8Array[]): boolean;
-}
-
 export interface Command {
   /** In lower case. */
   readonly name: string;
@@ -152,7 +142,6 @@ export interface Command {
   readonly keysOf?: (args: readonly Uint8Array[]) => readonly Uint8Array[];
   /** Versions below this level do not know it, and would stop at it in the log. */
   readonly featureLevel?: number;
-  readonly laterOptions?: readonly LaterOptions[];
   /** Their arities, by their names in upper case. */
   readonly subcommands?: Readonly<Record<string, number>>;
   /**
@@ -173,7 +162,7 @@ export interface Command {
   readonly waits?: (args: readonly Uint8Array[]) => Wait | undefined;
   /**
    * What its caller needs the rights to, where that is not just its keys in the selected database.
-   * Takes effect with exact rights only (base/feature-levels.ts). Must not throw.
+   * Must not throw.
    */
   readonly rangesOf?: (databaseIndex: number, args: readonly Uint8Array[]) => readonly KeyRange[];
   /** Whether it reads keys that its arguments do not name. */

@@ -1,12 +1,7 @@
 // Executes commands on the keys of one transaction or read, one after the other.
 
 import { NameMap } from "../name-map.ts";
-import {
-  boundedWorkLevel,
-  countedLoadsLevel,
-  equalBytes,
-  newestFeatureLevel,
-} from "../../../base/index.ts";
+import { equalBytes, newestFeatureLevel } from "../../../base/index.ts";
 import {
   Abort,
   databasesMax,
@@ -26,7 +21,7 @@ import type { Deferring, LongRead } from "./long-reads.ts";
 import { type Answered, MemberQueries, type Query } from "./scripts/member-queries.ts";
 import { channelKey, likelyChannels } from "./publishing.ts";
 import type { KeyRights } from "./rights.ts";
-import { editionAt, type ScriptEngine } from "./scripts/script-engine.ts";
+import { type ScriptEngine } from "./scripts/script-engine.ts";
 import { ScriptLoads } from "./scripts/script-loads.ts";
 import type { ScriptSurroundings } from "./scripts/script-runner.ts";
 import { calledNameOf } from "./subcommands.ts";
@@ -121,14 +116,10 @@ export class Execution implements ScriptSurroundings, Deferring {
   #args: readonly Uint8Array[] | undefined;
   /** Lua's, which it counts by itself. */
   #scriptSteps = 0;
-  readonly #isWorkBounded: boolean;
   readonly #clusterLevel: number;
   readonly random: () => number;
 
-  /**
-   * `nowMs` is the clock of the state, or later in a read. Below `boundedWorkLevel` only the steps
-   * of scripts count.
-   */
+  /** `nowMs` is the clock of the state, or later in a read. */
   constructor(
     keySpace: KeySpace,
     nowMs: number,
@@ -149,7 +140,6 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.acl = acl;
     this.elementsAtOnceMax = elementsAtOnceMax ?? Number.POSITIVE_INFINITY;
     this.#clusterLevel = clusterLevel ?? featureLevel;
-    this.#isWorkBounded = featureLevel >= boundedWorkLevel;
     this.keySpace = keySpace;
     keySpace.work.featureLevel = featureLevel;
     if (!keySpace.isReadOnly) {
@@ -158,7 +148,7 @@ export class Execution implements ScriptSurroundings, Deferring {
       keySpace.onExpired = this.#noteExpired.bind(this);
     }
     this.nowMs = nowMs;
-    this.engine = engine.inEdition(editionAt(featureLevel));
+    this.engine = engine.atLevel(featureLevel);
     this.#sender = sender;
     this.random = seededRandom(seed);
   }
@@ -196,10 +186,8 @@ export class Execution implements ScriptSurroundings, Deferring {
     return this.#unknownScripts;
   }
 
-  get loads(): ScriptLoads | undefined {
-    if (this.work.featureLevel >= countedLoadsLevel) {
-      this.#loads ??= new ScriptLoads();
-    }
+  get loads(): ScriptLoads {
+    this.#loads ??= new ScriptLoads();
     return this.#loads;
   }
 
@@ -257,8 +245,7 @@ export class Execution implements ScriptSurroundings, Deferring {
   }
 
   #steps(): number {
-    const workSteps = this.#isWorkBounded ? this.work.steps : 0;
-    return Math.max(this.#scriptSteps, workSteps, this.#loads?.steps ?? 0);
+    return Math.max(this.#scriptSteps, this.work.steps, this.#loads?.steps ?? 0);
   }
 
   /** Whether commands have taken so long that others should have their turn. */
@@ -293,9 +280,7 @@ export class Execution implements ScriptSurroundings, Deferring {
     this.#commandCount++;
     this.#args = args;
     const { isReadOnly, work } = this.keySpace;
-    if (this.#isWorkBounded) {
-      work.allow(isReadOnly && command.group !== "scripting" ? readStepsMax : stepsMax);
-    }
+    work.allow(isReadOnly && command.group !== "scripting" ? readStepsMax : stepsMax);
     try {
       const reply = this.#run(databaseIndex, command, args, false);
       this.#called?.endScript(reply);

@@ -1,7 +1,7 @@
 // How much one command may do, in the steps of keyspace/work.ts, and what happens beyond.
 
-import { hugeStringsLevel, release03Level } from "../../../base/index.ts";
-import { Abort, joinedBytesMax } from "../../../state/keyspace/index.ts";
+import { release03Level } from "../../../base/index.ts";
+import { Abort } from "../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
 
 /**
@@ -44,6 +44,4 @@ export const readTransactionStepsMax = 100_000_000;
 export const commandNameBytesMax = 32;
 
 /** How long a string may become when parts of it are written. */
-export function stringBytesMaxAt(featureLevel: number): number {
-  return featureLevel >= hugeStringsLevel ? 512 * 1024 * 1024 : joinedBytesMax;
-}
+export const stringBytesMax: number = 512 * 1024 * 1024;

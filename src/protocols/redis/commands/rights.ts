@@ -49,14 +49,13 @@ export function rangesOfKeys(
   return keys.length === 0 ? [everything] : keys.map((key) => rangeOfKey(databaseIndex, key));
 }
 
-/** What the command reads or writes. `areExact` as for `Operation.rights`. */
+/** What the command reads or writes. */
 export function rangesOf(
   command: Command,
   databaseIndex: number,
   args: readonly Uint8Array[],
-  areExact: boolean,
 ): readonly KeyRange[] {
-  if (areExact && command.rangesOf !== undefined) {
+  if (command.rangesOf !== undefined) {
     return command.rangesOf(databaseIndex, args);
   }
   return rangesOfKeys(databaseIndex, command.readsOthers?.(args) ? [] : keysOf(command, args));
@@ -78,13 +77,12 @@ export function refusalOf(
   command: Command,
   databaseIndex: number,
   args: readonly Uint8Array[],
-  areExact: boolean,
 ): ReturnType<Rights["read"]> {
   if (command.group === "pubsub") {
     return refusalOfMessages(caller, [{ channel: args[0] as Uint8Array }]);
   }
   const changesData = isWrite(command, args);
-  for (const { key, rangeEnd } of rangesOf(command, databaseIndex, args, areExact)) {
+  for (const { key, rangeEnd } of rangesOf(command, databaseIndex, args)) {
     // What writes mostly tells what was there.
     const refusal =
       caller.read(key, rangeEnd) ?? (changesData ? caller.write(key, rangeEnd) : undefined);

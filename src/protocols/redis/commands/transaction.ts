@@ -102,16 +102,16 @@ export const redisTransactionWith = (
   isOnData: true,
   request: { encode, decode },
   stoppedBy: (alarm) => alarm === "corrupt",
-  rights(caller, request, areExact) {
+  rights(caller, request) {
     for (const { databaseIndex, name, args } of request.commands) {
       const command = loggedCommands.get(name) as Command;
-      const refusal = refusalOf(caller, command, databaseIndex, args, areExact);
+      const refusal = refusalOf(caller, command, databaseIndex, args);
       if (refusal !== undefined) {
         return refusal;
       }
     }
     // Some commands need no right to any key.
-    return refusalOfMessages(caller, request.messages) ?? (areExact ? caller.login() : undefined);
+    return refusalOfMessages(caller, request.messages) ?? caller.login();
   },
   execute(transaction, request, parts, context) {
     const { watched, messages } = request;
@@ -127,7 +127,7 @@ export const redisTransactionWith = (
         return new Paused(pause);
       }
     }
-    if (!areUnchanged(keySpace, watched, context.featureLevel)) {
+    if (!areUnchanged(keySpace, watched)) {
       return new RedisOutcome(undefined, [], [], []);
     }
     const acl = Acl.decode(request.aclRules);

@@ -1,6 +1,5 @@
 // What WATCH notes of a key, and whether that still holds at EXEC.
 
-import { newestFeatureLevel, watchedSpacesLevel } from "../../../base/index.ts";
 import type { Database, KeySpace } from "../../../state/keyspace/index.ts";
 import type { RedisWatchedKey } from "../../../wire/index.ts";
 
@@ -23,19 +22,12 @@ export function lookAt(keySpace: KeySpace, databaseIndex: number, key: Uint8Arra
 }
 
 /** False as well where the store cannot tell any more whether a missing key was there meanwhile. */
-export function areUnchanged(
-  keySpace: KeySpace,
-  watched: readonly RedisWatchedKey[],
-  featureLevel: number = newestFeatureLevel,
-): boolean {
+export function areUnchanged(keySpace: KeySpace, watched: readonly RedisWatchedKey[]): boolean {
   return watched.every(({ databaseIndex, key, revision, missingUntil, spaceMark }) => {
     const database = keySpace.database(databaseIndex);
     if (revision === 0) {
       return database.isStillMissing(key, missingUntil);
     }
-    const isAnySpace = spaceMark === 0 || featureLevel < watchedSpacesLevel;
-    return (
-      database.revisionOf(key) === revision && (isAnySpace || spaceMarkOf(database) === spaceMark)
-    );
+    return database.revisionOf(key) === revision && spaceMarkOf(database) === spaceMark;
   });
 }

@@ -110,7 +110,7 @@ export function dispatch(session: Session, request: Request): DataCommand | Turn
     const line = { databaseIndex: session.databaseIndex, name: entry.name, args: request.args };
     member.monitors.tell(session, line, request.name);
   }
-  if (onSession === undefined || (isPublishing(entry.name) && member.data.mixesPipelines)) {
+  if (onSession === undefined || isPublishing(entry.name)) {
     const sent: DataCommand = {
       databaseIndex: session.databaseIndex,
       name: entry.name,

@@ -85,7 +85,7 @@ function messagesOf(
       continue;
     }
     const { name } = queued.command;
-    if (name.endsWith("subscribe") || (isBehindScript && !session.member.data.mixesPipelines)) {
+    if (name.endsWith("subscribe")) {
       break;
     }
     if (isPublishing(name)) {
@@ -103,7 +103,7 @@ function messagesOf(
  */
 export function takeTransaction(session: Session): readonly DataCommand[] | undefined {
   const { transaction, watched, databaseIndex, touches, member, link: requester } = session;
-  if (transaction?.isBroken !== false || !watched.isEmpty || !member.data.mixesPipelines) {
+  if (transaction?.isBroken !== false || !watched.isEmpty) {
     return undefined;
   }
   const taken: DataCommand[] = [];

@@ -133,8 +133,6 @@ export interface DataAccess {
   useSubscribers?(subscribers: Subscribers): void;
   /** There is one listener. */
   followMisses?(listener: OnMissed): void;
-  /** Whether `run` takes transactions and messages among its commands. */
-  readonly mixesPipelines: boolean;
   /**
    * The reply to the commonest of reads, GET. Undefined for another command, for one that is not
    * permitted, and where something must be looked up elsewhere: `run` tells then.

@@ -79,12 +79,11 @@ export class Gate {
     if (
       auth.enabled &&
       sent.recheck === undefined &&
-      refusalOf(rightsOf(auth, caller), command, databaseIndex, args, data.areRightsExact) !==
-        undefined
+      refusalOf(rightsOf(auth, caller), command, databaseIndex, args) !== undefined
     ) {
       return noPermission;
     }
-    if (isBeyond(data.featureLevel, command, args)) {
+    if (data.featureLevel < (command.featureLevel ?? 0)) {
       return stillUpgrading;
     }
     const { group, flags } = command;
@@ -99,14 +98,6 @@ export class Gate {
       ? outOfMemory
       : undefined;
   }
-}
-
-function isBeyond(level: number, command: Command, args: readonly Uint8Array[]): boolean {
-  const { featureLevel = 0, laterOptions } = command;
-  return (
-    level < featureLevel ||
-    laterOptions?.some((options) => level < options.featureLevel && options.areUsed(args)) === true
-  );
 }
 
 /** If the rules of an ACL user have ceased to permit one of them. */

@@ -175,7 +175,7 @@ export class LargeResults {
     const read: Read<Reply[]> = (execution) => [
       firstDenialOf([sent]) ?? execution.runCommand(databaseIndex, { ...command, execute }, args),
     ];
-    const ranges = rangesOf(command, databaseIndex, args, true);
+    const ranges = rangesOf(command, databaseIndex, args);
     const [elements = null] = await this.#reads.replies(
       caller,
       ranges,

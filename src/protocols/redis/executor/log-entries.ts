@@ -122,10 +122,7 @@ export class LogEntries {
   }
 
   #forScripts({ commands = [], mayQuery = true }: Request): Request {
-    const { handle, answers } = this.#parts;
-    if (!handle.data.countsScriptReceivers) {
-      return { mayQuery };
-    }
+    const { answers } = this.#parts;
     const countedWords = countedWordsWith(answers.subscribers.allNameCount("patterns"));
     return { mayQuery, countedWords, receivers: scriptReceivers(answers.subscribers, commands) };
   }

@@ -155,10 +155,6 @@ export class MemberData implements DataAccess {
     );
   }
 
-  get mixesPipelines(): boolean {
-    return this.#handle.data.mixesPipelines;
-  }
-
   get lookups(): Lookups {
     return this.#reads.lookups;
   }
@@ -304,7 +300,7 @@ export class MemberData implements DataAccess {
     });
     const store = () =>
       this.#results.store(caller, command, onExecuted, () => run(command.name, command.args));
-    return retryInSteps(run, command, stepMax, this.#handle.status().featureLevel, store);
+    return retryInSteps(run, command, stepMax, store);
   }
 
   /** What is refused has its error, and the rest is executed. */
@@ -361,9 +357,9 @@ export class MemberData implements DataAccess {
     commands: readonly DataCommand[],
     read: Read<T>,
   ): T | Promise<T> {
-    const { auth, data } = this.#handle;
+    const { auth } = this.#handle;
     const rangesOfCommand = ({ databaseIndex, name, args }: DataCommand): readonly KeyRange[] =>
-      rangesOf(known.get(name) as Command, databaseIndex, args, data.areRightsExact);
+      rangesOf(known.get(name) as Command, databaseIndex, args);
     const ranges = auth.enabled ? commands.flatMap(rangesOfCommand) : noRanges;
     const checked: Read<T> = (execution) => {
       const denial = firstDenialOf(commands);

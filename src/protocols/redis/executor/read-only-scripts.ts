@@ -60,8 +60,7 @@ export class ReadOnlyScripts {
   }
 
   #mayStore(texts: readonly Uint8Array[]): boolean {
-    const { data } = this.#handle;
-    return data.storesReadScripts && data.hasRoomFor(totalLength(texts));
+    return this.#handle.data.hasRoomFor(totalLength(texts));
   }
 
   /** If that fails, clients get NOSCRIPT and send the text again. */

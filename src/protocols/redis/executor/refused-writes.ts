@@ -1,6 +1,6 @@
 // What a member makes of a write that was too much work for one entry of the log.
 
-import { draftsLevel, emptyBytes, resumedInsertionLevel } from "../../../base/index.ts";
+import { emptyBytes } from "../../../base/index.ts";
 import { tooLarge } from "../commands/limits.ts";
 import { listInsertionCommand } from "../commands/lists/search.ts";
 import type { DataCommand } from "./data-access.ts";
@@ -14,17 +14,16 @@ export async function retryInSteps(
   run: Run,
   command: DataCommand,
   stepMax: number,
-  featureLevel: number,
   store?: () => Promise<Reply> | undefined,
 ): Promise<Reply> {
   if (command.inTransaction !== undefined) {
     return tooLarge;
   }
   try {
-    return await ((featureLevel >= draftsLevel ? store?.() : undefined) ??
-      (featureLevel >= resumedInsertionLevel ? insertInSteps(run, command, stepMax) : undefined) ??
+    return await (store?.() ??
+      insertInSteps(run, command, stepMax) ??
       deliverFewer(run, command, stepMax) ??
-      removeInSteps(run, command, stepMax, featureLevel));
+      removeInSteps(run, command, stepMax));
   } catch (error) {
     if (error instanceof ErrorReply) {
       return error;

@@ -5,9 +5,9 @@
 // Others write between the steps, and may trim the same key. So where a command says how many
 // elements stay, each step says so too: one that counted what is too much would remove it twice.
 
-import { emptyBytes, limitedRemovalLevel, resumedRemovalLevel, utf8 } from "../../../base/index.ts";
+import { emptyBytes, utf8 } from "../../../base/index.ts";
 import { formatStreamId } from "../../../state/keyspace/index.ts";
-import { doubleBytes, latin1, optionOf, parseCount } from "../commands/arguments/arguments.ts";
+import { latin1, optionOf, parseCount } from "../commands/arguments/arguments.ts";
 import type { Command } from "../commands/command.ts";
 import { tooLarge } from "../commands/limits.ts";
 import { listRemovalCommand } from "../commands/lists/search.ts";
@@ -18,7 +18,7 @@ import {
 } from "../commands/streams/removal-steps.ts";
 import { parseTrimming } from "../commands/streams/trimming.ts";
 import type { DataCommand } from "./data-access.ts";
-import { DoubleReply, ErrorReply, PairsReply, type Reply } from "../resp/reply.ts";
+import { ErrorReply, type Reply } from "../resp/reply.ts";
 import { type Run, type Step, StepSize } from "./step-size.ts";
 
 /** Larger ones mean the same, and would not be written exactly. */
@@ -80,37 +80,31 @@ function partOf(args: readonly Uint8Array[], size: number): readonly [from: numb
   return [from, Math.max(from, Math.min(size, (last < 0 ? size + last : last) + 1))];
 }
 
-/**
- * Up to the element behind the first ones, again and again; `next` gives it as a bound. `included`
- * stands before a bound that belongs to the range.
- */
-function removeUpTo(
-  name: string,
-  included: string,
-  next: (run: Run, ...args: readonly Uint8Array[]) => Promise<string>,
-): Removal {
-  return async (run, stepMax, args) => {
-    const [key, first, last] = args as [Uint8Array, Uint8Array, Uint8Array];
-    const size = new StepSize(stepMax);
-    let bound = "";
-    const step: Step = async (most) => {
-      bound = await next(run, key, first, last, ...["LIMIT", String(most), "1"].map(utf8));
-      return run(name, [key, first, bound === "" ? last : Buffer.from(`(${bound}`, "latin1")]);
-    };
-    for (let removed = 0; ;) {
-      const count = numberOf(await size.fit(step));
-      removed += count;
-      if (bound === "") {
-        return removed;
-      }
-      if (count === 0) {
-        // More than one step can remove have the same score.
-        const equal = Buffer.from(included + bound, "latin1");
-        removed += numberOf(await run(name, [key, equal, equal]));
-      }
-    }
+/** Up to the member behind the first ones, again and again. */
+const removeNames: Removal = async (run, stepMax, args) => {
+  const [key, first, last] = args as [Uint8Array, Uint8Array, Uint8Array];
+  const size = new StepSize(stepMax);
+  let bound = "";
+  const removeRange = (from: Uint8Array, to: Uint8Array) => run("zremrangebylex", [key, from, to]);
+  const step: Step = async (most) => {
+    const reply = await run("zrangebylex", [...args, ...["LIMIT", String(most), "1"].map(utf8)]);
+    const [name] = Array.isArray(reply) ? (reply as readonly Reply[]) : [];
+    bound = name instanceof Uint8Array ? latin1(name) : "";
+    return removeRange(first, bound === "" ? last : Buffer.from(`(${bound}`, "latin1"));
   };
-}
+  for (let removed = 0; ;) {
+    const count = numberOf(await size.fit(step));
+    removed += count;
+    if (bound === "") {
+      return removed;
+    }
+    if (count === 0) {
+      // Others have removed what stood before the bound.
+      const member = Buffer.from(`[${bound}`, "latin1");
+      removed += numberOf(await removeRange(member, member));
+    }
+  }
+};
 
 /** Until a step removes fewer than it may, or `total` are gone. */
 async function removeByLimit(
@@ -171,7 +165,7 @@ const removeConsumers: Removal = async (run, stepMax, args) => {
 
 /** With DELREF and ACKED, "~" is as exact as "=", and allows a limit. */
 const removeFromStream: Removal = async (run, stepMax, args) => {
-  const { bound, limit, policy } = parseTrimming(args, true);
+  const { bound, limit, policy } = parseTrimming(args);
   if (policy === "KEEPREF") {
     return undefined;
   }
@@ -183,16 +177,7 @@ const removeFromStream: Removal = async (run, stepMax, args) => {
 };
 
 const removals: Readonly<Record<string, Removal>> = {
-  zremrangebyscore: removeUpTo("zremrangebyscore", "", async (run, ...args) => {
-    const reply = await run("zrangebyscore", [...args, utf8("WITHSCORES")]);
-    const [, score] = reply instanceof PairsReply ? reply.items : [];
-    return score instanceof DoubleReply ? latin1(doubleBytes(score.value)) : "";
-  }),
-  zremrangebylex: removeUpTo("zremrangebylex", "[", async (run, ...args) => {
-    const reply = await run("zrangebylex", args);
-    const [name] = Array.isArray(reply) ? (reply as readonly Reply[]) : [];
-    return name instanceof Uint8Array ? latin1(name) : "";
-  }),
+  zremrangebylex: removeNames,
   async zremrangebyrank(run, stepMax, args) {
     const [key, start, stop] = args as [Uint8Array, Uint8Array, Uint8Array];
     const sizeOf = (): Promise<Reply> => run("zcard", [key]);
@@ -235,13 +220,9 @@ const removals: Readonly<Record<string, Removal>> = {
     return "OK";
   },
   xtrim: removeFromStream,
-};
-
-/** These send commands that members know from a feature level on. */
-const laterRemovals: Readonly<Record<string, readonly [level: number, Removal]>> = {
-  zremrangebyscore: [limitedRemovalLevel, removeScores],
-  lrem: [resumedRemovalLevel, removeFromList],
-  xgroup: [resumedRemovalLevel, removeConsumers],
+  zremrangebyscore: removeScores,
+  lrem: removeFromList,
+  xgroup: removeConsumers,
 };
 
 /** `tooLarge` is the answer for what cannot be done in steps. Throws ErrorReply. */
@@ -249,9 +230,6 @@ export async function removeInSteps(
   run: Run,
   { name, args }: DataCommand,
   stepMax: number,
-  featureLevel: number,
 ): Promise<Reply> {
-  const later = laterRemovals[name];
-  const removal = later !== undefined && featureLevel >= later[0] ? later[1] : removals[name];
-  return (await removal?.(run, stepMax, args)) ?? tooLarge;
+  return (await removals[name]?.(run, stepMax, args)) ?? tooLarge;
 }

@@ -1,7 +1,7 @@
 // Writes a large stream in steps. As in large-values.ts, what has its number before it is read
 // twice.
 
-import { concatBytes, emptyBytes, newestFeatureLevel } from "../../../base/index.ts";
+import { concatBytes, emptyBytes } from "../../../base/index.ts";
 import type { ReadSteps } from "../../../state/mvcc/contract.ts";
 import {
   type Consumer,
@@ -40,12 +40,12 @@ export function* writeStream(value: LargeValue): ReadSteps<void> {
     count += entries.length;
   });
   begin(concatBytes([Uint8Array.of(streamKinds.withCounters), lengthBytes(nodeCount)]));
-  yield* forEachNode(value, (entries) => file.write(...nodeBytes(entries, newestFeatureLevel)));
+  yield* forEachNode(value, (entries) => file.write(...nodeBytes(entries)));
   const { state, groups } = yield* source.read(({ database }) => {
     const stream = streamOf(database, key);
     return { state: stream.entries.state, groups: stream.groups.all() };
   });
-  file.write(...stateBytes(state, count, firstId, count), lengthBytes(groups.length));
+  file.write(...stateBytes(state, count, firstId), lengthBytes(groups.length));
   for (const { name, position } of groups) {
     file.write(...groupHeadBytes({ name, ...position }, state.added));
     yield* new GroupExport(value, name).write();

@@ -7,8 +7,6 @@ export class RdbFormatError extends Error {
 
 /** Hears of what is about to be unpacked, and may throw to end that. */
 export interface UnpackingMeter {
-  /** Lower ones know fewer formats, and call `unpack` for impossible lengths too. */
-  readonly featureLevel: number;
   /** Elements are unpacked and checked as they are walked, which is possible once. */
   readonly isLazy?: boolean;
   unpack(elements: number, bytes: number): void;

@@ -1,7 +1,7 @@
 // Splits a dump into parts that each fit into an entry of the log. A dump of some megabytes may
 // unpack to a hundred times as much, so it is unpacked and checked only as parts are asked for.
 
-import { newestFeatureLevel, totalLength, utf8 } from "../../../base/index.ts";
+import { totalLength, utf8 } from "../../../base/index.ts";
 import {
   joinedBytesMax,
   pieceBytes,
@@ -32,7 +32,6 @@ const partElementsMax = 1_000;
 const elementOverheadBytes = 64;
 
 const meter: UnpackingMeter = {
-  featureLevel: newestFeatureLevel,
   isLazy: true,
   unpack(_, bytes) {
     if (bytes > joinedBytesMax) {

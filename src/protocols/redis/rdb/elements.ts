@@ -40,10 +40,6 @@ export function readElements<T>(
   if (length === kept.length) {
     return kept;
   }
-  // Later walks are not counted again, but must read the same.
-  const meter = reader.meter && {
-    featureLevel: reader.meter.featureLevel,
-    unpack: () => undefined,
-  };
-  return { length, [Symbol.iterator]: () => read(new ByteReader(bytes, meter))[Symbol.iterator]() };
+  // Later walks are not counted again.
+  return { length, [Symbol.iterator]: () => read(new ByteReader(bytes))[Symbol.iterator]() };
 }

@@ -1,7 +1,7 @@
 // Small collections as Redis packs them into one string: listpacks (since 7.0), ziplists (before),
 // zipmaps (hashes before 2.6), and sets of integers.
 
-import { newestFeatureLevel, portableDumpsLevel, utf8 } from "../../../base/index.ts";
+import { utf8 } from "../../../base/index.ts";
 import { type ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { ByteWriter } from "../resp/byte-writer.ts";
 
@@ -37,8 +37,7 @@ function skipBackwardLength(reader: ByteReader, length: number): void {
   for (let rest = length; rest >= 128; rest = Math.floor(rest / 128)) {
     reader.byte();
   }
-  const knowsBoth = (reader.meter?.featureLevel ?? newestFeatureLevel) >= portableDumpsLevel;
-  if (length >= 128 && paddedLengths.includes(length) && (first === 0 || !knowsBoth)) {
+  if (length >= 128 && paddedLengths.includes(length) && first === 0) {
     reader.byte();
   }
 }
@@ -68,10 +67,7 @@ function readListpackElement(reader: ByteReader, code: number): Uint8Array {
 }
 
 /** What `readListpack` reads. Numbers are written as such, in the shortest form or with 64 bits. */
-export function listpackBytes(
-  elements: readonly (bigint | Uint8Array)[],
-  featureLevel: number = newestFeatureLevel,
-): Uint8Array {
+export function listpackBytes(elements: readonly (bigint | Uint8Array)[]): Uint8Array {
   const writer = new ByteWriter();
   writer.bytes(new Uint8Array(6));
   for (const element of elements) {
@@ -82,8 +78,7 @@ export function listpackBytes(
       writePackedText(writer, element);
     }
     const length = writer.length - start;
-    const isPadded = featureLevel >= portableDumpsLevel && paddedLengths.includes(length);
-    writeBackwardLength(writer, length, isPadded);
+    writeBackwardLength(writer, length, paddedLengths.includes(length));
   }
   writer.byte(end);
   const packed = writer.written;

@@ -1,12 +1,6 @@
 // Streams as DUMP holds them: nodes of entries, then what the stream and its groups are.
 
-import {
-  concatBytes,
-  emptyBytes,
-  laterDumpsLevel,
-  newestFeatureLevel,
-  portableDumpsLevel,
-} from "../../../base/index.ts";
+import { concatBytes, emptyBytes } from "../../../base/index.ts";
 import {
   type Consumer,
   deliveriesOf,
@@ -91,10 +85,8 @@ function safe(value: bigint): number {
 }
 
 /** Clients can set a count to 2^63 - 1, and XNACK does so for an entry that cannot be processed. */
-function countOf(value: bigint, { meter }: ByteReader): number {
-  return meter !== undefined && meter.featureLevel < laterDumpsLevel
-    ? safe(value)
-    : Math.min(Number(value), Number.MAX_SAFE_INTEGER);
+function countOf(value: bigint): number {
+  return Math.min(Number(value), Number.MAX_SAFE_INTEGER);
 }
 
 function readId(reader: ByteReader): StreamId {
@@ -171,7 +163,7 @@ function readPending(reader: ByteReader): RdbPending {
   return {
     id: idOf(reader.bytes(idSizeBytes)),
     deliveredMs: safe(reader.signed(8)),
-    deliveries: countOf(readLong(reader), reader),
+    deliveries: countOf(readLong(reader)),
   };
 }
 
@@ -185,7 +177,7 @@ function readGroup(reader: ByteReader, kind: number): RdbGroup {
   return {
     name,
     lastId,
-    read: read === unknownCount ? undefined : countOf(read, reader),
+    read: read === unknownCount ? undefined : countOf(read),
     pending,
     consumers: released.length === 0 ? consumers : withReleased(consumers, released),
   };
@@ -260,7 +252,7 @@ export class StreamReader {
     if (hasCounters) {
       readId(reader);
       state.maxDeletedId = readId(reader);
-      state.added = countOf(readLong(reader), reader);
+      state.added = countOf(readLong(reader));
     }
     const groups = [...readMany(reader, () => readGroup(reader, kind))];
     checkGroups(groups);
@@ -314,7 +306,7 @@ function timeBytes(timeMs: number): Uint8Array {
 }
 
 /** Entries keep their fields to themselves: the node has none to share. */
-export function nodeBytes(entries: readonly StreamEntry[], featureLevel: number): Uint8Array[] {
+export function nodeBytes(entries: readonly StreamEntry[]): Uint8Array[] {
   const [{ id: first }] = entries as [StreamEntry];
   const elements = entries.flatMap(({ id, fields }) => [
     0n,
@@ -324,7 +316,7 @@ export function nodeBytes(entries: readonly StreamEntry[], featureLevel: number)
     ...fields,
     BigInt(fields.length + 4),
   ]);
-  const node = listpackBytes([BigInt(entries.length), 0n, 0n, 0n, ...elements], featureLevel);
+  const node = listpackBytes([BigInt(entries.length), 0n, 0n, 0n, ...elements]);
   return [...stringBytes(idBytes(first)), ...stringBytes(node)];
 }
 
@@ -333,10 +325,9 @@ export function stateBytes(
   { lastId, maxDeletedId, added }: StreamState,
   count: number,
   firstId: StreamId,
-  addedMin: number,
 ): Uint8Array[] {
   const ids = [lastId, firstId, maxDeletedId].flatMap(idAsLengths);
-  return [lengthBytes(count), ...ids, lengthBytes(Math.max(added, addedMin))];
+  return [lengthBytes(count), ...ids, lengthBytes(Math.max(added, count))];
 }
 
 /**
@@ -410,15 +401,10 @@ function groupParts(group: RdbGroup, readMax: number): Uint8Array[] {
 
 /** Writes the kind, then what `readRdbStream` reads. */
 export class RdbStreamWriter {
-  readonly #featureLevel: number;
   readonly #nodes = new ByteWriter();
   #entries: StreamEntry[] = [];
   #count = 0;
   #firstId: StreamId = 0n;
-
-  constructor(featureLevel: number = newestFeatureLevel) {
-    this.#featureLevel = featureLevel;
-  }
 
   readonly add = (entry: StreamEntry): void => {
     if (this.#count++ === 0) {
@@ -430,7 +416,7 @@ export class RdbStreamWriter {
   };
 
   #endNode(): void {
-    nodeBytes(this.#entries, this.#featureLevel).forEach((part) => this.#nodes.bytes(part));
+    nodeBytes(this.#entries).forEach((part) => this.#nodes.bytes(part));
     this.#entries = [];
   }
 
@@ -439,32 +425,26 @@ export class RdbStreamWriter {
     if (this.#entries.length > 0) {
       this.#endNode();
     }
-    // A restored dump may have claimed fewer than it had.
-    const addedMin = this.#featureLevel >= portableDumpsLevel ? this.#count : 0;
     return [
       Uint8Array.of(streamKinds.withCounters),
       lengthBytes(Math.ceil(this.#count / nodeEntries)),
       this.#nodes.written,
-      ...stateBytes(state, this.#count, this.#firstId, addedMin),
+      ...stateBytes(state, this.#count, this.#firstId),
       lengthBytes(groups.length),
       ...groups.flat(),
     ];
   }
 }
 
-export function rdbStreamBytes(
-  { entries, state, groups }: RdbStream,
-  featureLevel: number,
-): Uint8Array {
-  const writer = new RdbStreamWriter(featureLevel);
+export function rdbStreamBytes({ entries, state, groups }: RdbStream): Uint8Array {
+  const writer = new RdbStreamWriter();
   for (const entry of entries) {
     writer.add(entry);
   }
-  const readMax = featureLevel >= portableDumpsLevel ? state.added : Infinity;
   return concatBytes(
     writer.end(
       state,
-      groups.map((group) => groupParts(group, readMax)),
+      groups.map((group) => groupParts(group, state.added)),
     ),
   );
 }

@@ -1,13 +1,7 @@
 // Lengths and strings, which all values in the format of Redis consist of.
 
-import {
-  checkedLengthsLevel,
-  newestFeatureLevel,
-  utf8,
-  writeU32,
-  writeU64,
-} from "../../../base/index.ts";
-import { stringBytesMaxAt } from "../commands/limits.ts";
+import { utf8, writeU32, writeU64 } from "../../../base/index.ts";
+import { stringBytesMax } from "../commands/limits.ts";
 import { ByteReader, RdbFormatError } from "./byte-reader.ts";
 import { decompress, decompressInChunks, isPossibleLength } from "./compression.ts";
 
@@ -61,10 +55,7 @@ export function readString(reader: ByteReader): Uint8Array {
   const packedLength = readLength(reader);
   const length = readLength(reader);
   const packed = reader.bytes(packedLength);
-  if (
-    isPossibleLength(packed, length) ||
-    (reader.meter?.featureLevel ?? newestFeatureLevel) < checkedLengthsLevel
-  ) {
+  if (isPossibleLength(packed, length)) {
     reader.meter?.unpack(0, length);
   }
   return decompress(packed, length);
@@ -77,7 +68,7 @@ export function readStringInChunks(reader: ByteReader): Iterable<Uint8Array> {
   }
   reader.byte();
   const [packedLength, length] = [readLength(reader), readLength(reader)];
-  if (length === 0 || length > stringBytesMaxAt(newestFeatureLevel)) {
+  if (length === 0 || length > stringBytesMax) {
     throw new RdbFormatError("no string has that length");
   }
   return decompressInChunks(reader.bytes(packedLength), length);

@@ -8,9 +8,6 @@ import {
   emptyBytes,
   equalBytes,
   finish,
-  laterDumpsLevel,
-  newestFeatureLevel,
-  portableDumpsLevel,
   type Steps,
   utf8,
   writeU32,
@@ -97,16 +94,6 @@ export function kindIn(version: number, kind: number): number | undefined {
     return kind;
   }
   return version === versions.withFieldDeadlines ? -kind : undefined;
-}
-
-function readableKind(kind: number, version: number, { meter }: ByteReader): number | undefined {
-  const featureLevel = meter?.featureLevel ?? newestFeatureLevel;
-  if (featureLevel < laterDumpsLevel) {
-    const isKnown = kind !== kinds.valkeyHashWithDeadlines && kind < streamKinds.withProducers;
-    return isKnown ? kind : undefined;
-  }
-  const isKnown = featureLevel >= portableDumpsLevel || kind <= streamKinds.withReleased;
-  return isKnown ? kindIn(version, kind) : undefined;
 }
 
 /** What a dump that was refused is one of. Undefined if its kind does not tell. */
@@ -257,7 +244,7 @@ function scoredBy(readScore: (reader: ByteReader) => number): Read<ScoredMember>
 
 function readAll(reader: ByteReader, version: number): RdbValue {
   const kind = reader.byte();
-  const known = readableKind(kind, version, reader);
+  const known = kindIn(version, kind);
   const fields = known === undefined ? undefined : hashForms.get(known);
   if (fields !== undefined) {
     return readHash(reader, fields);
@@ -380,17 +367,14 @@ function hashBytes(fields: readonly HashField[]): Uint8Array[] {
 }
 
 /** What `readRdbValue` reads. */
-export function rdbValueBytes(
-  value: RdbValue,
-  featureLevel: number = newestFeatureLevel,
-): Uint8Array {
+export function rdbValueBytes(value: RdbValue): Uint8Array {
   switch (value.type) {
     case "string":
       return concatBytes([Uint8Array.of(kinds.string), ...stringBytes(value.text)]);
     case "hash":
       return concatBytes(hashBytes([...value.fields]));
     case "stream":
-      return rdbStreamBytes(value, featureLevel);
+      return rdbStreamBytes(value);
     case "zset":
       return concatBytes([
         Uint8Array.of(kinds.zset),

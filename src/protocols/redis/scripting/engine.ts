@@ -4,12 +4,10 @@
 // in its log, and none may be skipped. Each script starts with the same state. The state with a
 // compiled script in it is kept, since compiling takes far longer than copying.
 
-import { AssertionError, PassingMap } from "../../../base/index.ts";
+import { AssertionError, PassingMap, release03Level } from "../../../base/index.ts";
 import { Work } from "../../../state/keyspace/index.ts";
 import { abortAt, AbortingError } from "../commands/limits.ts";
 import {
-  type Edition,
-  editions,
   type Library,
   type LibraryFunction,
   type LoadedLibrary,
@@ -28,7 +26,7 @@ import { countLibraries } from "./libraries/library-costs.ts";
 import { sizeOfCopy } from "./lua-heap.ts";
 import { luaTypes } from "./lua-layout.ts";
 import { LuaState, type StateCopy } from "./lua-state.ts";
-import { preludeOf } from "./prelude.ts";
+import { prelude } from "./prelude.ts";
 import { Run } from "./libraries/redis-library.ts";
 import { ScriptResult } from "./script-result.ts";
 import { wasm } from "./web-assembly.ts";
@@ -88,21 +86,23 @@ export class LuaEngine implements ScriptEngine {
   #copiesBytes = 0;
   #run: Run | undefined;
   readonly #stepsMax: number;
-  readonly #edition: Edition;
-  readonly #others: Partial<Record<Edition, LuaEngine>> = {};
+  readonly #isWeighted: boolean;
+  #other: LuaEngine | undefined;
 
-  constructor(stepsMax: number = commonStepsMax, edition: Edition = editions.weighted) {
+  /** `isWeighted` is as in `StateOptions`. */
+  constructor(stepsMax: number = commonStepsMax, isWeighted = true) {
     this.#stepsMax = stepsMax;
-    this.#edition = edition;
+    this.#isWeighted = isWeighted;
   }
 
-  /** An engine of its own, since what a library has computed while it was loaded is kept. */
-  inEdition(edition: Edition): ScriptEngine {
-    if (edition === this.#edition) {
+  /** An engine of its own for release 0.2, since the steps of loading a library are kept. */
+  atLevel(featureLevel: number): ScriptEngine {
+    const isWeighted = featureLevel >= release03Level;
+    if (isWeighted === this.#isWeighted) {
       return this;
     }
-    this.#others[edition] ??= new LuaEngine(this.#stepsMax, edition);
-    return this.#others[edition];
+    this.#other ??= new LuaEngine(this.#stepsMax, isWeighted);
+    return this.#other;
   }
 
   sha1Of(text: Uint8Array): string {
@@ -270,10 +270,7 @@ export class LuaEngine implements ScriptEngine {
 
   #open(): LuaState {
     const lua = new LuaState({
-      isExact: this.#edition >= editions.exact,
-      isPatched: this.#edition >= editions.patched,
-      isLinear: this.#edition >= editions.linear,
-      isWeighted: this.#edition >= editions.weighted,
+      isWeighted: this.#isWeighted,
       stepsPerCall,
       onSteps: () => this.#count(stepsPerCall),
       onWork: (steps) => this.#count(steps),
@@ -283,15 +280,10 @@ export class LuaEngine implements ScriptEngine {
         throw new AbortingError("ERR the script was stopped: it needs too much memory");
       },
     });
-    countLibraries(
-      lua,
-      (steps) => this.#count(steps),
-      () => this.#run,
-    );
-    const isLoaded = lua.load(preludeOf(this.#edition), "=prelude");
+    countLibraries(lua, (steps) => this.#count(steps));
+    const isLoaded = lua.load(prelude, "=prelude");
     pushHost(
       lua,
-      this.#edition,
       () => this.#run as Run,
       (steps) => this.#count(steps),
     );

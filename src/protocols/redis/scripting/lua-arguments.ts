@@ -6,7 +6,7 @@ import type { LuaState } from "./lua-state.ts";
 
 /** A string that reads as a number is one. Unless the state is exact, anything else is 0. */
 export function numberArgument(lua: LuaState, index: number, callee: string): number {
-  if (lua.isExact && !lua.isNumberAt(index)) {
+  if (!lua.isNumberAt(index)) {
     throw new LuaError(`bad argument #${index} to '${callee}' (number expected)`);
   }
   return lua.numberAt(index);
@@ -17,7 +17,7 @@ export function integerArgument(lua: LuaState, index: number, callee: string): n
 }
 
 export function isLeftOut(lua: LuaState, index: number): boolean {
-  return lua.top < index || (lua.isExact && lua.typeAt(index) === luaTypes.nil);
+  return lua.top < index || lua.typeAt(index) === luaTypes.nil;
 }
 
 export function optionalInteger(

@@ -9,7 +9,6 @@ import { AssertionError, StorageError } from "../../../base/index.ts";
 import { LoopCounter, withLoopCounter } from "./loop-counter.ts";
 import { heapBytesMax } from "./lua-heap.ts";
 import { luaPatches, weightedLuaPatches, withMemory } from "./lua-patches.ts";
-import type { StateOptions } from "./state-options.ts";
 import { asWasmFunction, wasm, type WasmMemory, type WasmTable } from "./web-assembly.ts";
 
 const file = "wasmoon-lua5.1/dist/liblua5.1.wasm";
@@ -47,9 +46,8 @@ export interface LuaCode extends LuaFunctions {
 }
 
 let fileBytes: Uint8Array | undefined;
-type Variant = Pick<StateOptions, "isPatched" | "isWeighted">;
-/** By their variants. */
-const modules = new Map<string, object>();
+/** By whether they are weighted. */
+const modules = new Map<boolean, object>();
 
 /** Reads it once. Throws StorageError: other members may well have the file. */
 export function readLuaFile(): Uint8Array {
@@ -61,9 +59,8 @@ export function readLuaFile(): Uint8Array {
 }
 
 /** Compiles it when it is first needed: tens of milliseconds. */
-function compile({ isPatched, isWeighted }: Variant): object {
-  const key = `${isPatched} ${isWeighted}`;
-  let compiled = modules.get(key);
+function compile(isWeighted: boolean): object {
+  let compiled = modules.get(isWeighted);
   if (compiled === undefined) {
     const bytes = readLuaFile();
     const sha256 = createHash("sha256").update(bytes).digest("hex");
@@ -71,9 +68,9 @@ function compile({ isPatched, isWeighted }: Variant): object {
       throw new StorageError(`${file} is not the file that all members use`);
     }
     const whole = withMemory(bytes, belowHeapBytesMax + heapBytesMax);
-    const patches = isWeighted ? weightedLuaPatches : isPatched ? luaPatches : undefined;
+    const patches = isWeighted ? weightedLuaPatches : luaPatches;
     compiled = new wasm.Module(withLoopCounter(whole, isWeighted, patches));
-    modules.set(key, compiled);
+    modules.set(isWeighted, compiled);
   }
   return compiled;
 }
@@ -83,11 +80,11 @@ function compile({ isPatched, isWeighted }: Variant): object {
  * bytes within its memory.
  */
 export function instantiateLua(
-  variant: Variant,
+  isWeighted: boolean,
   onError: () => void,
   copy: (to: number, from: number, length: number) => void,
 ): LuaCode {
-  const module = compile(variant);
+  const module = compile(isWeighted);
   /** By their places in the table, from which they never go. */
   const called: ((...args: number[]) => number)[] = [];
   const imports: Record<string, Record<string, unknown>> = {};

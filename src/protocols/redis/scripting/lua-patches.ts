@@ -42,7 +42,7 @@ export const luaPatches: Insertions = new Map([
   [signCheckAt, Uint8Array.from(nanHasSign)],
 ]);
 
-/** From feature level 32 on. */
+/** Release 0.2 does not count the writing of numbers. */
 export const weightedLuaPatches: Insertions = new Map([
   ...luaPatches,
   [signCheckAt, Uint8Array.of(...nanHasSign, ...adding(iterationsPerNumber))],

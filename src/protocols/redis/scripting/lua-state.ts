@@ -40,9 +40,6 @@ export interface StateCopy {
 }
 
 export class LuaState {
-  readonly isExact: boolean;
-  readonly isPatched: boolean;
-  readonly isLinear: boolean;
   readonly loops: LoopCounter;
   readonly #code: LuaCode;
   readonly #heap: LuaHeap;
@@ -59,12 +56,9 @@ export class LuaState {
   #thread: number;
 
   constructor(options: StateOptions) {
-    const { isPatched, onSteps, stepsPerCall, onFull, onWork } = options;
-    this.isExact = options.isExact;
-    this.isPatched = isPatched;
-    this.isLinear = options.isLinear;
+    const { isWeighted, onSteps, stepsPerCall, onFull, onWork } = options;
     const code = instantiateLua(
-      options,
+      isWeighted,
       () => onWork(stepsPerError),
       (to, from, length) => {
         heap.bytes.copyWithin(to, from, from + length);
@@ -80,11 +74,11 @@ export class LuaState {
     const heapStart = (this.#stackStart + otherHeapBytes + 15) & ~15;
     const heap = new LuaHeap(code.memory, heapStart, onFull);
     this.#heap = heap;
-    this.loops = new LoopCounter(heap, options.isWeighted);
+    this.loops = new LoopCounter(heap, isWeighted);
     const allocate = placeFunction(code, 4, (_, block, oldBytes, newBytes) => {
       if (newBytes > 0) {
         onWork(stepsPerBlock + newBytes / bytesPerStep);
-      } else if (newBytes < 0 && isPatched) {
+      } else if (newBytes < 0) {
         // 2 GiB or more, which arrive as a signed number.
         onFull();
       }
@@ -262,13 +256,12 @@ export class LuaState {
     if (this.typeAt(index) !== luaTypes.string) {
       return this.bytesAt(index);
     }
-    this.#onWork(this.isLinear ? 0 : this.lengthAt(index) / bytesPerStep);
     return this.#strings.viewAt(this.#heap, this.#pointerAt(index));
   }
 
   /** For so many bytes of such a view, which are looked at one by one. */
   countRead(sizeBytes: number, stepsPerByte = 1 / 8): void {
-    this.#onWork(this.isLinear ? sizeBytes * stepsPerByte : 0);
+    this.#onWork(sizeBytes * stepsPerByte);
   }
 
   /**
@@ -313,19 +306,6 @@ export class LuaState {
   /** Whether the table at `index` may have other keys than the elements that it has room for. */
   hasFieldsAt(index: number): boolean {
     return hasFields(this.#heap, this.#pointerAt(index));
-  }
-
-  /** The same for two values only if they are one. */
-  identityAt(index: number): number | string {
-    const type = this.typeAt(index);
-    if (type === luaTypes.number) {
-      return this.numberAt(index);
-    }
-    const pointer =
-      type === luaTypes.string
-        ? this.#code.lua_tolstring(this.#thread, index, 0)
-        : this.#code.lua_topointer(this.#thread, index);
-    return `${type} ${type === luaTypes.boolean ? this.booleanAt(index) : pointer}`;
   }
 
   /** A function of Lua's libraries, to be called in the place of the one that calls it. */
@@ -422,15 +402,8 @@ export class LuaState {
     }
   }
 
-  /** Returns its number, for `pushFunctionAgain`. */
-  pushFunction(callee: HostFunction): number {
-    const number = this.#functions.push(callee) - 1;
-    this.pushFunctionAgain(number);
-    return number;
-  }
-
-  pushFunctionAgain(number: number): void {
-    this.pushNumber(number);
+  pushFunction(callee: HostFunction): void {
+    this.pushNumber(this.#functions.push(callee) - 1);
     this.#code.lua_pushcclosure(this.#thread, this.#dispatchAt, 1);
   }
 

@@ -11,6 +11,6 @@ const valuesPerLevel = 4;
 
 /** Whether a table may be read or made at that depth, which counts from 1. */
 export function mayNest(lua: LuaState, depth: number): boolean {
-  const isTooDeep = depth > shallowDataMax && lua.isPatched && lua.nestedCalls > shallowCallsMax;
+  const isTooDeep = depth > shallowDataMax && lua.nestedCalls > shallowCallsMax;
   return depth <= dataDepthMax && !isTooDeep && lua.hasRoomFor(valuesPerLevel);
 }

@@ -6,15 +6,12 @@
 // metatable whose __index says what globals there are, and those for a library that is loaded.
 
 import { utf8 } from "../../../base/index.ts";
-import { type Edition, editions } from "../commands/scripts/script-engine.ts";
 
-/** Addresses and error texts depend on every byte of this, so a change needs a feature level. */
-export function preludeOf(edition: Edition): Uint8Array {
-  const from = (first: Edition, text: string): string => (edition >= first ? text : "");
-  return utf8(beginning + from(editions.complete, completion) + from(editions.linear, moves) + end);
-}
-
-const beginning = `
+/**
+ * Addresses and error texts depend on every byte of this, so a change needs a feature level. That
+ * is why some functions are defined twice.
+ */
+export const prelude: Uint8Array = utf8(`
 local host = ...
 local getinfo, error, type, tostring = debug.getinfo, error, type, tostring
 local setmetatable, rawset, byte = setmetatable, rawset, string.byte
@@ -160,10 +157,7 @@ local library = {
 local visible = { redis = readonly(setmetatable(library, { __index = missing })) }
 setmetatable(visible, { __index = missing })
 local visibility = getmetatable(globals._G)
-`;
 
-/** From feature level 15 on. */
-const completion = `
 local pcall, pairs, rawget = pcall, pairs, rawget
 
 -- redis.call raises a table, of which scripts expect the text.
@@ -189,10 +183,7 @@ string.gfind = string.gmatch
 globals.os = readonly({ clock = host.clock })
 -- Valkey's name.
 globals.server, visible.server = globals.redis, visible.redis
-`;
 
-/** From feature level 19 on, only the elements behind the position count. They are moved. */
-const moves = `
 local tonumber = tonumber
 local function chargeBehind(target, position, first)
   if type(position) == "string" then position = tonumber(position) end
@@ -209,11 +200,9 @@ table.remove = function(target, position)
   if position then chargeBehind(target, position, 1) end
   return remove(target, position)
 end
-`;
 
-const end = `
 -- getfenv would give scripts the globals of the functions above, debug among them.
 local all = _G
 for name in pairs(all) do all[name] = nil end
 return describe, globals, callbacks, visibility, visible
-`;
+`);

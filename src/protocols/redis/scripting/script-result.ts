@@ -29,7 +29,7 @@ export class ScriptResult {
   constructor(lua: LuaState, work: Work, protocol: ScriptProtocol) {
     this.#lua = lua;
     this.#work = work;
-    this.#hasBooleans = lua.isLinear && protocol === 3;
+    this.#hasBooleans = protocol === 3;
   }
 
   /** Pops the value on top. */
@@ -85,7 +85,7 @@ export class ScriptResult {
     if (this.#hasField("double", luaTypes.number)) {
       return new DoubleReply(this.#popped(lua.numberAt(-1)));
     }
-    const text = lua.isLinear ? this.#typedText() : undefined;
+    const text = this.#typedText();
     if (text !== undefined) {
       this.#work.keep(0, text.text.length);
       return text;

@@ -3,13 +3,7 @@
 import type { LuaLimitError } from "./lua-error.ts";
 
 export interface StateOptions {
-  /** False for the libraries as they are below feature level 3, faults included. */
-  readonly isExact: boolean;
-  /** False below feature level 13 (lua-patches.ts). */
-  readonly isPatched: boolean;
-  /** False below feature level 19: functions count all of a string or table that they are given. */
-  readonly isLinear: boolean;
-  /** False below feature level 32: converting numbers counts far less than it takes. */
+  /** False for release 0.2, where converting numbers counts far less than it takes. */
   readonly isWeighted: boolean;
   /** Called after each `stepsPerCall` instructions. May throw, as may `onFull`. */
   readonly onSteps: () => void;

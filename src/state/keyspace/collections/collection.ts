@@ -6,14 +6,11 @@
 
 import {
   compareBytes,
-  earlyRefusalsLevel,
   emptyBytes,
-  listSearchLevel,
   newBytes,
   noLease,
   partOf,
   putBytes,
-  shortWalksLevel,
   totalLength,
 } from "../../../base/index.ts";
 import type { RowVisitor, SearchQuery, SearchResult, ValueRow } from "../../mvcc/contract.ts";
@@ -225,14 +222,10 @@ export class Collection {
     }
   }
 
-  /**
-   * Whether a command on up to `limit` elements should count them for `expect`. Counting is work
-   * too, which earlier versions do not do.
-   */
+  /** Whether a command on up to `limit` elements should count them for `expect`, which is work too. */
   isWorthCounting(limit: number): boolean {
-    const { isReadOnly, work } = this.#store;
     const isLarge = limit > packedElementsMax && this.#packed === undefined;
-    return isLarge && !isReadOnly && work.featureLevel >= earlyRefusalsLevel;
+    return isLarge && !this.#store.isReadOnly;
   }
 
   /** Whether an element is one of those that may still be found. Asks once for all of them. */
@@ -317,8 +310,7 @@ export class Collection {
 
   /** Whether `search` can be called: for a large one. */
   get isSearchable(): boolean {
-    const { isReadOnly, work } = this.#store;
-    return this.#packed === undefined && (isReadOnly || work.featureLevel >= listSearchLevel);
+    return this.#packed === undefined;
   }
 
   /** Finds the elements of [start, end) that have a value. */
@@ -425,13 +417,13 @@ export class Collection {
       take(key, keyStart, keyEnd);
     };
     this.visitOf(show, false, Number.MAX_SAFE_INTEGER, start, end).run();
-    // As many reads as those of `walkKeys`, which earlier versions use, where they are bounded.
+    // As many reads as those of `walkKeys`, which release 0.2 uses, where they are bounded.
     writer.expendReads?.(Math.floor(count / walkedRows));
   }
 
   #firstWalked(): number {
     const { isReadOnly, work } = this.#store;
-    return isReadOnly || work.featureLevel >= shortWalksLevel ? firstWalkedRows : walkedRows;
+    return isReadOnly || work.isOfRedis ? firstWalkedRows : walkedRows;
   }
 
   /** Its small form, behind `headBytes` bytes to fill in; undefined for a large one. */

@@ -254,11 +254,11 @@ export class HashFields {
 
   /**
    * About `limit` fields from a cursor on, 0 for the first; see `scanScattered`. If these are all,
-   * `keepsOrder` has them in the order in which they came.
+   * they are in the order in which they came.
    */
-  scan(cursor: number, limit: number, keepsOrder: boolean): ScannedFields {
+  scan(cursor: number, limit: number): ScannedFields {
     const { cursor: next, rows: found } = scanScattered(this.#collection, fieldTag, cursor, limit);
-    const isOrdered = keepsOrder && cursor === 0 && next === 0 && found.length <= orderedMax;
+    const isOrdered = cursor === 0 && next === 0 && found.length <= orderedMax;
     const rows = isOrdered ? found.toSorted((a, b) => orderIn(a.value) - orderIn(b.value)) : found;
     const fields = rows.map(({ key, value }) => this.#living(scatteredName(key), decode(value)));
     return { cursor: next, fields: fields.filter((field) => field !== undefined) };

@@ -1,6 +1,6 @@
 // The members of a set, each a key without a value in its collection.
 
-import { compareBytes, copyBytes, earlyRefusalsLevel, emptyBytes } from "../../../base/index.ts";
+import { compareBytes, copyBytes, emptyBytes } from "../../../base/index.ts";
 import type { Collection } from "./collection.ts";
 import type { CollectionRow } from "./collection-rows.ts";
 import type { TakePart } from "../data-store.ts";
@@ -47,11 +47,7 @@ export class SetMembers {
   /** Adds members to an empty one. */
   fill(members: readonly Uint8Array[]): void {
     this.#collection.expect(0, members.length);
-    if (this.#collection.work.featureLevel < earlyRefusalsLevel) {
-      members.forEach((member) => this.add(member));
-    } else {
-      this.#addNew(members);
-    }
+    this.#addNew(members);
   }
 
   /** Distinct ones, to a large set. Too many are refused before any is written. */

@@ -4,7 +4,7 @@
 // A piece is an element of a large collection, under its number (4 bytes). The collection's counter
 // is the length of the string. What a stored piece lacks at its end is zero.
 
-import { hugeStringsLevel, readU32, writeU32 } from "../../../base/index.ts";
+import { readU32, writeU32 } from "../../../base/index.ts";
 import type { Collection, CollectionState } from "../collections/collection.ts";
 import { TooMuchWork, type Work } from "../work.ts";
 
@@ -22,8 +22,8 @@ export interface StringPart {
 }
 
 /** Whether so many bytes of a string can be used only part by part. */
-export function isHuge(lengthBytes: number, { featureLevel }: Work): boolean {
-  return lengthBytes > joinedBytesMax && featureLevel >= hugeStringsLevel;
+export function isHuge(lengthBytes: number, work: Work): boolean {
+  return lengthBytes > joinedBytesMax && work.isOfRedis;
 }
 
 export class LongString implements CollectionState {

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { AuthStore } from "../../../../src/state/auth/index.ts";
-import { emptyBytes, nobody, SeededRng } from "../../../../src/base/index.ts";
+import { emptyBytes, newestFeatureLevel, nobody, SeededRng } from "../../../../src/base/index.ts";
 import { usersOf } from "../../../../src/dashboard/data/access.ts";
 import type { NodeHandle } from "../../../../src/node/handle.ts";
 import { restoreSnapshot } from "../../../../src/node/index.ts";
@@ -14,10 +14,9 @@ import { startNode } from "../../../../src/server/start-node.ts";
 import { startTestNode } from "../../../../src/testing/index.ts";
 import { AclChange, AclRules } from "../../../../src/wire/index.ts";
 import { connectTo } from "../../../admission/secured-cluster.ts";
-import type { SimMember } from "../../../sim/member.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld, plain } from "../support/command-world.ts";
-import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
+import { commandOf } from "../support/redis-cluster.ts";
 
 const setAnn = "ACL SETUSER ann on >annpass %R~a* %W~a* &c +GET -@all +@read (~b +set) +eval";
 const listed = [
@@ -98,18 +97,10 @@ it("keeps users through a restart and a backup", async () => {
   for (const dataDir of [first, second]) {
     await using node = await startNode({ dataDir });
     const metrics = await (await fetch(new URL("/metrics", node.clientUrl))).text();
-    expect(Number(/^quorate_feature_level (\d+)/m.exec(metrics)?.[1])).toBeGreaterThanOrEqual(17);
+    expect(Number(/^quorate_feature_level (\d+)/m.exec(metrics)?.[1])).toBe(newestFeatureLevel);
     expect(await (await connectTo(node)).send("ACL LIST")).toEqual(listed);
     expect(await (await connectTo(node, "ann")).send("SET a 1")).toMatch(/^NOPERM/);
   }
-});
-
-it("makes none while a member does not know them", async () => {
-  const redis = await RedisCluster.start(3, { olderMembers: 1, olderLevel: 16 });
-  const newer = redis.cluster.world.members[1] as SimMember;
-  const change = AclChange.encode(AclChange.create({ name: "ann" }));
-  const changing = redis.on(newer, () => newer.node?.data.changeUsers(nobody, "aclChange", change));
-  await expect(changing).rejects.toMatchObject({ code: "clusterUpgrading" });
 });
 
 it("takes no certificate or signed token for such a user: they would get past its rules", () => {

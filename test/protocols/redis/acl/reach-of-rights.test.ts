@@ -48,7 +48,7 @@ it("uses only keys that are checked", () => {
       const args = words.map((word) => Buffer.from(word, "latin1"));
       // The calls of a script are checked one by one (users.test.ts).
       const isPlain = command !== undefined && command.group !== "scripting";
-      const ranges = isPlain ? rangesOf(command, 0, args, true) : [everything];
+      const ranges = isPlain ? rangesOf(command, 0, args) : [everything];
       const keySpace = new KeySpace(world.store);
       for (const head of ranges.includes(everything) ? [] : heads) {
         const index = head[0] === headPrefix ? keySpace.indexOf(spaceOfHead(head)) : undefined;

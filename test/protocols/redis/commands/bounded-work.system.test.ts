@@ -5,7 +5,6 @@ import { describe, expect, it } from "vitest";
 import { nobody, utf8 } from "../../../../src/base/index.ts";
 import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
 import { exhausted, tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
-import { editions } from "../../../../src/protocols/redis/commands/scripts/script-engine.ts";
 import { postponed } from "../../../../src/protocols/redis/commands/run-commands.ts";
 import { LuaEngine, luaEngine } from "../../../../src/protocols/redis/scripting/engine.ts";
 import { KeySpace, Work } from "../../../../src/state/keyspace/index.ts";
@@ -13,7 +12,6 @@ import { apply } from "../support/apply-entry.ts";
 import { CommandWorld, plain } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
-const level1 = 1;
 const stopped = "ERR the script was stopped: it takes too many steps";
 
 function evalOf(script: string, name = "eval") {
@@ -107,9 +105,8 @@ describe("what Lua does within one instruction", () => {
     ["empty captures in a replacement", "string.gsub(('x'):rep(20), '', ('%0'):rep(1e4))"],
     ["a long text to find", "string.find('', ('x'):rep(3e6))"],
     ["JSON that fails in the end", "pcall(cjson.encode, {('/'):rep(1e6), type})"],
-  ])("is counted from feature level 18 on: %s", (_, call) => {
-    const engines = [new LuaEngine(1_000_000, editions.complete), new LuaEngine(1_000_000)];
-    expect(engines.map((engine) => run(engine, `${call} return 1`)[0])).toEqual([1, stopped]);
+  ])("is counted: %s", (_, call) => {
+    expect(run(new LuaEngine(1_000_000), `${call} return 1`)[0]).toBe(stopped);
   });
 
   const numbers = (value: string, count = 100): string =>
@@ -131,8 +128,8 @@ describe("what Lua does within one instruction", () => {
       `${numbers("i + 0.5", 1000)} for i = 1, 250 do redis.call('x', unpack(t)) end`,
     ],
     ["searching a text", "local s = ('a'):rep(1e5) for i = 1, 50 do s:find('aab', 1, true) end"],
-  ])("counts what it takes from feature level 32 on: %s", (_, work) => {
-    const engines = [new LuaEngine(1_000_000, editions.conforming), new LuaEngine(1_000_000)];
+  ])("counts what it takes, unlike release 0.2: %s", (_, work) => {
+    const engines = [new LuaEngine(1_000_000, false), new LuaEngine(1_000_000)];
     expect(engines.map((engine) => run(engine, `${work} return 1`)[0])).toEqual([1, stopped]);
   });
 
@@ -248,16 +245,6 @@ describe("the work of commands", () => {
     const line = evalOf("for i = 1, 75000 do redis.call('ping') end return 1");
     const commands = [line, line, line, commandOf("DBSIZE")];
     expect(apply(new CommandWorld(), { commands }).replies).toEqual(commands.map(() => exhausted));
-  });
-
-  it("changes nothing while a member may be of a version that does not count it", () => {
-    const world = new CommandWorld();
-    apply(world, { commands: [evalOf(big)] });
-    const commands = [evalOf("for i = 1, 500 do redis.call('bitcount', 'b') end"), ...copies];
-    const request = { commands: commands.slice(0, 3), isPipeline: true };
-    expect(apply(world, request).replies[0]).toBe(tooLarge);
-    expect(apply(world, request, level1).replies[0]).toBe(null);
-    expect(apply(world, { ...request, commands: copies.slice(3, 6) }, level1).next).toBeUndefined();
   });
 
   it("is the same for a function on a member that has to load its library", () => {

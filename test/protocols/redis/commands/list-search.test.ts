@@ -86,12 +86,12 @@ it.each(["records", "steps"] as const)("refuses a search beyond the bound on %s"
   expect(replica.apply(search, { [unit]: enough }).reply).toBe(textOf(4_000));
 });
 
-it("answers as a member that walks through the list, and counts as one without hashes", () => {
+it("answers and counts as a member without hashes", () => {
   const rng = new SeededRng(chosenSeed());
-  const [warm, cold, walking] = [tiny, {}, {}].map((config) =>
-    filled(600, new Replica(config)),
-  ) as [Replica, Replica, Replica];
-  walking.level = 21;
+  const [warm, cold] = [tiny, {}].map((config) => filled(600, new Replica(config))) as [
+    Replica,
+    Replica,
+  ];
   const any = (...choices: (string | number)[]): string => `${choices[rng.below(choices.length)]}`;
   for (let round = 0; round < 400; round++) {
     const element = any(`job:${rng.below(600)}`, `new:${rng.below(6)}`, "");
@@ -107,11 +107,6 @@ it("answers as a member that walks through the list, and counts as one without h
     cold.isLoadingAtOnce = rng.below(2) === 0;
     const applied = warm.apply(line);
     expect(cold.apply(line), line.join(" ")).toEqual(applied);
-    const walked = walking.apply(line);
-    expect(applied.reply, line.join(" ")).toBe(walked.reply);
-    // Else a command that has worked might be refused.
-    expect(applied.steps).toBeLessThanOrEqual(walked.steps);
-    expect(applied.records).toBeLessThanOrEqual(walked.records);
   }
-  expect([cold.hash, walking.hash]).toEqual([warm.hash, warm.hash]);
+  expect(cold.hash).toEqual(warm.hash);
 }, 60_000);

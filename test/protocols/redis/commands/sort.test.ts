@@ -68,15 +68,14 @@ it("sorts a large list as a small one, and looks through it once for the first e
 });
 
 it("writes only where results are stored, and asks for rights on all that patterns lead to", () => {
-  const everything = rangesOf(commands.get("dbsize") as Command, 0, [], true);
+  const everything = rangesOf(commands.get("dbsize") as Command, 0, []);
   const needs = (line: string) => {
     const [name, ...args] = line.split(" ").map((word) => utf8(word));
     const command = commands.get(new TextDecoder().decode(name)) as Command;
     return {
       writes: isWrite(command, args),
       keys: keysOf(command, args).map((key) => new TextDecoder().decode(key)),
-      reachesAll:
-        rangesOf(command, 0, args, true)[0]?.rangeEnd.length === everything[0]?.rangeEnd.length,
+      reachesAll: rangesOf(command, 0, args)[0]?.rangeEnd.length === everything[0]?.rangeEnd.length,
     };
   };
   const l = { keys: ["l"], writes: false, reachesAll: false };

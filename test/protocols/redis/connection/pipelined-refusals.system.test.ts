@@ -2,6 +2,7 @@
 // that is too much work must not depend on those beside it, nor the other way round.
 
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
+import { release02Level } from "../../../../src/base/index.ts";
 import {
   GuardedTransaction,
   readRecordsMax,
@@ -116,18 +117,17 @@ it("executes the commands beside many that are refused", async () => {
 });
 
 it.each([
-  [21, true, 1n],
-  [22, false, 1n],
-  [22, true, postponed],
-])("at level %i, an entry with mayEndEarly %s goes on or ends", (level, mayEndEarly, second) => {
+  [false, 1n],
+  [true, postponed],
+])("an entry of release 0.2 with mayEndEarly %s goes on or ends", (mayEndEarly, second) => {
   const world = new CommandWorld();
   [filling, ...lengthening].forEach((line) => world.run(line));
   const request = { commands: [trimming, "INCR n"].map(commandOf), isPipeline: true, mayEndEarly };
-  expect(apply(world, request, level).replies).toEqual([tooLarge, second]);
+  expect(apply(world, request, release02Level).replies).toEqual([tooLarge, second]);
   const [found] = apply(
     world,
     { commands: [commandOf("LPOS l none")], mayEndEarly },
-    level,
+    release02Level,
   ).replies;
   expect(found).toBe(second === postponed ? tooLarge : null);
 });

@@ -1,7 +1,7 @@
 // WATCH on a member: what counts as a change until EXEC.
 
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { utf8, watchedSpacesLevel } from "../../../../src/base/index.ts";
+import { utf8 } from "../../../../src/base/index.ts";
 import { Compactor } from "../../../../src/state/mvcc/history/compaction.ts";
 import { lookAt } from "../../../../src/protocols/redis/commands/watching.ts";
 import { unknownChanges } from "../../../../src/protocols/redis/executor/happened.ts";
@@ -168,14 +168,12 @@ test("a missing key may have been there while a member was behind a snapshot", a
   expect([ofMissing.isBroken, ofPresent.isBroken]).toEqual([true, false]);
 });
 
-test("the database of a key counts only once all members compare it", () => {
+test("the database of a key counts", () => {
   const world = new CommandWorld();
   world.run("SET k 1");
   const seen = lookAt(new KeySpace(world.store), 0, utf8("k"));
-  const repliesWith = (spaceMark: number, level: number): unknown =>
-    apply(world, { watched: [{ ...seen, missingUntil: 0, spaceMark }] }, level).replies;
-  expect(repliesWith(seen.spaceMark + 1, watchedSpacesLevel - 1)).toEqual([]);
-  expect(repliesWith(seen.spaceMark + 1, watchedSpacesLevel)).toBe(undefined);
-  // As an earlier version sends it.
-  expect(repliesWith(0, watchedSpacesLevel)).toEqual([]);
+  const repliesWith = (spaceMark: number): unknown =>
+    apply(world, { watched: [{ ...seen, missingUntil: 0, spaceMark }] }).replies;
+  expect(repliesWith(seen.spaceMark)).toEqual([]);
+  expect(repliesWith(seen.spaceMark + 1)).toBe(undefined);
 });

@@ -2,20 +2,15 @@
 // Otherwise some thousands of them would be more than a script or transaction may do.
 
 import { expect, it } from "vitest";
-import { linearCommandsLevel, utf8 } from "../../../../src/base/index.ts";
-import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
+import { utf8 } from "../../../../src/base/index.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "../support/command-world.ts";
 import { Replica } from "../replicas/replica.ts";
 import { textOf } from "../support/reply-text.ts";
 
-function run(
-  script: string,
-  level: number = linearCommandsLevel,
-  world = new CommandWorld(),
-): Plain {
+function run(script: string, world = new CommandWorld()): Plain {
   const commands = [{ databaseIndex: 0, name: "eval", args: [utf8(script), utf8("0")] }];
-  return plain(apply(world, { commands }, level).replies[0] ?? null);
+  return plain(apply(world, { commands }).replies[0] ?? null);
 }
 
 const call = "local call = redis.call";
@@ -32,16 +27,12 @@ it.each([
     "assert(call('BITPOS', 'b', 1, i) == 8 * i + 7)",
   ],
   ["DBSIZE", "", "call('SET', i, 1) assert(call('DBSIZE') == i)"],
-])("counts less than 1,000 steps for each %s, once all members do", (_, before, repeated) => {
+])("counts less than 1,000 steps for each %s", (_, before, repeated) => {
   const count = 3_000;
-  const replies = [linearCommandsLevel, linearCommandsLevel - 1].map((level) => {
-    const replica = new Replica();
-    replica.level = level;
-    replica.apply(["EVAL", `${call} ${before}`, "0"]);
-    const script = `${call} for i = 1, ${count} do ${repeated} end return 1`;
-    return replica.apply(["EVAL", script, "0"], { steps: count * 1_000 }).reply;
-  });
-  expect(replies).toEqual([textOf(1), textOf(tooLarge)]);
+  const replica = new Replica();
+  replica.apply(["EVAL", `${call} ${before}`, "0"]);
+  const script = `${call} for i = 1, ${count} do ${repeated} end return 1`;
+  expect(replica.apply(["EVAL", script, "0"], { steps: count * 1_000 }).reply).toBe(textOf(1));
 });
 
 it("lists what a script has changed since it last did", () => {
@@ -57,18 +48,11 @@ it("lists what a script has changed since it last did", () => {
     call('SADD', 'c', 2)
     return seen`;
   const world = new CommandWorld();
-  expect(run(script, linearCommandsLevel, world)).toEqual([
-    ["a"],
-    [],
-    ["a", "b"],
-    ["a"],
-    ["b", "c"],
-    ["c"],
-  ]);
+  expect(run(script, world)).toEqual([["a"], [], ["a", "b"], ["a"], ["b", "c"], ["c"]]);
   expect(world.run("SCARD c")).toBe(2);
 });
 
-it("stores the same counter with its deadline, however its changes are counted", () => {
+it("keeps the deadline of a counter that is amended in place", () => {
   const script = `${call}
     for i = 1, 40 do
       local many = {}
@@ -79,7 +63,6 @@ it("stores the same counter with its deadline, however its changes are counted",
     return {redis.sha1hex(call('GET', 'p')), call('STRLEN', 'p'), call('TTL', 'p')}`;
   const stored = run(script);
   expect(stored).toEqual([expect.any(String), 12_304, 100]);
-  expect(run(script, linearCommandsLevel - 1)).toEqual(stored);
 });
 
 it("finds a bit on either side of the parts that are searched", () => {

@@ -203,13 +203,3 @@ it("takes no answer that came late for a clock that is behind", async () => {
     expect(await run("SET a 1", "PEXPIRETIME kept")).toEqual(["OK", ...before]);
   }
 });
-
-it("leaves the date alone while a member does not know feature level 14", async () => {
-  const { world, run, setClocks, aheadSeconds } = await start(1, {
-    olderMembers: 1,
-    olderLevel: 13,
-  });
-  await setClocks(world.members, hourMs);
-  await run("SET a 1");
-  expect(await aheadSeconds()).toBe(0);
-});

@@ -57,24 +57,8 @@ test("keys that expire do not pile up, and a moderate stream of them never waits
   expect(pause).not.toHaveBeenCalled();
 });
 
-test("no write pauses while the leader may be of a version that removes slowly", async () => {
-  const redis = await RedisCluster.start(2, { ...sizes, olderMembers: 1, olderLevel: 8 });
-  const pause = vi.spyOn(OperationWindow.prototype, "pause");
-  onTestFinished(() => pause.mockRestore());
-  await run(redis, redis.cluster.leader, times(7_000, "'sadd', 'source', i"));
-  await peakBytes(redis, 5, () => commandOf("COPY source target REPLACE"));
-  expect(pause).not.toHaveBeenCalled();
-});
-
-test.each([
-  { featureLevel: 8, stepCount: 40 },
-  { featureLevel: 9, stepCount: 1 },
-])("sweeps 40 collections of a few records: %o", async ({ featureLevel, stepCount }) => {
-  const redis = await RedisCluster.start(1, {
-    ...sizes,
-    olderMembers: 1,
-    olderLevel: featureLevel,
-  });
+test("sweeps 40 collections of a few records in one step", async () => {
+  const redis = await RedisCluster.start(1, sizes);
   const { leader } = redis.cluster;
   await run(redis, leader, times(40, "'hset', i, 'f', ('x'):rep(20000)"));
   let steps = 0;
@@ -83,7 +67,7 @@ test.each([
   });
   await run(redis, leader, times(40, "'del', i"));
   await redis.cluster.run(2_000);
-  expect([leader.featureLevel, steps]).toEqual([featureLevel, stepCount]);
+  expect(steps).toBe(1);
   expect(must(leader.node).data.sizeInUseBytes).toBeLessThan(20_000);
 });
 

@@ -6,7 +6,6 @@ import {
   addToDraftCommand,
   draftLifeMs,
 } from "../../../../src/protocols/redis/commands/collections/drafts.ts";
-import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
 import { MemberData } from "../../../../src/protocols/redis/index.ts";
 import { hasLeftovers, KeySpace, transientDatabase } from "../../../../src/state/keyspace/index.ts";
 import { memberFaults } from "../../../node/member-faults.ts";
@@ -124,13 +123,4 @@ it("stops at the quota, and gives the space of its draft back at once", async ()
     [0, false],
     [0],
   ]);
-});
-
-it("refuses as before while a member may not know drafts", async () => {
-  using _ = limitRecords(recordsMax);
-  const redis = await start(1);
-  const node = must(redis.cluster.leader.node);
-  const status = { ...node.status(), featureLevel: 23 };
-  using _level = vi.spyOn(node, "status").mockReturnValue(status);
-  expect(await redis.run(redis.cluster.leader, "COPY a d")).toEqual([tooLarge.message]);
 });

@@ -1,7 +1,7 @@
 // Strings beyond 64 MiB, which are used part by part: mostly bitmaps.
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { hugeStringsLevel, nobody, SeededRng } from "../../../../src/base/index.ts";
+import { nobody, SeededRng } from "../../../../src/base/index.ts";
 import type { QuorateNode } from "../../../../src/node/index.ts";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
 import { Collection } from "../../../../src/state/keyspace/collections/collection.ts";
@@ -20,10 +20,8 @@ it.each([
   `SETBIT k ${lastBit} 1`,
   `BITFIELD k SET u8 ${lastBit - 7} 1`,
   `SETRANGE k ${2 ** 29 - 1} x`,
-])("%s makes one of 512 MiB once all members can", (line) => {
+])("%s makes one of 512 MiB", (line) => {
   const world = new CommandWorld();
-  const earlier = apply(world, { commands: [commandOf(line)] }, hugeStringsLevel - 1);
-  expect(String(plain(earlier.replies))).toMatch(/^ERR (bit offset|string exceeds)/);
   logged(world, line);
   expect(world.run("STRLEN k")).toBe(2 ** 29);
   expect(world.run("APPEND k x")).toMatch(/^ERR string exceeds/);

@@ -1,18 +1,18 @@
 // Keys, fields and members lie in the index of the store, which has a limit on their length.
 
 import { expect, it } from "vitest";
-import { boundedKeysLevel, storedKeyBytesMax, utf8 } from "../../../../src/base/index.ts";
+import { storedKeyBytesMax, utf8 } from "../../../../src/base/index.ts";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "../support/command-world.ts";
 import { commandOf } from "../support/redis-cluster.ts";
 
 /** A word of so many bytes stands for "#". Another client's command shares the entry. */
-function run(world: CommandWorld, line: string, lengthBytes: number, level?: number): Plain {
+function run(world: CommandWorld, line: string, lengthBytes: number): Plain {
   const [name = "", ...words] = line.split(" ");
   const args = words.map((word) => (word === "#" ? new Uint8Array(lengthBytes) : utf8(word)));
   const commands = [{ databaseIndex: 0, name, args }, commandOf("SET other 1")];
-  const { replies, next } = apply(world, { commands, isPipeline: true }, level);
+  const { replies, next } = apply(world, { commands, isPipeline: true });
   expect(next === 1 || replies[1] === "OK").toBe(true);
   return plain(replies[0] ?? null);
 }
@@ -41,14 +41,6 @@ it("refuses it also where WATCH has looked for it", () => {
     commands: [{ databaseIndex: 0, name: "incr", args: [key] }],
   });
   expect(replies).toEqual([tooLarge]);
-});
-
-it("goes on to use a longer key that an earlier version has stored", () => {
-  const world = new CommandWorld();
-  const lengthBytes = storedKeyBytesMax + 1;
-  expect(run(world, "incr #", lengthBytes, boundedKeysLevel - 1)).toBe(1);
-  expect(run(world, "incr #", lengthBytes)).toBe(2);
-  expect(run(world, "del #", lengthBytes)).toBe(1);
 });
 
 it.each([

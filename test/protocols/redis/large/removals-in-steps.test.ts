@@ -26,13 +26,12 @@ function inSteps(
   world: CommandWorld,
   line: string,
   beforeStep?: (name: string) => void,
-  featureLevel = 21,
 ): Promise<Reply> {
   const run = runWith(async (name, args) => {
     beforeStep?.(name);
     return world.execute(0, name, args);
   });
-  return retryInSteps(run, commandOf(line), 5, featureLevel);
+  return retryInSteps(run, commandOf(line), 5);
 }
 
 it.each([
@@ -68,7 +67,7 @@ it.each(["same 1 1", "same -inf (2", "k (2 17", "k 3 16"])(
     const line = `ZREMRANGEBYSCORE ${range}`;
     const sizes: unknown[] = [];
     const noteSize = () => sizes.push(stepped.run(`ZCARD ${range.split(" ")[0]}`));
-    expect(await inSteps(stepped, line, noteSize, 22)).toBe(whole.run(line));
+    expect(await inSteps(stepped, line, noteSize)).toBe(whole.run(line));
     expect(sizes.slice(0, 3)).toEqual([20, 15, 10]);
     expect(contentOf(stepped)).toEqual(contentOf(whole));
   },
@@ -125,7 +124,7 @@ it.each([0, 1, -1, 5, 7, -7, 1_000, -1_000])("does LREM l %i x as in one step", 
     for (const period of [1, 3, 39, 40, 41, 199]) {
       const [stepped, whole] = [listOf(length, period), listOf(length, period)];
       const line = `LREM l ${count} x`;
-      const reply = await inSteps(stepped, line, undefined, 23);
+      const reply = await inSteps(stepped, line);
       expect([reply, contentOf(stepped)]).toEqual([whole.run(line), contentOf(whole)]);
     }
   }
@@ -137,7 +136,7 @@ it.each([
 ])("passes over nothing in LREM l %i x while others %s", async (count, popping) => {
   const world = listOf(400, 9);
   let steps = 0;
-  await inSteps(world, `LREM l ${count} x`, () => steps++ > 0 && world.run(popping), 23);
+  await inSteps(world, `LREM l ${count} x`, () => steps++ > 0 && world.run(popping));
   expect(steps).toBeGreaterThan(9);
   expect([world.run("LPOS l x"), world.run("EXISTS l")]).toEqual([null, 1]);
 });
@@ -167,10 +166,7 @@ it.each([
 ])("does %s on a stream as in one step", async (line, count) => {
   const [stepped, whole] = [stream(), stream()];
   let steps = 0;
-  expect([await inSteps(stepped, line, () => steps++, 23), whole.run(line)]).toEqual([
-    count,
-    count,
-  ]);
+  expect([await inSteps(stepped, line, () => steps++), whole.run(line)]).toEqual([count, count]);
   expect(steps).toBeGreaterThan(2);
   const all = "XINFO STREAM x FULL COUNT 0";
   expect(stepped.run(all)).toEqual(whole.run(all));
@@ -184,7 +180,7 @@ it("removes the consumers of a group, and of no other, before it destroys the gr
   const left: unknown[] = [];
   const sizeOf = (line: string): number => (world.run(line) as unknown[]).length;
   const note = () => left.push(sizeOf("XINFO CONSUMERS x g") + sizeOf("XPENDING x g - + 99"));
-  expect(await inSteps(world, "XGROUP DESTROY x g", note, 23)).toBe(1);
+  expect(await inSteps(world, "XGROUP DESTROY x g", note)).toBe(1);
   expect(left).toEqual([27, 22, 17, 12, 7, 2, 0]);
   expect(sizeOf("XPENDING x other - + 99 c")).toBe(30);
 });
@@ -193,17 +189,12 @@ it("leaves pending what is claimed while its consumer is removed", async () => {
   const world = stream();
   let steps = 0;
   const claim = () => ++steps === 2 && world.run("XCLAIM x g d 0 6");
-  expect(await inSteps(world, "XGROUP DELCONSUMER x g c", claim, 23)).toBe(16);
+  expect(await inSteps(world, "XGROUP DELCONSUMER x g c", claim)).toBe(16);
   expect(world.run("XPENDING x g")).toEqual([2, "6-0", "18-0", [["d", "2"]]]);
 });
 
-it.each([
-  ["LREM l 0 x", 22],
-  ["XGROUP DELCONSUMER x g c", 22],
-  ["XGROUP SETID x g 0", 23],
-  ["XTRIM x MAXLEN 1", 23],
-])("sends nothing for %s at level %i", async (line, level) => {
-  expect(await inSteps(stream(), line, () => expect.unreachable(), level)).toBe(tooLarge);
+it.each(["XGROUP SETID x g 0", "XTRIM x MAXLEN 1"])("sends nothing for %s", async (line) => {
+  expect(await inSteps(stream(), line, () => expect.unreachable())).toBe(tooLarge);
 });
 
 it("goes on with smaller steps after one was refused", async () => {
@@ -215,7 +206,7 @@ it("goes on with smaller steps after one was refused", async () => {
     const bytes = args.with(-1, utf8(String(limit))) as Uint8Array[];
     return limit > 10 ? tooLarge : world.execute(0, name, bytes);
   };
-  expect(await retryInSteps(run, commandOf("XTRIM x MAXLEN 5 DELREF"), 160, 23)).toBe(25);
+  expect(await retryInSteps(run, commandOf("XTRIM x MAXLEN 5 DELREF"), 160)).toBe(25);
   expect(limits).toEqual([160, 10, 10, 10]);
 });
 
@@ -232,7 +223,7 @@ it.each([
     const isRefused = name === commandOf(line).name && ++writes === 2;
     return isRefused ? tooLarge : stepped.execute(0, name, args);
   });
-  expect(await retryInSteps(run, commandOf(line), 5, 23)).toBe(whole.run(line));
+  expect(await retryInSteps(run, commandOf(line), 5)).toBe(whole.run(line));
   expect(contentOf(stepped)).toEqual(contentOf(whole));
   expect(writes).toBeGreaterThan(8);
 });

@@ -66,22 +66,12 @@ it("restores its own dump of a very large delivery count", () => {
   ]);
 });
 
-it.each([
-  [11, ["3-1"]],
-  [10, []],
-])("finds what was delivered by a clock that is ahead, from level 11 on (%s)", (level, ids) => {
+it("finds what was delivered by a clock that is ahead", () => {
   const ahead = restored(streamOfRedis86);
   ahead.pass(60_000);
   ahead.run("XCLAIM k g c 0 3-1");
   const world = new CommandWorld();
   world.pass(0);
-  apply(world, entryOf(ahead.reply("DUMP k") as Uint8Array), level);
-  expect(world.run("XCLAIM k g d 0 3-1 JUSTID")).toEqual(ids);
-});
-
-it("refuses the later forms below level 11, as older members do", () => {
-  for (const dumped of [streamOfRedis86, streamOfRedis88, hashOfValkey91, streamWithLargeCount()]) {
-    const { replies } = apply(new CommandWorld(), entryOf(dumped), 10);
-    expect(replies).toMatchObject([{ message: "ERR Bad data format" }]);
-  }
+  apply(world, entryOf(ahead.reply("DUMP k") as Uint8Array));
+  expect(world.run("XCLAIM k g d 0 3-1 JUSTID")).toEqual(["3-1"]);
 });

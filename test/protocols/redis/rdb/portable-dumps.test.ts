@@ -2,25 +2,33 @@
 // and older ones refuse.
 
 import { describe, expect, it } from "vitest";
-import { concatBytes, portableDumpsLevel, utf8 } from "../../../../src/base/index.ts";
+import { ByteReader } from "../../../../src/protocols/redis/rdb/byte-reader.ts";
+import { concatBytes, utf8 } from "../../../../src/base/index.ts";
 import { savedKeys } from "../../../../src/protocols/redis/rdb/saved-file.ts";
-import { lengthBytes, stringBytes } from "../../../../src/protocols/redis/rdb/strings.ts";
-import { dumpOf, kinds, rdbValueBytes } from "../../../../src/protocols/redis/rdb/value.ts";
-import type { Reply } from "../../../../src/protocols/redis/resp/reply.ts";
+import {
+  lengthBytes,
+  readString,
+  stringBytes,
+} from "../../../../src/protocols/redis/rdb/strings.ts";
+import {
+  contentOfDump,
+  dumpOf,
+  kinds,
+  rdbValueBytes,
+} from "../../../../src/protocols/redis/rdb/value.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "../support/command-world.ts";
 import { fileOfRedis812, templateHashOfRedis812 } from "./later-dumps.ts";
 
 const badFormat = "ERR Bad data format";
-const earlierLevel = portableDumpsLevel - 1;
 
-function runAt(level: number, world: CommandWorld, name: string, ...args: (string | Uint8Array)[]) {
+function logged(world: CommandWorld, name: string, ...args: (string | Uint8Array)[]) {
   const bytes = args.map((arg) => (typeof arg === "string" ? utf8(arg) : arg));
-  return apply(world, { commands: [{ databaseIndex: 0, name, args: bytes }] }, level).replies[0];
+  return apply(world, { commands: [{ databaseIndex: 0, name, args: bytes }] }).replies[0];
 }
 
-function restore(dumped: Uint8Array, level: number = portableDumpsLevel): Plain {
-  return plain(runAt(level, new CommandWorld(), "restore", "k", "0", dumped) ?? null);
+function restore(dumped: Uint8Array): Plain {
+  return plain(logged(new CommandWorld(), "restore", "k", "0", dumped) ?? null);
 }
 
 // With the 5 bytes before it, the length of such a text has all its 14 or 21 bits set.
@@ -29,51 +37,47 @@ describe.each([16_378, 2_097_146])("a stream with a text of %i bytes", (sizeByte
   const world = new CommandWorld();
   world.run("XADD", "k", "1-1", "a", text, "b", "c");
   const entries = world.run("XRANGE k - +");
-  // As Redis 8.8 writes it too.
-  const earlier = runAt(earlierLevel, world, "dump", "k") as Uint8Array;
 
-  it("is restored from its dump, and from that of earlier versions", () => {
-    for (const dumped of [world.reply("DUMP k") as Uint8Array, earlier]) {
-      expect(world.run("RESTORE", "copy", 0, dumped, "REPLACE")).toBe("OK");
-      expect(world.run("XRANGE copy - +")).toEqual(entries);
-    }
+  it("is restored from its dump", () => {
+    expect(world.run("RESTORE", "copy", 0, world.reply("DUMP k") as Uint8Array)).toBe("OK");
+    expect(world.run("XRANGE copy - +")).toEqual(entries);
   });
 
-  it("is dumped and read below level 30 as older members do", () => {
-    const dumped = world.reply("DUMP k") as Uint8Array;
-    expect(dumped.length).toBe(earlier.length + 1);
-    runAt(earlierLevel, world, "restore", "misread", "0", earlier);
-    const [[, fields]] = world.run("XRANGE misread - +") as [[string, string[]]];
-    expect(fields.slice(2)).toEqual(["98", "c"]);
+  it("is restored from a dump of Redis 8.8, which has no zero before the backward length", () => {
+    const value = Buffer.from(contentOfDump(world.reply("DUMP k") as Uint8Array) as Uint8Array);
+    const reader = new ByteReader(value.subarray(2));
+    const firstId = readString(reader);
+    const node = readString(reader);
+    const zeroAt = node.lastIndexOf(0x78) + 1;
+    const shorter = concatBytes([node.subarray(0, zeroAt), node.subarray(zeroAt + 1)]);
+    new DataView(shorter.buffer, shorter.byteOffset).setUint32(0, shorter.length, true);
+    const parts = [
+      value.subarray(0, 2),
+      ...stringBytes(firstId),
+      ...stringBytes(shorter),
+      reader.rest,
+    ];
+    expect(world.run("RESTORE", "unpadded", 0, dumpOf(concatBytes(parts), 10))).toBe("OK");
+    expect(world.run("XRANGE unpadded - +")).toEqual(entries);
   });
 });
 
-it.each([
-  [portableDumpsLevel, 1],
-  [earlierLevel, 9],
-])("dumps no group that has read more than was added (level %i)", (level, read) => {
+it("dumps no group that has read more than was added", () => {
   const world = new CommandWorld();
   world.run("XADD k 1-1 a b");
   world.run("XGROUP CREATE k g $ ENTRIESREAD 9");
-  world.run("RESTORE", "copy", 0, runAt(level, world, "dump", "k") as Uint8Array);
+  world.run("RESTORE", "copy", 0, logged(world, "dump", "k") as Uint8Array);
   const [group] = world.run("XINFO GROUPS copy") as Plain[][];
-  expect(group?.slice(8, 10)).toEqual(["entries-read", read]);
+  expect(group?.slice(8, 10)).toEqual(["entries-read", 1]);
 });
 
-it.each([
-  [portableDumpsLevel, 1],
-  [earlierLevel, 0],
-])("dumps no stream that has more entries than were added (level %i)", (level, added) => {
+it("dumps no stream that has more entries than were added", () => {
   const entries = [{ id: 1n, fields: [utf8("a"), utf8("b")] }];
   const state = { lastId: 1n, maxDeletedId: 0n, added: 0 };
   const stream = { type: "stream", entries, state, groups: [], hasCounters: true } as const;
   const world = new CommandWorld();
-  world.run("RESTORE", "k", 0, dumpOf(rdbValueBytes(stream, earlierLevel), 10));
-  world.run("RESTORE", "copy", 0, runAt(level, world, "dump", "k") as Uint8Array);
-  expect((world.run("XINFO STREAM copy") as Plain[]).slice(10, 12)).toEqual([
-    "entries-added",
-    added,
-  ]);
+  world.run("RESTORE", "copy", 0, dumpOf(rdbValueBytes(stream), 10));
+  expect((world.run("XINFO STREAM copy") as Plain[]).slice(10, 12)).toEqual(["entries-added", 1]);
 });
 
 describe("a file of Redis 8.12", () => {
@@ -118,11 +122,6 @@ describe("a file of Redis 8.12", () => {
     expect(refused.map(([key]) => key).toSorted()).toEqual(["expiring", "large"]);
     expect(world.run("SMISMEMBER lasting a b 0")).toEqual([1, 1, 0]);
   });
-
-  it("has nothing that is read below level 30", () => {
-    const replies = Array.from(dumps.values(), (dumped) => restore(dumped, earlierLevel));
-    expect(new Set(replies)).toEqual(new Set([badFormat]));
-  });
 });
 
 /** One container with runs, each a first bit and a count. */
@@ -157,9 +156,9 @@ it.each([
 it("counts the bytes of a bitmap before it makes them", () => {
   const dumped = bitmapOf(60_000_000, []);
   const script = "for _ = 1, 1000 do redis.call('RESTORE', 'k', 0, ARGV[1], 'REPLACE') end";
-  expect(
-    plain(runAt(portableDumpsLevel, new CommandWorld(), "eval", script, "0", dumped) ?? null),
-  ).toMatch(/^ERR too (?:many|much)/);
+  expect(plain(logged(new CommandWorld(), "eval", script, "0", dumped) ?? null)).toMatch(
+    /^ERR too (?:many|much)/,
+  );
 });
 
 it.each([
@@ -168,12 +167,9 @@ it.each([
   [["0", "FREQ", "1", "FREQ", "2"], "OK"],
   [["9223372036854775807"], "ERR invalid expire time in 'restore' command"],
   [["9223372036854775807", "ABSTTL"], "OK"],
-])("RESTORE with %j answers as Redis from level 30 on", ([time = "", ...options], reply) => {
-  const replies = [portableDumpsLevel, earlierLevel].map((level) => {
-    const world = new CommandWorld();
-    world.pass(0);
-    const dumped = dumpOf(Uint8Array.of(kinds.string, 0), 9);
-    return runAt(level, world, "restore", "k", time, dumped, ...options);
-  });
-  expect(plain(replies as Reply)).toEqual([reply, "OK"]);
+])("RESTORE with %j answers as Redis", ([time = "", ...options], reply) => {
+  const world = new CommandWorld();
+  world.pass(0);
+  const dumped = dumpOf(Uint8Array.of(kinds.string, 0), 9);
+  expect(plain(logged(world, "restore", "k", time, dumped, ...options) ?? null)).toBe(reply);
 });

@@ -3,7 +3,7 @@
 
 import { execFileSync } from "node:child_process";
 import { expect, it } from "vitest";
-import { concatBytes, newestFeatureLevel, utf8 } from "../../../../src/base/index.ts";
+import { concatBytes, utf8 } from "../../../../src/base/index.ts";
 import { tooLarge } from "../../../../src/protocols/redis/commands/limits.ts";
 import { libraryMark } from "../../../../src/protocols/redis/rdb/libraries.ts";
 import { lengthBytes } from "../../../../src/protocols/redis/rdb/strings.ts";
@@ -15,7 +15,6 @@ import { CommandWorld } from "../support/command-world.ts";
 
 type Word = string | number | Uint8Array;
 
-const level7 = 7;
 /** What one reference back of LZF repeats at most. */
 const runBytes = 264;
 
@@ -53,25 +52,21 @@ it("reads five million elements with 64 MB of memory", () => {
   expect(Number(printed)).toBe(5_280_001);
 });
 
-it.each([newestFeatureLevel, level7])(
-  "restores a long list, and leaves it for one that is too long: %o",
-  (level) => {
-    const world = new CommandWorld();
-    const restore = (runs: number) =>
-      apply(world, entryOf("restore", "k", 0, listOf(runs), "REPLACE"), level).replies;
-    expect(restore(100)).toEqual(["OK"]);
-    expect(restore(20_000)).toEqual([tooLarge]);
-    expect([world.run("LLEN k"), world.run("LINDEX k -1")]).toEqual([13_201, "7"]);
-  },
-);
+it("restores a long list, and leaves it for one that is too long", () => {
+  const world = new CommandWorld();
+  const restore = (runs: number) =>
+    apply(world, entryOf("restore", "k", 0, listOf(runs), "REPLACE")).replies;
+  expect(restore(100)).toEqual(["OK"]);
+  expect(restore(20_000)).toEqual([tooLarge]);
+  expect([world.run("LLEN k"), world.run("LINDEX k -1")]).toEqual([13_201, "7"]);
+});
 
-it("counts what RESTORE unpacks and does not store, from level 8 on", () => {
+it("counts what RESTORE unpacks and does not store", () => {
   const script = "for i = 1, 20 do redis.call('restore', 'k', 1, ARGV[1], 'absttl') end";
   const entry = entryOf("eval", script, 0, listOf(1_000));
   const world = new CommandWorld();
   world.pass(1);
   expect(apply(world, entry).replies).toEqual([tooLarge]);
-  expect(apply(world, entry, level7).replies).toEqual([null]);
 });
 
 it("refuses to uncompress a library of 500 MB", () => {
@@ -81,31 +76,27 @@ it("refuses to uncompress a library of 500 MB", () => {
   ]);
 });
 
-it("takes a length that no compressed string can reach for damage, from level 10 on", () => {
+it("takes a length that no compressed string can reach for damage", () => {
   const text = concatBytes([Uint8Array.of(0xc3, 2), lengthBytes(2 ** 31), Uint8Array.of(0, 7)]);
   const dumped = (kind: number) => dumpOf(concatBytes([Uint8Array.of(kind), text]), 10);
-  const replies = (level?: number) =>
-    [
-      entryOf("restore", "k", 0, dumped(kinds.string)),
-      entryOf("function", "restore", dumped(libraryMark)),
-    ].flatMap((entry) => apply(new CommandWorld(), entry, level).replies);
-  expect(replies()).toMatchObject([
+  const replies = [
+    entryOf("restore", "k", 0, dumped(kinds.string)),
+    entryOf("function", "restore", dumped(libraryMark)),
+  ].flatMap((entry) => apply(new CommandWorld(), entry).replies);
+  expect(replies).toMatchObject([
     { message: "ERR Bad data format" },
     { message: "ERR a compressed string cannot become so long" },
   ]);
-  expect(replies(9)).toEqual([tooLarge, tooLarge]);
 });
 
 it.each([
   ["xread", "STREAMS", ...new Array(130).fill("s"), ...new Array(130).fill(0)],
   ["xclaim", "s", "g", "c", 0, ...new Array(130).fill("1-1"), "FORCE"],
-])("counts the fields of entries for %s, from level 8 on", (name, ...words) => {
+])("counts the fields of entries for %s", (name, ...words) => {
   const world = new CommandWorld();
   world.run("XADD", "s", "1-1", ...new Array(20_000).fill(""));
   world.run("XGROUP CREATE s g 0");
-  const isRefused = (level?: number) =>
-    apply(world, entryOf(name, ...words), level).replies[0] === tooLarge;
-  expect([isRefused(), isRefused(level7)]).toEqual([true, false]);
+  expect(apply(world, entryOf(name, ...words)).replies[0]).toBe(tooLarge);
 });
 
 // As keys of a Map, such ids would take minutes.

@@ -10,7 +10,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { expect, it } from "vitest";
-import { newestFeatureLevel } from "../../../../src/base/index.ts";
+import { release02Level, release03Level } from "../../../../src/base/index.ts";
 import type { Revision } from "../../../../src/base/index.ts";
 import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
 import type { CommandLine } from "../compare/connection.ts";
@@ -18,9 +18,7 @@ import { keyNames } from "../compare/families.ts";
 import { Replica } from "./replica.ts";
 import { fillingsOf } from "./workload.ts";
 
-const firstLevel = 17;
-/** All commands run once for each level. */
-const timeoutMs = 7_500 * (newestFeatureLevel - firstLevel + 1);
+const levels = [release02Level, release03Level];
 const file = join(import.meta.dirname, "versions.txt");
 const texts = readFileSync(file, "utf8")
   .trimEnd()
@@ -61,26 +59,23 @@ it("has a line for every command", () => {
   expect(new Set(names)).toEqual(new Set(loggedCommands.keys()));
 });
 
-it(
-  "executes commands as earlier versions do at the same feature level",
-  async () => {
-    const replica = new Replica();
-    replica.isLoadingAtOnce = true;
-    replica.level = firstLevel;
-    preparations.forEach((line) => replica.apply(line));
-    replica.disk.store.writeBack();
-    while (!replica.disk.store.isWrittenBack) {
-      replica.disk.checkpoint();
+it("executes commands as release 0.2 does at its feature level", async () => {
+  const replica = new Replica();
+  replica.isLoadingAtOnce = true;
+  replica.level = release02Level;
+  preparations.forEach((line) => replica.apply(line));
+  replica.disk.store.writeBack();
+  while (!replica.disk.store.isWrittenBack) {
+    replica.disk.checkpoint();
+  }
+  const lines = texts.map((text) => {
+    let line = text;
+    for (const level of levels) {
+      replica.level = level;
+      const outcome = `: ${outcomeOf(replica, text.split(" "))}`;
+      line += line.endsWith(outcome) ? "" : ` | ${replica.level}${outcome}`;
     }
-    const lines = texts.map((text) => {
-      let line = text;
-      for (replica.level = firstLevel; replica.level <= newestFeatureLevel; replica.level++) {
-        const outcome = `: ${outcomeOf(replica, text.split(" "))}`;
-        line += line.endsWith(outcome) ? "" : ` | ${replica.level}${outcome}`;
-      }
-      return `${line}\n`;
-    });
-    await expect(lines.join("")).toMatchFileSnapshot(file);
-  },
-  timeoutMs,
-);
+    return `${line}\n`;
+  });
+  await expect(lines.join("")).toMatchFileSnapshot(file);
+}, 30_000);

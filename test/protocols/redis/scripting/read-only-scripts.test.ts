@@ -2,10 +2,10 @@
 
 import { createHash } from "node:crypto";
 import { expect, it, vi } from "vitest";
-import { nobody, QuorateError, storedReadScriptsLevel, utf8 } from "../../../../src/base/index.ts";
+import { nobody, QuorateError, utf8 } from "../../../../src/base/index.ts";
 import type { QuorateNode } from "../../../../src/node/index.ts";
 import { apply } from "../support/apply-entry.ts";
-import { CommandWorld, plain } from "../support/command-world.ts";
+import { CommandWorld } from "../support/command-world.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
 
 const sha1Of = (text: string): string => createHash("sha1").update(text).digest("hex");
@@ -67,19 +67,4 @@ it("is forgotten like others that were never loaded", () => {
   apply(world, { commands: texts.map((text) => commandOf(`STORESCRIPT ${text}`)) });
   const known = world.run("SCRIPT", "EXISTS", ...texts.map(sha1Of)) as number[];
   expect(known.filter(Boolean)).toHaveLength(500);
-});
-
-it("is not stored while a member may be of an earlier version", async () => {
-  const request = { commands: textThenHash(1).map(commandOf) };
-  const { replies } = apply(new CommandWorld(), request, storedReadScriptsLevel - 1);
-  expect(String(plain(replies))).toContain("NOSCRIPT");
-
-  const redis = await RedisCluster.start(3, {
-    olderMembers: 1,
-    olderLevel: storedReadScriptsLevel - 1,
-  });
-  const { leader } = redis.cluster;
-  const writes = vi.spyOn(leader.node as QuorateNode, "execute");
-  expect(await redis.run(leader, "EVAL_RO return(1) 0")).toEqual([1]);
-  expect(writes).not.toHaveBeenCalled();
 });

@@ -2,15 +2,15 @@
 // a loop through one of them would take more steps than a script has.
 
 import { expect, it } from "vitest";
-import { linearLuaLevel, utf8 } from "../../../../src/base/index.ts";
+import { utf8 } from "../../../../src/base/index.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "../support/command-world.ts";
 
 const stopped = "ERR the script was stopped: it takes too many steps";
 
-function run(script: string, level: number = linearLuaLevel): Plain {
+function run(script: string): Plain {
   const commands = [{ databaseIndex: 0, name: "eval", args: [utf8(script), utf8("0")] }];
-  return plain(apply(new CommandWorld(), { commands }, level).replies[0] ?? null);
+  return plain(apply(new CommandWorld(), { commands }).replies[0] ?? null);
 }
 
 const words = "local s, p = ('a,'):rep(2e4) .. (' '):rep(2e5), 1";
@@ -27,9 +27,9 @@ it.each([
   ["table.insert", numbers, "not table.insert(t, #t, 0) and t[#t] == 3e4"],
   ["table.remove", numbers, "table.remove(t, #t - 1) == 3e4 - i"],
   ["next", numbers, "next(t) == 1"],
-])("%s goes through something long, once all members count so", (_, before, check) => {
+])("%s goes through something long", (_, before, check) => {
   const script = `${before} for i = 1, 2e4 do assert(${check}, i) end return 'done'`;
-  expect([run(script), run(script, linearLuaLevel - 1)]).toEqual(["done", stopped]);
+  expect(run(script)).toBe("done");
 });
 
 it.each([

@@ -2,9 +2,8 @@
 // Lua has allocated: what lies beyond them is left from other scripts.
 
 import { expect, it } from "vitest";
-import { bytesToHex, utf8 } from "../../../../src/base/index.ts";
-import { apply } from "../support/apply-entry.ts";
-import { CommandWorld, type Plain, plain } from "../support/command-world.ts";
+import { bytesToHex } from "../../../../src/base/index.ts";
+import { CommandWorld, type Plain } from "../support/command-world.ts";
 
 function evalOf(script: string): Plain {
   return new CommandWorld().run("EVAL", script, 0);
@@ -84,16 +83,4 @@ it.each([
 
 it("repeats an empty string any number of times", () => {
   expect(evalOf("return string.rep('', math.huge)")).toBe("");
-});
-
-it("grows the stack as older members do below level 13, since scripts can see that", () => {
-  const script = `
-    local function f(${parametersOf(30)}) end
-    return coroutine.wrap(function() f() return gcinfo() end)()`;
-  const commands = [{ databaseIndex: 0, name: "eval", args: [utf8(script), utf8("0")] }];
-  const usedKibibytesAt = (level: number): Plain =>
-    plain(apply(new CommandWorld(), { commands }, level).replies[0] ?? null);
-  // As the last version without that level answers.
-  expect(usedKibibytesAt(12)).toBe(48);
-  expect(usedKibibytesAt(13)).toBeGreaterThan(usedKibibytesAt(12) as number);
 });

@@ -1,13 +1,13 @@
 // The globals that Redis has changed in Lua, or that it protects. Expected are its answers.
 
 import { expect, it } from "vitest";
-import { newestFeatureLevel, utf8 } from "../../../../src/base/index.ts";
+import { utf8 } from "../../../../src/base/index.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "../support/command-world.ts";
 
-function evalOf(script: string, level = newestFeatureLevel): Plain {
+function evalOf(script: string): Plain {
   const commands = [{ databaseIndex: 0, name: "eval", args: [utf8(script), utf8("0")] }];
-  return plain(apply(new CommandWorld(), { commands }, level).replies[0] ?? null);
+  return plain(apply(new CommandWorld(), { commands }).replies[0] ?? null);
 }
 
 const draws = "return { math.random(1000), math.random(1000) }";
@@ -49,11 +49,4 @@ it("ends a loop by os.clock at the same turn, whether the script is compiled or 
   const turns = evalOf(script);
   expect(turns).toBeGreaterThan(100);
   expect(evalOf(script)).toBe(turns);
-});
-
-it("answers below level 15 as the last version without it does", () => {
-  const script = "return tostring({})..' '..collectgarbage('count')";
-  expect(evalOf(script, 14)).toBe("table: 0x458d90 45.0693359375");
-  expect(evalOf("math.randomseed(5) return math.random(1000)", 14)).toBe(690);
-  expect(evalOf("return type(select(2, pcall(redis.call, 'GET')))", 14)).toBe("table");
 });

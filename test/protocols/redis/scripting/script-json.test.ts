@@ -1,39 +1,35 @@
-// What cjson and patterns accept, from feature level 30 on and below it.
+// What cjson and patterns accept: the same as in Redis.
 
 import { expect, it } from "vitest";
-import { conformingLuaLevel, utf8 } from "../../../../src/base/index.ts";
+import { utf8 } from "../../../../src/base/index.ts";
 import { apply } from "../support/apply-entry.ts";
 import { CommandWorld, type Plain, plain } from "../support/command-world.ts";
 
-function run(body: string, level: number = conformingLuaLevel): Plain {
+function run(body: string): Plain {
   const script = `local isDone, value = pcall(function() ${body} end) return isDone and value or 'failed'`;
   const command = { databaseIndex: 0, name: "eval", args: [script, "0"].map(utf8) };
-  return plain(apply(new CommandWorld(), { commands: [command] }, level).replies[0] ?? null);
+  return plain(apply(new CommandWorld(), { commands: [command] }).replies[0] ?? null);
 }
 
 const marked = "cjson.decode_array_with_array_mt(true)";
 
 it.each([
-  ["return cjson.decode('[7]\\0rest')[1]", 7, "failed"],
-  ["return cjson.decode('0.' .. ('0'):rep(500) .. '7e501')", 7, "failed"],
-  ["return cjson.decode('.7e1')", "failed", 7],
-  ['return cjson.decode([["\\ude00"]])', "failed", "\ufffd"],
-  ["return cjson.encode_max_depth(5000)", 5000, "failed"],
-  ["return cjson.encode_number_precision(3.5)", 3, "failed"],
-  ["cjson.encode_sparse_array('off') return cjson.encode({[20] = 1})", "failed", '{"20":1}'],
-  [
-    "cjson.encode_sparse_array(true, nil, 1) return cjson.encode({[3] = 1})",
-    '{"3":1}',
-    "[null,null,1]",
-  ],
-  [`${marked} return cjson.encode(cjson.decode('[[],{},[1]]'))`, "[[],{},[1]]", "failed"],
-  [`${marked} local t = cjson.decode('[1]') t[1] = nil return cjson.encode(t)`, "[]", "failed"],
-  ["return cjson.encode(setmetatable({a = 1}, {__is_cjson_array = true}))", "[]", '{"a":1}'],
-  ["return cjson.encode({setmetatable({}, {}), cjson.decode('[]')})", "[{},{}]", "[{},{}]"],
-  ["return ('b'):match(('a*a-'):rep(300) .. 'b')", "b", "failed"],
-  ["return ('a'):rep(300):match(('a?'):rep(300))", "failed", "failed"],
-])("%s", (body, conforming, earlier) => {
-  expect([run(body), run(body, conformingLuaLevel - 1)]).toEqual([conforming, earlier]);
+  ["return cjson.decode('[7]\\0rest')[1]", 7],
+  ["return cjson.decode('0.' .. ('0'):rep(500) .. '7e501')", 7],
+  ["return cjson.decode('.7e1')", "failed"],
+  ['return cjson.decode([["\\ude00"]])', "failed"],
+  ["return cjson.encode_max_depth(5000)", 5000],
+  ["return cjson.encode_number_precision(3.5)", 3],
+  ["cjson.encode_sparse_array('off') return cjson.encode({[20] = 1})", "failed"],
+  ["cjson.encode_sparse_array(true, nil, 1) return cjson.encode({[3] = 1})", '{"3":1}'],
+  [`${marked} return cjson.encode(cjson.decode('[[],{},[1]]'))`, "[[],{},[1]]"],
+  [`${marked} local t = cjson.decode('[1]') t[1] = nil return cjson.encode(t)`, "[]"],
+  ["return cjson.encode(setmetatable({a = 1}, {__is_cjson_array = true}))", "[]"],
+  ["return cjson.encode({setmetatable({}, {}), cjson.decode('[]')})", "[{},{}]"],
+  ["return ('b'):match(('a*a-'):rep(300) .. 'b')", "b"],
+  ["return ('a'):rep(300):match(('a?'):rep(300))", "failed"],
+])("%s", (body, expected) => {
+  expect(run(body)).toBe(expected);
 });
 
 it("nests data 1,000 deep at most, whatever a script sets", () => {

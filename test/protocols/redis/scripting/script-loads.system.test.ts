@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import type { DataTransaction } from "../../../../src/state/apply/index.ts";
-import { countedLoadsLevel, utf8 } from "../../../../src/base/index.ts";
+import { utf8 } from "../../../../src/base/index.ts";
 import { Execution } from "../../../../src/protocols/redis/commands/execution.ts";
 import { exhausted } from "../../../../src/protocols/redis/commands/limits.ts";
 import { libraryBytes } from "../../../../src/protocols/redis/rdb/libraries.ts";
@@ -37,11 +37,9 @@ it.each<[string, (at: number) => string[]]>([
   expect([isEnded(3), isEnded(6)]).toEqual([false, true]);
 });
 
-it("splits such a pipeline, once all members count it", () => {
+it("splits such a pipeline", () => {
   const commands = commandsOf(2, (at) => ["script", "load", slowCode(at)]);
-  const nextAt = (level: number) =>
-    apply(new CommandWorld(), { commands, isPipeline: true }, level).next;
-  expect([nextAt(countedLoadsLevel), nextAt(countedLoadsLevel - 1)]).toEqual([1, undefined]);
+  expect(apply(new CommandWorld(), { commands, isPipeline: true }).next).toBe(1);
 });
 
 it("counts a script once, however often it is called", () => {

@@ -3,7 +3,11 @@
 import { fromUtf8, utf8 } from "../../../../src/base/index.ts";
 import type { ValueStore } from "../../../../src/state/mvcc/contract.ts";
 import { dataRecords, Recovery, storeConfigDefault } from "../../../../src/state/mvcc/index.ts";
-import { Execution, type KeyEvent } from "../../../../src/protocols/redis/commands/execution.ts";
+import {
+  Execution,
+  type KeyEvent,
+  type PlacedMessage,
+} from "../../../../src/protocols/redis/commands/execution.ts";
 import type { CalledCommands } from "../../../../src/protocols/redis/commands/scripts/called-commands.ts";
 import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
 import { isWrite } from "../../../../src/protocols/redis/commands/rights.ts";
@@ -57,6 +61,7 @@ export class CommandWorld {
   /** Of the last command, without those for keys that it has made. */
   events: KeyEvent[] = [];
   created: Uint8Array[] = [];
+  messages: PlacedMessage[] = [];
   /** What scripts have called. */
   called: CalledCommands | undefined;
   /** Whether the quota is reached, for scripts. */
@@ -149,6 +154,7 @@ export class CommandWorld {
     const isNew = ({ eventClass }: KeyEvent): boolean => eventClass === "n";
     this.called = execution.calledByScripts;
     this.events = execution.events.filter((event) => !isNew(event));
+    this.messages = execution.messages;
     this.created = execution.events.filter(isNew).map(({ key }) => key);
     return reply;
   }

@@ -5,8 +5,11 @@ import { setImmediate } from "node:timers/promises";
 import type { Caller } from "../../../../src/base/index.ts";
 import { realClock } from "../../../../src/node/real-clock.ts";
 import type { Command } from "../../../../src/protocols/redis/commands/command.ts";
-import type { KeyEvent } from "../../../../src/protocols/redis/commands/execution.ts";
-import { commands } from "../../../../src/protocols/redis/commands/index.ts";
+import type {
+  KeyEvent,
+  PlacedMessage,
+} from "../../../../src/protocols/redis/commands/execution.ts";
+import { loggedCommands } from "../../../../src/protocols/redis/commands/index.ts";
 import { isWrite } from "../../../../src/protocols/redis/commands/rights.ts";
 import type {
   DataAccess,
@@ -39,7 +42,6 @@ export class MemoryData implements DataAccess {
   readonly pause = new Pause(realClock, async ({ name, args }) => [
     this.world.execute(0, name, args),
   ]);
-  readonly mixesPipelines = false;
   /** How many commands were executed together, time after time. */
   readonly batches: number[] = [];
   readonly #listeners = new Set<(happened: Happened) => void>();
@@ -85,7 +87,7 @@ export class MemoryData implements DataAccess {
     readsMsMax = Number.POSITIVE_INFINITY,
   ): readonly Reply[] | Promise<readonly Reply[]> {
     this.batches.push(batch.length);
-    if (batch.some(({ name, args }) => isWrite(commands.get(name) as Command, args))) {
+    if (batch.some(({ name, args }) => isWrite(loggedCommands.get(name) as Command, args))) {
       return setImmediate().then(() => this.#execute(batch, onExecuted));
     }
     const isShort = this.hasSlowReads && readsMsMax < Number.POSITIVE_INFINITY;
@@ -156,8 +158,9 @@ export class MemoryData implements DataAccess {
   #execute(
     batch: readonly DataCommand[],
     onExecuted?: OnExecuted,
-    messages: readonly Message[] = [],
+    given: readonly Message[] = [],
   ): readonly Reply[] {
+    const messages: PlacedMessage[] = [...given];
     const events: KeyEvent[] = [];
     const eventEnds: number[] = [];
     let lines: LineNews | undefined;
@@ -165,6 +168,7 @@ export class MemoryData implements DataAccess {
     const replies = batch.map((command, at) => {
       const { databaseIndex, name, args, ticket } = command;
       this.world.events = [];
+      this.world.messages = [];
       let reply: Reply;
       if (ticket === undefined) {
         reply = this.world.execute(databaseIndex, name, args);
@@ -173,6 +177,9 @@ export class MemoryData implements DataAccess {
         const taken = this.world.takeTurns({ commands: [command], waiters });
         reply = taken.replies[0] as Reply;
         lines = taken.lines;
+      }
+      for (const message of this.world.messages) {
+        messages.push({ ...message, eventCount: events.length + (message.eventCount ?? 0) });
       }
       events.push(...this.world.events);
       eventEnds.push(events.length);

@@ -1,8 +1,7 @@
 // Sums of INCRBYFLOAT and its kin: exact, so that 0.1 + 0.2 is 0.3. Written without an
-// exponent, with 17 decimals at most. Their range is that of Redis' long double on x86-64, or that
-// of a double below `longDoublesLevel`.
+// exponent, with 17 decimals at most. Their range is that of Redis' long double on x86-64.
 
-import { emptyBytes, longDoublesLevel, utf8 } from "../../../../base/index.ts";
+import { emptyBytes, utf8 } from "../../../../base/index.ts";
 import type { Work } from "../../../../state/keyspace/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";
 import { floatOf, latin1 } from "./arguments.ts";
@@ -35,16 +34,15 @@ export const zeroSummand: Summand = { exact: { digits: 0n, decimals: 0 }, double
 /** Throws ErrorReply with `fault`. */
 export function parseSummand(given: Uint8Array, fault: string, work: Work): Summand {
   const bytes = (given.length <= textBytesMax && floatSyntax().decimal(given)) || emptyBytes;
-  const isLong = work.featureLevel >= longDoublesLevel;
-  const double = isLong ? floatOf(bytes, textBytesMax) : floatOf(bytes);
+  const double = floatOf(bytes, textBytesMax);
   if (double === undefined) {
     throw new ErrorReply(fault);
   }
   const text = latin1(bytes).toLowerCase();
-  if (isLong ? text.includes("inf") : !Number.isFinite(double)) {
+  if (text.includes("inf")) {
     return { exact: undefined, double };
   }
-  const exact = parse(text, isLong ? work : undefined);
+  const exact = parse(text, work);
   if (exact === undefined || !isInRange(exact)) {
     throw new ErrorReply(fault);
   }
@@ -52,11 +50,9 @@ export function parseSummand(given: Uint8Array, fault: string, work: Work): Summ
 }
 
 /** Throws ErrorReply for a sum beyond the range. */
-export function addSummands(first: Summand, second: Summand, work: Work): Uint8Array {
+export function addSummands(first: Summand, second: Summand): Uint8Array {
   const sum = first.exact && second.exact && add(first.exact, second.exact);
-  const isLong = work.featureLevel >= longDoublesLevel;
-  const fits = sum && (isLong ? isInRange(sum) : Number.isFinite(first.double + second.double));
-  if (sum === undefined || fits !== true) {
+  if (sum === undefined || !isInRange(sum)) {
     throw new ErrorReply("ERR increment would produce NaN or Infinity");
   }
   return utf8(format(sum));
@@ -87,12 +83,12 @@ function isInRange({ digits, decimals }: Decimal): boolean {
 }
 
 /** Undefined where the exponent alone is beyond the range. */
-function parse(text: string, work: Work | undefined): Decimal | undefined {
+function parse(text: string, work: Work): Decimal | undefined {
   const [number, exponent = "0"] = text.split("e") as [string, string?];
   const [whole, fraction = ""] = number.split(".") as [string, string?];
   const decimals = fraction.length - Number(exponent);
   const zeroCount = Math.min(Math.max(0, -decimals), wholeDigitsMax);
-  work?.spend(Math.max(0, text.length + zeroCount - freeDigits) * stepsPerDigit);
+  work.spend(Math.max(0, text.length + zeroCount - freeDigits) * stepsPerDigit);
   const magnitude = BigInt(whole.replace(/^[+-]/, "") + fraction);
   const digits = whole.startsWith("-") ? -magnitude : magnitude;
   if (digits === 0n || decimals > number.length + decimalsMax) {

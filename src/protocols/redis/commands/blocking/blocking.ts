@@ -1,7 +1,7 @@
 // Pops that wait for an element: BLPOP, BLMOVE, BZPOPMIN and the like. What is executed here takes
 // what is there now, as in a transaction or a script. The waiting is done in ../blocking.
 
-import { batchMovesLevel, equalBytes, utf8 } from "../../../../base/index.ts";
+import { equalBytes, utf8 } from "../../../../base/index.ts";
 import { DoubleReply, nullArray, type Reply } from "../../resp/reply.ts";
 import { syntaxError } from "../arguments/arguments.ts";
 import type { Command, CommandContext, Wait } from "../command.ts";
@@ -142,7 +142,6 @@ const listBatchCommand: Command = {
   group: "list",
   flags: ["write", "denyoom", "blocking"],
   keys: [1, 2, 1],
-  featureLevel: batchMovesLevel,
   waits(args): Wait {
     parseListEnds(args);
     const timeoutMs = parseTimeout(args[4]);
@@ -164,7 +163,6 @@ const memberBatchCommand: Command = {
   group: "sortedset",
   flags: ["write", "denyoom", "blocking"],
   keys: [1, 2, 1],
-  featureLevel: batchMovesLevel,
   waits(args): Wait | undefined {
     const [source, target, end, timeout] = args as [Uint8Array, Uint8Array, ...Args];
     isMaxEnd(end);

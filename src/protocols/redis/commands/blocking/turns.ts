@@ -1,11 +1,11 @@
 // Commands of clients that wait when nothing is there: what a try does in the log. It takes only
 // what it is the client's turn for (waiting-lines.ts).
 
-import { extendedStreamsLevel, release03Level } from "../../../../base/index.ts";
+import { release03Level } from "../../../../base/index.ts";
 import type { KeySpace } from "../../../../state/keyspace/index.ts";
 import type { RedisCommand, RedisTransaction, RedisWaiter } from "../../../../wire/index.ts";
 import { ErrorReply, NullArray, nullArray, type Reply } from "../../resp/reply.ts";
-import { latin1, syntaxError } from "../arguments/arguments.ts";
+import { latin1 } from "../arguments/arguments.ts";
 import type { Wait } from "../command.ts";
 import { type Execution, wrongType } from "../execution.ts";
 import { groupOf } from "../streams/access.ts";
@@ -120,9 +120,6 @@ export class Turns {
       const run = (some: readonly Line[]): Reply =>
         this.#execution.run(databaseIndex, name, wait.argsFor(some.map(({ key }) => key)));
       const { wanted = 1, idleMsMin } = wait;
-      if (idleMsMin !== undefined && this.#execution.work.featureLevel < extendedStreamsLevel) {
-        throw new ErrorReply(syntaxError);
-      }
       // Members of release 0.2 could not put anything back, nor count what is read for that.
       const mayGoBack = pops.has(name) && this.#execution.work.featureLevel >= release03Level;
       const attempt: Try = {

@@ -1,6 +1,6 @@
 // A result that is too large for one entry of the log is written in parts to a draft, which no
 // client can see, and then takes the place of its target at once (executor/large-results.ts). Only
-// members send these commands, from `draftsLevel` on.
+// members send these commands.
 //
 // The first two begin with the same arguments: the target, its database, the version that it had
 // when the result was read, and the name of the draft.

@@ -1,6 +1,6 @@
 // HSCAN, SSCAN and ZSCAN.
 
-import { exactScriptsLevel, utf8 } from "../../../../base/index.ts";
+import { utf8 } from "../../../../base/index.ts";
 import { allScores, SetMembers } from "../../../../state/keyspace/index.ts";
 import { inTurns, type Reply } from "../../resp/reply.ts";
 import { doubleBytes, optionOf } from "../arguments/arguments.ts";
@@ -29,13 +29,11 @@ function hscan(context: CommandContext, args: Args): Reply {
   }
   const { options, hasFlag: isNamesOnly } = takeFlag(rest, "NOVALUES");
   const { limit, matches } = parseScanOptions(options, context.work);
-  // What a script does may depend on the order.
-  const keepsOrder = !context.isInScript || context.featureLevel >= exactScriptsLevel;
   const count =
     context.deferring === undefined
       ? limit
       : hash.scanLimitFor(Number(cursor), limit, scannedBytesMax);
-  const { cursor: next, fields } = hash.scan(Number(cursor), count, keepsOrder);
+  const { cursor: next, fields } = hash.scan(Number(cursor), count);
   const found = fields.filter(({ field }) => matches(field));
   return [
     utf8(String(next)),

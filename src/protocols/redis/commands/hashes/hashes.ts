@@ -95,7 +95,7 @@ function hincrbyfloat(context: CommandContext, args: Args): Reply {
     old === undefined
       ? zeroSummand
       : parseSummand(old.value, "ERR hash value is not a float", work);
-  const value = addSummands(current, increment, work);
+  const value = addSummands(current, increment);
   hash.set(field, value, old?.deadlineMs ?? 0);
   context.notify("h", "hincrbyfloat", key);
   return value;

@@ -1,6 +1,6 @@
 // PFADD, PFCOUNT, PFMERGE: counting different elements in 12 kB, with an error of about 0.8 %.
 
-import { linearCommandsLevel, totalLength } from "../../../../base/index.ts";
+import { totalLength } from "../../../../base/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { rememberedEstimate } from "./estimates.ts";
@@ -29,14 +29,13 @@ function parse(bytes: Uint8Array | undefined): HyperLogLog | undefined {
   return counter;
 }
 
-function pfadd({ database, featureLevel, notify, work }: CommandContext, args: Args): Reply {
+function pfadd({ database, notify, work }: CommandContext, args: Args): Reply {
   const [key, ...elements] = args as [Uint8Array, ...Uint8Array[]];
-  const isLinear = featureLevel >= linearCommandsLevel;
-  const bytes = isLinear ? database.stringToProbe(key) : database.string(key);
+  const bytes = database.stringToProbe(key);
   const old = parse(bytes);
   // Of a dense one only the registers of the elements are looked at.
-  const isProbed = isLinear && old?.isDense === true;
-  work.read(0, isLinear && !isProbed ? (bytes?.length ?? 0) : 0);
+  const isProbed = old?.isDense === true;
+  work.read(0, isProbed ? 0 : (bytes?.length ?? 0));
   work.spend(totalLength(elements));
   const start = old ?? new HyperLogLog();
   const counter = start.with(elements) ?? start;

@@ -1,6 +1,5 @@
 // DUMP and RESTORE: a value as bytes that other Redis servers understand.
 
-import { laterDumpsLevel, portableDumpsLevel } from "../../../../base/index.ts";
 import {
   fromUnixMs,
   ListElements,
@@ -92,7 +91,7 @@ function dump(context: CommandContext, args: Args): Reply {
   if (value === undefined) {
     return null;
   }
-  const bytes = rdbValueBytes(value, context.work.featureLevel);
+  const bytes = rdbValueBytes(value);
   context.work.keep(0, bytes.length);
   return dumpOf(bytes, versionOf(value));
 }
@@ -129,7 +128,7 @@ export function storeValue(
   value: RdbValue,
   isPart = false,
 ): void {
-  const { database, keySpace, work, nowMs } = context;
+  const { database, keySpace, nowMs } = context;
   switch (value.type) {
     case "string":
       database.setString(key, value.text);
@@ -152,13 +151,7 @@ export function storeValue(
       return;
     }
     case "stream":
-      storeStream(
-        keySpace,
-        streamOf(database, key),
-        value,
-        work.featureLevel >= laterDumpsLevel ? nowMs : Infinity,
-        isPart,
-      );
+      storeStream(keySpace, streamOf(database, key), value, nowMs, isPart);
       return;
     default: {
       const members = new ScoredMembers(database.collection(key, "zset"));
@@ -177,7 +170,7 @@ interface RestoreOptions {
 }
 
 /** How often and when the key was used does not matter here. */
-function parseOptions(args: Args, isStrict: boolean): RestoreOptions {
+function parseOptions(args: Args): RestoreOptions {
   let usage: string | undefined;
   const options: RestoreOptions = { mayReplace: false, isAbsolute: false };
   for (let at = 0; at < args.length; at++) {
@@ -187,7 +180,7 @@ function parseOptions(args: Args, isStrict: boolean): RestoreOptions {
     } else if (option === "ABSTTL") {
       options.isAbsolute = true;
     } else if ((option === "IDLETIME" || option === "FREQ") && at + 1 < args.length) {
-      if (isStrict && (usage ??= option) !== option) {
+      if ((usage ??= option) !== option) {
         throw new ErrorReply(syntaxError);
       }
       const value = parseCount(args[++at] as Uint8Array);
@@ -213,8 +206,7 @@ function restore(context: CommandContext, args: Args): Reply {
 export function restoreWith(context: CommandContext, args: Args, prepare: () => () => void): Reply {
   const [key, time, , ...rest] = args as [Uint8Array, Uint8Array, ...Args];
   const { database, keySpace, nowMs, notify } = context;
-  const isStrict = context.featureLevel >= portableDumpsLevel;
-  const { mayReplace, isAbsolute } = parseOptions(rest, isStrict);
+  const { mayReplace, isAbsolute } = parseOptions(rest);
   if (!mayReplace && database.has(key)) {
     throw new ErrorReply("BUSYKEY Target key name already exists.");
   }
@@ -222,7 +214,7 @@ export function restoreWith(context: CommandContext, args: Args, prepare: () => 
   if (timeMs < 0) {
     throw new ErrorReply("ERR Invalid TTL value, must be >= 0");
   }
-  if (isStrict && !isAbsolute && parseInteger(time) + BigInt(nowMs) > integerMax) {
+  if (!isAbsolute && parseInteger(time) + BigInt(nowMs) > integerMax) {
     throw new ErrorReply(invalidExpireTime("restore"));
   }
   const store = prepare();

@@ -1,7 +1,7 @@
 // MEMORY USAGE, for clients and for scripts: about how much a key adds to the size of the data.
 
 import type { Collection, Database } from "../../../../state/keyspace/index.ts";
-import { ErrorReply, type Reply } from "../../resp/reply.ts";
+import { ErrorReply } from "../../resp/reply.ts";
 import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 
 /** What the store keeps with a key and with each record of a large collection. */
@@ -61,35 +61,4 @@ function collectionBytes(collection: Collection, samples: number): number {
     }
   }
   return seen === 0 ? 0 : Math.round((seenBytes * size) / seen);
-}
-
-/** For how many elements a type has, and what each takes about, bytes. */
-const sizeOfType: Readonly<Record<string, readonly [counter: string, bytesEach: number]>> = {
-  string: ["strlen", 1],
-  list: ["llen", 64],
-  set: ["scard", 64],
-  hash: ["hlen", 128],
-  zset: ["zcard", 80],
-  stream: ["xlen", 128],
-};
-const keyOverheadBytes = 48;
-
-export interface Estimate {
-  /** The command that counts the elements of the key. */
-  readonly counter: string;
-  bytesOf(count: Reply): number;
-}
-
-/**
- * For scripts in the log below `measuredUsageLevel`, which count elements without reading them. By
- * what TYPE has answered; undefined where there is no key.
- */
-export function estimateOf(key: Uint8Array, type: Reply): Estimate | undefined {
-  const size = typeof type === "string" ? sizeOfType[type] : undefined;
-  return (
-    size && {
-      counter: size[0],
-      bytesOf: (count) => keyOverheadBytes + key.length + size[1] * Number(count),
-    }
-  );
 }

@@ -1,7 +1,7 @@
 // SORT: the elements of a list, a set or a sorted set in the order of numbers or texts, which may
 // stand in other keys.
 
-import { earlyRefusalsLevel, emptyBytes, finish } from "../../../../base/index.ts";
+import { emptyBytes, finish } from "../../../../base/index.ts";
 import {
   allScores,
   ListElements,
@@ -166,7 +166,7 @@ function sort(isReadOnly: boolean) {
     }
     // An element that is no number has an error of its own.
     const mayFail = options.isSorted && !options.isText;
-    if (!mayFail && context.featureLevel >= earlyRefusalsLevel) {
+    if (!mayFail) {
       expectStore(context, key, options);
     }
     const values = listAtOnce(context, key, options).map((value) => value ?? emptyBytes);

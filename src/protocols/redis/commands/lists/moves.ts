@@ -1,6 +1,5 @@
 // Moves from one list to another: LMOVE and RPOPLPUSH of one element, LMOVEM of several.
 
-import { batchMovesLevel } from "../../../../base/index.ts";
 import { ErrorReply, nullArray } from "../../resp/reply.ts";
 import { optionOf, syntaxError } from "../arguments/arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
@@ -97,7 +96,6 @@ export const listMoveCommands: readonly Command[] = [
     name: "lmovem",
     arity: -5,
     ...common,
-    featureLevel: batchMovesLevel,
     execute: (context, args) =>
       moveElements(context, args, parseListEnds(args), parseListBatch(args.slice(4))) ?? nullArray,
   },

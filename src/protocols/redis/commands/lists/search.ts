@@ -210,7 +210,7 @@ const group = "list";
 
 /**
  * LREM with a cursor and a limit on the elements that it looks at; the reply has the next cursor
- * too. Members send it for a removal in steps, from `resumedRemovalLevel` on.
+ * too. Members send it for a removal in steps.
  */
 export const listRemovalCommand: Command = {
   name: "lremsome",
@@ -221,10 +221,7 @@ export const listRemovalCommand: Command = {
   execute: lremsome,
 };
 
-/**
- * The same for LINSERT, from `resumedInsertionLevel` on. Its reply is the next cursor while the
- * search must go on.
- */
+/** The same for LINSERT. Its reply is the next cursor while the search must go on. */
 export const listInsertionCommand: Command = {
   name: "linsertnear",
   arity: 7,

@@ -1,7 +1,6 @@
 // Release 0.2 leaves out only the command that meets a limit, and goes on with its transaction.
 // A script that is stopped keeps what it has written (`abortAt` in commands/limits.ts).
 
-import { endingRefusalsLevel } from "../../../../base/index.ts";
 import type { Failure, OperationParts } from "../../../../node/handle.ts";
 import type { RedisCommand, RedisTransaction } from "../../../../wire/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
@@ -29,7 +28,6 @@ export function runCommandsSeparately(
   const replies: Reply[] = [];
   const joined = new Set(request.joined);
   const isOneTransaction = !isPipeline && commands.length + messages.length > 1;
-  const endsAtRefusal = mayEndEarly && execution.work.featureLevel >= endingRefusalsLevel;
   let isPostponed = false;
   let hasEnded = false;
   for (let at = first; at < commands.length; at++) {
@@ -47,7 +45,7 @@ export function runCommandsSeparately(
     }
     const { databaseIndex, name, args } = commands[at] as RedisCommand;
     const isJoined = joined.has(at) || joined.has(at + 1);
-    const isBrief = endsAtRefusal && plainReads.has(name) && !isJoined;
+    const isBrief = mayEndEarly && plainReads.has(name) && !isJoined;
     const hasTime: boolean = !isPostponed && execution.hasTime;
     const failure: Failure | undefined = hasTime ? parts.begin(isBrief) : "postponed";
     if (failure === undefined) {
@@ -56,7 +54,7 @@ export function runCommandsSeparately(
     } else {
       const reply = isPostponed ? postponed : replyTo(failure);
       replies.push(isJoined || isOneTransaction ? demoted(reply) : reply);
-      hasEnded ||= endsAtRefusal && failure === "tooLarge";
+      hasEnded ||= mayEndEarly && failure === "tooLarge";
     }
     eventEnds.push(execution.events.length);
   }

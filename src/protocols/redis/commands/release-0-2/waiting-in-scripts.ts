@@ -13,8 +13,7 @@ function withoutBlockInScripts(current: Command): Partial<Command> {
   const { name } = current;
   return {
     execute(context, args) {
-      const { isInScript, featureLevel } = context;
-      const read = isInScript ? parseStreamRead(args, name !== "xread", featureLevel) : undefined;
+      const read = context.isInScript ? parseStreamRead(args, name !== "xread") : undefined;
       if (read?.blockMs !== undefined) {
         throw new ErrorReply(`ERR ${name} command is not allowed with BLOCK option from scripts`);
       }

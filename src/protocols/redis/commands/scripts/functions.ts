@@ -183,7 +183,7 @@ function restore(
   const restored = parseDump(dumped as Uint8Array, keySpace.work).map((code) => {
     const library = loadLibrary(scripts, code);
     steps += library.steps;
-    if (Math.max(steps, scripts.loads?.steps ?? 0) > restoreStepsMax) {
+    if (Math.max(steps, scripts.loads.steps) > restoreStepsMax) {
       throw new AbortingError(
         "ERR loading the libraries takes too many steps; restore fewer at once",
       );

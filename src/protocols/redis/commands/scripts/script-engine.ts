@@ -1,16 +1,6 @@
 // What commands need of an engine for scripts. The engine is given to them from outside: it uses
 // WebAssembly, which may not be loaded here. Every member must have the same one.
 
-import {
-  completeLuaLevel,
-  conformingLuaLevel,
-  countedLuaLevel,
-  exactScriptsLevel,
-  linearLuaLevel,
-  operationsLevel,
-  patchedLuaLevel,
-  release03Level,
-} from "../../../../base/index.ts";
 import type { Work } from "../../../../state/keyspace/index.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { ScriptLoads } from "./script-loads.ts";
@@ -59,32 +49,9 @@ export interface ScriptHost {
   took(steps: number): void;
 }
 
-/** A feature level at which Lua has changed. */
-export type Edition = number;
-type EditionName =
-  "first" | "exact" | "patched" | "complete" | "counted" | "linear" | "conforming" | "weighted";
-
-/** What a script computes must not depend on a member's version. */
-export const editions: Readonly<Record<EditionName, Edition>> = {
-  first: operationsLevel,
-  exact: exactScriptsLevel,
-  patched: patchedLuaLevel,
-  complete: completeLuaLevel,
-  counted: countedLuaLevel,
-  linear: linearLuaLevel,
-  conforming: conformingLuaLevel,
-  weighted: release03Level,
-};
-
-const editionsInOrder = Object.values(editions);
-
-export function editionAt(featureLevel: number): Edition {
-  return editionsInOrder.findLast((edition) => edition <= featureLevel) ?? editions.first;
-}
-
 export interface ScriptEngine {
-  /** Computes what members do that know no later one. */
-  inEdition(edition: Edition): ScriptEngine;
+  /** The engine for a feature level: a script's result must not depend on a member's version. */
+  atLevel(featureLevel: number): ScriptEngine;
   sha1Of(text: Uint8Array): string;
   /** Throws ErrorReply for a text that does not compile. */
   check(script: Script, loads?: ScriptLoads): void;

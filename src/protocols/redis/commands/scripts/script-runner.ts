@@ -1,16 +1,7 @@
 // Runs scripts inside of an execution: what they call are commands of the same transaction.
 
 import { abortAt, commandNameBytesMax } from "../limits.ts";
-import {
-  emptyBytes,
-  exactScriptsLevel,
-  measuredUsageLevel,
-  release03Level,
-  removalsWhenFullLevel,
-  scriptQueriesLevel,
-  totalLength,
-  utf8,
-} from "../../../../base/index.ts";
+import { emptyBytes, release03Level, totalLength, utf8 } from "../../../../base/index.ts";
 import { type KeySpace, toUnixMs, type Work } from "../../../../state/keyspace/index.ts";
 import type { RedisMessage } from "../../../../wire/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
@@ -25,7 +16,7 @@ import {
 import type { CalledCommands } from "./called-commands.ts";
 import type { Command } from "../command.ts";
 import type { MemberQueries } from "./member-queries.ts";
-import { estimateOf, parseSamples, usageOf } from "../keys/memory-usage.ts";
+import { parseSamples, usageOf } from "../keys/memory-usage.ts";
 import { numberedKeysAt } from "../arguments/numbered-keys.ts";
 import { type KeyRights, rangeOfChannel, rangesOfKeys, refusalOf } from "../rights.ts";
 import type { ScriptEngine, ScriptHost } from "./script-engine.ts";
@@ -57,7 +48,7 @@ const noChannelRight = new ErrorReply(
 
 /**
  * What all commands have in common that run a script or a function. It may use keys that they do
- * not name: with exact rights each of its calls is checked, before that its caller needs all keys.
+ * not name, so each of its calls is checked.
  */
 export const runsScript: Omit<Command, "name" | "flags" | "execute"> = {
   arity: -3,
@@ -65,7 +56,6 @@ export const runsScript: Omit<Command, "name" | "flags" | "execute"> = {
   keys: [0, 0, 0],
   keysOf: numberedKeysAt(1),
   rangesOf: (databaseIndex, args) => rangesOfKeys(databaseIndex, numberedKeysAt(1)(args)),
-  readsOthers: () => true,
 };
 
 /** Commands that are not on data, and which scripts may not call. */
@@ -86,8 +76,7 @@ export interface ScriptAcl {
 /** What scripts share with the commands before and after them. */
 export interface ScriptSurroundings {
   readonly engine: ScriptEngine;
-  /** Undefined below `countedLoadsLevel`. */
-  readonly loads: ScriptLoads | undefined;
+  readonly loads: ScriptLoads;
   readonly keySpace: KeySpace;
   readonly nowMs: number;
   readonly random: () => number;
@@ -237,7 +226,7 @@ class ScriptCalls implements ScriptHost {
     return this.surroundings.work;
   }
 
-  get loads(): ScriptLoads | undefined {
+  get loads(): ScriptLoads {
     return this.surroundings.loads;
   }
 
@@ -287,7 +276,7 @@ class ScriptCalls implements ScriptHost {
     }
     const command = this.surroundings.commandOf(name);
     if (command !== undefined) {
-      return refusalOf(rights, command, this.databaseIndex, args, true) && noKeyRight;
+      return refusalOf(rights, command, this.databaseIndex, args) && noKeyRight;
     }
     if (name !== "publish" && name !== "spublish") {
       return undefined;
@@ -318,8 +307,7 @@ class ScriptCalls implements ScriptHost {
     if (this.#mayAdd || !callee.addsData) {
       return undefined;
     }
-    const isKnown = this.work.featureLevel >= removalsWhenFullLevel;
-    return isKnown && callee.command.isTakenWhenFull?.(args) === true ? undefined : outOfMemory;
+    return callee.command.isTakenWhenFull?.(args) === true ? undefined : outOfMemory;
   }
 
   #reject(name: string | undefined, refusal: ErrorReply): ErrorReply {
@@ -388,34 +376,29 @@ function publish(isSharded: boolean): OwnCommand {
       // Asking would cost a second entry of the log.
       return 0;
     }
-    const asks = surroundings.work.featureLevel >= scriptQueriesLevel;
-    const counted = surroundings.receiversOf(message);
-    return counted ?? (asks ? askReceivers(surroundings, message.channel, isSharded) : 0);
+    return (
+      surroundings.receiversOf(message) ?? askReceivers(surroundings, message.channel, isSharded)
+    );
   };
 }
 
 const memoryUsage: OwnEntry = {
   parameters: 4,
   optional: 2,
-  isAllowed: ({ work }, [name]) =>
-    work.featureLevel >= exactScriptsLevel && optionOf(name) === "USAGE",
+  isAllowed: (_, [name]) => optionOf(name) === "USAGE",
   execute(calls, [, key = emptyBytes, ...options]) {
     const type = options.length === 1 ? new ErrorReply(syntaxError) : calls.call("type", [key]);
     if (type instanceof ErrorReply) {
       return type;
     }
-    const { work, keySpace } = calls.surroundings;
-    if (work.featureLevel >= measuredUsageLevel) {
-      return usageOf(keySpace.database(calls.databaseIndex), key, parseSamples(options));
-    }
-    const estimate = estimateOf(key, type);
-    return estimate === undefined ? null : estimate.bytesOf(calls.call(estimate.counter, [key]));
+    const database = calls.surroundings.keySpace.database(calls.databaseIndex);
+    return usageOf(database, key, parseSamples(options));
   },
 };
 
 function query(parameters: number, answer: typeof infoInScript): OwnEntry {
   const execute: OwnCommand = ({ surroundings }, args) => answer(surroundings, args);
-  return { parameters, isVariadic: true, featureLevel: scriptQueriesLevel, execute };
+  return { parameters, isVariadic: true, execute };
 }
 
 function waiting(parameters: number, wait: typeof waitForFollowers): OwnEntry {

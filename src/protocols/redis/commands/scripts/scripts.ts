@@ -3,7 +3,7 @@
 // Scripts are stored with the data, under their SHA-1, so that all members know one that was given
 // to any of them.
 
-import { storedReadScriptsLevel, utf8 } from "../../../../base/index.ts";
+import { utf8 } from "../../../../base/index.ts";
 import { type Database, noMarks, scriptDatabase } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { latin1, optionOf } from "../arguments/arguments.ts";
@@ -92,9 +92,7 @@ function evaluate(isReadOnly: boolean): Command["execute"] {
   return (context, [text = new Uint8Array(), ...args]) => {
     const given = parseScriptArguments(args);
     const sha1 = context.scripts.engine.sha1Of(text);
-    const isStored =
-      context.featureLevel >= storedReadScriptsLevel || !(isReadOnly || readsOnly(text));
-    if (isStored && !context.scripts.isFull) {
+    if (!context.scripts.isFull) {
       store(context, sha1, text, false);
     }
     return run(context, sha1, text, given, isReadOnly);
@@ -168,7 +166,7 @@ const scriptCommand: Command = {
   rangesOf: (_, [name]) => (["LOAD", "EXISTS"].includes(optionOf(name)) ? [] : [everything]),
 };
 
-/** Sent by a member for a script that it has run as a read, from `storedReadScriptsLevel` on. */
+/** Sent by a member for a script that it has run as a read. */
 export const storeScriptCommand: Command = {
   name: "storescript",
   arity: 2,

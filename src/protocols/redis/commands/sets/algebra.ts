@@ -1,6 +1,6 @@
 // What sets have in common, together, and apart: SINTER, SUNION, SDIFF, and what stores the result.
 
-import { earlyRefusalsLevel, utf8 } from "../../../../base/index.ts";
+import { utf8 } from "../../../../base/index.ts";
 import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import {
   type Algebra,
@@ -138,7 +138,7 @@ function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[]
     }),
     execute(context, [target, ...keys]) {
       const sets = setsOf(context, keys);
-      const inPlace = inPlaceOf(context, algebra, target as Uint8Array, keys, sets);
+      const inPlace = inPlaceOf(algebra, target as Uint8Array, keys, sets);
       if (inPlace !== undefined) {
         const { own, others } = inPlace;
         if (algebra === "union") {
@@ -149,9 +149,7 @@ function commandsOf(name: string, combine: Combine, algebra: Algebra): Command[]
         noteStored(context, "s", store.name, target as Uint8Array);
         return own.size;
       }
-      if (context.featureLevel >= earlyRefusalsLevel) {
-        expectCombined(context, algebra, sets, 1);
-      }
+      expectCombined(context, algebra, sets, 1);
       const members = combine(sets);
       const wasThere = context.database.delete(target as Uint8Array);
       const [set] = setsOf(context, [target as Uint8Array]) as [SetMembers];

@@ -1,6 +1,5 @@
 // How many members sets have in common, together and apart: SINTERCARD, SUNIONCARD, SDIFFCARD.
 
-import { setCountsLevel } from "../../../../base/index.ts";
 import { SetMembers, unionOf } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
@@ -138,6 +137,6 @@ const common = {
 
 export const setCountCommands: readonly Command[] = [
   { name: "sintercard", execute: sintercard, ...common },
-  { name: "sunioncard", featureLevel: setCountsLevel, execute: sunioncard, ...common },
-  { name: "sdiffcard", featureLevel: setCountsLevel, execute: sdiffcard, ...common },
+  { name: "sunioncard", execute: sunioncard, ...common },
+  { name: "sdiffcard", execute: sdiffcard, ...common },
 ];

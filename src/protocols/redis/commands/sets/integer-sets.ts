@@ -1,7 +1,7 @@
 // Redis keeps a small set of integers sorted, and lists it so. It does not promise that, but
 // applications rely on it for sets of ids. Here members lie by hash, and replies are sorted.
 
-import { compareBytes, copyOfPart, sortedIntegersLevel } from "../../../../base/index.ts";
+import { compareBytes, copyOfPart } from "../../../../base/index.ts";
 import type { SetMembers, TakePart } from "../../../../state/keyspace/index.ts";
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { type Reply, SetReply } from "../../resp/reply.ts";
@@ -23,15 +23,8 @@ function byValue(a: Uint8Array, b: Uint8Array): number {
 }
 
 /** Sorts them in place if they are few, and all are integers. */
-export function inListedOrder(
-  { featureLevel, work }: CommandContext,
-  members: Uint8Array[],
-): Uint8Array[] {
-  if (
-    featureLevel < sortedIntegersLevel ||
-    members.length > integersMax ||
-    !members.every(isInteger)
-  ) {
+export function inListedOrder({ work }: CommandContext, members: Uint8Array[]): Uint8Array[] {
+  if (members.length > integersMax || !members.every(isInteger)) {
     return members;
   }
   work.read(members.length, 0);
@@ -40,7 +33,7 @@ export function inListedOrder(
 
 /** All members in order; undefined for any other set, of which few members are read. */
 export function integersOf(context: CommandContext, set: SetMembers): Uint8Array[] | undefined {
-  if (context.featureLevel < sortedIntegersLevel || set.size > integersMax) {
+  if (set.size > integersMax) {
     return undefined;
   }
   const members: Uint8Array[] = [];

@@ -136,10 +136,7 @@ function removalCommand(name: string, kind: RangeKind): Command {
   };
 }
 
-/**
- * ZREMRANGEBYSCORE with a limit as its last argument. Members send it for a removal in steps, from
- * `limitedRemovalLevel` on.
- */
+/** ZREMRANGEBYSCORE with a limit as its last argument. Members send it for a removal in steps. */
 export const limitedRemovalCommand: Command = {
   ...removalCommand("zremrangebyscore", "score"),
   name: "zremsomebyscore",

@@ -1,7 +1,7 @@
 // A union or difference that is stored in one of its sources, as in `ZUNIONSTORE total 2 total
 // today`. Only the members of the other sources are written then, so the target may be of any size.
 
-import { combinedInPlaceLevel, equalBytes } from "../../../../base/index.ts";
+import { equalBytes } from "../../../../base/index.ts";
 import { type Algebra, packedElementsMax } from "../../../../state/keyspace/index.ts";
 import type { CommandContext } from "../command.ts";
 
@@ -16,7 +16,6 @@ interface InPlace<Source> {
 
 /** `sources` are those of `keys`. Undefined where the target is better made anew. */
 export function inPlaceOf<Source extends Sized>(
-  { keySpace }: CommandContext,
   algebra: Algebra,
   target: Uint8Array,
   keys: readonly Uint8Array[],
@@ -24,7 +23,7 @@ export function inPlaceOf<Source extends Sized>(
 ): InPlace<Source> | undefined {
   const at = keys.findIndex((key) => equalBytes(key, target));
   const isKept = algebra === "union" ? at >= 0 : algebra === "difference" && at === 0;
-  if (!isKept || keySpace.work.featureLevel < combinedInPlaceLevel) {
+  if (!isKept) {
     return undefined;
   }
   const own = sources[at] as Source;

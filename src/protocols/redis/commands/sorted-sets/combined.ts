@@ -1,11 +1,7 @@
 // Sorted sets made of several others, or of plain sets, whose members all have the score 1: ZUNION,
 // ZINTER, ZDIFF, what stores their results, and ZINTERCARD.
 
-import {
-  compareBytes,
-  countingAggregateLevel,
-  earlyRefusalsLevel,
-} from "../../../../base/index.ts";
+import { compareBytes } from "../../../../base/index.ts";
 import type { Algebra, ScoredMember } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
@@ -23,7 +19,7 @@ import {
   weighted,
   withWeights,
 } from "./combined-sources.ts";
-import type { Command, CommandContext, LaterOptions } from "../command.ts";
+import type { Command, CommandContext } from "../command.ts";
 import { parseDouble } from "../arguments/floats.ts";
 import { FoundMembers } from "../collections/found-members.ts";
 import { numberedKeysAt } from "../arguments/numbered-keys.ts";
@@ -68,7 +64,6 @@ function parseOptions(
   sources: readonly Source[],
   isWeighted: boolean,
   isStored: boolean,
-  featureLevel: number,
 ): CombineOptions {
   const count = sources.length;
   let weights: number[] = [];
@@ -84,7 +79,7 @@ function parseOptions(
       at += count;
     } else if (isWeighted && option === "AGGREGATE") {
       const name = optionOf(options[++at]);
-      isCount = name === "COUNT" && featureLevel >= countingAggregateLevel;
+      isCount = name === "COUNT";
       const chosen = aggregates[isCount ? "SUM" : name];
       if (chosen === undefined) {
         throw new ErrorReply(syntaxError);
@@ -148,7 +143,7 @@ function combineInPlace(
   aggregate: Aggregate,
 ): number | undefined {
   const keys = sources.map(({ key }) => key);
-  const inPlace = inPlaceOf(context, algebra, target, keys, sources);
+  const inPlace = inPlaceOf(algebra, target, keys, sources);
   if (
     inPlace?.own.weight !== 1 ||
     inPlace.own.ignoresScores ||
@@ -202,25 +197,11 @@ function zintercard(context: CommandContext, args: Args): Reply {
 
 const combines: Readonly<Record<Algebra, Combine>> = { union, intersection, difference };
 
-const countOption: LaterOptions = {
-  featureLevel: countingAggregateLevel,
-  areUsed(args) {
-    const options = args.slice(2 + numberedKeysAt(1)(args).length).map(optionOf);
-    return options.some((option, at) => option === "COUNT" && options[at - 1] === "AGGREGATE");
-  },
-};
-
 function commandsOf(name: string, algebra: Algebra): Command[] {
   const parse = (context: CommandContext, args: Args, command: string) => {
     const { sources, options } = parseSources(context, args, command);
     const isStored = command !== name;
-    const parsed = parseOptions(
-      options,
-      sources,
-      algebra !== "difference",
-      isStored,
-      context.featureLevel,
-    );
+    const parsed = parseOptions(options, sources, algebra !== "difference", isStored);
     return { sources: withWeights(sources, parsed.weights), ...parsed };
   };
   const combine: Combine = (...parts) => combines[algebra](...parts).sort(byScore);
@@ -259,7 +240,6 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
       flags: ["write", "denyoom", "movablekeys"],
       keys: [1, 1, 1],
       keysOf: (args) => [...args.slice(0, 1), ...numberedKeysAt(1)(args)],
-      ...(algebra !== "difference" && { laterOptions: [countOption] }),
       result(context, [target, ...args]) {
         const { sources, aggregate } = parse(context, args, store);
         const members = list(context, sources, aggregate, true);
@@ -272,9 +252,7 @@ function commandsOf(name: string, algebra: Algebra): Command[] {
           noteStored(context, "z", store, target as Uint8Array);
           return size;
         }
-        if (algebra === "union" || context.featureLevel >= earlyRefusalsLevel) {
-          expectCombined(context, algebra, sources, 2);
-        }
+        expectCombined(context, algebra, sources, 2);
         return storeMembers(context, target as Uint8Array, combine(sources, aggregate), store);
       },
     },

@@ -1,6 +1,6 @@
 // ZMOVE and ZMOVEMEMBER: members go from one sorted set to another, and keep their scores.
 
-import { batchMovesLevel, equalBytes } from "../../../../base/index.ts";
+import { equalBytes } from "../../../../base/index.ts";
 import {
   allScores,
   type ScoredMember,
@@ -143,7 +143,6 @@ const common = {
   group: "sortedset",
   flags: ["write", "denyoom"],
   keys: [1, 2, 1],
-  featureLevel: batchMovesLevel,
 } as const;
 
 export const sortedSetMoveCommands: readonly Command[] = [

@@ -1,6 +1,6 @@
 // What the commands on streams share: streams by key, ids as arguments, entries as replies.
 
-import { extendedStreamsLevel, fromUtf8, utf8 } from "../../../../base/index.ts";
+import { fromUtf8, utf8 } from "../../../../base/index.ts";
 import {
   type Collection,
   type Database,
@@ -17,7 +17,7 @@ import {
 import { BulkStrings } from "../../resp/bulk-strings.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { latin1, parseCount } from "../arguments/arguments.ts";
-import type { CommandContext, LaterOptions } from "../command.ts";
+import type { CommandContext } from "../command.ts";
 
 const invalidId = "ERR Invalid stream ID specified as stream command argument";
 const idBytesMax = 127;
@@ -134,35 +134,4 @@ export function listEntries(
   }
   const found = entries.list(...part);
   return { reply: found.map(entryReply), count: found.length, visits: [] };
-}
-
-/** Options of these levels are used where the arguments make sense only from then on. */
-export function laterOptionsOf(
-  levels: readonly number[],
-  parse: (args: readonly Uint8Array[], featureLevel: number) => unknown,
-): readonly LaterOptions[] {
-  const parses = (args: readonly Uint8Array[], featureLevel: number): boolean => {
-    try {
-      parse(args, featureLevel);
-      return true;
-    } catch (error) {
-      if (error instanceof ErrorReply) {
-        return false;
-      }
-      throw error;
-    }
-  };
-  return levels.map((featureLevel) => ({
-    featureLevel,
-    areUsed: (args) => !parses(args, featureLevel - 1) && parses(args, featureLevel),
-  }));
-}
-
-/** Those of Redis 8 for XADD and XTRIM. */
-export function extendedOptions(
-  parse: (args: readonly Uint8Array[], isExtended: boolean) => unknown,
-): readonly LaterOptions[] {
-  return laterOptionsOf([extendedStreamsLevel], (args, level) =>
-    parse(args, level >= extendedStreamsLevel),
-  );
 }

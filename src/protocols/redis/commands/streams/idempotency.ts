@@ -1,7 +1,7 @@
 // IDMP and IDMPAUTO of XADD, by which a producer can repeat a message whose answer it has lost, and
 // their settings.
 
-import { compareBytes, concatBytes, extendedStreamsLevel, utf8 } from "../../../../base/index.ts";
+import { compareBytes, concatBytes, utf8 } from "../../../../base/index.ts";
 import {
   encodeFields,
   type ProducedMessage,
@@ -62,13 +62,10 @@ export function messageOf(
 
 /** For XINFO. Only of streams that use it, since clients of Redis 7.4 may refuse further fields. */
 export function producerFacts(
-  { featureLevel, nowMs }: CommandContext,
+  { nowMs }: CommandContext,
   { collection }: Stream,
 ): Record<string, Reply> {
-  const facts =
-    featureLevel >= extendedStreamsLevel
-      ? new StreamProducers(collection, nowMs).facts()
-      : undefined;
+  const facts = new StreamProducers(collection, nowMs).facts();
   return facts === undefined
     ? {}
     : {
@@ -115,7 +112,6 @@ export const settingsCommand: Command = {
   group: "stream",
   flags: ["write", "fast"],
   keys: [1, 1, 1],
-  featureLevel: extendedStreamsLevel,
   execute({ database, nowMs }, [key, ...options]) {
     const { collection, entries } = streamOf(database, key as Uint8Array);
     if (!entries.exists) {

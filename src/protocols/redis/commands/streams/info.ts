@@ -1,6 +1,6 @@
 // XINFO: what a stream, its groups and their consumers are.
 
-import { countedLagLevel, emptyBytes, fromUtf8 } from "../../../../base/index.ts";
+import { emptyBytes, fromUtf8 } from "../../../../base/index.ts";
 import type { ReadSteps } from "../../../../state/mvcc/contract.ts";
 import {
   type ClockOffset,
@@ -79,8 +79,8 @@ function progressOf({ name, position }: StreamGroup, lagOf: LagOf) {
   };
 }
 
-function groupsOf(context: CommandContext, { entries, groups }: Stream): Reply {
-  const lagOf = lagsIn(entries, context.featureLevel >= countedLagLevel);
+function groupsOf({ entries, groups }: Stream): Reply {
+  const lagOf = lagsIn(entries);
   return groups.all().map((group) => {
     const { name, ...progress } = progressOf(group, lagOf);
     const [consumers, pending] = [group.consumerCount, group.pendingCount()];
@@ -239,7 +239,7 @@ function streamFacts(context: CommandContext, stream: Stream, args: Args): Reply
       "last-entry": last?.[0] ?? null,
     });
   }
-  const lagOf = lagsIn(entries, context.featureLevel >= countedLagLevel);
+  const lagOf = lagsIn(entries);
   const { reply, visits } = listEntries(context, entries, 0n, streamIdMax, shown, false);
   const all = groups.all();
   const { deferring, keySpace: clock } = context;
@@ -298,7 +298,7 @@ function xinfo(context: CommandContext, args: Args): Reply {
     return streamFacts(context, stream, args);
   }
   if (subcommand === "GROUPS") {
-    return groupsOf(context, stream);
+    return groupsOf(stream);
   }
   const group = stream.groups.get(name);
   if (group === undefined) {

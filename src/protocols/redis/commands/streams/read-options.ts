@@ -1,10 +1,5 @@
 // The arguments of XREAD and XREADGROUP.
 
-import {
-  extendedStreamsLevel,
-  newestFeatureLevel,
-  readBudgetLevel,
-} from "../../../../base/index.ts";
 import { ErrorReply } from "../../resp/reply.ts";
 import { optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 
@@ -87,16 +82,8 @@ function checked(read: StreamRead, isGroupRead: boolean): StreamRead {
   return read;
 }
 
-/** `isGroupRead` for XREADGROUP. Knows the options of that level only. Throws ErrorReply. */
-export function parseStreamRead(
-  args: Args,
-  isGroupRead: boolean,
-  featureLevel: number = newestFeatureLevel,
-): StreamRead {
-  const [knowsClaim, knowsBounds] = [
-    featureLevel >= extendedStreamsLevel,
-    featureLevel >= readBudgetLevel,
-  ];
+/** `isGroupRead` for XREADGROUP. Throws ErrorReply. */
+export function parseStreamRead(args: Args, isGroupRead: boolean): StreamRead {
   let count = 0;
   let totalCountMax = Number.POSITIVE_INFINITY;
   let totalBytesMax = Number.POSITIVE_INFINITY;
@@ -114,10 +101,10 @@ export function parseStreamRead(
     } else if (option === "COUNT" && one !== undefined) {
       count = Math.max(0, parseCount(one));
       at++;
-    } else if (option === "MAXCOUNT" && one !== undefined && knowsBounds) {
+    } else if (option === "MAXCOUNT" && one !== undefined) {
       totalCountMax = parseBound(option, one);
       at++;
-    } else if (option === "MAXSIZE" && one !== undefined && knowsBounds) {
+    } else if (option === "MAXSIZE" && one !== undefined) {
       totalBytesMax = parseBound(option, one);
       at++;
     } else if (option === "STREAMS" && one !== undefined) {
@@ -140,7 +127,7 @@ export function parseStreamRead(
       refuseForRead(option, isGroupRead);
       group = { name: one, consumer: other };
       at += 2;
-    } else if (option === "CLAIM" && one !== undefined && knowsClaim) {
+    } else if (option === "CLAIM" && one !== undefined) {
       refuseForRead(option, isGroupRead);
       idleMsMin = parseIdle(one);
       at++;

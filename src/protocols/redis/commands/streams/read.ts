@@ -1,13 +1,7 @@
 // XREAD and XREADGROUP. Waiting with BLOCK is not done here: a command that finds nothing answers
 // as after the time. `waits` says how ../blocking runs it again.
 
-import {
-  extendedStreamsLevel,
-  fromUtf8,
-  readBudgetLevel,
-  utf8,
-  release03Level,
-} from "../../../../base/index.ts";
+import { fromUtf8, utf8, release03Level } from "../../../../base/index.ts";
 import {
   type Consumer,
   GroupCosts,
@@ -25,7 +19,6 @@ import { Release02ReadCounter } from "../release-0-2/entries-read.ts";
 import {
   entryReply,
   idReply,
-  laterOptionsOf,
   type ListedEntries,
   listEntries,
   parseStreamId,
@@ -77,7 +70,7 @@ function budgetOf(read: StreamRead): ReadBudget {
 
 function xread(context: CommandContext, args: Args): Reply {
   const { database } = context;
-  const read = parseStreamRead(args, false, context.featureLevel);
+  const read = parseStreamRead(args, false);
   const parts = read.keys.map((key, at) => {
     const { entries } = streamOf(database, key);
     return { key, entries, known: knownId(entries, read.ids[at] as Uint8Array) };
@@ -157,7 +150,7 @@ function groupPartOf(
 
 function xreadgroup(context: CommandContext, args: Args): Reply {
   const { nowMs, notify } = context;
-  const read = parseStreamRead(args, true, context.featureLevel);
+  const read = parseStreamRead(args, true);
   const { name, consumer } = read.group as NonNullable<StreamRead["group"]>;
   // A stream may be named twice: the second time finds what the first one has left.
   const groups = new Map<string, StreamGroup>();
@@ -382,9 +375,6 @@ export const readCommands: readonly Command[] = [
     keys: none,
     keysOf,
     waits: waits(false),
-    laterOptions: laterOptionsOf([readBudgetLevel], (args, level) =>
-      parseStreamRead(args, false, level),
-    ),
     execute: xread,
   },
   {
@@ -395,9 +385,6 @@ export const readCommands: readonly Command[] = [
     keys: none,
     keysOf,
     waits: waits(true),
-    laterOptions: laterOptionsOf([extendedStreamsLevel, readBudgetLevel], (args, level) =>
-      parseStreamRead(args, true, level),
-    ),
     execute: xreadgroup,
   },
 ];

@@ -10,11 +10,11 @@ export type LagOf = (position: GroupPosition) => number | undefined;
  * A group's count of reads is what clients have set it to, and may miss entries that were removed
  * under release 0.2. So the entries themselves are counted.
  */
-export function lagsIn(entries: StreamEntries, isCounted: boolean): LagOf {
+export function lagsIn(entries: StreamEntries): LagOf {
   const counter = new ReadCounter(entries);
   return (position) => {
     const lag = counter.lag(position);
-    if (!isCounted || lag === undefined) {
+    if (lag === undefined) {
       return lag;
     }
     const { lastId } = entries.state;

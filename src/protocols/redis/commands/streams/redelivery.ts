@@ -1,7 +1,7 @@
 // Delivering pending entries again: XNACK releases them, and CLAIM of XREADGROUP takes those that
 // are released or idle.
 
-import { extendedStreamsLevel, fromUtf8 } from "../../../../base/index.ts";
+import { fromUtf8 } from "../../../../base/index.ts";
 import {
   type Consumer,
   deliveredMsOf,
@@ -162,6 +162,5 @@ export const releaseCommand: Command = {
   group: "stream",
   flags: ["write", "fast"],
   keys: [1, 1, 1],
-  featureLevel: extendedStreamsLevel,
   execute: xnack,
 };

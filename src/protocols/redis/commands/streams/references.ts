@@ -1,7 +1,6 @@
 // Deleting entries with regard to the consumer groups that refer to them: XDELEX, XACKDEL, and the
 // same options of XADD and XTRIM.
 
-import { extendedStreamsLevel } from "../../../../base/index.ts";
 import {
   GroupCosts,
   type StreamEntries,
@@ -168,7 +167,6 @@ const common = {
   group: "stream",
   flags: ["write", "fast"],
   keys: [1, 1, 1],
-  featureLevel: extendedStreamsLevel,
 } as const;
 
 export const referenceCommands: readonly Command[] = [

@@ -1,6 +1,5 @@
 // Steps of XGROUP DELCONSUMER and XGROUP DESTROY (executor/removals-in-steps.ts). Only members send
-// them, from `resumedRemovalLevel` on. Each returns how much it has removed: its limit, unless it
-// is done.
+// them. Each returns how much it has removed: its limit, unless it is done.
 
 import type { Consumer, StreamGroup } from "../../../../state/keyspace/index.ts";
 import { parseCount } from "../arguments/arguments.ts";

@@ -1,6 +1,6 @@
 // Streams: adding, reading and deleting entries. Groups are in the other files of this family.
 
-import { emptyBytes, extendedStreamsLevel } from "../../../../base/index.ts";
+import { emptyBytes } from "../../../../base/index.ts";
 import {
   type StreamId,
   streamId,
@@ -24,7 +24,6 @@ import {
   listEntries,
   idReply,
   parseStreamBound,
-  extendedOptions,
   parseStreamId,
   type Stream,
   streamOf,
@@ -85,8 +84,8 @@ function idAfter(lastId: StreamId, newId: NewId | undefined, nowMs: number): Str
   return isNext && timeOfId(lastId + 1n) === time ? lastId + 1n : newId.id;
 }
 
-function parseAddition(args: Args, isExtended: boolean): Addition {
-  const parser = new TrimmingParser(isExtended);
+function parseAddition(args: Args): Addition {
+  const parser = new TrimmingParser();
   let idempotency: Idempotency | undefined;
   let at = 1;
   let mayCreate = true;
@@ -97,7 +96,7 @@ function parseAddition(args: Args, isExtended: boolean): Addition {
       next++;
     }
     if (next === at) {
-      const found = isExtended ? parseIdempotency(args, at, idempotency !== undefined) : undefined;
+      const found = parseIdempotency(args, at, idempotency !== undefined);
       if (found === undefined) {
         break;
       }
@@ -122,7 +121,7 @@ function parseAddition(args: Args, isExtended: boolean): Addition {
 
 function xadd(context: CommandContext, args: Args): Reply {
   const key = args[0] as Uint8Array;
-  const addition = parseAddition(args, context.featureLevel >= extendedStreamsLevel);
+  const addition = parseAddition(args);
   const stream = streamOf(context.database, key);
   if (!stream.entries.exists && !addition.mayCreate) {
     return null;
@@ -167,7 +166,7 @@ function addEntry(
 function xtrim(context: CommandContext, args: Args): Reply {
   const { database, notify } = context;
   const key = args[0] as Uint8Array;
-  const trimming = parseTrimming(args, context.featureLevel >= extendedStreamsLevel);
+  const trimming = parseTrimming(args);
   const deleted = trimStream(context, streamOf(database, key), trimming);
   if (deleted > 0) {
     notify("t", "xtrim", key);
@@ -298,7 +297,6 @@ export const streamCommands: readonly Command[] = [
     group,
     flags: fastWrite,
     keys: one,
-    laterOptions: extendedOptions(parseAddition),
     execute: xadd,
   },
   {
@@ -307,7 +305,6 @@ export const streamCommands: readonly Command[] = [
     group,
     flags: ["write"],
     keys: one,
-    laterOptions: extendedOptions(parseTrimming),
     execute: xtrim,
   },
   { name: "xdel", arity: -3, group, flags: ["write", "fast"], keys: one, execute: xdel },

@@ -7,7 +7,6 @@
 // There are no nodes here, and adding up the entries would read them all at each call. So one
 // stands for the others: the one that is added, or else the first.
 
-import { streamNodeBytesLevel } from "../../../../base/index.ts";
 import {
   fieldsBytes,
   type StreamEntries,
@@ -51,19 +50,14 @@ export interface Trimming {
 }
 
 export class TrimmingParser {
-  readonly #knowsPolicies: boolean;
   #trimming: Omit<Trimming, "limit" | "policy"> | undefined;
   #limit: number | undefined;
   #policy: ReferencePolicy | undefined;
 
-  constructor(knowsPolicies: boolean) {
-    this.#knowsPolicies = knowsPolicies;
-  }
-
   /** Takes the option that stands at `at`; returns where the next one does, or `at`. */
   take(args: readonly Uint8Array[], at: number): number {
     const option = optionOf(args[at]);
-    if (this.#knowsPolicies && this.#policy === undefined && isReferencePolicy(option)) {
+    if (this.#policy === undefined && isReferencePolicy(option)) {
       this.#policy = option;
       return at + 1;
     }
@@ -115,8 +109,8 @@ export class TrimmingParser {
 }
 
 /** The arguments of XTRIM. Throws ErrorReply. */
-export function parseTrimming(args: readonly Uint8Array[], knowsPolicies: boolean): Trimming {
-  const parser = new TrimmingParser(knowsPolicies);
+export function parseTrimming(args: readonly Uint8Array[]): Trimming {
+  const parser = new TrimmingParser();
   for (let at = 1; at < args.length;) {
     const next = parser.take(args, at);
     if (next === at) {
@@ -168,11 +162,11 @@ export function trimStream(
 
 /** How many entries the bytes of a node hold. */
 function entriesThatFit(
-  { streamNodeBytes, featureLevel }: CommandContext,
+  { streamNodeBytes }: CommandContext,
   entries: StreamEntries,
   added: readonly Uint8Array[] | undefined,
 ): number {
-  if (streamNodeBytes === 0 || featureLevel < streamNodeBytesLevel) {
+  if (streamNodeBytes === 0) {
     return Number.POSITIVE_INFINITY;
   }
   const sizeBytes = added === undefined ? entries.firstEntryBytes() : fieldsBytes(added);

@@ -1,6 +1,6 @@
 // Counts and searches ranges of bits in a string, which may have 512 MiB.
 
-import { hugeStringsLevel, linearCommandsLevel, onesOf } from "../../../../base/index.ts";
+import { onesOf } from "../../../../base/index.ts";
 import { type Database, pieceBytes, type StringPart } from "../../../../state/keyspace/index.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { endOfRun, onesIn } from "./bit-runs.ts";
@@ -84,8 +84,8 @@ function* stepsOf(range: BitRange, bits = stepBits): Iterable<BitRange> {
 }
 
 /** Not in a short range, for which changed pieces should not have to be stored first. */
-function skipsHoles({ featureLevel }: CommandContext, { start, end }: BitRange): boolean {
-  return featureLevel >= hugeStringsLevel && end - start >= stepBits;
+function skipsHoles({ start, end }: BitRange): boolean {
+  return end - start >= stepBits;
 }
 
 function partsOf(database: Database, key: Uint8Array, range: BitRange): Iterable<StringPart> {
@@ -103,7 +103,7 @@ function rangeIn({ offset, bytes }: StringPart, { start, end }: BitRange): BitRa
 function countAtOnce(context: CommandContext, key: Uint8Array, range: BitRange): number {
   const { database } = context;
   const offset = Math.floor(range.start / 8);
-  const parts = skipsHoles(context, range)
+  const parts = skipsHoles(range)
     ? partsOf(database, key, range)
     : [{ offset, bytes: database.stringPart(key, offset, Math.ceil(range.end / 8)) }];
   let ones = 0;
@@ -128,11 +128,11 @@ function findAtOnce(
   bit: number,
   range: BitRange,
 ): number {
-  const { database, featureLevel } = context;
-  if (bit === 1 && skipsHoles(context, range) && database.storedPieceCount(key) > 0) {
+  const { database } = context;
+  if (bit === 1 && skipsHoles(range) && database.storedPieceCount(key) > 0) {
     return findWrittenOne(database, key, range);
   }
-  let searchedBytes = featureLevel >= linearCommandsLevel ? firstSearchedBytes : searchedBytesMax;
+  let searchedBytes = firstSearchedBytes;
   for (let start = range.start; start < range.end;) {
     const first = Math.floor(start / 8);
     const end = Math.min(range.end, (first + searchedBytes) * 8);

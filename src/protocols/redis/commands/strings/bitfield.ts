@@ -159,7 +159,7 @@ function perform(text: Text, operation: Operation): Outcome {
   return { answer: kind === "SET" ? old : value, hasChanged: value !== old };
 }
 
-function bitfield({ database, notify, featureLevel }: CommandContext, args: Args): Reply {
+function bitfield({ database, notify }: CommandContext, args: Args): Reply {
   const [key, ...rest] = args as [Uint8Array, ...Uint8Array[]];
   const operations = parseOperations(rest);
   const lengthBytes = database.stringLength(key) ?? 0;
@@ -168,7 +168,7 @@ function bitfield({ database, notify, featureLevel }: CommandContext, args: Args
   const neededBytes = Math.ceil(lastBit / 8);
   const isLonger = neededBytes > lengthBytes;
   if (isLonger) {
-    checkLength(neededBytes, featureLevel);
+    checkLength(neededBytes);
     database.writeStringPart(key, neededBytes - 1, Uint8Array.of(0));
   }
   const text = { database, key };

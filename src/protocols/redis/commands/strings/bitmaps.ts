@@ -1,12 +1,6 @@
 // Strings as rows of bits, the highest bit of a byte first.
 
-import {
-  emptyBytes,
-  furtherBitOperatorsLevel,
-  greatestOf,
-  hugeStringsLevel,
-  totalLength,
-} from "../../../../base/index.ts";
+import { emptyBytes, greatestOf, totalLength } from "../../../../base/index.ts";
 import { type Database, pieceBytes, type Work } from "../../../../state/keyspace/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import {
@@ -19,7 +13,7 @@ import {
 import { type BitRange, countOnes, findBit } from "./bit-ranges.ts";
 import { type BitOperator, combine, tally } from "./bit-runs.ts";
 import type { Command, CommandContext } from "../command.ts";
-import { stringBytesMaxAt } from "../limits.ts";
+import { stringBytesMax } from "../limits.ts";
 
 type Args = readonly Uint8Array[];
 
@@ -38,8 +32,8 @@ export function parseBitOffset(arg: Uint8Array, unit = 1n): number {
 }
 
 /** Throws ErrorReply where a string of so many bytes would be too long. */
-export function checkLength(lengthBytes: number, featureLevel: number): void {
-  if (lengthBytes > stringBytesMaxAt(featureLevel)) {
+export function checkLength(lengthBytes: number): void {
+  if (lengthBytes > stringBytesMax) {
     throw new ErrorReply(invalidOffset);
   }
 }
@@ -50,7 +44,7 @@ function byteWith(database: Database, key: Uint8Array, offset: number): number {
   return database.stringPart(key, at, at + 1)[0] ?? 0;
 }
 
-function setbit({ database, notify, featureLevel }: CommandContext, args: Args): Reply {
+function setbit({ database, notify }: CommandContext, args: Args): Reply {
   const [key, position, value] = args as [Uint8Array, Uint8Array, Uint8Array];
   const offset = parseBitOffset(position);
   const bit = integerOf(value);
@@ -62,7 +56,7 @@ function setbit({ database, notify, featureLevel }: CommandContext, args: Args):
   const mask = 0x80 >>> (offset % 8);
   const before = (byte & mask) === 0 ? 0 : 1;
   if (at >= (database.stringLength(key) ?? 0) || before !== Number(bit)) {
-    checkLength(at + 1, featureLevel);
+    checkLength(at + 1);
     database.writeStringPart(key, at, Uint8Array.of(bit === 1n ? byte | mask : byte & ~mask));
     notify("$", "setbit", key);
   }
@@ -143,9 +137,7 @@ function bitpos(context: CommandContext, args: Args): Reply {
 
 /** These combine the first source with the union of the others. */
 const asymmetricOperators = ["DIFF", "DIFF1", "ANDOR"] as const;
-const earlierOperators = ["AND", "OR", "XOR", "NOT"] as const;
-const laterOperators = [...asymmetricOperators, "ONE"] as const;
-const operators = [...earlierOperators, ...laterOperators] as const;
+const operators = ["AND", "OR", "XOR", "NOT", "ONE", ...asymmetricOperators] as const;
 type Operator = (typeof operators)[number];
 
 /** BITOP piece by piece, where any source has one. Returns the length of the result. */
@@ -208,11 +200,10 @@ function folded(work: Work, operator: BitOperator, sources: Args, length: number
 }
 
 function bitop(context: CommandContext, args: Args): Reply {
-  const { database, notify, work, featureLevel } = context;
+  const { database, notify, work } = context;
   const [operation, target, ...keys] = args as [Uint8Array, Uint8Array, ...Uint8Array[]];
   const name = optionOf(operation);
-  const known = featureLevel >= furtherBitOperatorsLevel ? operators : earlierOperators;
-  const operator = known.find((each) => each === name);
+  const operator = operators.find((each) => each === name);
   if (operator === undefined) {
     throw new ErrorReply(syntaxError);
   }
@@ -223,11 +214,7 @@ function bitop(context: CommandContext, args: Args): Reply {
     throw new ErrorReply(`ERR BITOP ${operator} must be called with at least two source keys.`);
   }
   // NOT would fill every hole.
-  if (
-    operator !== "NOT" &&
-    featureLevel >= hugeStringsLevel &&
-    keys.some((key) => database.isHugeString(key))
-  ) {
+  if (operator !== "NOT" && keys.some((key) => database.isHugeString(key))) {
     const lengthBytes = combineHuge(context, operator, target, keys);
     notify("$", "set", target);
     return lengthBytes;
@@ -269,12 +256,6 @@ export const bitmapCommands: readonly Command[] = [
     group,
     flags: ["write", "denyoom"],
     keys: [2, -1, 1],
-    laterOptions: [
-      {
-        featureLevel: furtherBitOperatorsLevel,
-        areUsed: ([operator]) => laterOperators.some((each) => each === optionOf(operator)),
-      },
-    ],
     execute: bitop,
   },
 ];

@@ -1,6 +1,6 @@
 // INCREX: a counter with bounds and a deadline, in one step, as rate limiters need it.
 
-import { boundedCountersLevel, utf8 } from "../../../../base/index.ts";
+import { utf8 } from "../../../../base/index.ts";
 import type { Work } from "../../../../state/keyspace/index.ts";
 import { DoubleReply, ErrorReply, type Reply } from "../../resp/reply.ts";
 import {
@@ -194,6 +194,5 @@ export const boundedCounterCommand: Command = {
   group: "string",
   flags: ["write", "denyoom", "fast"],
   keys: [1, 1, 1],
-  featureLevel: boundedCountersLevel,
   execute: increx,
 };

@@ -17,7 +17,7 @@ import type { Command, CommandContext } from "../command.ts";
 import { positiveDeadlineOf, timeOptions } from "../arguments/deadline.ts";
 import { addSummands, parseSummand, zeroSummand } from "../arguments/decimal.ts";
 import { digestOf, isValueCondition, meets, type ValueCondition } from "./value-conditions.ts";
-import { stringBytesMaxAt } from "../limits.ts";
+import { stringBytesMax } from "../limits.ts";
 import { inSlices } from "../long-reads.ts";
 
 type Args = readonly Uint8Array[];
@@ -222,17 +222,17 @@ function incrbyfloat({ database, notify, work }: CommandContext, args: Args): Re
   const [key, delta] = args as [Uint8Array, Uint8Array];
   const old = database.string(key);
   const current = old === undefined ? zeroSummand : parseSummand(old, notAFloat, work);
-  const value = addSummands(current, parseSummand(delta, notAFloat, work), work);
+  const value = addSummands(current, parseSummand(delta, notAFloat, work));
   database.setString(key, value, old === undefined ? 0 : undefined);
   notify("$", "incrbyfloat", key);
   return value;
 }
 
-function append({ database, notify, featureLevel }: CommandContext, args: Args): Reply {
+function append({ database, notify }: CommandContext, args: Args): Reply {
   const [key, tail] = args as [Uint8Array, Uint8Array];
   const length = database.stringLength(key) ?? 0;
   const newLength = length + tail.length;
-  if (newLength > stringBytesMaxAt(featureLevel)) {
+  if (newLength > stringBytesMax) {
     throw new ErrorReply(tooLong);
   }
   database.writeStringPart(key, length, tail);
@@ -254,7 +254,7 @@ function getrange({ database }: CommandContext, args: Args): Reply {
   return start < end ? database.stringPart(key, start, end) : emptyBytes;
 }
 
-function setrange({ database, notify, featureLevel }: CommandContext, args: Args): Reply {
+function setrange({ database, notify }: CommandContext, args: Args): Reply {
   const [key, offset, part] = args as [Uint8Array, Uint8Array, Uint8Array];
   const at = parseCount(offset);
   if (at < 0) {
@@ -265,7 +265,7 @@ function setrange({ database, notify, featureLevel }: CommandContext, args: Args
   if (part.length === 0) {
     return length;
   }
-  if (end > stringBytesMaxAt(featureLevel)) {
+  if (end > stringBytesMax) {
     throw new ErrorReply(tooLong);
   }
   database.writeStringPart(key, at, part);

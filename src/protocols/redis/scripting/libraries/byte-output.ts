@@ -8,16 +8,8 @@ import { LuaLimitError } from "../lua-error.ts";
 const nanBits = { 4: 0xffc0_0000n, 8: 0xfff8_0000_0000_0000n } as const;
 
 export class ByteOutput extends ByteWriter {
-  readonly #hasOneNan: boolean;
-
-  /** With `hasOneNan`, `float` writes every NaN alike. */
-  constructor(hasOneNan = false) {
-    super();
-    this.#hasOneNan = hasOneNan;
-  }
-
   override float(value: number, size: 4 | 8, isLittleEndian: boolean): void {
-    if (this.#hasOneNan && Number.isNaN(value)) {
+    if (Number.isNaN(value)) {
       this.integer(nanBits[size], size, isLittleEndian);
     } else {
       super.float(value, size, isLittleEndian);

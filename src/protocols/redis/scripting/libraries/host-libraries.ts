@@ -1,7 +1,6 @@
 // All that scripts find beside the libraries of Lua itself.
 
 import { hash } from "node:crypto";
-import { type Edition, editions } from "../../commands/scripts/script-engine.ts";
 import { redisVersion } from "../../admin/version.ts";
 import { bitLibrary } from "./bit-library.ts";
 import { register } from "./function-registration.ts";
@@ -12,13 +11,7 @@ import { integerArgument, optionalInteger } from "../lua-arguments.ts";
 import { heapBytesMax } from "../lua-heap.ts";
 import type { HostFunction, LuaState } from "../lua-state.ts";
 import { pack, unpack, unpackSome } from "./message-pack.ts";
-import {
-  completeFunctions,
-  mathFunctions,
-  raise,
-  redisLibrary,
-  type Run,
-} from "./redis-library.ts";
+import { mathFunctions, raise, redisLibrary, type Run } from "./redis-library.ts";
 import { stringLibrary } from "./string-library.ts";
 import { structLibrary } from "./struct-library.ts";
 
@@ -33,11 +26,9 @@ const unpackLibrary: Readonly<Record<string, HostFunction>> = {
   unpack,
   unpack_one: (lua) => unpackSome(lua, 1, optionalInteger(lua, 2, "unpack_one", 0)),
   unpack_limit: (lua) => {
-    const limit = lua.isExact || lua.top >= 2 ? integerArgument(lua, 2, "unpack_limit") : 0;
+    const limit = integerArgument(lua, 2, "unpack_limit");
     const offset = optionalInteger(lua, 3, "unpack_limit", 0);
-    return lua.isExact && limit === 0 && offset === 0
-      ? unpack(lua)
-      : unpackSome(lua, limit, offset);
+    return limit === 0 && offset === 0 ? unpack(lua) : unpackSome(lua, limit, offset);
   },
 };
 
@@ -45,14 +36,7 @@ const unpackLibrary: Readonly<Record<string, HostFunction>> = {
  * Pushes a table with all functions, as the prelude expects it. `runOf` gives the script that runs,
  * and `onSteps` counts work that Lua does not count.
  */
-export function pushHost(
-  lua: LuaState,
-  edition: Edition,
-  runOf: () => Run,
-  onSteps: (steps: number) => void,
-): void {
-  const isCounted = edition >= editions.counted;
-  const isConforming = edition >= editions.conforming;
+export function pushHost(lua: LuaState, runOf: () => Run, onSteps: (steps: number) => void): void {
   const functions = (library: Readonly<Record<string, HostFunction>>): void => {
     for (const [name, callee] of Object.entries(library)) {
       lua.pushText(name);
@@ -72,12 +56,12 @@ export function pushHost(
     Object.fromEntries(
       Object.entries(library).map(([name, callee]) => [name, (state) => callee(state, runOf())]),
     );
-  let settings = jsonSettings(isConforming);
+  let settings = jsonSettings();
   let settingsRun: Run | undefined;
   const settingsOf = (): JsonSettings => {
     if (settingsRun !== runOf()) {
       settingsRun = runOf();
-      settings = jsonSettings(isConforming);
+      settings = jsonSettings();
     }
     return settings;
   };
@@ -87,22 +71,20 @@ export function pushHost(
     functions(charged({ sha1hex }, onSteps));
   });
   table("cjson", () => {
-    functions(
-      charged(jsonLibrary(settingsOf, isConforming, isCounted ? onSteps : undefined), onSteps),
-    );
+    functions(charged(jsonLibrary(settingsOf, onSteps), onSteps));
     lua.pushText("null");
     lua.pushNull();
     lua.set(-3);
   });
   table("cmsgpack", () => {
     functions(charged({ pack }, onSteps));
-    functions(charged(unpackLibrary, onSteps, lua.isLinear));
+    functions(charged(unpackLibrary, onSteps, true));
   });
   table("bit", () => functions(bitLibrary));
   table("struct", () => functions(charged(structLibrary, onSteps)));
-  functions(ofRun(edition >= editions.complete ? completeFunctions : mathFunctions));
+  functions(ofRun(mathFunctions));
   functions(ofRun({ register }));
-  table("string", () => functions(stringLibrary(heapBytesMax, onSteps, edition)));
+  table("string", () => functions(stringLibrary(heapBytesMax, onSteps)));
   functions({
     charge: (state) => {
       onSteps(state.top === 0 ? stepsPerCall : state.numberAt(1));

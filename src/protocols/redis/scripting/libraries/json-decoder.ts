@@ -15,8 +15,6 @@ const number = /[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?/y;
 const otherNumber = /^([+-]?)(0x[\da-f]+|inf(?:inity)?|nan)/i;
 /** What C takes for a number, and JSON does not. */
 const notJson = /^(?:\+|-?0[x\d]|-(?:inf|nan))/i;
-/** Below feature level 30 no number is longer. */
-const wordBytesMax = 400;
 /** Of Lua's loops, for a number, a boolean or null. */
 const iterationsPerWord = 200;
 const signs = new Set(utf8(' \t\r\n,:[]{}"'));
@@ -53,7 +51,6 @@ export class JsonDecoder {
   readonly #depthMax: number;
   readonly #takesAll: boolean;
   readonly #marksArrays: boolean;
-  readonly #isConforming: boolean;
   #at = 0;
   /** The strings that had escapes, one after the other. There may be millions of escapes. */
   #unescaped: ByteWriter | undefined;
@@ -61,14 +58,13 @@ export class JsonDecoder {
   constructor(
     lua: LuaState,
     bytes: Uint8Array,
-    { decodeDepthMax, decodedInvalid, marksArrays, isConforming }: JsonSettings,
+    { decodeDepthMax, decodedInvalid, marksArrays }: JsonSettings,
   ) {
     this.#lua = lua;
     this.#bytes = bytes;
     this.#depthMax = decodeDepthMax;
     this.#takesAll = decodedInvalid === "on";
     this.#marksArrays = marksArrays === "on";
-    this.#isConforming = isConforming;
   }
 
   decode(): void {
@@ -78,7 +74,7 @@ export class JsonDecoder {
     this.#value(0);
     this.#skipBlanks();
     // As in C, whose programs may store the zero that ends a string.
-    const endsAtZero = this.#isConforming && this.#bytes[this.#at] === 0;
+    const endsAtZero = this.#bytes[this.#at] === 0;
     if (this.#at < this.#bytes.length && !endsAtZero) {
       this.#fail("the end");
     }
@@ -148,7 +144,7 @@ export class JsonDecoder {
   #plain(): void {
     this.#lua.loops.addWeight(iterationsPerWord);
     const rest = this.#word();
-    if (this.#isConforming && rest.startsWith(".")) {
+    if (rest.startsWith(".")) {
       this.#fail("value");
     }
     if (this.#takesAll) {
@@ -180,8 +176,7 @@ export class JsonDecoder {
   #word(): string {
     let end = this.#at;
     const { length } = this.#bytes;
-    const endMax = this.#isConforming ? length : Math.min(end + wordBytesMax, length);
-    while (end < endMax && !signs.has(this.#bytes[end] as number)) {
+    while (end < length && !signs.has(this.#bytes[end] as number)) {
       end++;
     }
     return latin1(this.#bytes.subarray(this.#at, end));
@@ -246,7 +241,7 @@ export class JsonDecoder {
     for (;;) {
       const byte = bytes[this.#at];
       // cjson takes control characters as they are, though JSON forbids them.
-      if (byte === undefined || byte < (this.#lua.isExact ? 1 : 0x20)) {
+      if (byte === undefined || byte === 0) {
         this.#at = start - 1;
         this.#fail("value", byte === undefined ? "unexpected end of string" : "invalid token");
       } else if (byte === quote) {
@@ -279,7 +274,7 @@ export class JsonDecoder {
       this.#fail("value", "invalid escape code");
     }
     const unit = this.#unit();
-    if (this.#isConforming && unit >= 0xdc00 && unit <= 0xdfff) {
+    if (unit >= 0xdc00 && unit <= 0xdfff) {
       this.#fail("value", "invalid unicode escape code");
     }
     if (unit < 0xd800 || unit > 0xdbff) {

@@ -9,8 +9,6 @@ import { numberText } from "./number-text.ts";
 
 /** As scripts may set them. */
 export interface JsonSettings {
-  /** False below feature level 30, where some input is taken otherwise than in Redis. */
-  readonly isConforming: boolean;
   encodeDepthMax: number;
   decodeDepthMax: number;
   /** Significant digits of numbers. */
@@ -31,9 +29,8 @@ export interface JsonSettings {
   keepsBuffer: "off" | "on";
 }
 
-export function jsonSettings(isConforming: boolean): JsonSettings {
+export function jsonSettings(): JsonSettings {
   return {
-    isConforming,
     encodeDepthMax: 1000,
     decodeDepthMax: 1000,
     precision: 14,
@@ -132,7 +129,7 @@ export class JsonEncoder {
       const message = `Cannot serialise, excessive nesting (${depth})`;
       throw isBeyondSetting ? new LuaError(message) : new LuaLimitError(message);
     }
-    const isMarked = this.#settings.isConforming && this.#isMarkedAsArray();
+    const isMarked = this.#isMarkedAsArray();
     const length = isMarked ? this.#lua.lengthAt(-1) : this.#arrayLength();
     if (length > 0) {
       this.#array(length, depth);

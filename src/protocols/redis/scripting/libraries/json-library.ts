@@ -6,7 +6,6 @@ import { integerArgument } from "../lua-arguments.ts";
 import { LuaError } from "../lua-error.ts";
 import { luaTypes } from "../lua-layout.ts";
 import type { HostFunction, LuaState } from "../lua-state.ts";
-import { dataDepthMax } from "../nesting.ts";
 
 const integerMax = 2 ** 31 - 1;
 
@@ -50,7 +49,7 @@ function setting(
   return (lua) => {
     const settings = settingsOf();
     if (isGiven(lua, 1)) {
-      const value = settings.isConforming ? integerArgument(lua, 1, callee) : lua.numberAt(1);
+      const value = integerArgument(lua, 1, callee);
       settings[name] = within(value, 1, settingMax, callee);
     }
     lua.pushNumber(settings[name]);
@@ -83,21 +82,15 @@ function choice<Name extends "encodedInvalid" | "decodedInvalid" | "keepsBuffer"
 
 function sparseArrays(lua: LuaState, settings: JsonSettings): number {
   const callee = "encode_sparse_array";
-  const { isConforming } = settings;
-  const isSet = (index: number) => (isConforming ? isGiven(lua, index) : lua.top >= index);
   const countAt = (index: number) =>
-    isConforming
-      ? within(integerArgument(lua, index, callee), 0, integerMax, callee)
-      : lua.numberAt(index);
-  if (isSet(1)) {
-    settings.sparseAsObject = isConforming
-      ? optionArgument(lua, ["off", "on"], callee) === "on"
-      : lua.booleanAt(1);
+    within(integerArgument(lua, index, callee), 0, integerMax, callee);
+  if (isGiven(lua, 1)) {
+    settings.sparseAsObject = optionArgument(lua, ["off", "on"], callee) === "on";
   }
-  if (isSet(2)) {
+  if (isGiven(lua, 2)) {
     settings.sparseRatio = countAt(2);
   }
-  if (isSet(3)) {
+  if (isGiven(lua, 3)) {
     settings.sparseSafe = countAt(3);
   }
   lua.pushBoolean(settings.sparseAsObject);
@@ -109,11 +102,9 @@ function sparseArrays(lua: LuaState, settings: JsonSettings): number {
 /** `onFailed` hears how much an encoding has written before it failed. */
 export function jsonLibrary(
   settingsOf: () => JsonSettings,
-  isConforming: boolean,
-  onFailed?: (writtenBytes: number) => void,
+  onFailed: (writtenBytes: number) => void,
 ): Readonly<Record<string, HostFunction>> {
-  const depthMax = isConforming ? integerMax : dataDepthMax;
-  const library: Record<string, HostFunction> = {
+  return {
     encode: (lua) => {
       if (lua.top !== 1) {
         throw new LuaError("bad argument #1 to 'encode' (expected 1 argument)");
@@ -124,7 +115,7 @@ export function jsonLibrary(
       } catch (error) {
         // Counting may throw, which must not hide an error that this member alone has.
         if (error instanceof LuaError) {
-          onFailed?.(encoder.output.length);
+          onFailed(encoder.output.length);
         }
         throw error;
       }
@@ -139,8 +130,8 @@ export function jsonLibrary(
       new JsonDecoder(lua, lua.bytesAt(1), settingsOf()).decode();
       return 1;
     },
-    encode_max_depth: setting("encode_max_depth", "encodeDepthMax", depthMax, settingsOf),
-    decode_max_depth: setting("decode_max_depth", "decodeDepthMax", depthMax, settingsOf),
+    encode_max_depth: setting("encode_max_depth", "encodeDepthMax", integerMax, settingsOf),
+    decode_max_depth: setting("decode_max_depth", "decodeDepthMax", integerMax, settingsOf),
     encode_number_precision: setting("encode_number_precision", "precision", 14, settingsOf),
     encode_sparse_array: (lua) => sparseArrays(lua, settingsOf()),
     encode_keep_buffer: choice("encode_keep_buffer", "keepsBuffer", ["off", "on"], settingsOf),
@@ -156,10 +147,11 @@ export function jsonLibrary(
       ["off", "on"],
       settingsOf,
     ),
+    decode_array_with_array_mt: choice(
+      "decode_array_with_array_mt",
+      "marksArrays",
+      ["off", "on"],
+      settingsOf,
+    ),
   };
-  if (isConforming) {
-    const name = "decode_array_with_array_mt";
-    library[name] = choice(name, "marksArrays", ["off", "on"], settingsOf);
-  }
-  return library;
 }

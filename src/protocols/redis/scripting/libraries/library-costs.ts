@@ -9,9 +9,6 @@ import type { HostFunction, LuaState } from "../lua-state.ts";
 type OnSteps = (steps: number) => void;
 type Cost = (lua: LuaState) => number;
 
-/** Keys of tables that are remembered for `next`. */
-const followedMax = 1000;
-
 /** Of a small value to or from JSON and the like. */
 const stepsPerConversion = 100;
 export const stepsPerConvertedByte = 5;
@@ -74,16 +71,13 @@ const costs: Readonly<Record<string, Readonly<Record<string, readonly [Cost, Cos
   },
 };
 
-/**
- * To be called before any script: `onSteps` may throw. `runOf` names the script that runs, as what
- * is remembered of one must not concern the next.
- */
-export function countLibraries(lua: LuaState, onSteps: OnSteps, runOf: () => unknown): void {
+/** To be called before any script. `onSteps` may throw. The count of Lua's loops bounds `next`. */
+export function countLibraries(lua: LuaState, onSteps: OnSteps): void {
   for (const [library, functions] of Object.entries(costs)) {
     pushGlobal(lua, library);
     for (const [name, [before, after]] of Object.entries(functions)) {
       replace(lua, name, (own) => {
-        const body = (lua.isExact ? withLongIntegers[name]?.(own) : undefined) ?? own;
+        const body = withLongIntegers[name]?.(own) ?? own;
         return (state) => {
           onSteps(before(state));
           const results = body(state);
@@ -93,10 +87,6 @@ export function countLibraries(lua: LuaState, onSteps: OnSteps, runOf: () => unk
       });
     }
     lua.pop();
-  }
-  if (!lua.isLinear) {
-    // From then on the count of Lua's loops bounds them: a slot is one iteration.
-    countTraversals(lua, onSteps, runOf);
   }
 }
 
@@ -127,49 +117,13 @@ function pushGlobal(lua: LuaState, name: string): void {
   lua.get(globalsIndex);
 }
 
-/** Replaces a function in the table on top; returns the number of the one that stands for it. */
-function replace(lua: LuaState, name: string, make: (body: HostFunction) => HostFunction): number {
+/** Replaces a function in the table on top. */
+function replace(lua: LuaState, name: string, make: (body: HostFunction) => HostFunction): void {
   lua.pushText(name);
   lua.pushText(name);
   lua.get(-3);
   const body = lua.libraryFunctionAt(-1);
   lua.pop();
-  const replacement = lua.pushFunction(make(body));
+  lua.pushFunction(make(body));
   lua.set(-3);
-  return replacement;
-}
-
-/**
- * `next` looks at every free slot up to the next key. Who goes through a table pays once for all of
- * them, and so does every call with another key than the last one that was found.
- */
-function countTraversals(lua: LuaState, onSteps: OnSteps, runOf: () => unknown): void {
-  const followed = new Map<number | string, number | string>();
-  let followedRun: unknown;
-  pushGlobal(lua, "_G");
-  const next = replace(lua, "next", (body) => (state) => {
-    if (followedRun !== runOf() || followed.size > followedMax) {
-      followedRun = runOf();
-      followed.clear();
-    }
-    const table = state.identityAt(1);
-    if (state.top < 2 || followed.get(table) !== state.identityAt(2)) {
-      onSteps(slotsCost(state));
-    }
-    const results = body(state);
-    if (results === 2) {
-      followed.set(table, state.identityAt(-2));
-    } else {
-      followed.delete(table);
-    }
-    return results;
-  });
-  // The function that it returns is the one above.
-  replace(lua, "pairs", (body) => (state) => {
-    const results = body(state);
-    state.pushFunctionAgain(next);
-    state.replace(-4);
-    return results;
-  });
-  lua.pop();
 }

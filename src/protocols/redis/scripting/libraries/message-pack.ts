@@ -61,7 +61,7 @@ export function pack(lua: LuaState): number {
   if (count === 0) {
     throw new LuaError("bad argument #0 to 'pack' (MessagePack pack needs input.)");
   }
-  const output = new ByteOutput(lua.isPatched);
+  const output = new ByteOutput();
   for (let at = 1; at <= count; at++) {
     lua.pushCopy(at);
     packTop(lua, output, 0);

@@ -1,7 +1,6 @@
 // Lua's patterns, with a bound on the work: some take longer than anybody can wait, and a script is
 // never interrupted by time.
 
-import { type Edition, editions } from "../../commands/scripts/script-engine.ts";
 import { LuaError, LuaLimitError } from "../lua-error.ts";
 
 const percent = 0x25;
@@ -79,22 +78,12 @@ export class Matcher {
   readonly text: Uint8Array;
   readonly #pattern: Uint8Array;
   readonly #onSteps: (steps: number) => void;
-  readonly #areSetsCounted: boolean;
-  /** Whether a repetition that takes nothing goes on without a call, as in Redis. */
-  readonly #skipsEmpty: boolean;
   captures: Capture[] = [];
   #steps = 0;
   #depth = 0;
 
   /** `onSteps` is told how much work it is, and may throw. */
-  constructor(
-    text: Uint8Array,
-    pattern: Uint8Array,
-    onSteps: (steps: number) => void,
-    edition: Edition,
-  ) {
-    this.#areSetsCounted = edition >= editions.counted;
-    this.#skipsEmpty = edition >= editions.conforming;
+  constructor(text: Uint8Array, pattern: Uint8Array, onSteps: (steps: number) => void) {
     this.text = text;
     this.#pattern = pattern;
     this.#onSteps = onSteps;
@@ -122,7 +111,7 @@ export class Matcher {
   }
 
   #countSet(lengthBytes: number): void {
-    if (lengthBytes >= setBytesPerStep && this.#areSetsCounted) {
+    if (lengthBytes >= setBytesPerStep) {
       this.#onSteps((lengthBytes / setBytesPerStep) * stepWeight);
     }
   }
@@ -174,7 +163,8 @@ export class Matcher {
       }
       const itemEnd = this.#itemEnd(place);
       const repeat = pattern[itemEnd];
-      const mayBeEmpty = this.#skipsEmpty && (repeat === star || repeat === dash);
+      // As in Redis, a repetition that takes nothing goes on without a call.
+      const mayBeEmpty = repeat === star || repeat === dash;
       if (mayBeEmpty && !this.#fits(at, place, itemEnd)) {
         place = itemEnd + 1;
         continue;

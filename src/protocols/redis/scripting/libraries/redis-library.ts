@@ -2,7 +2,6 @@
 
 import { doubleBytes, floatOf, latin1 } from "../../commands/arguments/arguments.ts";
 import type { LibraryFunction, ScriptHost } from "../../commands/scripts/script-engine.ts";
-import { seededRandom } from "../../commands/collections/seeded-random.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import { numberArgument } from "../lua-arguments.ts";
 import { LuaError } from "../lua-error.ts";
@@ -211,18 +210,11 @@ function random(lua: LuaState, run: Run): number {
   return 1;
 }
 
-function seed(lua: LuaState, run: Run): number {
-  run.random = seededRandom(lua.numberAt(1));
-  return 0;
-}
-
-export const mathFunctions: Readonly<Record<string, RunFunction>> = { random, randomseed: seed };
-
 /** As in library-costs.ts. */
 const stepsPerSecond = 100_000_000;
 
-/** From feature level 15 on. */
-export const completeFunctions: Readonly<Record<string, RunFunction>> = {
+/** `math.random`, `math.randomseed` and `os.clock`. */
+export const mathFunctions: Readonly<Record<string, RunFunction>> = {
   random,
   randomseed(lua, run) {
     run.random = rand48(numberArgument(lua, 1, "randomseed"));

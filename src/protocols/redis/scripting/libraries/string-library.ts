@@ -1,7 +1,6 @@
 // string.find, match, gmatch, gsub and rep: those whose work may grow without bound.
 
 import { utf8 } from "../../../../base/index.ts";
-import { type Edition, editions } from "../../commands/scripts/script-engine.ts";
 import { ByteOutput } from "./byte-output.ts";
 import { integerArgument, isLeftOut, numberArgument, optionalInteger } from "../lua-arguments.ts";
 import { LuaError, LuaLimitError } from "../lua-error.ts";
@@ -79,21 +78,14 @@ function pushCapture(
 }
 
 /** Searches for the beginning first: what is compared beyond it is counted. */
-function indexOf(
-  text: Uint8Array,
-  wanted: Uint8Array,
-  from: number,
-  onSteps: OnSteps,
-  isEndChecked: boolean,
-): number {
+function indexOf(text: Uint8Array, wanted: Uint8Array, from: number, onSteps: OnSteps): number {
   const bytes = Buffer.from(text.buffer, text.byteOffset, text.length);
   const beginning = wanted.subarray(0, beginningBytes);
   for (let at = bytes.indexOf(beginning, from); at !== -1; at = bytes.indexOf(beginning, at + 1)) {
     if (wanted.length <= beginningBytes) {
       return at;
     }
-    // Unchecked, the comparison throws there.
-    if (isEndChecked && at + wanted.length > text.length) {
+    if (at + wanted.length > text.length) {
       return -1;
     }
     onSteps(4 + wanted.length / 64);
@@ -104,21 +96,20 @@ function indexOf(
   return -1;
 }
 
-function search(name: "find" | "match", onSteps: OnSteps, edition: Edition): HostFunction {
-  const isCounted = edition >= editions.counted;
+function search(name: "find" | "match", onSteps: OnSteps): HostFunction {
   return (lua) => {
     const text = textArgument(lua, name);
     const pattern = patternArgument(lua, name);
     const start = startOf(lua, name, text.length);
-    onSteps(isCounted && name === "find" ? pattern.length / 2 : 0);
+    onSteps(name === "find" ? pattern.length / 2 : 0);
     const isPlain =
       name === "find" &&
       ((lua.top >= 4 && lua.booleanAt(4)) || !pattern.some((byte) => specials.has(byte)));
     if (isPlain) {
-      onSteps(stepsPerBuffer + (lua.isLinear ? 0 : text.length >> 4));
-      const at = pattern.length === 0 ? start : indexOf(text, pattern, start, onSteps, isCounted);
+      onSteps(stepsPerBuffer);
+      const at = pattern.length === 0 ? start : indexOf(text, pattern, start, onSteps);
       const searchedBytes = (at === -1 ? text.length : at) - start;
-      onSteps(lua.isLinear ? searchedBytes >> 4 : 0);
+      onSteps(searchedBytes >> 4);
       // A single byte is found many times faster than what may begin anywhere.
       lua.loops.addWeight(pattern.length > 1 ? 2 * searchedBytes : 0);
       if (at === -1) {
@@ -130,7 +121,7 @@ function search(name: "find" | "match", onSteps: OnSteps, edition: Edition): Hos
       return 2;
     }
     const isAnchored = pattern[0] === caret;
-    const matcher = new Matcher(text, pattern, onSteps, edition);
+    const matcher = new Matcher(text, pattern, onSteps);
     for (let at = start; at <= text.length; at++) {
       const end = matcher.matchAt(at, isAnchored ? 1 : 0);
       if (end !== undefined) {
@@ -151,10 +142,10 @@ function search(name: "find" | "match", onSteps: OnSteps, edition: Edition): Hos
 }
 
 /** A step of gmatch: where the next one begins, and the captures; nothing after the last match. */
-function nextMatch(onSteps: OnSteps, edition: Edition): HostFunction {
+function nextMatch(onSteps: OnSteps): HostFunction {
   return (lua) => {
     const text = textArgument(lua, "gmatch");
-    const matcher = new Matcher(text, patternArgument(lua, "gmatch"), onSteps, edition);
+    const matcher = new Matcher(text, patternArgument(lua, "gmatch"), onSteps);
     for (let at = lua.numberAt(3); at <= text.length; at++) {
       const end = matcher.matchAt(at, 0);
       if (end !== undefined) {
@@ -209,7 +200,7 @@ function expand(
     }
     i = special + 1;
     const digit = (replacement[i] ?? 0) - 48;
-    if (i === replacement.length && lua.isLinear) {
+    if (i === replacement.length) {
       // Lua takes the end of its C string for the character that is meant.
       to.byte(0);
     } else if (digit < 0 || digit > 9) {
@@ -238,25 +229,22 @@ function countEscapes(replacement: Uint8Array): number {
 
 function isReplacement(lua: LuaState): boolean {
   const type = lua.typeAt(3);
-  return lua.isLinear
-    ? type >= luaTypes.number && type <= luaTypes.function
-    : type > luaTypes.boolean;
+  return type >= luaTypes.number && type <= luaTypes.function;
 }
 
-function substitute(onSteps: OnSteps, edition: Edition): HostFunction {
-  const isCounted = edition >= editions.counted;
+function substitute(onSteps: OnSteps): HostFunction {
   return (lua) => {
     const text = textArgument(lua, "gsub");
     const pattern = patternArgument(lua, "gsub");
     const isAnchored = pattern[0] === caret;
     const given = isLeftOut(lua, 4) ? Number.POSITIVE_INFINITY : numberArgument(lua, 4, "gsub");
-    const limit = lua.isExact ? Math.trunc(given) : given;
+    const limit = Math.trunc(given);
     if (!isReplacement(lua)) {
       throw new LuaError("bad argument #3 to 'gsub' (string/function/table expected)");
     }
     const output = new ByteOutput();
-    const matcher = new Matcher(text, pattern, onSteps, edition);
-    const isExpanded = isCounted && lua.typeAt(3) === luaTypes.string;
+    const matcher = new Matcher(text, pattern, onSteps);
+    const isExpanded = lua.typeAt(3) === luaTypes.string;
     const escapeSteps = isExpanded ? countEscapes(lua.bytesAt(3)) * stepsPerEscape : 0;
     let at = 0;
     let count = 0;
@@ -293,7 +281,7 @@ function repeat(lengthMax: number, onSteps: OnSteps): HostFunction {
     const text = textArgument(lua, "rep");
     const count = Math.max(0, integerArgument(lua, 2, "rep") || 0);
     // The count may be infinite.
-    const length = text.length === 0 && lua.isPatched ? 0 : text.length * count;
+    const length = text.length === 0 ? 0 : text.length * count;
     if (length > lengthMax) {
       throw new LuaLimitError("resulting string too large");
     }
@@ -306,13 +294,12 @@ function repeat(lengthMax: number, onSteps: OnSteps): HostFunction {
 export function stringLibrary(
   lengthMax: number,
   onSteps: OnSteps,
-  edition: Edition,
 ): Readonly<Record<string, HostFunction>> {
   return {
-    find: search("find", onSteps, edition),
-    match: search("match", onSteps, edition),
-    nextMatch: nextMatch(onSteps, edition),
-    gsub: substitute(onSteps, edition),
+    find: search("find", onSteps),
+    match: search("match", onSteps),
+    nextMatch: nextMatch(onSteps),
+    gsub: substitute(onSteps),
     rep: repeat(lengthMax, onSteps),
   };
 }

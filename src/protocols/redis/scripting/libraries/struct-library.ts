@@ -71,12 +71,8 @@ function paddingOf({ kind, size, alignment }: Item, at: number): number {
   return size === 0 || kind === "c" ? 0 : (multiple - (at & (multiple - 1))) & (multiple - 1);
 }
 
-function isNumber(lua: LuaState, index: number): boolean {
-  return lua.isExact ? lua.isNumberAt(index) : lua.typeAt(index) === luaTypes.number;
-}
-
 function numberOf(lua: LuaState, index: number): number {
-  if (!isNumber(lua, index)) {
+  if (!lua.isNumberAt(index)) {
     throw new LuaError(`bad argument #${index} (number expected)`);
   }
   return lua.numberAt(index);
@@ -84,7 +80,7 @@ function numberOf(lua: LuaState, index: number): number {
 
 /** A position or a length. */
 function countOf(lua: LuaState, index: number): number {
-  return lua.isExact ? Math.trunc(numberOf(lua, index)) : numberOf(lua, index);
+  return Math.trunc(numberOf(lua, index));
 }
 
 function checkString(lua: LuaState, index: number): void {
@@ -106,7 +102,7 @@ function formatOf(lua: LuaState): string {
 }
 
 function pack(lua: LuaState): number {
-  const output = new ByteOutput(lua.isPatched);
+  const output = new ByteOutput();
   let argument = 2;
   for (const item of itemsOf(formatOf(lua))) {
     const { kind, size, isLittleEndian } = item;
@@ -155,7 +151,7 @@ function unpack(lua: LuaState): number {
   const take = (size: number): number => {
     const start = at;
     at += size;
-    if (at > bytes.length || (lua.isExact && !(size >= 0))) {
+    if (at > bytes.length || !(size >= 0)) {
       throw new LuaError("bad argument #2 to 'unpack' (data string too short)");
     }
     return start;
@@ -168,7 +164,7 @@ function unpack(lua: LuaState): number {
       throw new LuaError("too many results");
     }
     if (kind === "c" && size === 0) {
-      if (count === 0 || !isNumber(lua, -1)) {
+      if (count === 0 || !lua.isNumberAt(-1)) {
         throw new LuaError("format 'c0' needs a previous size");
       }
       size = countOf(lua, -1);

@@ -1,10 +1,10 @@
 // The lag of a consumer group, by which alerts fire and workers are scaled.
 
 import { expect, it } from "vitest";
-import { SeededRng } from "../../../../../src/base/index.ts";
+import { release02Level, SeededRng } from "../../../../../src/base/index.ts";
 import { chosenSeed } from "../../../../support/seed.ts";
 import { apply } from "../../support/apply-entry.ts";
-import { CommandWorld, type Plain, plain } from "../../support/command-world.ts";
+import { CommandWorld, type Plain } from "../../support/command-world.ts";
 import { commandOf } from "../../support/redis-cluster.ts";
 
 function factOf(groups: Plain, name: string): Plain | undefined {
@@ -13,19 +13,15 @@ function factOf(groups: Plain, name: string): Plain | undefined {
 }
 
 it.each(["XDEL s 2", "XTRIM s MAXLEN 1"])(
-  "is 0 when all is read after %s, from level 12 on",
+  "is 0 when all is read after %s under release 0.2",
   (removal) => {
     const world = new CommandWorld();
     [1, 2, 3].forEach((id) => world.run(`XADD s ${id} a b`));
     world.run("XGROUP CREATE s g 0");
     world.run("XREADGROUP GROUP g c COUNT 1 STREAMS s >");
     world.run(removal);
-    apply(world, { commands: [commandOf("XREADGROUP GROUP g c STREAMS s >")] }, 11);
-    const lagInLog = (level: number) => {
-      const { replies } = apply(world, { commands: [commandOf("XINFO GROUPS s")] }, level);
-      return factOf(plain(replies[0] ?? null), "lag");
-    };
-    expect([lagInLog(12), lagInLog(11)]).toEqual([0, 1]);
+    apply(world, { commands: [commandOf("XREADGROUP GROUP g c STREAMS s >")] }, release02Level);
+    expect(factOf(world.run("XINFO GROUPS s"), "lag")).toBe(0);
   },
 );
 
