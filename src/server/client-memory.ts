@@ -1,7 +1,7 @@
 // What bounds the memory for the clients of all ports, with its metrics.
 
 import { type Clock, type MetricsRegistry, WaitMeter } from "../base/index.ts";
-import { BufferedTotal, LargeReplies, unreadLimits } from "../net/listener/index.ts";
+import { BufferedTotal, LargeReplies } from "../net/listener/index.ts";
 import type { StateBudget } from "../admission/index.ts";
 
 export interface ClientMemory {
@@ -26,7 +26,7 @@ export function makeClientMemory(
     "quorate_client_buffer_bytes",
     "Unread replies and unfinished requests of all clients.",
   );
-  registry.onCollect(() => held.set(unreadLimits.serverBufferedBytesMax - buffered.freeBytes));
+  registry.onCollect(() => held.set(buffered.bytes));
   const replyWaits = new WaitMeter(
     registry,
     clock,

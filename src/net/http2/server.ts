@@ -248,7 +248,7 @@ export class DirectServer implements GrpcServer {
     this.options = options;
     this.warnings = new ClientWarnings(options.logger ?? silentLogger);
     const limits = { ...connectionLimits, ...options.limits };
-    const buffered = options.buffered ?? new BufferedTotal(limits.serverBufferedBytesMax);
+    const buffered = options.buffered ?? new BufferedTotal();
     const extraStreams = { freeCount: options.extraStreamsMax ?? 0 };
     const receiveBudget = new ReceiveBudget(options.requestWaits);
     this.#shared = { options, limits, router: new Router(), buffered, receiveBudget, extraStreams };

@@ -16,18 +16,22 @@
 //   tls-handshakes.ts   TLS, inside of which the first bytes are examined again
 //   peer.ts             the client's address and certificate
 //   chunks.ts           hands on what a connection sends
-//   flow/input-queue.ts      gives the clients of one protocol a time slice in each turn
 //   busy-poll.ts        stays awake for the next request of a client that sends one after another
 //   write-at-once.ts    writes what the system takes at once, without the socket's stream
-//   flow/unread-watch.ts     closes clients that do not read their answers
 //   pipelined-socket.ts reads ahead of clients that write a whole pipeline before they read
-//   flow/large-replies.ts    lets reads with large replies wait for memory
-//   flow/large-requests.ts   lets large requests of Redis and Memcached take turns
-//   flow/receive-budget.ts   the same for those of gRPC and HTTP
-//   flow/write-backlog.ts    lets Redis and Memcached clients that write much wait to be read
 //   departures.ts       lets answers to several clients leave together
 //   close-socket.ts     ends a connection behind the last answer
-//   flow/buffered-total.ts   memory that clients of all protocols together make a member hold
+//
+// flow/ bounds the memory and the time that clients take:
+//
+//   flow/budgets.ts          the table of all limits on the memory for clients
+//   flow/byte-budget.ts      counts bytes against one of them, and queues reservations
+//   flow/buffered-total.ts   unread replies and incomplete requests of all protocols
+//   flow/large-replies.ts    queues reads with large replies
+//   flow/request-throttle.ts queues large requests and bulk writers of pipelined protocols
+//   flow/receive-budget.ts   queues large requests of gRPC and HTTP
+//   flow/input-queue.ts      gives the clients of one protocol a time slice in each tick
+//   flow/unread-watch.ts     closes clients that do not read their answers
 //
 // To add a protocol: write a door in a folder of its own, and name it where the server composes its
 // ports (src/server/client-ports.ts). On a shared address its first bytes must differ from those of
@@ -54,12 +58,15 @@ export { waitingDoor } from "./waiting-door.ts";
 export type { ProtocolDoor } from "./door.ts";
 export { InputQueue } from "./flow/input-queue.ts";
 export { LargeReplies, noRoomForReply } from "./flow/large-replies.ts";
+export { type Admission, LargeRequests } from "./flow/large-requests.ts";
 export {
-  type Admission,
   largeRequestBytesMin,
-  LargeRequests,
   mediumRequestBytesMin,
-} from "./flow/large-requests.ts";
+  PipelineFlowControl,
+  RequestThrottle,
+} from "./flow/request-throttle.ts";
+export { availableMemoryBytes, budgets } from "./flow/budgets.ts";
+export { type BudgetOwner, ByteBudget, type Reservation } from "./flow/byte-budget.ts";
 export { ListenError } from "./listen.ts";
 export { connectionFilesMax, filesLeftFree, leavesFilesFree, openFilesMax } from "./open-files.ts";
 export { Output } from "./output.ts";

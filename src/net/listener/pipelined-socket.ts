@@ -10,6 +10,7 @@
 
 import type { Socket } from "node:net";
 import { Fifo } from "../../base/index.ts";
+import { budgets } from "./flow/budgets.ts";
 import { countedBytesMin } from "./flow/buffered-total.ts";
 import { closeSocket } from "./close-socket.ts";
 import type { InputQueue } from "./flow/input-queue.ts";
@@ -18,8 +19,6 @@ import type { WatchedSocket } from "./flow/unread-watch.ts";
 
 /** So many bytes of requests are read ahead. */
 const readAheadBytes = 1024 * 1024;
-/** Many clients that wait for the member share this instead, since all they send is kept. */
-const sharedReadAheadBytes = 16 * 1024 * 1024;
 export const readAheadBytesMin: number = countedBytesMin;
 const pieceBytes = 256 * 1024;
 /** Smaller output is copied when it must wait: it would keep a whole slab. */
@@ -95,10 +94,11 @@ export class PipelinedSocket {
     }
   }
 
+  /** Many clients that wait for the member share a budget, since all they send is kept. */
   get #shareBytes(): number {
     return Math.min(
       readAheadBytes,
-      sharedReadAheadBytes / this.#watched.share.total.largeShareCount,
+      budgets.readAhead.bytesMax / this.#watched.share.total.largeShareCount,
     );
   }
 

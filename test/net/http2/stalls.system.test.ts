@@ -5,6 +5,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { utf8 } from "../../../src/base/index.ts";
 import type { ConnectionLimits, GrpcServerOptions } from "../../../src/net/http2/index.ts";
 import { errorCode, frameFlag, frameType, settingId } from "../../../src/net/http2/frame.ts";
+import { BufferedTotal } from "../../../src/net/listener/index.ts";
 import { type AttackTarget, dataLength, startTarget } from "./attack-target.ts";
 import { type Harness, until } from "./harness.ts";
 import {
@@ -155,7 +156,7 @@ describe("readers that stall and writers that dribble", () => {
   });
 
   test("all connections together: who stalls is closed, who reads gets all of its answer", async () => {
-    await start({ serverBufferedBytesMax: 600_000, shedStalledMs: 4_000 });
+    await start({ shedStalledMs: 4_000 }, { buffered: new BufferedTotal(600_000) });
     const stalled = await open([settingId.initialWindowSize, 0]);
     stalled.send(unaryRequest(1, "Unary", new Uint8Array(200_000)));
     await until(() => server.seen.ended.length === 1);
@@ -173,7 +174,7 @@ describe("readers that stall and writers that dribble", () => {
   });
 
   test("while all is full, answers that would wait are refused, and no others", async () => {
-    await start({ serverBufferedBytesMax: 500_000 });
+    await start({}, { buffered: new BufferedTotal(500_000) });
     const full = await open([settingId.initialWindowSize, 0]);
     full.send(unaryRequest(1, "Unary", new Uint8Array(600_000)));
     await until(() => server.seen.ended.length === 1);
@@ -189,7 +190,7 @@ describe("readers that stall and writers that dribble", () => {
   });
 
   test("a small answer waits although all is full: its write has been done", async () => {
-    await start({ serverBufferedBytesMax: 500_000 });
+    await start({}, { buffered: new BufferedTotal(500_000) });
     const client = await open([settingId.initialWindowSize, 0]);
     client.send(unaryRequest(1, "Unary", new Uint8Array(600_000)));
     client.send(unaryRequest(3, "Unary", new Uint8Array(100)));
@@ -198,7 +199,7 @@ describe("readers that stall and writers that dribble", () => {
   });
 
   test("while much waits for all clients, a stream is asked to queue nothing", async () => {
-    await start({ serverBufferedBytesMax: 500_000 });
+    await start({}, { buffered: new BufferedTotal(500_000) });
     const client = await open([settingId.initialWindowSize, 0]);
     client.send(headers(1, "/test.Echo/Control"), headers(3, "/test.Echo/Control"));
     await until(() => server.seen.streams.length === 2);
@@ -214,7 +215,7 @@ describe("readers that stall and writers that dribble", () => {
   });
 
   test("requests that are whole and never half closed count as all that waits does", async () => {
-    await start({ serverBufferedBytesMax: 600_000, shedStalledMs: 1_000 });
+    await start({ shedStalledMs: 1_000 }, { buffered: new BufferedTotal(600_000) });
     const client = await open();
     const message = grpcMessage(new Uint8Array(10_000));
     for (let i = 0; i < 100 && !client.closed; i++) {

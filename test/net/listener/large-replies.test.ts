@@ -13,7 +13,7 @@ beforeEach(() => {
   vi.useFakeTimers();
   total = new BufferedTotal(10 * mebibyte);
   const soon = (callback: () => void): void => void setImmediate(callback);
-  large = new LargeReplies(total, { ...realClock, soon, monotonicMs: () => Date.now() });
+  large = new LargeReplies(total, { ...realClock, soon });
   events = [];
 });
 

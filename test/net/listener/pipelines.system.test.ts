@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect, Socket } from "node:net";
 import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { BufferedTotal, unreadLimits } from "../../../src/net/listener/index.ts";
+import { budgets, BufferedTotal } from "../../../src/net/listener/index.ts";
 import { type EmbeddedNode, startNode } from "../../../src/server/start-node.ts";
 import { DoorWorld } from "../../protocols/redis/support/door-world.ts";
 
@@ -106,7 +106,7 @@ describe.each(Object.entries(protocols))("%s on a member", (_, { set, get, getMa
     onTestFinished(() => spy.mockRestore());
     spy.mockImplementation(function (this: BufferedTotal, bytes) {
       add.call(this, bytes);
-      heldBytesMax = Math.max(heldBytesMax, unreadLimits.serverBufferedBytesMax - this.freeBytes);
+      heldBytesMax = Math.max(heldBytesMax, this.bytes);
     });
     return () => heldBytesMax;
   }
@@ -129,11 +129,11 @@ describe.each(Object.entries(protocols))("%s on a member", (_, { set, get, getMa
     const [request, answer] = getMany("large", value, 100);
     const sockets = Array.from({ length: 6 }, () => open(port));
     await Promise.all(sockets.map((socket) => send(socket, request)));
-    await expect.poll(heldBytesMax).toBeGreaterThan(unreadLimits.serverBufferedBytesMax);
+    await expect.poll(heldBytesMax).toBeGreaterThan(budgets.buffered.bytesMax);
     await exchange(other, set("small", "1"));
     await exchange(other, get("small", "1"));
     await Promise.all(sockets.map((socket) => expectAnswer(socket, answer)));
-    expect(heldBytesMax()).toBeLessThan(unreadLimits.serverBufferedBytesMax + answer.length * 1.1);
+    expect(heldBytesMax()).toBeLessThan(budgets.buffered.bytesMax + answer.length * 1.1);
   });
 });
 

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { SeededRng, utf8 } from "../../../src/base/index.ts";
 import { settingId } from "../../../src/net/http2/frame.ts";
 import { opcode } from "../../../src/protocols/etcd/gateway/websocket-frames.ts";
-import { BufferedTotal, unreadLimits } from "../../../src/net/listener/index.ts";
+import { budgets, BufferedTotal } from "../../../src/net/listener/index.ts";
 import { startNode } from "../../../src/server/start-node.ts";
 import { RangeRequest } from "../../../src/wire/index.ts";
 import {
@@ -94,5 +94,5 @@ test.for(Object.entries(conversations))("%s", async ([, parts]) => {
   const total = add.mock.contexts.at(-1) as BufferedTotal;
   await expect
     .poll(() => [total.freeBytes, total.largeShareCount], { timeout: 10_000 })
-    .toEqual([unreadLimits.serverBufferedBytesMax, 0]);
+    .toEqual([budgets.buffered.bytesMax, 0]);
 });

@@ -1,13 +1,14 @@
-// Counts the memory that all clients of a member together make it hold: unread replies and
-// incomplete requests. One total covers every protocol and every port.
+// The budget for the buffers of all clients: unread replies and incomplete requests. One total
+// covers every protocol and every port.
 
-import { unreadLimits } from "./unread-limits.ts";
+import { budgets } from "./budgets.ts";
+import { ByteBudget } from "./byte-budget.ts";
 
 /** What a connection holds of its requests is not worth counting below this size. */
 export const countedBytesMin: number = 64 * 1024;
 const smallBytesMin = 8 * 1024;
 
-/** A connection that could be closed to make room. */
+/** A connection that could be closed to free memory. */
 export interface Holder {
   readonly share: BufferedShare;
   /** When its client last took what it should (ReadingPace). */
@@ -16,25 +17,13 @@ export interface Holder {
   drop(cause: string): void;
 }
 
-export class BufferedTotal {
+export class BufferedTotal extends ByteBudget {
   /** Shares of more than `countedBytesMin`; they count themselves. */
   largeShareCount = 0;
-  readonly #bytesMax: number;
   readonly #holders = new Set<Holder>();
-  #bytes = 0;
 
-  constructor(bytesMax: number = unreadLimits.serverBufferedBytesMax) {
-    this.#bytesMax = bytesMax;
-  }
-
-  /** No further large reply may wait, and clients that do not read are closed. */
-  get isFull(): boolean {
-    return this.#bytes > this.#bytesMax;
-  }
-
-  /** Negative while it is full. */
-  get freeBytes(): number {
-    return this.#bytesMax - this.#bytes;
+  constructor(bytesMax: number = budgets.buffered.bytesMax) {
+    super({ bytesMax });
   }
 
   /**
@@ -42,7 +31,7 @@ export class BufferedTotal {
    * them could together hold more than the total.
    */
   get smallBytesMax(): number {
-    return Math.min(countedBytesMin, Math.max(smallBytesMin, this.#bytesMax / this.#holders.size));
+    return Math.min(countedBytesMin, Math.max(smallBytesMin, this.bytesMax / this.#holders.size));
   }
 
   /** Whether a request of this size is refused. Small ones never are: they are gone in a moment. */
@@ -52,16 +41,12 @@ export class BufferedTotal {
 
   /** Long pipelines may take more. They leave a quarter for the replies of others. */
   get hasSpare(): boolean {
-    return this.#bytes < this.#bytesMax * 0.75;
+    return this.bytes < this.bytesMax * 0.75;
   }
 
   /** Streams may queue ahead of their clients. They could wait instead, so they stop first. */
   get isAmple(): boolean {
-    return this.#bytes < this.#bytesMax * 0.25;
-  }
-
-  add(bytes: number): void {
-    this.#bytes += bytes;
+    return this.bytes < this.bytesMax * 0.25;
   }
 
   /** The connection may be closed by `shed` until it leaves. */
@@ -76,7 +61,7 @@ export class BufferedTotal {
   }
 
   /**
-   * Makes room when there is none: closes connections whose clients have not kept pace for
+   * Frees memory when it is full: closes connections whose clients have not kept pace for
    * `stalledMs`, those with most bytes first. A client that reads is spared, however much it has
    * waiting.
    */

@@ -10,11 +10,12 @@ import { cooldownMsAfter, TimeSlices } from "../../../base/index.ts";
 import { type AcceptQueue, acceptQueue, loopClock } from "../accept-queue.ts";
 import { busyPoll } from "../busy-poll.ts";
 import { type Fill, onChunk } from "../chunks.ts";
+import { budgets } from "./budgets.ts";
+import { ByteBudget } from "./byte-budget.ts";
 
-/** Beyond these a door gets the bytes at once. Only it can tell whether to read more. */
+/** Beyond this a door gets the bytes at once. Only it can tell whether to read more. */
 const connectionBytesMax = 256 * 1024;
-const totalBytesMax = 32 * 1024 * 1024;
-/** In place of the first, while the door `isBehind`: one full read. */
+/** In its place, while the door `isBehind`: one full read. */
 const connectionBytesMaxWhenBehind = 64 * 1024;
 /** About what the object of a chunk takes. */
 const chunkOverheadBytes = 128;
@@ -33,7 +34,7 @@ export class InputQueue {
   /** Whether the door is likely to stop reading a client that sends much. */
   isBehind: () => boolean = () => false;
   readonly #slices: TimeSlices;
-  #sizeBytes = 0;
+  readonly #budget = new ByteBudget(budgets.input);
 
   constructor(clock = loopClock, accepts: Pick<AcceptQueue, "holdsRequests"> = acceptQueue) {
     this.#slices = new TimeSlices(clock, () => accepts.holdsRequests);
@@ -95,7 +96,7 @@ export class InputQueue {
     const sizeBytes = chunk.length + chunkOverheadBytes;
     input.chunks.push(chunk);
     input.sizeBytes += sizeBytes;
-    this.#sizeBytes += sizeBytes;
+    this.#budget.add(sizeBytes);
     if (!input.isQueued) {
       input.isQueued = true;
       this.#slices.enqueue(() => {
@@ -106,14 +107,14 @@ export class InputQueue {
     if (input.sizeBytes > (this.isBehind() ? connectionBytesMaxWhenBehind : connectionBytesMax)) {
       this.#deliver(input);
     }
-    while (this.#sizeBytes > totalBytesMax) {
+    while (this.#budget.isFull) {
       this.#slices.runFirst();
     }
   }
 
   #deliver(input: Input): void {
     const { socket, listener, chunks } = input;
-    this.#sizeBytes -= input.sizeBytes;
+    this.#budget.add(-input.sizeBytes);
     input.sizeBytes = 0;
     input.chunks = [];
     for (const chunk of chunks) {

@@ -1,43 +1,37 @@
-// Lets reads with large replies take turns while the memory for unread answers is full.
+// Queues reads with large replies while the budget for buffers is full.
 //
-// The size of a reply is known only once it is there. A read changes nothing, so a reply without
-// room is dropped, and the read is repeated in its turn. Most clients do not try again after an
-// error, so it is refused only if its turn does not come.
+// The size of a reply is known only once it is there. A read changes nothing, so a reply that does
+// not fit is dropped, and the read is repeated when there is memory. Most clients do not retry
+// after an error, so it is refused only after a long wait.
 
-import { type Clock, type Timer, WaitingSet, type WaitMeter } from "../../../base/index.ts";
+import type { Clock, Timer, WaitMeter } from "../../../base/index.ts";
+import { budgets } from "./budgets.ts";
 import { type BufferedTotal, countedBytesMin } from "./buffered-total.ts";
-import { unreadLimits } from "./unread-limits.ts";
+import { ByteBudget, type Reservation } from "./byte-budget.ts";
 
 /** Smaller replies do not wait, unless so many clients hold some that they fill the memory. */
 const largeBytesMin = 1024 * 1024;
 const manyClients = 128;
-/** By then clients that do not read have been closed. */
-const waitMsMax = unreadLimits.shedStalledMs * 1.5;
-const lookMs = 10;
+const pollMs = 10;
 
-/** Why a read is refused whose turn does not come. */
+/** The error text for a read that has waited in vain. */
 export const noRoomForReply = "no memory for a large reply: clients do not read theirs";
-
-interface Waiter {
-  readonly sizeBytes: number;
-  readonly untilMs: number;
-  readonly wake: (hasRoom: boolean) => void;
-}
 
 export class LargeReplies {
   readonly #total: BufferedTotal;
-  readonly #clock: Pick<Clock, "after" | "monotonicMs" | "soon">;
-  readonly #waiting: WaitingSet<Waiter>;
+  readonly #clock: Pick<Clock, "after" | "soon">;
+  /** Replies that no connection counts yet. They may take what the total has left. */
+  readonly #reserved: ByteBudget;
   #timer: Timer | undefined;
-  /** Of replies that no connection counts yet. */
-  #promisedBytes = 0;
 
-  constructor(
-    total: BufferedTotal,
-    clock: Pick<Clock, "after" | "monotonicMs" | "soon">,
-    meter?: WaitMeter,
-  ) {
-    this.#waiting = new WaitingSet(meter);
+  constructor(total: BufferedTotal, clock: Pick<Clock, "after" | "soon">, meter?: WaitMeter) {
+    const limits = {
+      ...budgets.largeReplies,
+      get bytesMax() {
+        return total.freeBytes;
+      },
+    };
+    this.#reserved = new ByteBudget(limits, clock, meter);
     this.#total = total;
     this.#clock = clock;
   }
@@ -50,54 +44,38 @@ export class LargeReplies {
 
   /** The same whatever its size, for clients that may have many replies at a time. */
   reserve(sizeBytes: number): boolean {
-    if (!this.#hasRoom || this.#waiting.size > 0) {
-      return false;
+    const isAdmitted = this.#reserved.admits(sizeBytes);
+    if (isAdmitted) {
+      this.#releaseLater(this.#reserved.reserve(sizeBytes));
     }
-    this.#promisedBytes += sizeBytes;
-    this.#releaseLater(sizeBytes);
-    return true;
+    return isAdmitted;
   }
 
-  /** Calls `read` when there is room for its reply, or `refuse` when none comes. */
+  /** Calls `read` when there is memory for its reply, or `refuse` when none comes. */
   async inTurn<T>(sizeBytes: number, read: () => T | Promise<T>, refuse: () => T): Promise<T> {
-    const untilMs = this.#clock.monotonicMs() + waitMsMax;
-    const hasRoom = await new Promise<boolean>((wake) => {
-      this.#waiting.add({ sizeBytes, untilMs, wake });
-      this.#timer ??= this.#clock.after(lookMs, this.#look);
-    });
-    if (!hasRoom) {
+    const { promise: isGranted, resolve } = Promise.withResolvers<boolean>();
+    const reservation = this.#reserved.reserve(sizeBytes, resolve);
+    if (reservation.isGranted) {
+      resolve(true);
+    }
+    this.#timer ??= this.#clock.after(pollMs, this.#poll);
+    if (!(await isGranted)) {
       return refuse();
     }
     try {
       return await read();
     } finally {
-      this.#releaseLater(sizeBytes);
+      this.#releaseLater(reservation);
     }
   }
 
-  /** Its connection counts a reply from the end of this turn of the event loop at the latest. */
-  #releaseLater(sizeBytes: number): void {
-    const release = (): void => {
-      this.#promisedBytes -= sizeBytes;
-    };
-    this.#clock.soon(() => this.#clock.soon(release));
+  /** Its connection counts a reply from the end of this tick of the event loop at the latest. */
+  #releaseLater(reservation: Reservation): void {
+    this.#clock.soon(() => this.#clock.soon(() => reservation.release()));
   }
 
-  get #hasRoom(): boolean {
-    return this.#promisedBytes <= this.#total.freeBytes;
-  }
-
-  readonly #look = (): void => {
-    const nowMs = this.#clock.monotonicMs();
-    for (const waiter of this.#waiting) {
-      const hasRoom = this.#hasRoom;
-      if (!hasRoom && nowMs < waiter.untilMs) {
-        break;
-      }
-      this.#waiting.delete(waiter);
-      this.#promisedBytes += hasRoom ? waiter.sizeBytes : 0;
-      waiter.wake(hasRoom);
-    }
-    this.#timer = this.#waiting.size > 0 ? this.#clock.after(lookMs, this.#look) : undefined;
+  readonly #poll = (): void => {
+    this.#reserved.grantWaiting();
+    this.#timer = this.#reserved.hasWaiting ? this.#clock.after(pollMs, this.#poll) : undefined;
   };
 }

@@ -5,10 +5,6 @@
 
 import { type Clock, type Timer, WaitingSet, type WaitMeter } from "../../../base/index.ts";
 
-/** Smaller requests never wait for larger ones. */
-export const largeRequestBytesMin: number = 1024 * 1024;
-/** Hundreds of clients with longer requests would fill the memory, so these take turns too. */
-export const mediumRequestBytesMin: number = 128 * 1024;
 /** Of all that are admitted. On its way to the store a request is copied some times. */
 const admittedBytesMax = 32 * 1024 * 1024;
 /** A client that sends slowly, or stops half-way, holds up others no longer. */

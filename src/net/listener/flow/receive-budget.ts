@@ -1,9 +1,9 @@
-// Bounds the large requests of all connections together, from when they may be sent until
-// they are answered (docs/architecture/protocols.md). The others wait in their clients.
+// Flow control for the large gRPC and HTTP requests of all connections. One counts from when it may
+// be sent until it is answered. The others wait in their clients.
 
-import { WaitingSet, type WaitMeter } from "../../../base/index.ts";
-
-const budgetBytes = 32 * 1024 * 1024;
+import type { WaitMeter } from "../../../base/index.ts";
+import { budgets } from "./budgets.ts";
+import { ByteBudget, type Reservation } from "./byte-budget.ts";
 
 /** For how long a request counts at most, from the first tick that finds it. */
 const countedMsMax = {
@@ -12,38 +12,42 @@ const countedMsMax = {
   handled: 10_000,
 };
 
-type Phase = keyof typeof countedMsMax;
-
 interface Counted {
-  readonly sizeBytes: number;
-  readonly phase: Phase;
+  readonly phase: keyof typeof countedMsMax;
   sinceMs: number | undefined;
 }
 
 /**
  * Lets a request be sent. `areClientsLate` says that every waiting connection is called now,
- * whether there is room or not, because those before it have not sent theirs.
+ * whether the budget is full or not, because those before it have not sent theirs.
  */
 type Grant = (areClientsLate: boolean) => void;
 
 export class ReceiveBudget {
+  readonly #budget: ByteBudget;
   readonly #counted = new Map<object, Counted>();
-  /** One for each connection, so that they take turns. */
-  readonly #waiting: WaitingSet<Grant>;
-  #countedBytes = 0;
-  #isGranting = false;
+  /** One for each connection, so that they are served round-robin. */
+  readonly #waiting = new Map<Grant, Reservation>();
 
   constructor(meter?: WaitMeter) {
-    this.#waiting = new WaitingSet(meter);
+    this.#budget = new ByteBudget(budgets.httpRequests, undefined, meter);
   }
 
-  /** Calls `grant` once there is room for one more request, perhaps at once. */
+  /** Calls `grant` once one more request may be sent, perhaps at once. It counts what it allows. */
   ask(grant: Grant): void {
-    this.#waiting.add(grant);
-    this.#grant(0);
+    if (this.#budget.admits()) {
+      grant(false);
+    } else if (!this.#waiting.has(grant)) {
+      const onGranted = (): void => {
+        this.#waiting.delete(grant);
+        grant(false);
+      };
+      this.#waiting.set(grant, this.#budget.reserve(0, onGranted));
+    }
   }
 
   withdraw(grant: Grant): void {
+    this.#waiting.get(grant)?.release();
     this.#waiting.delete(grant);
   }
 
@@ -59,51 +63,33 @@ export class ReceiveBudget {
     reply.then(release, release);
   }
 
-  #count(holder: object, sizeBytes: number, phase: Phase): void {
-    this.#counted.set(holder, { sizeBytes, phase, sinceMs: undefined });
-    this.#countedBytes += sizeBytes;
+  #count(holder: object, sizeBytes: number, phase: Counted["phase"]): void {
+    this.#counted.set(holder, { phase, sinceMs: undefined });
+    this.#budget.charge(holder, sizeBytes);
   }
 
   release(holder: object): void {
-    this.#forget(holder);
-    this.#grant(0);
+    this.#counted.delete(holder);
+    this.#budget.charge(holder, -this.#budget.bytesOf(holder));
   }
 
   /** To be called about once a second. */
   tick(nowMs: number): void {
+    const expired: object[] = [];
     let lateBytes = 0;
     for (const [holder, counted] of this.#counted) {
       counted.sinceMs ??= nowMs;
       if (nowMs - counted.sinceMs >= countedMsMax[counted.phase]) {
-        lateBytes += counted.phase === "arriving" ? counted.sizeBytes : 0;
-        this.#forget(holder);
+        lateBytes += counted.phase === "arriving" ? this.#budget.bytesOf(holder) : 0;
+        expired.push(holder);
       }
     }
-    // If clients are slow and not the member, hundreds may be in line before one that is fast.
-    this.#grant(lateBytes >= budgetBytes / 2 ? this.#waiting.size : 0);
-  }
-
-  #forget(holder: object): void {
-    this.#countedBytes -= this.#counted.get(holder)?.sizeBytes ?? 0;
-    this.#counted.delete(holder);
-  }
-
-  /** To `countMin` connections, and to more while there is room. */
-  #grant(countMin: number): void {
-    // A connection that asks again from inside the loop is found by it.
-    if (this.#isGranting) {
-      return;
+    // If clients are slow and not the member, hundreds may be queued before one that is fast.
+    const called = lateBytes >= this.#budget.bytesMax / 2 ? [...this.#waiting.keys()] : [];
+    for (const grant of called) {
+      this.withdraw(grant);
+      grant(true);
     }
-    this.#isGranting = true;
-    let count = 0;
-    for (const grant of this.#waiting) {
-      const areClientsLate = count++ < countMin;
-      if (!areClientsLate && this.#countedBytes >= budgetBytes) {
-        break;
-      }
-      this.#waiting.delete(grant);
-      grant(areClientsLate);
-    }
-    this.#isGranting = false;
+    expired.forEach((holder) => this.release(holder));
   }
 }

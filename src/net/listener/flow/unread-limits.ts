@@ -6,11 +6,7 @@ export interface UnreadLimits {
   readonly stalledBytes: number;
   /** The same with anything waiting. */
   readonly stalledAnyTimeoutMs: number;
-  /**
-   * Bytes that wait for all clients of a member together. Beyond it large replies that would have
-   * to wait are refused, and clients that have not kept pace for `shedStalledMs` are closed.
-   */
-  readonly serverBufferedBytesMax: number;
+  /** While the budget for buffers is full, clients that have not kept pace so long are closed. */
   readonly shedStalledMs: number;
 }
 
@@ -18,6 +14,5 @@ export const unreadLimits: UnreadLimits = {
   stalledTimeoutMs: 20_000,
   stalledBytes: 1024 * 1024,
   stalledAnyTimeoutMs: 120_000,
-  serverBufferedBytesMax: 256 * 1024 * 1024,
   shedStalledMs: 10_000,
 };

@@ -213,7 +213,7 @@ class Kv {
 
   /** One that must wait is decoded again: it would take several times its size meanwhile. */
   #largeTxn(request: TxnRequest): UnaryHandler {
-    const kept = this.#largeWrites.hasRoom ? request : undefined;
+    const kept = this.#largeWrites.hasCapacity ? request : undefined;
     return (bytes, call) => this.#txn(kept ?? TxnRequest.decode(bytes), bytes, call);
   }
 

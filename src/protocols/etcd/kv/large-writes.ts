@@ -1,64 +1,44 @@
-// Lets puts and transactions of some kilobytes and more take turns
-// (docs/architecture/protocols.md).
+// Queues puts and transactions of some kilobytes and more before they are proposed.
 //
 // A burst of them would fill the log's bound on bytes, and the rest would be refused. They wait
 // here instead, where small writes and reads pass them.
 
-import {
-  type Clock,
-  copyBytes,
-  grpcStatus,
-  QuorateError,
-  type Timer,
-} from "../../../base/index.ts";
+import { type Clock, copyBytes, grpcStatus, QuorateError } from "../../../base/index.ts";
 import { type MetricsRegistry, WaitMeter } from "../../../base/index.ts";
 import { type CallContext, type ReplyBytes, RpcError } from "../../../net/http2/index.ts";
 import type { UnaryHandler } from "../../../net/http2/index.ts";
+import { budgets, ByteBudget, type Reservation } from "../../../net/listener/index.ts";
 
 /** Smaller ones meet the log's bound on entries first. */
 export const largeWriteBytesMin: number = 4 * 1024;
-/** It leaves a leader room for the other members. */
-const runningBytesMax = 8 * 1024 * 1024;
-const waitingBytesMax = 128 * 1024 * 1024;
-/** Without a quorum, each turn takes a whole request timeout. */
-const waitMsMax = 20_000;
-
-interface Waiting {
-  readonly write: UnaryHandler;
-  readonly request: Uint8Array;
-  readonly resolve: (reply: Promise<ReplyBytes>) => void;
-  readonly timer: Timer;
-}
 
 export class LargeWrites {
-  readonly #clock: Pick<Clock, "after">;
-  readonly #meter: WaitMeter;
-  /** In the order in which they came. */
-  readonly #waiting = new Map<CallContext, Waiting>();
-  #waitingBytes = 0;
-  #runningBytes = 0;
+  readonly #proposed: ByteBudget;
+  readonly #queued = new ByteBudget(budgets.queuedWrites);
 
   constructor(clock: Clock, registry: MetricsRegistry) {
-    this.#meter = new WaitMeter(
+    const meter = new WaitMeter(
       registry,
       clock,
       "quorate_large_write_wait_seconds_total",
       "Time for which large puts and transactions have waited to be proposed.",
     );
-    this.#clock = clock;
+    this.#proposed = new ByteBudget(budgets.proposedWrites, clock, meter);
   }
 
   /** Whether a write would begin at once. */
-  get hasRoom(): boolean {
-    return this.#runningBytes < runningBytesMax;
+  get hasCapacity(): boolean {
+    return this.#proposed.admits();
   }
 
-  /** Calls `write` in its turn. One that is refused or cancelled before has no effect. */
+  /**
+   * Calls `write` when there is capacity. One that is refused or cancelled before has no effect.
+   */
   run(write: UnaryHandler, request: Uint8Array, call: CallContext): Promise<ReplyBytes> {
-    if (this.hasRoom) {
-      return this.#begin(write, request, call);
+    if (this.hasCapacity) {
+      return begin(write, request, call, this.#proposed.reserve(request.length));
     }
-    if (this.#waitingBytes >= waitingBytesMax) {
+    if (!this.#queued.admits()) {
       throw new QuorateError("tooManyRequests");
     }
     const pinsMuch = request.buffer.byteLength > 2 * request.length;
@@ -66,67 +46,36 @@ export class LargeWrites {
   }
 
   #wait(write: UnaryHandler, request: Uint8Array, call: CallContext): Promise<ReplyBytes> {
-    const reply = new Promise<ReplyBytes>((resolve) => {
-      this.#waiting.set(call, { write, request, resolve, timer: this.#expiryOf(call) });
-    });
-    this.#waitingBytes += request.length;
-    this.#meter.add(1);
-    this.#watchCancel(call);
-    return reply;
-  }
-
-  #expiryOf(call: CallContext): Timer {
-    return this.#clock.after(waitMsMax, () =>
-      this.#refuse(call, new QuorateError("tooManyRequests")),
-    );
-  }
-
-  /** The callback lives until the client has read the reply, so the request is not in its scope. */
-  #watchCancel(call: CallContext): void {
-    call.onCancel(() => this.#refuse(call, new RpcError(grpcStatus.cancelled, "context canceled")));
-  }
-
-  #refuse(call: CallContext, error: Error): void {
-    const waiting = this.#waiting.get(call);
-    if (waiting !== undefined) {
-      this.#leave(call, waiting);
-      waiting.resolve(Promise.reject(error));
-    }
-  }
-
-  #leave(call: CallContext, { request, timer }: Waiting): void {
-    timer.cancel();
-    this.#waiting.delete(call);
-    this.#waitingBytes -= request.length;
-    this.#meter.add(-1);
-  }
-
-  #begin(write: UnaryHandler, request: Uint8Array, call: CallContext): Promise<ReplyBytes> {
-    const sizeBytes = request.length;
-    const end = (): void => this.#end(sizeBytes);
-    this.#runningBytes += sizeBytes;
-    const reply = attempt(write, request, call);
-    reply.then(end, end);
-    return reply;
-  }
-
-  #end(sizeBytes: number): void {
-    this.#runningBytes -= sizeBytes;
-    for (const [call, waiting] of this.#waiting) {
-      if (!this.hasRoom) {
-        return;
+    const { promise, resolve, reject } = Promise.withResolvers<ReplyBytes>();
+    this.#queued.add(request.length);
+    const reservation = this.#proposed.reserve(request.length, (isGranted) => {
+      this.#queued.add(-request.length);
+      if (isGranted) {
+        resolve(begin(write, request, call, reservation));
+      } else if (call.cancelled) {
+        reject(new RpcError(grpcStatus.cancelled, "context canceled"));
+      } else {
+        reject(new QuorateError("tooManyRequests"));
       }
-      this.#leave(call, waiting);
-      waiting.resolve(this.#begin(waiting.write, waiting.request, call));
-    }
+    });
+    giveUpOnCancel(call, reservation);
+    return promise;
   }
 }
 
-/** Turns a throw into a rejection. */
-async function attempt(
+/** The callback lives until the client has read the reply, so the request is not in its scope. */
+function giveUpOnCancel(call: CallContext, reservation: Reservation): void {
+  call.onCancel(() => reservation.giveUp());
+}
+
+function begin(
   write: UnaryHandler,
   request: Uint8Array,
   call: CallContext,
+  reservation: Reservation,
 ): Promise<ReplyBytes> {
-  return write(request, call);
+  const reply = Promise.try(write, request, call);
+  const release = (): void => reservation.release();
+  reply.then(release, release);
+  return reply;
 }

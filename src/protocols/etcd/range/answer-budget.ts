@@ -7,6 +7,7 @@
 
 import { errorTable, grpcStatus } from "../../../base/index.ts";
 import { type CallContext, RpcError } from "../../../net/http2/index.ts";
+import { budgets, ByteBudget } from "../../../net/listener/index.ts";
 
 export interface AnswerLimits {
   /** Held by all unfinished answers, bytes. */
@@ -19,8 +20,8 @@ export interface AnswerLimits {
 }
 
 export const answerLimits: AnswerLimits = {
-  memberBytesMax: 128 * 1024 * 1024,
-  connectionBytesMax: 32 * 1024 * 1024,
+  memberBytesMax: budgets.largeRanges.bytesMax,
+  connectionBytesMax: budgets.largeRanges.connectionBytesMax,
   memberAnswersMax: 4_096,
   // As many as it may have calls by default: its client then holds further ones back.
   connectionAnswersMax: 1_024,
@@ -31,8 +32,6 @@ const reservedBytes = 1024 * 1024;
 
 /** Those of a connection, the oldest first. */
 class Answers extends Set<UnfinishedAnswer> {
-  bytes = 0;
-
   isFirst(answer: UnfinishedAnswer): boolean {
     return this.values().next().value === answer;
   }
@@ -42,16 +41,17 @@ export class AnswerBudget {
   readonly #limits: AnswerLimits;
   /** In the order of their turns. */
   readonly #connections = new Map<string, Answers>();
+  readonly #budget: ByteBudget;
   #answers = 0;
-  #bytes = 0;
 
   constructor(limits: AnswerLimits) {
     this.#limits = limits;
+    this.#budget = new ByteBudget({ bytesMax: limits.memberBytesMax });
   }
 
   /** Held and reserved now. */
   get heldBytes(): number {
-    return this.#bytes;
+    return this.#budget.bytes;
   }
 
   /** Begins an answer, which its holder closes. Throws when too many are unfinished. */
@@ -73,17 +73,16 @@ export class AnswerBudget {
   /** For answers: whether one may take another piece now. */
   hasRoomFor(answer: UnfinishedAnswer): boolean {
     const siblings = this.#connections.get(answer.connection) as Answers;
-    const { memberBytesMax, connectionBytesMax } = this.#limits;
+    const leftBytes = this.#limits.connectionBytesMax - this.#budget.bytesOf(answer.connection);
     const isFirst = siblings.isFirst(answer);
     const isNext = isFirst && this.#connections.values().next().value === siblings;
-    const fits = this.#bytes + reservedBytes <= memberBytesMax;
-    return isNext || (fits && (isFirst || siblings.bytes + reservedBytes <= connectionBytesMax));
+    const fits = reservedBytes <= this.#budget.freeBytes;
+    return isNext || (fits && (isFirst || reservedBytes <= leftBytes));
   }
 
   /** For answers: one holds so much more, or less. */
   changed(answer: UnfinishedAnswer, bytes: number): void {
-    this.#bytes += bytes;
-    (this.#connections.get(answer.connection) as Answers).bytes += bytes;
+    this.#budget.charge(answer.connection, bytes);
     if (bytes < 0) {
       this.#wake();
     }

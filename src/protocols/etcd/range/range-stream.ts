@@ -24,6 +24,7 @@ import {
   type StreamHandler,
   type UnaryHandler,
 } from "../../../net/http2/index.ts";
+import { budgets } from "../../../net/listener/index.ts";
 import type { RangeQuery, RangeResult } from "../../../node/handle.ts";
 import { lengthPrefix, RangeRequest } from "../../../wire/index.ts";
 import type { ApiContext } from "../call/context.ts";
@@ -37,8 +38,6 @@ import { checkRange } from "../kv/validate.ts";
 
 const firstChunkKeys = 10;
 const rangeResponseField = 1;
-/** For one chunk of each stream of a member. */
-const sharedBytes = 16 * 1024 * 1024;
 const chunkBytesMin = 16 * 1024;
 
 interface Streams {
@@ -139,7 +138,8 @@ class Chunks {
   async #read(): Promise<RangeResult> {
     const query = this.#query;
     const linearizable = this.#first === undefined && !this.#isSerializable;
-    const shareBytes = Math.max(chunkBytesMin, Math.floor(sharedBytes / this.#streams.count));
+    const { bytesMax } = budgets.rangeStreams;
+    const shareBytes = Math.max(chunkBytesMin, Math.floor(bytesMax / this.#streams.count));
     const chunk: RangeQuery = {
       ...query,
       limit: query.countOnly ? 0 : Math.min(this.#chunkKeys, this.#keysLeft),
