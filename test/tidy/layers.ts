@@ -24,7 +24,7 @@ const belowNode = [
 const belowKeyspaceProtocols = ["wire", "state/keyspace", "net/listener", "admission"];
 
 export const layers: Readonly<Record<string, Layer>> = {
-  base: { level: 0, folders: [], packages: [] },
+  base: { level: 0, folders: [], packages: ["@exodus/bytes"] },
   wire: { level: 1, folders: [], packages: [] },
   raft: { level: 1, folders: [], packages: [] },
   storage: { level: 1, folders: [], packages: ["node", "level", "classic-level"] },
@@ -38,9 +38,9 @@ export const layers: Readonly<Record<string, Layer>> = {
   "state/apply": { level: 3, folders: ["wire", ...state], packages: [] },
   "net/listener": { level: 1, folders: [], packages: ["node"] },
   "net/http2": { level: 2, folders: ["net/listener"], packages: ["node", "@grpc/grpc-js"] },
-  "net/http": { level: 3, folders: ["net/listener"], packages: ["node"] },
+  "net/http": { level: 3, folders: ["net/listener"], packages: ["node", "ws"] },
   peer: { level: 2, folders: ["wire", "net/listener"], packages: ["node"] },
-  tls: { level: 2, folders: [], packages: ["node"] },
+  tls: { level: 2, folders: [], packages: ["node", "@peculiar/x509", "reflect-metadata"] },
   "client/transport": { level: 2, folders: ["wire"], packages: ["node", "@grpc/grpc-js"] },
   "client/sdk": { level: 3, folders: ["wire", "client/transport"], packages: ["node"] },
   "client/recipes": {
@@ -49,7 +49,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     packages: ["node", "@grpc/grpc-js"],
   },
   node: { level: 4, folders: belowNode, packages: ["node"] },
-  admission: { level: 5, folders: ["wire"], packages: ["node"] },
+  admission: { level: 5, folders: ["wire"], packages: ["node", "jose"] },
   "protocols/etcd": {
     level: 6,
     folders: ["wire", "net/listener", "net/http", "net/http2", "admission"],
@@ -57,7 +57,11 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   "protocols/redis": { level: 6, folders: belowKeyspaceProtocols, packages: ["node"] },
   "protocols/memcached": { level: 6, folders: belowKeyspaceProtocols, packages: ["node"] },
-  dashboard: { level: 6, folders: ["wire", "net/listener", "net/http"], packages: ["node"] },
+  dashboard: {
+    level: 6,
+    folders: ["wire", "net/listener", "net/http"],
+    packages: ["node", "diff"],
+  },
   server: {
     level: 7,
     folders: [
@@ -76,13 +80,13 @@ export const layers: Readonly<Record<string, Layer>> = {
       "protocols/memcached",
       "dashboard",
     ],
-    packages: ["node"],
+    packages: ["node", "@prometheus-io/client"],
   },
   // A client like any other; its verbs that work on files load the server's code when they run.
   ctl: {
     level: 8,
     folders: ["wire", "client/transport", "tls", "protocols/redis", "server"],
-    packages: ["node", "yargs", "@aws-sdk/client-s3", "@aws-sdk/lib-storage"],
+    packages: ["node", "diff", "yargs", "@aws-sdk/client-s3", "@aws-sdk/lib-storage"],
   },
   testing: { level: 8, folders: ["peer", "storage", "server"], packages: ["node"] },
   cli: {
@@ -134,6 +138,7 @@ export const directImports: readonly string[] = [
   "base/bytes.ts",
   "base/metrics-text.ts",
   "base/text/text-diff.ts",
+  "base/text/text-file.ts",
 ];
 
 /** What the deterministic zone may not say; tried on code without comments and strings. */
