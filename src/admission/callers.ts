@@ -27,6 +27,11 @@ export class Callers {
     this.#certificateUsers = certificateUsers;
   }
 
+  /** Must be awaited before `of`: verifies a signed token. Undefined if there is nothing to do. */
+  verify({ token }: Client): Promise<void> | undefined {
+    return token === undefined ? undefined : this.#jwt?.verify(token);
+  }
+
   /** `nobody` while authentication is off. Throws invalidAuthToken or authOldRevision. */
   of(client: Client): Caller {
     const { auth } = this.#handle;
@@ -123,7 +128,7 @@ export class Callers {
 
   #ofToken(token: string, revision: number): Caller {
     if (this.#jwt !== undefined) {
-      const caller = this.#jwt.verify(token);
+      const caller = this.#jwt.callerOf(token);
       if (caller === undefined || this.#isAclUser(caller.user)) {
         throw new QuorateError("invalidAuthToken");
       }

@@ -1,58 +1,36 @@
-// JSON web tokens (RFC 7519) in etcd's form: the claims username, revision and exp, signed with the
-// algorithm that the operator has chosen. The header of a token must name this algorithm, and the
-// key was checked to fit it when it was read. So a token cannot choose "none", or have a public key
-// used as a secret.
+// Signs and verifies JSON web tokens with etcd's claims: username, revision and exp. The algorithm
+// is the one that the operator configured; a token's header cannot select another.
+//
+// jose verifies asynchronously, while callers are resolved synchronously on every request. So
+// `verify` puts a token into a cache once, and `callerOf` reads only that cache.
 
-import {
-  constants,
-  createHmac,
-  createPrivateKey,
-  createPublicKey,
-  type KeyObject,
-  randomUUID,
-  sign,
-  timingSafeEqual,
-  verify,
-} from "node:crypto";
-import { type Caller, ownValue, pemFault } from "../base/index.ts";
+import { createPrivateKey, createPublicKey, type KeyObject, randomUUID } from "node:crypto";
+import type * as Jose from "jose";
+import type { Caller } from "../base/index.ts";
 
-interface Method {
-  readonly kind: "rsa" | "rsa-pss" | "ec" | "ed25519" | "hmac";
-  /** Node's name; undefined where the key says it. */
-  readonly digest: string | undefined;
-  /** The curve that RFC 7518 section 3.4 joins to the digest. */
-  readonly curve?: string;
-}
-
-const methods: Readonly<Record<string, Method>> = {
-  RS256: { kind: "rsa", digest: "sha256" },
-  RS384: { kind: "rsa", digest: "sha384" },
-  RS512: { kind: "rsa", digest: "sha512" },
-  PS256: { kind: "rsa-pss", digest: "sha256" },
-  PS384: { kind: "rsa-pss", digest: "sha384" },
-  PS512: { kind: "rsa-pss", digest: "sha512" },
-  ES256: { kind: "ec", digest: "sha256", curve: "prime256v1" },
-  ES384: { kind: "ec", digest: "sha384", curve: "secp384r1" },
-  ES512: { kind: "ec", digest: "sha512", curve: "secp521r1" },
-  EdDSA: { kind: "ed25519", digest: undefined },
-  HS256: { kind: "hmac", digest: "sha256" },
-  HS384: { kind: "hmac", digest: "sha384" },
-  HS512: { kind: "hmac", digest: "sha512" },
-};
-
-/** Longer tokens are not looked at, characters. */
+const signMethods = [
+  ...["RS", "PS", "ES", "HS"].flatMap((family) => [256, 384, 512].map((bits) => family + bits)),
+  "EdDSA",
+];
+/** RFC 7518, section 3.3. */
+const rsaBitsMin = 2048;
 const tokenLengthMax = 8192;
-/** Tokens remembered as verified, so that a client's next call costs no signature. */
-const rememberedMax = 1024;
+/** Characters of tokens in one generation of the cache: about 8,000 tokens of RS256. */
+const generationLengthMax = 4 * 1024 * 1024;
 
 export interface JwtOptions {
   /** One of RFC 7518's names: RS256, ES384, PS512, EdDSA, HS256 ... */
   readonly signMethod: string;
-  /** PEM; for HMAC not used. */
+  /** PEM; not used for HMAC. */
   readonly publicKey: Uint8Array | undefined;
-  /** PEM, or the secret itself for HMAC. Without it tokens are verified, none made. */
+  /** PEM, or the secret itself for HMAC. Without it tokens are verified but not issued. */
   readonly privateKey: Uint8Array | undefined;
   readonly ttlMs: number;
+}
+
+interface Keys {
+  readonly signing: Jose.KeyInput | undefined;
+  readonly verifying: Jose.KeyInput;
 }
 
 interface Verified {
@@ -61,183 +39,131 @@ interface Verified {
 }
 
 export class JwtTokens {
-  readonly #name: string;
-  readonly #method: Method;
-  readonly #secret: Buffer | undefined;
-  readonly #privateKey: KeyObject | undefined;
-  readonly #publicKey: KeyObject | undefined;
-  readonly #ttlMs: number;
+  readonly #jose: typeof Jose;
+  readonly #options: JwtOptions;
+  readonly #keys: Keys;
   readonly #wallMs: () => number;
-  readonly #remembered = new Map<string, Verified>();
+  /** Two generations, so that a token in use outlasts thousands of newer ones. */
+  #recent = new Map<string, Verified>();
+  #older = new Map<string, Verified>();
+  #recentLength = 0;
+  readonly #verifying = new Map<string, Promise<void>>();
 
-  /** Throws Error, in the operator's words and without any of the key, for one that is not fit. */
-  constructor(options: JwtOptions, wallMs: () => number) {
-    const method = ownValue(methods, options.signMethod);
-    if (method === undefined) {
-      throw new Error(`sign-method must be one of ${Object.keys(methods).join(", ")}`);
-    }
-    this.#name = options.signMethod;
-    this.#method = method;
-    this.#ttlMs = options.ttlMs;
+  /** Rejects unusable options with a message for the operator, which never quotes a key. */
+  static async open(options: JwtOptions, wallMs: () => number): Promise<JwtTokens> {
+    const jose = await import("jose");
+    return new JwtTokens(jose, options, await importKeys(jose, options), wallMs);
+  }
+
+  private constructor(jose: typeof Jose, options: JwtOptions, keys: Keys, wallMs: () => number) {
+    this.#jose = jose;
+    this.#options = options;
+    this.#keys = keys;
     this.#wallMs = wallMs;
-    if (method.kind === "hmac") {
-      if (options.privateKey === undefined || options.privateKey.length === 0) {
-        throw new Error(`${options.signMethod} needs priv-key, a file with the secret`);
-      }
-      this.#secret = Buffer.from(options.privateKey);
-      return;
-    }
-    this.#privateKey = options.privateKey && readKey("priv-key", options.privateKey);
-    const publicKey = options.publicKey && readKey("pub-key", options.publicKey);
-    const derived = this.#privateKey && createPublicKey(this.#privateKey);
-    if (publicKey !== undefined && derived !== undefined && !publicKey.equals(derived)) {
-      throw new Error("pub-key and priv-key do not belong together");
-    }
-    this.#publicKey = publicKey ?? derived;
-    if (this.#publicKey === undefined) {
-      throw new Error(`${options.signMethod} needs priv-key or pub-key`);
-    }
-    checkKind(options.signMethod, method, this.#publicKey);
   }
 
-  get canSign(): boolean {
-    return this.#secret !== undefined || this.#privateKey !== undefined;
+  /** A new token for `user`; undefined without a private key. */
+  sign(user: string, authRevision: number): Promise<string> | undefined {
+    const { signMethod, ttlMs } = this.#options;
+    const { signing } = this.#keys;
+    const exp = Math.floor((this.#wallMs() + ttlMs) / 1000);
+    // The id distinguishes two logins within one second, for a sign-out.
+    const claims = { exp, jti: randomUUID(), revision: authRevision, username: user };
+    const header = { alg: signMethod, typ: "JWT" };
+    return signing && new this.#jose.SignJWT(claims).setProtectedHeader(header).sign(signing);
   }
 
-  /** A token for `user`; only where `canSign`. */
-  sign(user: string, authRevision: number): string {
-    const exp = Math.floor((this.#wallMs() + this.#ttlMs) / 1000);
-    const text = [
-      { alg: this.#name, typ: "JWT" },
-      // The id tells two logins of one second apart, for a sign-out.
-      { exp, jti: randomUUID(), revision: authRevision, username: user },
-    ]
-      .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
-      .join(".");
-    return `${text}.${this.#signature(text).toString("base64url")}`;
-  }
-
-  /** The caller of a token that is whole, in time and ours; undefined for any other. */
-  verify(token: string): Caller | undefined {
-    const nowMs = this.#wallMs();
-    const known = this.#remembered.get(token);
-    if (known !== undefined) {
-      if (nowMs < known.expiresMs) {
-        return known.caller;
-      }
-      this.#remembered.delete(token);
+  /** Resolves when `callerOf` can answer for `token`; undefined if it can already. */
+  verify(token: string): Promise<void> | undefined {
+    if (token.length > tokenLengthMax || this.#cached(token) !== undefined) {
       return undefined;
     }
-    const verified = this.#verify(token, nowMs);
-    if (verified !== undefined) {
-      if (this.#remembered.size >= rememberedMax) {
-        const [oldest = ""] = this.#remembered.keys();
-        this.#remembered.delete(oldest);
-      }
-      this.#remembered.set(token, verified);
-    }
-    return verified?.caller;
-  }
-
-  #verify(token: string, nowMs: number): Verified | undefined {
-    const parts = token.split(".");
-    const [head = "", body = "", signature = ""] = parts;
-    if (parts.length !== 3 || token.length > tokenLengthMax) {
-      return undefined;
-    }
-    const header = parseObject(head);
-    if (header === undefined || header["alg"] !== this.#name || "crit" in header) {
-      return undefined;
-    }
-    if (!this.#isSigned(`${head}.${body}`, Buffer.from(signature, "base64url"))) {
-      return undefined;
-    }
-    const claims = parseObject(body);
-    return claims === undefined ? undefined : readClaims(claims, nowMs);
-  }
-
-  #signature(text: string): Buffer {
-    const { kind, digest } = this.#method;
-    if (this.#secret !== undefined) {
-      return createHmac(digest ?? "", this.#secret)
-        .update(text)
-        .digest();
-    }
-    const key = this.#privateKey;
-    if (key === undefined) {
-      throw new TypeError("a public key signs nothing");
-    }
-    const data = Buffer.from(text);
-    if (kind === "rsa-pss") {
-      const saltLength = constants.RSA_PSS_SALTLEN_DIGEST;
-      return sign(digest, data, { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength });
-    }
-    return sign(digest, data, kind === "ec" ? { key, dsaEncoding: "ieee-p1363" } : key);
-  }
-
-  #isSigned(text: string, signature: Buffer): boolean {
-    if (this.#secret !== undefined) {
-      const expected = this.#signature(text);
-      return expected.length === signature.length && timingSafeEqual(expected, signature);
-    }
-    const { kind, digest } = this.#method;
-    const key = this.#publicKey as KeyObject;
-    const data = Buffer.from(text);
-    if (kind === "rsa-pss") {
-      const saltLength = constants.RSA_PSS_SALTLEN_AUTO;
-      const padding = constants.RSA_PKCS1_PSS_PADDING;
-      return verify(digest, data, { key, padding, saltLength }, signature);
-    }
-    return verify(
-      digest,
-      data,
-      kind === "ec" ? { key, dsaEncoding: "ieee-p1363" } : key,
-      signature,
+    return this.#verifying.getOrInsertComputed(token, () =>
+      this.#verify(token).finally(() => this.#verifying.delete(token)),
     );
   }
+
+  /** The caller of a token that `verify` has accepted and that has not expired since. */
+  callerOf(token: string): Caller | undefined {
+    const verified = this.#cached(token);
+    return verified && this.#wallMs() < verified.expiresMs ? verified.caller : undefined;
+  }
+
+  async #verify(token: string): Promise<void> {
+    const { jwtVerify, errors } = this.#jose;
+    try {
+      const { payload } = await jwtVerify(token, this.#keys.verifying, {
+        algorithms: [this.#options.signMethod],
+        currentDate: new Date(this.#wallMs()),
+      });
+      const { username: user, revision, exp } = payload;
+      const isRevision = typeof revision === "number" && Number.isSafeInteger(revision);
+      if (typeof user === "string" && user !== "" && isRevision && revision >= 1 && exp) {
+        this.#cache(token, { caller: { user, authRevision: revision }, expiresMs: exp * 1000 });
+      }
+    } catch (error) {
+      if (!(error instanceof errors.JOSEError)) {
+        throw error;
+      }
+    }
+  }
+
+  #cached(token: string): Verified | undefined {
+    const recent = this.#recent.get(token);
+    const verified = recent ?? this.#older.get(token);
+    if (recent === undefined && verified !== undefined) {
+      this.#cache(token, verified);
+    }
+    return verified;
+  }
+
+  #cache(token: string, verified: Verified): void {
+    if (this.#recentLength >= generationLengthMax) {
+      this.#older = this.#recent;
+      this.#recent = new Map();
+      this.#recentLength = 0;
+    }
+    this.#recent.set(token, verified);
+    this.#recentLength += token.length;
+  }
 }
 
-function readKey(option: string, pem: Uint8Array): KeyObject {
+async function importKeys(jose: typeof Jose, options: JwtOptions): Promise<Keys> {
+  const { signMethod } = options;
+  if (!signMethods.includes(signMethod)) {
+    throw new Error(`sign-method must be one of ${signMethods.join(", ")}`);
+  }
+  if (signMethod.startsWith("HS")) {
+    if (options.privateKey === undefined || options.privateKey.length === 0) {
+      throw new Error(`${signMethod} needs priv-key, a file with the secret`);
+    }
+    return { signing: options.privateKey, verifying: options.privateKey };
+  }
+  const signing = options.privateKey && parseKey("priv-key", options.privateKey);
+  const derived = signing && createPublicKey(signing);
+  const publicKey = options.publicKey ? parseKey("pub-key", options.publicKey) : derived;
+  if (publicKey === undefined) {
+    throw new Error(`${signMethod} needs priv-key or pub-key`);
+  }
+  if (derived !== undefined && !publicKey.equals(derived)) {
+    throw new Error("pub-key and priv-key do not belong together");
+  }
+  const spki = publicKey.export({ type: "spki", format: "pem" });
+  const verifying = await jose.importSPKI(spki, signMethod).catch(() => {
+    throw new Error(`the key is of another kind than ${signMethod} needs`);
+  });
+  if ((publicKey.asymmetricKeyDetails?.modulusLength ?? rsaBitsMin) < rsaBitsMin) {
+    throw new Error(`${signMethod} needs a key of at least ${rsaBitsMin} bits`);
+  }
+  return { signing, verifying };
+}
+
+function parseKey(option: "priv-key" | "pub-key", pem: Uint8Array): KeyObject {
   try {
-    const input = Buffer.from(pem);
-    return option === "priv-key" ? createPrivateKey(input) : createPublicKey(input);
+    return (option === "priv-key" ? createPrivateKey : createPublicKey)(Buffer.from(pem));
   } catch {
-    // What the parser says may quote the file.
-    const kind = option === "priv-key" ? "private key" : "public key";
-    throw new Error(`${option} cannot be used: ${pemFault(pem, kind)}`);
+    // OpenSSL's message may quote the file.
+    const kind = option === "priv-key" ? "unencrypted private key" : "public key";
+    throw new Error(`${option} cannot be used: it holds no valid ${kind} in PEM format`);
   }
-}
-
-function checkKind(name: string, { kind, curve }: Method, key: KeyObject): void {
-  const type = key.asymmetricKeyType;
-  const isRsa = type === "rsa" || (kind === "rsa-pss" && type === "rsa-pss");
-  const fits = kind === "rsa" || kind === "rsa-pss" ? isRsa : type === kind;
-  if (!fits || (curve !== undefined && key.asymmetricKeyDetails?.namedCurve !== curve)) {
-    throw new Error(`the key is of another kind than ${name} needs`);
-  }
-}
-
-function parseObject(part: string): Record<string, unknown> | undefined {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(part, "base64url").toString("utf8"));
-    return typeof value === "object" && value !== null && !Array.isArray(value)
-      ? (value as Record<string, unknown>)
-      : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-function readClaims(claims: Record<string, unknown>, nowMs: number): Verified | undefined {
-  const { username, revision, exp, nbf } = claims;
-  const isNamed = typeof username === "string" && username !== "";
-  if (!isNamed || typeof revision !== "number" || typeof exp !== "number") {
-    return undefined;
-  }
-  const isWhole = Number.isSafeInteger(revision) && revision >= 1;
-  const isEarly = nbf !== undefined && !(typeof nbf === "number" && nbf * 1000 <= nowMs);
-  if (!isWhole || isEarly || !(exp * 1000 > nowMs)) {
-    return undefined;
-  }
-  return { caller: { user: username, authRevision: revision }, expiresMs: exp * 1000 };
 }

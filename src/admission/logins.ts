@@ -233,10 +233,11 @@ export class Logins {
   async #issue(name: string, authRevision: number): Promise<string> {
     const { jwt, handle } = this.#parts;
     if (jwt !== undefined) {
-      if (!jwt.canSign) {
+      const signed = jwt.sign(name, authRevision);
+      if (signed === undefined) {
         throw new QuorateError("verifyOnly");
       }
-      return jwt.sign(name, authRevision);
+      return signed;
     }
     const letters = randomLetters();
     const prefix = digestOf(letters);

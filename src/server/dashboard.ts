@@ -29,6 +29,7 @@ export function dashboardOptions(
         // This member is about to hear of the users, or of a login that another one has answered.
         await handle.read(nobody, true, () => undefined);
       }
+      await requests.callers.verify(client);
       return requests.callers.of(client);
     },
   };

@@ -41,7 +41,7 @@ export async function openSecurity(
   disk: MemberDisk,
   logger: Logger,
 ): Promise<Security> {
-  const jwt = config.jwt && openJwt(config.jwt);
+  const jwt = config.jwt && (await openJwt(config.jwt));
   const given = [config.clientTls, config.peerTls].map((settings) =>
     settings === undefined || settings.auto ? undefined : new TlsCredentials(settings, logger),
   );
@@ -77,9 +77,9 @@ export function registerCertificates(registry: MetricsRegistry, { certificates }
   });
 }
 
-function openJwt(options: JwtOptions): JwtTokens {
+async function openJwt(options: JwtOptions): Promise<JwtTokens> {
   try {
-    return new JwtTokens(options, () => Date.now());
+    return await JwtTokens.open(options, () => Date.now());
   } catch (error) {
     throw new ConfigError(`--auth-token: ${(error as Error).message}`);
   }

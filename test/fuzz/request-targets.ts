@@ -16,7 +16,7 @@ import { recipientOf } from "../../src/net/listener/first-bytes.ts";
 import { headerBlock, requestFields } from "../net/http2/raw-h2.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";
-import { bounded } from "./target.ts";
+import { bounded, boundedAsync } from "./target.ts";
 import type { Target } from "./target.ts";
 
 const limits = { headerFieldsMax: 20, headerListBytesMax: 2_000 };
@@ -80,8 +80,8 @@ const { privateKey: ecKey } = generateKeyPairSync("ec", {
 });
 const secret = Buffer.from("a secret of some length");
 
-function tokensOf(signMethod: string, privateKey: Uint8Array): JwtTokens {
-  return new JwtTokens({ signMethod, publicKey: undefined, privateKey, ttlMs }, () => nowMs);
+function tokensOf(signMethod: string, privateKey: Uint8Array): Promise<JwtTokens> {
+  return JwtTokens.open({ signMethod, publicKey: undefined, privateKey, ttlMs }, () => nowMs);
 }
 
 const signers = {
@@ -102,16 +102,21 @@ const claims = fc.dictionary(
 const tokens: Target = {
   name: "JSON web tokens",
   runs: 400,
-  property: fc.property(
+  property: fc.asyncProperty(
     fc.constantFrom("HS256" as const, "ES256" as const),
     edits,
     fc.constantFrom("none", "HS256", "ES256", "RS256", "hs256", null, 7),
     claims,
-    (method, list, algorithm, claimed) => {
-      const signer = signers[method];
-      const whole = signer.sign("ann", 3);
+    async (method, list, algorithm, claimed) => {
+      const signer = await signers[method];
+      const callerOf = (token: string): Promise<unknown> =>
+        boundedAsync([], async () => {
+          await signer.verify(token);
+          return signer.callerOf(token);
+        });
+      const whole = (await signer.sign("ann", 3)) ?? "";
       const changed = Buffer.from(mutate(Buffer.from(whole), list)).toString("latin1");
-      const caller = bounded([], () => signer.verify(changed));
+      const caller = await callerOf(changed);
       // Base64 has several writings of the last character: what is signed is the same then.
       const [head, body] = changed.split(".");
       const isSame = whole.startsWith(`${head}.${body}.`);
@@ -120,7 +125,7 @@ const tokens: Target = {
         .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
         .join(".");
       for (const signature of ["", whole.split(".")[2] ?? "", "AA"]) {
-        const taken = bounded([], () => signer.verify(`${forged}.${signature}`));
+        const taken = await callerOf(`${forged}.${signature}`);
         expect(taken === undefined, `a token that nobody signed was taken: ${forged}`);
       }
     },

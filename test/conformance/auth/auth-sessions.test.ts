@@ -397,7 +397,7 @@ describe("flags", () => {
     [`--auth-token=jwt,sign-method=ES384,priv-key=${ecPath}`, "of another kind than ES384 needs"],
     [
       `--auth-token=jwt,sign-method=ES256,priv-key=${otherPath}`,
-      "priv-key cannot be used: it is not PEM",
+      "priv-key cannot be used: it holds no valid unencrypted private key",
     ],
     [
       "--auth-token=jwt,sign-method=ES256,priv-key=/nowhere",

@@ -1,7 +1,7 @@
 // Signed tokens of every algorithm, and keys that do not fit. Forged tokens are in
 // test/conformance/auth/auth-sessions.test.ts.
 
-import { createPrivateKey, generateKeyPairSync, type KeyObject } from "node:crypto";
+import { generateKeyPairSync, type KeyObject } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { JwtTokens } from "../../../src/admission/index.ts";
 
@@ -51,80 +51,114 @@ for (const kind of new Set(Object.values(kinds))) {
 
 const ttlMs = 60_000;
 
-function tokens(method: string, kind: Kind, nowMs = (): number => 0, withSecret = true): JwtTokens {
+function tokens(
+  method: string,
+  kind: Kind,
+  nowMs = (): number => 0,
+  withSecret = true,
+): Promise<JwtTokens> {
   const { secret, open } = keys.get(kind) ?? { secret: undefined, open: undefined };
   const privateKey = withSecret ? secret : undefined;
-  return new JwtTokens({ signMethod: method, privateKey, publicKey: open, ttlMs }, nowMs);
+  return JwtTokens.open({ signMethod: method, privateKey, publicKey: open, ttlMs }, nowMs);
+}
+
+async function callerOf(jwt: JwtTokens, token = ""): Promise<unknown> {
+  await jwt.verify(token);
+  return jwt.callerOf(token);
+}
+
+function withKeys(
+  signMethod: string,
+  privateKey?: Uint8Array,
+  publicKey?: Uint8Array,
+): Promise<JwtTokens> {
+  return JwtTokens.open({ signMethod, privateKey, publicKey, ttlMs }, () => 0);
+}
+
+function pemOf(key: KeyObject): Buffer {
+  return Buffer.from(key.export({ type: "pkcs8", format: "pem" }));
 }
 
 describe.each(Object.entries(kinds))("%s", (method, kind) => {
-  it("signs what it verifies, until it is too late", () => {
+  it("signs what it verifies, until it is too late", async () => {
     let nowMs = 5_000;
-    const jwt = tokens(method, kind, () => nowMs);
-    const token = jwt.sign("ali\u{1f600}", 7);
+    const jwt = await tokens(method, kind, () => nowMs);
+    const token = (await jwt.sign("ali\u{1f600}", 7)) ?? "";
     const [head = ""] = token.split(".");
     expect(JSON.parse(Buffer.from(head, "base64url").toString())).toEqual({
       alg: method,
       typ: "JWT",
     });
     const caller = { user: "ali\u{1f600}", authRevision: 7 };
-    expect(jwt.verify(token)).toEqual(caller);
+    expect(await callerOf(jwt, token)).toEqual(caller);
     nowMs += ttlMs - 1;
-    expect(jwt.verify(token)).toEqual(caller);
+    expect(await callerOf(jwt, token)).toEqual(caller);
     nowMs += 1;
-    expect(jwt.verify(token)).toBeUndefined();
-    expect(jwt.verify(token)).toBeUndefined();
+    expect(await callerOf(jwt, token)).toBeUndefined();
+    expect(await callerOf(await tokens(method, kind, () => nowMs), token)).toBeUndefined();
   });
 
-  it("takes nothing that another key or algorithm signed", () => {
-    const jwt = tokens(method, kind);
-    const token = jwt.sign("u", 1);
+  it("takes nothing that another key or algorithm signed", async () => {
+    const jwt = await tokens(method, kind);
+    const token = (await jwt.sign("u", 1)) ?? "";
     for (const [other, otherKind] of Object.entries(kinds)) {
-      expect(tokens(other, otherKind).verify(token)).toEqual(
+      expect(await callerOf(await tokens(other, otherKind), token)).toEqual(
         other === method ? { user: "u", authRevision: 1 } : undefined,
       );
     }
-    const cut = `${token.slice(0, -2)}${token.endsWith("AA") ? "BB" : "AA"}`;
-    expect(jwt.verify(cut)).toBeUndefined();
+    const cut = `${token.slice(0, -4)}${token.at(-4) === "A" ? "B" : "A"}${token.slice(-3)}`;
+    expect(await callerOf(jwt, cut)).toBeUndefined();
   });
 
-  it("refuses keys of any other kind", () => {
+  it("refuses keys of any other kind", async () => {
     for (const [other, { secret, open }] of keys) {
-      if (other === kind || kind === "secret" || other === "secret") {
-        continue;
-      }
-      for (const [privateKey, publicKey] of [
-        [secret, undefined],
-        [undefined, open],
-      ] as const) {
-        const options = { signMethod: method, privateKey, publicKey, ttlMs };
-        expect(() => new JwtTokens(options, () => 0)).toThrow(`another kind than ${method} needs`);
+      if (other !== kind && kind !== "secret" && other !== "secret") {
+        await expect(withKeys(method, secret)).rejects.toThrow(`another kind than ${method} needs`);
+        await expect(withKeys(method, undefined, open)).rejects.toThrow(
+          `another kind than ${method} needs`,
+        );
       }
     }
   });
 });
 
+it("verifies a token once, and keeps one that is in use while others are evicted", async () => {
+  const jwt = await tokens("HS256", "secret");
+  const [used = "", idle = ""] = [await jwt.sign("used", 1), await jwt.sign("idle", 1)];
+  expect(jwt.callerOf(used)).toBeUndefined();
+  expect(jwt.verify(used)).toBe(jwt.verify(used));
+  await Promise.all([jwt.verify(used), jwt.verify(idle)].filter((each) => each !== undefined));
+  for (let i = 0; i < 1_300; i++) {
+    await callerOf(jwt, await jwt.sign("n".repeat(5_000), 1));
+    expect(jwt.verify(used)).toBeUndefined();
+  }
+  expect(jwt.callerOf(idle)).toBeUndefined();
+  expect(await callerOf(jwt, idle)).toEqual({ user: "idle", authRevision: 1 });
+});
+
 describe("keys", () => {
-  it("of which only the public one is there verify and do not sign", () => {
-    const token = tokens("ES256", "P-256").sign("u", 1);
-    const verifier = tokens("ES256", "P-256", () => 0, false);
-    expect(verifier.canSign).toBe(false);
-    expect(verifier.verify(token)).toEqual({ user: "u", authRevision: 1 });
-    expect(tokens("ES256", "P-256").canSign).toBe(true);
+  it("of which only the public one is there verify and do not sign", async () => {
+    const token = await (await tokens("ES256", "P-256")).sign("u", 1);
+    const verifier = await tokens("ES256", "P-256", () => 0, false);
+    expect(verifier.sign("u", 1)).toBeUndefined();
+    expect(await callerOf(verifier, token)).toEqual({ user: "u", authRevision: 1 });
   });
 
-  it("that do not belong together are refused, and not shown", () => {
-    const { privateKey } = makePair("P-256");
-    const secret = Buffer.from(privateKey.export({ type: "pkcs8", format: "pem" }));
-    const publicKey = keys.get("P-256")?.open;
-    const options = { signMethod: "ES256", privateKey: secret, publicKey, ttlMs };
-    expect(() => new JwtTokens(options, () => 0)).toThrow("do not belong together");
-    const broken = { ...options, privateKey: Buffer.from("-----BEGIN hunter2-----") };
-    expect(() => new JwtTokens(broken, () => 0)).toThrow(/^priv-key cannot be used: it is not PEM/);
-    expect(createPrivateKey(secret).type).toBe("private");
+  it("that do not belong together, are broken or too short are refused, and not shown", async () => {
+    const other = pemOf(makePair("P-256").privateKey);
+    await expect(withKeys("ES256", other, keys.get("P-256")?.open)).rejects.toThrow(
+      "do not belong together",
+    );
+    await expect(withKeys("ES256", Buffer.from("-----BEGIN hunter2-----"))).rejects.toThrow(
+      /^priv-key cannot be used: it holds no valid unencrypted private key in PEM format$/,
+    );
+    const short = pemOf(generateKeyPairSync("rsa", { modulusLength: 1024 }).privateKey);
+    await expect(withKeys("RS256", short)).rejects.toThrow(
+      "RS256 needs a key of at least 2048 bits",
+    );
   });
 
-  it("must be there, for an algorithm that is known", () => {
+  it("must be there, for an algorithm that is known", async () => {
     for (const [signMethod, message] of [
       ["HS256", "HS256 needs priv-key"],
       ["RS256", "RS256 needs priv-key or pub-key"],
@@ -132,8 +166,7 @@ describe("keys", () => {
       ["", "sign-method must be one of"],
       ["constructor", "sign-method must be one of"],
     ] as const) {
-      const options = { signMethod, privateKey: undefined, publicKey: undefined, ttlMs };
-      expect(() => new JwtTokens(options, () => 0)).toThrow(message);
+      await expect(withKeys(signMethod)).rejects.toThrow(message);
     }
   });
 });

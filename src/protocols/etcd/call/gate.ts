@@ -64,17 +64,21 @@ export class Gate {
     const handle = waitsForOthers(rpc.method) ? countedWhileWaiting(state, written) : written;
     const { started, messages } = this.#metrics.countersOf(rpc);
     const mustBeCurrent = changesMembers(rpc);
-    return (request, call) => {
-      started.inc();
-      messages.received.inc();
-      this.#check(rpc, call, "unary", request);
-      if (this.#isBehind(rpc, call)) {
-        return this.#onceCurrent(rpc, handle, request, call);
-      }
+    const serve: UnaryHandler = (request, call) => {
       if (this.#api.handle.auth.enabled) {
         this.#authorize(rpc, call);
       }
       return mustBeCurrent ? this.#onceCurrent(rpc, handle, request, call) : handle(request, call);
+    };
+    return (request, call) => {
+      started.inc();
+      messages.received.inc();
+      this.#check(rpc, call, "unary", request);
+      const pending = this.#prepareCaller(rpc, call, request);
+      if (pending !== undefined) {
+        return pending.then(() => serve(request, call));
+      }
+      return serve(request, call);
     };
   }
 
@@ -89,13 +93,20 @@ export class Gate {
     return handle(request, call);
   }
 
-  /** It has not joined, or has not applied the command that issued the caller's token. */
-  #isBehind(rpc: Rpc, call: CallContext): boolean {
+  /**
+   * What must finish before the caller is known, if anything. The member may not have joined, or
+   * not have applied the command that issued the token, or a signed token may be new to it.
+   */
+  #prepareCaller(rpc: Rpc, call: CallContext, request?: Uint8Array): Promise<void> | undefined {
     const { handle, requests } = this.#api;
-    return (
-      (!handle.hasJoined && !describesMember(rpc)) ||
-      (handle.auth.enabled && requests.callers.isAhead(clientOf(call)))
-    );
+    const isJoining = !handle.hasJoined && !describesMember(rpc);
+    if (!isJoining && !handle.auth.enabled) {
+      return undefined;
+    }
+    const client = clientOf(call);
+    return isJoining || requests.callers.isAhead(client)
+      ? this.#caughtUp(rpc, request).then(() => requests.callers.verify(client))
+      : requests.callers.verify(client);
   }
 
   async #caughtUp(rpc: Rpc, request?: Uint8Array): Promise<void> {
@@ -171,9 +182,8 @@ export class Gate {
         fail(error);
         return undefined;
       }
-      return this.#isBehind(rpc, call)
-        ? this.#caughtUp(rpc).then(() => (stream.cancelled ? undefined : go()), fail)
-        : go();
+      const pending = this.#prepareCaller(rpc, call);
+      return pending ? pending.then(() => (stream.cancelled ? undefined : go()), fail) : go();
     };
   }
 

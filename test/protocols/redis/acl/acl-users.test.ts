@@ -110,7 +110,7 @@ it("takes no certificate or signed token for such a user: they would get past it
   auth.enable();
   auth.changeAclUser(AclChange.create({ name: "ann", modifiers: ["on", "nopass"] }));
   // Tokens may be signed elsewhere, for any name.
-  const jwt = { verify: (user: string) => ({ user, authRevision: auth.revision }) } as JwtTokens;
+  const jwt = { callerOf: (user: string) => ({ user, authRevision: auth.revision }) } as JwtTokens;
   const callers = new Callers({ auth } as unknown as NodeHandle, jwt, true);
   expect(callers.of({ address: "", token: "root" }).user).toBe("root");
   expect(() => callers.of({ address: "", token: "ann" })).toThrow(/invalid auth token/);
