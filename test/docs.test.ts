@@ -1,57 +1,105 @@
-// What the documents point at is there: files, folders, npm scripts; and the changelog's shape.
+// The manual is short, and what it names exists: pages, headings, files, flags, metrics, scripts.
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
+import { limitsIn } from "../scripts/reference/limits.ts";
 import { layers } from "./tidy/layers.ts";
-import { readSources } from "./tidy/source.ts";
 
-const root = join(dirname(fileURLToPath(import.meta.url)), "..");
-const pages = [
-  ...["README.md", "CHANGELOG.md"].map((path) => ({
+const root = join(import.meta.dirname, "..");
+
+function read(...patterns: string[]): { readonly path: string; readonly text: string }[] {
+  return globSync(patterns, { cwd: root }).map((path) => ({
     path,
     text: readFileSync(join(root, path), "utf8"),
-  })),
-  ...readSources(root, "docs", [".md"]),
-];
+  }));
+}
+
+const pages = read("*.md", "{docs,deploy,examples}/**/*.md");
+const handWritten = pages.filter(({ text }) => !text.startsWith("<!-- Generated"));
+
+function textOf(path: string): string {
+  return pages.find((page) => page.path === path)?.text ?? "";
+}
+
+/** The anchors that GitHub gives to the headings of a page. */
+function anchorsOf(path: string): string[] {
+  return [...textOf(path).matchAll(/^#+ (.*)$/gm)].map(([, title = ""]) =>
+    title
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, "")
+      .replaceAll(" ", "-"),
+  );
+}
+
+/** The targets of a page's links within the repository, from its root. */
+function linksOf(path: string): string[] {
+  return [...textOf(path).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)].map(([, target = ""]) =>
+    target.startsWith("#") ? path + target : join(dirname(path), target),
+  );
+}
+
+function exists(target: string): boolean {
+  const [path = "", anchor] = target.split("#");
+  return existsSync(join(root, path)) && (anchor === undefined || anchorsOf(path).includes(anchor));
+}
+
+/** What `pattern` captures in the guides but in none of `references`, as "page: name". */
+function unknownNames(pattern: RegExp, ...references: string[]): string[] {
+  const namesIn = (text: string): string[] =>
+    [...text.matchAll(pattern)].map(([, name = ""]) => name);
+  const known = new Set(references.flatMap((name) => namesIn(textOf(`docs/reference/${name}.md`))));
+  expect(known.size).toBeGreaterThan(20);
+  return handWritten
+    .filter(({ path }) => !/^docs\/(?:changelog|architecture|decisions)\//.test(path))
+    .flatMap(({ path, text }) => namesIn(text).map((name) => ({ path, name })))
+    .filter(({ name }) => !known.has(name))
+    .map(({ path, name }) => `${path}: ${name}`);
+}
 
 describe("documents", () => {
-  it("were read", () => {
-    expect(pages.length).toBeGreaterThan(10);
+  it("have at most 25,000 words that are written by hand", () => {
+    const words = handWritten.flatMap(({ text }) => text.match(/\S+/g) ?? []);
+    expect(handWritten.length).toBeGreaterThan(10);
+    expect(words.length).toBeLessThanOrEqual(25_000);
   });
 
-  it("link to what exists", () => {
-    const broken: string[] = [];
-    for (const page of pages) {
-      for (const [, target = ""] of page.text.matchAll(/\]\(([^)#\s]+)[^)]*\)/g)) {
-        if (!/^https?:/.test(target) && !existsSync(join(root, dirname(page.path), target))) {
-          broken.push(`${page.path}: ${target}`);
-        }
-      }
-    }
+  it("link to pages and headings that exist", () => {
+    const broken = pages.flatMap(({ path }) =>
+      linksOf(path)
+        .filter((target) => !exists(target))
+        .map((target) => `${path}: ${target}`),
+    );
     expect(broken).toEqual([]);
   });
 
   it("are all found by following links from the README", () => {
     const reached = new Set(["README.md"]);
     for (const path of reached) {
-      const text = pages.find((page) => page.path === path)?.text ?? "";
-      for (const [, target = ""] of text.matchAll(/\]\(([^)#\s]+)[^)]*\)/g)) {
-        reached.add(join(dirname(path), target));
-      }
+      linksOf(path).forEach((target) => reached.add(target.replace(/#.*/, "")));
     }
-    // Decisions are a folder to look through.
-    const lost = pages.filter(
-      ({ path }) => !reached.has(path) && !path.startsWith("docs/decisions/"),
+    expect(pages.map(({ path }) => path).filter((path) => !reached.has(path))).toEqual([]);
+  });
+
+  it("exist where comments, messages and alerts cite them", () => {
+    const files = read("{src,test,bench,scripts}/**/*.ts", "deploy/**/*.yml", "bin/*");
+    const cited = files.flatMap(({ path, text }) =>
+      (text.match(/\bdocs\/[\w./-]+\.md(?:#[\w-]+)?/g) ?? []).map((target) => ({ path, target })),
     );
-    expect(lost.map(({ path }) => path)).toEqual([]);
+    expect(cited.filter(({ target }) => !exists(target))).toEqual([]);
+    expect(cited.length).toBeGreaterThan(10);
+  });
+
+  it("name flags and metrics that exist", () => {
+    const ofNode = ["docs/operations/capacity.md: max-old-space-size"];
+    expect(unknownNames(/(?:`|, )--([a-z][a-z-]+)/g, "flags", "quoratectl")).toEqual(ofNode);
+    expect(unknownNames(/`((?:quorate|etcd)_\w+)/g, "metrics")).toEqual([]);
   });
 
   it("tell of every folder, at its level", () => {
-    const overview = pages.find(({ path }) => path === "docs/architecture/README.md");
+    const overview = textOf("docs/architecture/README.md");
     const told: Record<string, number> = {};
-    for (const [, level, names = ""] of overview?.text.matchAll(/^\| (\d) \| (.+?) \|/gm) ?? []) {
+    for (const [, level, names = ""] of overview.matchAll(/^\| (\d) \| (.+?) \|/gm)) {
       for (const [, name = ""] of names.matchAll(/`([\w/-]+)`/g)) {
         told[name] = Number(level);
       }
@@ -104,17 +152,37 @@ describe("documents", () => {
   });
 });
 
-describe("CHANGELOG.md", () => {
-  it("has versions, and in each the known sections at most once, in order", () => {
+describe("the changelog", () => {
+  it("has a page for each release, with the known sections at most once and in order", () => {
     const allowed = ["Upgrade steps", "Safety", "Features", "Performance", "Internals"];
-    const versions = (pages.find(({ path }) => path === "CHANGELOG.md")?.text ?? "")
-      .split(/^## /m)
-      .slice(1);
-    expect(versions.length).toBeGreaterThan(0);
-    for (const version of versions) {
-      expect(version).toMatch(/^\d+\.\d+\.\d+ \((?:unreleased|\d{4}-\d\d-\d\d)\)\n/);
-      const sections = [...version.matchAll(/^### (.*)$/gm)].map((match) => match[1] ?? "");
+    const releases = pages.filter(({ path }) => path.startsWith("docs/changelog/"));
+    const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
+      readonly version: string;
+    };
+    expect(releases.map(({ path }) => path)).toContain(`docs/changelog/${version}.md`);
+    for (const { path, text } of releases) {
+      const [, title] = /^# ([\d.]+ \((?:unreleased|\d{4}-\d\d-\d\d)\))\n/.exec(text) ?? [];
+      expect(textOf("CHANGELOG.md")).toContain(`[${title}](${path})`);
+      const sections = [...text.matchAll(/^## (.*)$/gm)].map(([, name = ""]) => name);
       expect(sections).toEqual(allowed.filter((name) => sections.includes(name)));
     }
+  });
+});
+
+describe("the reference of limits", () => {
+  const tag = "/**\n * A reason.\n * @limit redis: Size of a\n * thing. It is refused.\n */\n";
+
+  it.each([
+    ["export const thingBytesMax: number = 63 * 1024 * 1024;", "63 MiB"],
+    ["const waitMsMax = 20_000;", "20 s"],
+    ["  itemsMax: 100_000,", "100,000"],
+  ])("reads %s", (declaration, value) => {
+    expect(limitsIn(tag + declaration)).toEqual([
+      { area: "redis", subject: "Size of a thing", value, effect: "It is refused." },
+    ]);
+  });
+
+  it("refuses a value that it cannot compute", () => {
+    expect(() => limitsIn(`${tag}const itemsMax = 2 * otherMax;`)).toThrow("cannot read");
   });
 });

@@ -77,12 +77,11 @@ describe.skipIf(!etcdInstalled())("docs/migrating-from-etcd.md", () => {
         return output;
       };
 
-      const [look = "", backup = ""] = scriptsUnder("Before");
-      expect(await good(look)).toContain("/ (2)");
-      expect(await good(backup)).toContain(String(history.revision));
+      const [prepare = ""] = scriptsUnder("Before you start");
+      expect(await good(prepare)).toContain("before.db");
 
-      const live = scriptsUnder("Live, by a mirror");
-      const [start = "", finish = "", compare = "", note = "", back = ""] = live;
+      const live = scriptsUnder("By mirror");
+      const [start = "", finish = "", compare = "", back = ""] = live;
       // Left running until the shell is told to end it.
       const mirror = `${start.trim()} \n echo "$!" > mirror.pid; wait "$!" || true`;
       const running = run(mirror, directory, environment);
@@ -103,14 +102,13 @@ describe.skipIf(!etcdInstalled())("docs/migrating-from-etcd.md", () => {
       await client.put("/app/last", "four");
       await good(finish);
       expect(await good(compare)).toBe("");
-      await good(note);
       await reader.put("/app/new", "five");
       reader.close();
       await good(back);
       const returned = await client.range({ key: Buffer.from("/app/new") });
       expect(returned.count).toBe(1);
 
-      const [save = "", restore = "", check = ""] = scriptsUnder("By a snapshot");
+      const [save = "", restore = "", check = ""] = scriptsUnder("By snapshot");
       await good(save);
       const [clientPort, peerPort] = (await freePorts(2)) as [number, number];
       await good(restore.replaceAll("127.0.0.1:2380", `127.0.0.1:${peerPort}`));
@@ -127,10 +125,8 @@ describe.skipIf(!etcdInstalled())("docs/migrating-from-etcd.md", () => {
       await moved.stop();
       expect(restored).toEqual(shown);
 
-      const [lines = ""] = scriptsUnder("As JSON lines");
+      const [lines = ""] = scriptsUnder("By JSON lines");
       expect(await good(lines)).toMatch(/5 keys exported.*\n5 keys would be.*\n5 keys imported/);
-      const [after = ""] = scriptsUnder("After");
-      expect(await good(after)).toContain("Context home added, and in use");
       client.close();
     } finally {
       rmSync(directory, { recursive: true, force: true });

@@ -78,6 +78,7 @@ function folderOf(program: string): string {
 function placed(text: string, ports: ReadonlyMap<string, number>): string {
   return text
     .replaceAll(/127\.0\.0\.1:2?2379/g, new URL(node.clientUrl).host)
+    .replaceAll("-p 2379", `-e -p ${new URL(node.clientUrl).port}`)
     .replaceAll("/var/backups", folder)
     .replaceAll(/10\.0\.0\.\d:\d+/g, (address) => `127.0.0.1:${ports.get(address)}`);
 }
@@ -150,9 +151,7 @@ describe("programs in the documents", () => {
     timeout,
   );
 
-  // That of docs/tls.md needs the certificates of that page: test/tls/documented.system.test.ts
-  // runs it.
-  it.each(programs.filter(({ name }) => !name.startsWith("docs-tls-")))(
+  it.each(programs)(
     "$name runs as shown",
     async ({ name, language, text }) => {
       const addresses = [...new Set(text.match(/10\.0\.0\.\d:\d+/g))];
@@ -185,25 +184,21 @@ describe("programs in the documents", () => {
 describe("commands in the documents", () => {
   /** What stands for something else, needs more machines, asks questions or never ends. */
   const incomplete =
-    /\.\.\.|<|\bDIR\b|s3:|10\.0\.0|\$(?:MEETING|TOKEN)|\b(?:user|role|auth|member|top)\b/;
-  // test/conformance/migrating.test.ts and test/tls/documented.system.test.ts run those of their
-  // pages.
-  const manuals = /^(?:README|docs-(?:operations|monitoring|upgrades))/;
+    /\.\.\.|<|s3:|10\.0\.0|\$(?:MEETING|TOKEN)|\b(?:role|member|top)\b/;
+  // test/conformance/migrating.test.ts and test/deploy/first-cluster.system.test.ts run their pages.
+  const manuals = /^(?:README|docs-(?:etcd|redis|operations-(?!first-cluster|security)))/;
   const commands = blocks
     .filter(({ name, language }) => language === "sh" && manuals.test(name))
     .flatMap(({ text }) => text.replaceAll("\\\n", " ").split("\n"))
     .map((line) => line.replace(/ +#.*/, ""))
-    .filter((line) => /^(?:etcdctl|quoratectl|node|curl) /.test(line) && !incomplete.test(line));
+    .filter((line) => /^(?:etcdctl|quoratectl|node|curl|redis-cli) /.test(line) && !incomplete.test(line));
 
   it(
     "do what they say",
     async () => {
       expect(commands.length).toBeGreaterThan(6);
       const { host } = new URL(node.clientUrl);
-      const env = {
-        ...{ PATH: process.env["PATH"], HOME: folder, ETCDCTL_ENDPOINTS: host },
-        ...{ ENDPOINTS: host, ONE_ENDPOINT: host },
-      };
+      const env = { PATH: process.env["PATH"], HOME: folder, ETCDCTL_ENDPOINTS: host };
       // quoratectl takes all that etcdctl takes, which need not be installed here.
       const quoratectl = `{ node ${join(root, "dist/cli/quoratectl.js")} "$@"; }`;
       const tools = `quoratectl() ${quoratectl}\netcdctl() ${quoratectl}`;
