@@ -8,7 +8,7 @@ import { createRequire } from "node:module";
 import { Worker } from "node:worker_threads";
 import { QuorateError } from "../base/index.ts";
 
-/** Hashes that may wait; more are refused. */
+/** @limit all: Password checks that wait on a member. Logins get `too many requests`. */
 const waitingMax = 64;
 /** 2^10 rounds, as in etcd. */
 export const bcryptCostDefault = 10;

@@ -35,7 +35,7 @@ function row(status: GrpcStatus, text: string): ErrorRow {
 
 const s = grpcStatus;
 
-/** Every error a client can see. Texts and codes are etcd's; see docs/compatibility.md. */
+/** Every error a client can see. Texts and codes are etcd's. */
 export const errorTable = {
   emptyKey: row(s.invalidArgument, "key is not provided"),
   keyNotFound: row(s.invalidArgument, "key not found"),

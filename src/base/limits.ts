@@ -6,6 +6,7 @@ export const requestOverheadBytes = 512 * 1024;
 /**
  * Longest key, bytes. Offsets within a page of the index have 24 bits (tree/page.ts), and until a
  * page is split other entries lie beside that of such a key.
+ * @limit all: Length of a key, hash field or set member. The write is refused.
  */
 export const storedKeyBytesMax: number = 15 * 1024 * 1024;
 /** Operations in one branch of a txn (etcd --max-txn-ops). */

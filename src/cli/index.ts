@@ -10,7 +10,7 @@
 //   lifecycle.ts               handles signals, failures and the exit
 //
 // Rules: no other code of the server reads process arguments or the environment, or ends the
-// process. The table in flags/ defines every flag, and docs/compatibility.md shows it.
+// process. The table in flags/ defines every flag, and docs/reference/flags.md shows it.
 
 export { buildConfig } from "./config/build-config.ts";
 export type { LogConfig, ServerConfig } from "./config/config.ts";

@@ -159,7 +159,11 @@ export const quotaBytesDefault = 2 * 1024 * 1024 * 1024;
 /** Values of the most that etcd recommends for a request, and room for their keys. */
 export const operationSizeBytesDefault: number = 10 * 1024 * 1024 + 64 * 1024;
 
-/** A stream for each watch that a member may have. */
+/**
+ * A stream for each watch that a member may have.
+ * @limit etcd: Long-lived streams on a member that do not count against the default
+ * `--max-concurrent-streams`. Clients hold further calls back.
+ */
 export const extraStreamsDefault = 100_000;
 /** As long as the kube-apiserver keeps history by itself, milliseconds. */
 export const quotaCompactionRetentionMsDefault = 300_000;

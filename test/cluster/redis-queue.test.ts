@@ -1,4 +1,4 @@
-// The queues of docs/redis.md while the leader is killed.
+// The queues of docs/redis-queues.md while the leader is killed.
 
 import { Redis } from "ioredis";
 import { expect, onTestFinished, test, vi } from "vitest";

@@ -159,7 +159,7 @@ describe.runIf(isInstalled)("answers as etcd does", () => {
         watches.cancel();
       }
       const call = draw < 10 ? operate.next() : generator.next();
-      // A first compaction at 0 is not remembered here (docs/compatibility.md).
+      // A first compaction at 0 is not remembered here (docs/etcd.md).
       if (compactions.size > 0 || compactedRevisionOf(call) !== 0) {
         await both(call);
       }

@@ -1,5 +1,5 @@
-// docs/operations/first-cluster.md, typed as it stands, then a renewal and a restore by their pages.
-// The three machines are folders and ports on loopback, and the shell stands in for systemd.
+// docs/operations/first-cluster.md, typed as it stands, then a renewal and a restore by their
+// pages. The three machines are folders and ports on loopback, and the shell stands in for systemd.
 
 import { spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";

@@ -183,15 +183,17 @@ describe("programs in the documents", () => {
 
 describe("commands in the documents", () => {
   /** What stands for something else, needs more machines, asks questions or never ends. */
-  const incomplete =
-    /\.\.\.|<|s3:|10\.0\.0|\$(?:MEETING|TOKEN)|\b(?:role|member|top)\b/;
-  // test/conformance/migrating.test.ts and test/deploy/first-cluster.system.test.ts run their pages.
+  const incomplete = /\.\.\.|<|s3:|10\.0\.0|\$(?:MEETING|TOKEN)|\b(?:role|member|top)\b/;
+  // test/conformance/migrating.test.ts and test/deploy/first-cluster.system.test.ts run their
+  // pages.
   const manuals = /^(?:README|docs-(?:etcd|redis|operations-(?!first-cluster|security)))/;
   const commands = blocks
     .filter(({ name, language }) => language === "sh" && manuals.test(name))
     .flatMap(({ text }) => text.replaceAll("\\\n", " ").split("\n"))
     .map((line) => line.replace(/ +#.*/, ""))
-    .filter((line) => /^(?:etcdctl|quoratectl|node|curl|redis-cli) /.test(line) && !incomplete.test(line));
+    .filter(
+      (line) => /^(?:etcdctl|quoratectl|node|curl|redis-cli) /.test(line) && !incomplete.test(line),
+    );
 
   it(
     "do what they say",

@@ -1,5 +1,5 @@
 // The type of a server flag. member.ts, cluster.ts, security.ts, operations.ts and own.ts contain
-// the flags. docs/compatibility.md shows the same table, and a test compares the two.
+// the flags. docs/reference/flags.md is generated from them.
 
 /**
  * How the text of a value is read: `bool` as Go's strconv does, `duration` as Go's time package

@@ -25,7 +25,7 @@ export const ownFlags: readonly Flag[] = [
     "bool",
     "false",
     "works",
-    "The leader reads without asking the others. Stale if its clocks stand still; see operations.md.",
+    "The leader reads without asking the others. Stale if its clocks stand still.",
   ),
   row(
     "protected-mode",

@@ -79,7 +79,8 @@ function checkPeerPort({ member, metrics }: MemberReading): Finding[] {
       "quorate_peers_without_certificates",
       (labels) => labels["verification"] === verification,
     ) === 1;
-  const certificates = "give the members certificates: --peer-client-cert-auth (see docs/tls.md)";
+  const certificates =
+    "give the members certificates: --peer-client-cert-auth (see docs/operations/security.md)";
   if (isVerifiedBy("none")) {
     return [
       {

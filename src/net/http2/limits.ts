@@ -1,6 +1,6 @@
 // The bounds of the direct HTTP/2 server, with the attack or accident that each one answers. They
 // hold for one connection unless the name says otherwise. Those that an ordinary client can meet
-// stand in docs/compatibility.md.
+// stand in docs/reference/limits.md.
 
 import { type UnreadLimits, unreadLimits } from "../listener/index.ts";
 
@@ -61,6 +61,7 @@ export const connectionLimits: ConnectionLimits = {
   ...unreadLimits,
 
   prefaceTimeoutMs: 10_000,
+  /** @limit etcd: Time for which a connection may have no open call. It is closed. */
   idleTimeoutMs: 600_000,
   settingsAckTimeoutMs: 10_000,
   partialFrameTimeoutMs: 5_000,
@@ -71,6 +72,10 @@ export const connectionLimits: ConnectionLimits = {
   continuationFramesMax: 8,
 
   prematureResetMs: 10,
+  /**
+   * @limit etcd: Burst of calls that a client cancels within 10 ms of their start. The connection
+   * is closed.
+   */
   resetsBurst: 1_000,
   resetsPerSecond: 33,
   streamErrorsMax: 100,
@@ -87,6 +92,10 @@ export const connectionLimits: ConnectionLimits = {
   controlFramesQueuedMax: 1_000,
   framedBytesMax: 256 * 1024,
   queuedBytesHold: 8 * 1024 * 1024,
+  /**
+   * @limit etcd: Unread replies on a connection. Reads and watches wait; other large replies become
+   * `RESOURCE_EXHAUSTED`.
+   */
   queuedBytesMax: 64 * 1024 * 1024,
   assemblyBytesMax: 8 * 1024 * 1024,
 };

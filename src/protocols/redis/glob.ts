@@ -28,7 +28,10 @@ const wordsPerStep = 4;
 
 const anyByte: Place = { ranges: [], isNegated: true };
 
-/** Of a pattern whose work nobody counts: it takes 32 times as much memory, on every member. */
+/**
+ * Of a pattern whose work nobody counts: it takes 32 times as much memory, on every member.
+ * @limit redis: Length of a pattern of `PSUBSCRIBE`, `PUBSUB` or `CONFIG GET`. The command fails.
+ */
 const patternBytesMax = 4_096;
 
 /** For commands that are not on data. Throws ErrorReply. */

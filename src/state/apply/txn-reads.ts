@@ -10,7 +10,11 @@ import type { KeyRange, RangeQuery, RangeResult, StoreReader } from "../mvcc/con
 import { type Compare, RangeRequest, toRangeQuery } from "../../wire/index.ts";
 import { holds } from "./compare.ts";
 
-/** Some seconds. */
+/**
+ * Some seconds.
+ * @limit etcd: What a transaction's comparisons and ranges read. `too many operations in txn
+ * request`.
+ */
 const readBytesMax = 512 * 1024 * 1024;
 /** What a pair counts for beside its bytes. */
 const returnedPairBytes = 64;

@@ -3,7 +3,10 @@
 
 import type { AclChange, AclSelector, AclUser } from "../../wire/index.ts";
 
-/** Of all rules of a user. They stand in each entry of the log that has a script of it. */
+/**
+ * Of all rules of a user. They stand in each entry of the log that has a script of it.
+ * @limit redis: ACL rules of a user. `ACL SETUSER` fails.
+ */
 const rulesBytesMax = 16 * 1024;
 
 export type AclFaultReason = "hasAllChannels" | "hasAllKeys" | "noSuchPassword" | "tooLarge";

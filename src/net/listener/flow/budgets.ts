@@ -9,11 +9,14 @@ import { getHeapStatistics } from "node:v8";
 
 export const budgets = {
   /**
-   * Unread replies and incomplete requests, of all protocols. When it is full, large replies wait,
+   * @limit all: Unread replies and incomplete requests of a member's clients. Large replies wait,
    * large requests are refused, and clients that do not read are disconnected.
    */
   buffered: { bytesMax: 256 * 1024 * 1024 },
-  /** Large replies wait for `buffered`. By then clients that do not read are disconnected. */
+  /**
+   * They wait for `buffered`. By then clients that do not read are disconnected.
+   * @limit all: Time for which a large reply waits for buffer space. The read fails.
+   */
   largeReplies: { waitMsMax: 15_000 },
   /** The part of `buffered` that is read ahead for pipelining clients that wait for the member. */
   readAhead: { bytesMax: 16 * 1024 * 1024 },
@@ -25,6 +28,7 @@ export const budgets = {
   /**
    * For each pipelined protocol: requests over 128 KiB, until they are answered. Others wait.
    * Those over 1 MiB have a second budget of this size, since one of them may take seconds.
+   * @limit all: Redis or Memcached requests over 128 KiB that a member reads at once. Others wait.
    */
   largeRequests: { bytesMax: 32 * 1024 * 1024, mustFit: true, heldMsMax: 5_000 },
   /**
@@ -38,7 +42,7 @@ export const budgets = {
    * the other members. Without a quorum each round takes a whole request timeout.
    */
   proposedWrites: { bytesMax: 8 * 1024 * 1024, waitMsMax: 20_000 },
-  /** Those that wait for it. Further ones are refused. */
+  /** @limit etcd: Writes of 4 KiB or more that wait to be proposed. `too many requests`. */
   queuedWrites: { bytesMax: 128 * 1024 * 1024 },
   /** Replies to etcd's large ranges while they are assembled. Beyond it they wait. */
   largeRanges: { bytesMax: 128 * 1024 * 1024, connectionBytesMax: 32 * 1024 * 1024 },

@@ -11,8 +11,10 @@ export interface UnreadLimits {
 }
 
 export const unreadLimits: UnreadLimits = {
+  /** @limit all: Time for which a client may leave 1 MiB or more unread. It is disconnected. */
   stalledTimeoutMs: 20_000,
   stalledBytes: 1024 * 1024,
+  /** @limit all: Time for which a client may leave anything unread. It is disconnected. */
   stalledAnyTimeoutMs: 120_000,
   shedStalledMs: 10_000,
 };

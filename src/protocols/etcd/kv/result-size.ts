@@ -11,7 +11,7 @@ import { type DeleteRangeRequest, RangeRequest } from "../../../wire/index.ts";
 import type { RequestOp, TxnRequest } from "../../../wire/index.ts";
 import { rangeQuery } from "./range-query.ts";
 
-/** Pairs that one request may return, bytes. */
+/** @limit etcd: Pairs that a transaction or deletion returns. `RESOURCE_EXHAUSTED`. */
 const resultBytesMax = 64 * 1024 * 1024;
 /** What a pair takes at least, bytes. */
 const pairBytesMin = 64;

@@ -22,8 +22,10 @@ export interface AnswerLimits {
 export const answerLimits: AnswerLimits = {
   memberBytesMax: budgets.largeRanges.bytesMax,
   connectionBytesMax: budgets.largeRanges.connectionBytesMax,
+  /** @limit etcd: Long ranges in progress on a member. `too many requests`. */
   memberAnswersMax: 4_096,
   // As many as it may have calls by default: its client then holds further ones back.
+  /** @limit etcd: Long ranges in progress on a connection. `too many requests`. */
   connectionAnswersMax: 1_024,
 };
 

@@ -21,7 +21,10 @@ import { pieceBytesOf } from "../kv/range-query.ts";
 import { oldKeysAtOnceMax, RangeSelection, takesAll, takesLastKeys } from "./range-selection.ts";
 import { rangeReply } from "../kv/replies.ts";
 
-/** An answer that grows larger is refused: it would have to be in memory as a whole. */
+/**
+ * An answer that grows larger is refused: it would have to be in memory as a whole.
+ * @limit etcd: Size of a range reply. It is refused; read in pages or with `RangeStream`.
+ */
 const answerBytesMax = 512 * 1024 * 1024;
 /** An answer ends after so much if its client allows that. */
 const partialBytesMin = 4 * 1024 * 1024;
@@ -131,7 +134,9 @@ export async function readSelected(range: LargeRange): Promise<ReplyBytes> {
   }
 }
 
-/** `readsAhead`: with the values of the answer while they are few, which saves a search for each. */
+/**
+ * `readsAhead`: with the values of the answer while they are few, which saves a search for each.
+ */
 async function select(
   range: LargeRange,
   pieces: Pieces,

@@ -11,7 +11,9 @@ export interface WatchLimits {
 
 /** Far above what clients need: Kubernetes has a few hundred watches. */
 export const watchLimits: WatchLimits = {
+  /** @limit etcd: Watches on one stream. A further one is canceled. */
   streamWatchesMax: 10_000,
+  /** @limit etcd: Watches on a member. A further one is canceled, unless its connection has few. */
   memberWatchesMax: 100_000,
 };
 

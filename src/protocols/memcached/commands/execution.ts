@@ -18,7 +18,10 @@ import { Item, type Result } from "./result.ts";
 const { GET, SET, ADD, REPLACE, APPEND, PREPEND, INCREMENT, DECREMENT, DELETE, FLUSH } =
   MemcachedCommandAction;
 
-/** Of a key and its value together, as in Memcached unless it is told otherwise. */
+/**
+ * Of a key and its value together, as in Memcached unless it is told otherwise.
+ * @limit memcached: Size of an item, with its key. `SERVER_ERROR`; a `set` deletes the old value.
+ */
 export const itemBytesMax: number = 1024 * 1024;
 /** What Memcached adds to them. */
 export const itemOverheadBytes = 64;

@@ -25,6 +25,7 @@ import {
 import { Retrieval } from "./retrieval.ts";
 import { textOf } from "./words.ts";
 
+/** @limit memcached: Length of a key. `CLIENT_ERROR`. */
 export const keyBytesMax = 250;
 
 const lineEnd = "\r\n";

@@ -13,6 +13,7 @@ import { splitLine, textOf } from "./words.ts";
 
 /** As in Memcached, where only lines of keys to get may be longer. */
 const lineBytesMax = 2_048;
+/** @limit memcached: Length of a `get` line. The connection is closed. */
 const getLineBytesMax = 1024 * 1024;
 
 const lineEndBytes = 2;

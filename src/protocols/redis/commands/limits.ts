@@ -30,13 +30,21 @@ export const noRoomForCode: ErrorReply = new AbortingError(
   "OOM command not allowed when used memory > 'maxmemory'.",
 );
 
-/** Steps of one command or script. After as many an entry of the log begins no further command. */
+/**
+ * Steps of one command or script. After as many an entry of the log begins no further command.
+ * @limit redis: Work units of a write or script: 20 for an element, and 1 for 8 bytes read or 4
+ * written. It is rolled back.
+ */
 export const stepsMax = 50_000_000;
-/** Those of a command that only reads, and so keeps no other member busy. */
+/**
+ * Those of a command that only reads, and so keeps no other member busy.
+ * @limit redis: Work units of a read outside of scripts. It fails.
+ */
 export const readStepsMax = 500_000_000;
 /**
  * After as many a transaction that only reads begins no further command. It holds its member
  * meanwhile, unlike long reads: those of a transaction share `readStepsMax`.
+ * @limit redis: Work units of a read-only transaction. `EXECABORT`.
  */
 export const readTransactionStepsMax = 100_000_000;
 

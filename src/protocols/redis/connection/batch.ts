@@ -14,7 +14,10 @@ import { Queuing, Refusal, type Turn } from "./dispatch.ts";
 import type { Session } from "./session.ts";
 import { takeTransaction } from "./transaction.ts";
 
-/** Executed together at most, but for the rest of a transaction. */
+/**
+ * Executed together at most, but for the rest of a transaction.
+ * @limit redis: Pipelined commands that share a round of replication. The rest wait for the next.
+ */
 export const batchCommandsMax = 256;
 /** Beyond so many records the next commands wait, and others have their turn. */
 const batchRecordsMax = 4_096;

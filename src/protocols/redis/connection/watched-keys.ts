@@ -12,7 +12,11 @@ import type { DataAccess, Happened, WatchedKey } from "../executor/data-access.t
 import { ErrorReply } from "../resp/reply.ts";
 import type { DatabaseSwaps } from "../tracking/database-swaps.ts";
 
-/** Of one client: EXEC checks all in one step. A key counts twice, as bytes and as a name. */
+/**
+ * Of one client: EXEC checks all in one step. A key counts twice, as bytes and as a name.
+ * @limit redis: Memory of a client's watched keys, about 120,000 short ones. `WATCH` fails, and
+ * `EXEC` does nothing.
+ */
 const memoryBytesMax = 80 * 1024 * 1024;
 const keyOverheadBytes = 650;
 

@@ -16,11 +16,15 @@ import type { DataCommand, Subscribers } from "./data-access.ts";
 
 /** Each one mostly gets a script past one more query that depends on an earlier answer. */
 const retriesMax = 8;
+/** @limit scripts: Replies of `INFO` and `PUBSUB` to one script. It is rolled back. */
 const answersBytesMax = 256 * 1024;
 /** About what an encoded answer takes beside its bytes, and each of its texts. */
 const answerOverheadBytes = 24;
 const textOverheadBytes = 4;
-/** Of INFO and of lists of channels. Each may go through all subscriptions. */
+/**
+ * Of INFO and of lists of channels. Each may go through all subscriptions.
+ * @limit scripts: Calls of `INFO` and channel lists in one script. It is rolled back.
+ */
 const longQueriesMax = 32;
 const longKinds: ReadonlySet<QueryKind> = new Set(["info", "channels", "shardchannels"]);
 

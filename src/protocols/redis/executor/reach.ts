@@ -8,7 +8,11 @@ import type { DataCommand } from "./data-access.ts";
 /** What a record counts: a command may bring its page into memory, and change it. */
 const recordBytes = 512;
 
-/** Of a request beyond the size that etcd's clients may send: about a second of work. */
+/**
+ * Of a request beyond the size that etcd's clients may send: about a second of work.
+ * @limit redis: Arguments of a request beyond 1.5 MiB, unless `--max-request-bytes` is set. It is
+ * refused.
+ */
 const largeRequestWordsMax = 100_000;
 /** What a word takes in the log beside its bytes, at least. */
 const wordOverheadBytes = 2;

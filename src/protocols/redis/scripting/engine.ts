@@ -31,9 +31,12 @@ import { Run } from "./libraries/redis-library.ts";
 import { ScriptResult } from "./script-result.ts";
 import { wasm } from "./web-assembly.ts";
 
-/** Instructions that a script may execute: some tenths of a second, and the same everywhere. */
+/**
+ * Instructions that a script may execute: some tenths of a second, and the same everywhere.
+ * @limit scripts: Lua steps of a script; a command call counts as 400. It is rolled back.
+ */
 const commonStepsMax = 50_000_000;
-/** And a library while it is loaded. */
+/** @limit scripts: Lua steps to load a function library. `FUNCTION LOAD` fails. */
 const loadingStepsMax = 5_000_000;
 /** What loading costs beside, and how much for each byte of its text. */
 const stepsPerLibrary = 10_000;

@@ -13,7 +13,7 @@ const fineBytesMax = 1024;
 const fineCount = fineBytesMax / granuleBytes;
 const sizeCount = fineCount + 1 + 4 * 21;
 
-/** What a script keeps in memory at most. */
+/** @limit scripts: Memory of a script. It is rolled back. */
 export const heapBytesMax: number = 64 * 1024 * 1024;
 
 /** Larger free blocks are left out of copies. */

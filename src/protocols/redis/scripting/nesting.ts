@@ -3,6 +3,7 @@
 
 import type { LuaState } from "./lua-state.ts";
 
+/** @limit scripts: Nesting of data for `cjson` and `cmsgpack`. The call fails. */
 export const dataDepthMax = 1000;
 const shallowDataMax = 100;
 const shallowCallsMax = 20;

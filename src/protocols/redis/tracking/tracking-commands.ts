@@ -13,7 +13,7 @@ import { prefixBytes, TrackedClient, type TrackingOptions } from "./tracked-clie
 import type { Answer, Subcommand } from "../admin/command.ts";
 import type { Session } from "../connection/session.ts";
 
-/** Of one client. */
+/** @limit redis: Prefixes that a client tracks. The command fails. */
 const prefixesMax = 1_000;
 
 interface Given extends TrackingOptions {

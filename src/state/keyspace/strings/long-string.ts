@@ -9,7 +9,10 @@ import type { Collection, CollectionState } from "../collections/collection.ts";
 import { TooMuchWork, type Work } from "../work.ts";
 
 export const pieceBytes = 2048;
-/** More is never put together: that would keep a member busy for seconds, and fill its memory. */
+/**
+ * More is never put together: that would keep a member busy for seconds, and fill its memory.
+ * @limit redis: Length of a string that is read as a whole. `GET` and `DUMP` fail; use `GETRANGE`.
+ */
 export const joinedBytesMax: number = 64 * 1024 * 1024;
 /** Changed pieces that wait to be stored. */
 const changedMax = 64;

@@ -15,7 +15,10 @@ type Args = readonly Uint8Array[];
 /** Up to so many members SSCAN and ZSCAN return at once, as Redis does; ZSCAN in order. */
 const scannedWhole = 128;
 
-/** About what one HSCAN reads, whatever COUNT says, unless all members must agree on its reply. */
+/**
+ * About what one HSCAN reads, whatever COUNT says, unless all members must agree on its reply.
+ * @limit redis: Values that one `HSCAN` reads. It returns a cursor.
+ */
 const scannedBytesMax = 16 * 1024 * 1024;
 
 const empty: Reply = [utf8("0"), []];

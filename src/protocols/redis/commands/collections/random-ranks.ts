@@ -4,7 +4,10 @@ import { parseCount } from "../arguments/arguments.ts";
 import type { CommandContext } from "../command.ts";
 import { AbortingError } from "../limits.ts";
 
-/** Elements that may be asked for with repetition; the answer has them all, whatever is stored. */
+/**
+ * Elements that may be asked for with repetition; the answer has them all, whatever is stored.
+ * @limit redis: Random elements with repetition, as of `SRANDMEMBER`. The command fails.
+ */
 const repeatedMax = 1_000_000;
 const outOfRange =
   `ERR value is out of range, value must between -${repeatedMax} and ` + "9223372036854775807";

@@ -5,7 +5,7 @@ import { Glob } from "../../glob.ts";
 import { ErrorReply } from "../../resp/reply.ts";
 import { latin1, optionOf, parseCount, syntaxError } from "../arguments/arguments.ts";
 
-/** What one call looks at, whatever COUNT says: clients go on with the next cursor. */
+/** @limit redis: Elements that one `SCAN` visits, whatever `COUNT` says. It returns a cursor. */
 const scannedMax = 10_000;
 const cursorMax = 2n ** 64n - 1n;
 

@@ -50,6 +50,7 @@ function run(
 /**
  * Some applications write a new script for each call. As in Redis 7.4, so many stay that were never
  * given to SCRIPT LOAD.
+ * @limit scripts: Scripts that are remembered without `SCRIPT LOAD`. Older ones are forgotten.
  */
 const executedMax = 500;
 /** Scripts of which the oldest goes. */
