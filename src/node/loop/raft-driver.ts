@@ -27,7 +27,6 @@ import type {
   ReadReady,
 } from "../../raft/index.ts";
 import type { Wal } from "../../storage/wal/wal-contract.ts";
-import { AppendPacer } from "./append-pacer.ts";
 import { AvailableTime } from "../leases/available-time.ts";
 import { KeepAlive, listenersOf } from "./keep-alive.ts";
 
@@ -65,7 +64,6 @@ export class RaftDriver {
   readonly #wal: Wal;
   readonly #clock: Clock;
   readonly #hooks: RaftDriverHooks;
-  readonly #pacer: AppendPacer;
   #pumpScheduled = false;
   /** Whether the last write had several entries, and there are other voters to send them to. */
   #isBusy = false;
@@ -84,8 +82,6 @@ export class RaftDriver {
     this.#wal = wal;
     this.#clock = clock;
     this.#hooks = hooks;
-    const member = { send: (message: Message) => hooks.send(message), status: () => raft.status() };
-    this.#pacer = new AppendPacer(member, clock);
     const sendAtOnce = (messages: readonly Message[]): void => {
       if (!this.#stopped) {
         this.#send(messages);
@@ -93,7 +89,11 @@ export class RaftDriver {
       }
     };
     const step = (message: Message): void => this.step(message);
-    this.keepAlive = new KeepAlive({ status: member.status, sendAtOnce, step }, clock, tickMs);
+    this.keepAlive = new KeepAlive(
+      { status: () => raft.status(), sendAtOnce, step },
+      clock,
+      tickMs,
+    );
     this.availableTime = new AvailableTime(clock, tickMs);
   }
 
@@ -122,7 +122,6 @@ export class RaftDriver {
 
   step(message: Message): void {
     this.#raft.step(message);
-    this.#pacer.received(message);
     this.schedule();
   }
 
@@ -229,7 +228,6 @@ export class RaftDriver {
   /** No more pumps; resolves when the write under way has ended. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#pacer.flush();
     await this.#writing;
   }
 
@@ -277,7 +275,7 @@ export class RaftDriver {
   #send(messages: readonly Message[]): void {
     let isUrgent = false;
     for (const message of messages) {
-      this.#pacer.send(message);
+      this.#hooks.send(message);
       isUrgent ||= message.kind === "appendRequest" || message.kind === "appendResponse";
     }
     if (isUrgent) {
