@@ -2,6 +2,7 @@
 // notifies systemd.
 
 import type { Logger } from "../base/index.ts";
+import { busyPoll } from "../net/listener/index.ts";
 import type { InitialMember } from "../server/index.ts";
 import { startServer } from "../server/index.ts";
 import type { ServerConfig } from "./config/config.ts";
@@ -16,6 +17,7 @@ export const serve: Serve = async (config, logger, signal) => {
   const findMembers = finderOf(config, logger);
   const server = await startServer(config, logger, { findMembers, signal });
   optimiseEarly();
+  busyPoll.isEnabled = true;
   notifyReady(logger);
   return server;
 };

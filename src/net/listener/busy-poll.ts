@@ -20,6 +20,8 @@ const budgetMsMax = 1;
 const sampleSize = 32;
 
 export class BusyPoll {
+  /** Only the server command sets it: an embedded node must not spin the loop of its host. */
+  isEnabled = false;
   readonly #clock: LoopClock;
   readonly #countPreemptions: () => number;
   #clientCount = 0;
@@ -55,6 +57,9 @@ export class BusyPoll {
 
   /** A client has sent something. */
   heard(client: number): void {
+    if (!this.isEnabled) {
+      return;
+    }
     this.#streak = client === this.#lastClient ? this.#streak + 1 : 1;
     this.#lastClient = client;
     if (this.#streak < streakMin) {

@@ -21,6 +21,7 @@ beforeEach(() => {
   loop = new ManualLoop();
   preemptions = 0;
   poll = new BusyPoll(loop, () => preemptions);
+  poll.isEnabled = true;
 });
 
 afterEach(() => {
@@ -109,6 +110,13 @@ it("does not count a turn with other work as waiting", () => {
   loop.nowMs += 50;
   loop.endTurn();
   expect([poll.polledMs, loop.isIdle]).toEqual([0.1, true]);
+});
+
+it("is off unless it is enabled, as in an embedded node", () => {
+  expect(busyPoll.isEnabled).toBe(false);
+  poll.isEnabled = false;
+  talk([poll.addClient()], 100, () => 0.01);
+  expect([poll.polledMs, loop.isIdle]).toEqual([0, true]);
 });
 
 it("hears of each chunk, and of which connection it is", () => {
