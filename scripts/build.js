@@ -19,8 +19,8 @@ const inputs = [
   "tsconfig.build.json",
 ];
 const stamp = join(root, "dist", "built-from");
-/** What others write into dist/: scripts/generate-api-docs.ts, and servers with other Node.js. */
-const added = ["dist/built-from", "dist/reference", "dist/code-cache"];
+/** What others write into dist/: scripts/generate-api-docs.ts. */
+const added = ["dist/built-from", "dist/reference"];
 
 /** A digest of the names and contents of all files in these places. */
 function digestOf(paths) {

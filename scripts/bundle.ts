@@ -1,9 +1,8 @@
 // `npm run bundle`: joins the modules of `quorate` into one file in dist/cli, those of `quoratectl`
 // into a few (docs/decisions/memory.md), and those of the dashboard's page into one. It
 // also writes dist/cli/callers.json, a table with the place of each log call in these files and in
-// the sources, which src/cli/log/caller.ts reads, and the server's bytecode to dist/code-cache.
+// the sources, which src/cli/log/caller.ts reads.
 
-import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { SourceMap, type SourceMapPayload, type SourceMapping } from "node:module";
 import { basename, dirname, join, relative, sep } from "node:path";
@@ -49,15 +48,13 @@ const client = await build({
   chunkNames: "chunks/[hash]",
   format: "esm",
 });
-// One function, which src/cli/quorate.cts calls: only such a script can have its bytecode stored.
+// CommonJS, which src/cli/quorate.cts loads.
 const server = await build({
   ...options,
   entryPoints: ["src/cli/quorate.ts"],
   outfile: join(folder, "server.cjs"),
   format: "cjs",
   define: { "import.meta.url": "__filename" },
-  banner: { js: "(function (exports, require, module, __filename) {" },
-  footer: { js: "})" },
 });
 if (server.outputFiles.some(({ text }) => text.includes("__esm("))) {
   throw new Error("the server must not use import(): see docs/decisions/memory.md");
@@ -77,7 +74,6 @@ for (const [path, text] of texts) {
   }
 }
 writeFileSync(join(folder, "callers.json"), JSON.stringify(callers));
-execFileSync(process.execPath, [join(folder, "code-cache.js")]);
 
 await build({
   absWorkingDir: root,
