@@ -117,5 +117,4 @@ export type { RaftConfig, RaftInitialState } from "./config.ts";
 export type * from "./message.ts";
 export { RaftNode } from "./node.ts";
 export { majoritySize } from "./quorum.ts";
-export type { ClockReading } from "./read-lease.ts";
 export type * from "./ready.ts";

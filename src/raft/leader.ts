@@ -10,8 +10,7 @@ import type { AppendResponse, HeartbeatResponse, Message, ReadIndexRequest } fro
 import type { Progress } from "./progress.ts";
 import { ReadRounds } from "./read-index.ts";
 import { ReadLease } from "./read-lease.ts";
-import type { ClockReading } from "./read-lease.ts";
-import type { ConfChange, ProposeOutcome } from "./ready.ts";
+import type { ClockReading, ConfChange, ProposeOutcome } from "./ready.ts";
 import { Replication } from "./replication.ts";
 import { Tracker } from "./tracker.ts";
 

@@ -10,9 +10,9 @@ import { CoreState } from "./core-state.ts";
 import type { Transitions } from "./core-state.ts";
 import { FollowerRole } from "./follower.ts";
 import { LeaderRole } from "./leader.ts";
-import type { ClockReading } from "./read-lease.ts";
 import type { Message, VoteResponse } from "./message.ts";
 import type {
+  ClockReading,
   ConfChange,
   ProposeOutcome,
   RaftCore,

@@ -2,10 +2,20 @@
 // time. Messages that must not be sent before something is durable are attached to the next write.
 
 import { assert } from "../base/index.ts";
-import type { HardState, LogIndex, MemberId } from "../base/index.ts";
-import type { CoreState } from "./core-state.ts";
+import type { HardState, LogIndex, MemberId, Term } from "../base/index.ts";
+import type { RaftLog } from "./log/log.ts";
 import type { Message } from "./message.ts";
 import type { Persist } from "./ready.ts";
+
+/** The part of the core's state that decides what is written. */
+interface VolatileState {
+  readonly self: MemberId;
+  readonly term: Term;
+  readonly vote: MemberId;
+  readonly log: RaftLog;
+  readonly confIndex: LogIndex;
+  readonly sendNow: Message[];
+}
 
 const noMessages: readonly Message[] = [];
 
@@ -24,12 +34,12 @@ export class Persistence {
   }
 
   /** Whether this member's vote for itself in the present term is durable. */
-  ownVoteIsDurable(core: CoreState): boolean {
+  ownVoteIsDurable(core: VolatileState): boolean {
     return this.#durable.term === core.term && this.#durable.vote === core.self;
   }
 
   /** Whether a crash now would leave this member knowing that its configuration is committed. */
-  confIsDurable(core: CoreState): boolean {
+  confIsDurable(core: VolatileState): boolean {
     return core.confIndex <= this.#durable.commit;
   }
 
@@ -42,7 +52,7 @@ export class Persistence {
    * Acknowledges that everything up to `index` is durable, once it is. Acknowledgements are
    * cumulative, so one that still waits for the same write gives way to the later.
    */
-  acknowledge(core: CoreState, to: MemberId, index: LogIndex): void {
+  acknowledge(core: VolatileState, to: MemberId, index: LogIndex): void {
     const last = this.#waiting.at(-1);
     if (last?.kind === "appendResponse" && last.to === to && last.index <= index) {
       this.#waiting.pop();
@@ -65,12 +75,12 @@ export class Persistence {
   }
 
   /** The next write would carry something. */
-  isDue(core: CoreState): boolean {
+  isDue(core: VolatileState): boolean {
     return this.#waiting.length > 0 || this.#mustWrite(core);
   }
 
   /** The next write; undefined when everything is durable, and then nothing needs to wait. */
-  take(core: CoreState): Persist | undefined {
+  take(core: VolatileState): Persist | undefined {
     assert(!this.#isOut, "a write is already out");
     const thenSend = this.#waiting.length === 0 ? noMessages : this.#waiting;
     if (thenSend.length > 0) {
@@ -95,7 +105,7 @@ export class Persistence {
   }
 
   /** The write that was out is durable. */
-  saved(core: CoreState): void {
+  saved(core: VolatileState): void {
     assert(this.#isOut, "no write is out");
     this.#isOut = false;
     this.#durable = this.#written;
@@ -106,12 +116,12 @@ export class Persistence {
    * That a change of the configuration is committed is no mere hint: whoever it removed may be gone
    * by the time this member restarts, and then nobody is left to commit it again with.
    */
-  #mustWrite(core: CoreState): boolean {
+  #mustWrite(core: VolatileState): boolean {
     const confIsHint = core.confIndex > this.#written.commit;
     return core.log.hasUnsaved || this.#voteChanged(core) || confIsHint;
   }
 
-  #voteChanged(core: CoreState): boolean {
+  #voteChanged(core: VolatileState): boolean {
     return this.#written.term !== core.term || this.#written.vote !== core.vote;
   }
 }

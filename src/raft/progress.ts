@@ -13,7 +13,7 @@ import { assert } from "../base/index.ts";
 import type { LogIndex, LogSlice, MemberId } from "../base/index.ts";
 import type { RaftLimits } from "./config.ts";
 import { Inflights } from "./inflights.ts";
-import type { ClockReading } from "./read-lease.ts";
+import type { ClockReading } from "./ready.ts";
 
 export type ProgressState = "probe" | "replicate" | "snapshot";
 

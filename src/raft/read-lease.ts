@@ -18,13 +18,8 @@
 import type { LogIndex } from "../base/index.ts";
 import type { CoreState } from "./core-state.ts";
 import type { Progress } from "./progress.ts";
+import type { ClockReading } from "./ready.ts";
 import type { Tracker } from "./tracker.ts";
-
-/** Two clocks of this member, read together. */
-export interface ClockReading {
-  readonly monotonicMs: number;
-  readonly wallMs: number;
-}
 
 /** In a second of true time a clock shows so many fifths of a second, at least and at most. */
 const slowestFifths = 4;

@@ -12,7 +12,12 @@ import type {
   Term,
 } from "../base/index.ts";
 import type { Message } from "./message.ts";
-import type { ClockReading } from "./read-lease.ts";
+
+/** Two clocks of this member, read together. */
+export interface ClockReading {
+  readonly monotonicMs: number;
+  readonly wallMs: number;
+}
 
 /** One durable write. At most one is out at a time; `RaftNode.persisted()` ends it. */
 export interface Persist {

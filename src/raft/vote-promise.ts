@@ -7,9 +7,16 @@
 // promise to everybody, until the time has passed or nobody can rely on it: all other voters have
 // said since that they do not lead, and there are no others that this member has not heard of.
 
-import type { MemberId } from "../base/index.ts";
+import type { ConfState, MemberId } from "../base/index.ts";
 import { votersOf } from "./confchange.ts";
-import type { CoreState } from "./core-state.ts";
+import type { RaftLog } from "./log/log.ts";
+
+/** The part of the core's state that tells who the voters are. */
+interface KnownVoters {
+  readonly self: MemberId;
+  readonly conf: ConfState;
+  readonly log: RaftLog;
+}
 
 export class VotePromise {
   /** How long a promise lasts; 0 for a member that makes none. */
@@ -34,14 +41,14 @@ export class VotePromise {
     this.#heardTicks = this.#promiseTicks;
   }
 
-  heardFollower(from: MemberId, core: CoreState): void {
+  heardFollower(from: MemberId, core: KnownVoters): void {
     if (this.#restartTicks > 0) {
       this.#followers.add(from);
       this.release(core);
     }
   }
 
-  tick(core: CoreState): void {
+  tick(core: KnownVoters): void {
     if (this.#heardTicks > 0) {
       this.#heardTicks--;
     }
@@ -56,7 +63,7 @@ export class VotePromise {
    * only on members whose log holds its configuration. So whoever leads is known here, unless the
    * log holds a change that is not applied.
    */
-  release({ conf, log, self }: CoreState): void {
+  release({ conf, log, self }: KnownVoters): void {
     const isFollower = (id: MemberId): boolean => id === self || this.#followers.has(id);
     if (votersOf(conf).every(isFollower) && !log.hasUnappliedConfChange(log.lastIndex)) {
       this.#restartTicks = 0;
