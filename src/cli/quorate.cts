@@ -1,5 +1,5 @@
 // The entry point of the `quorate` command, started by bin/quorate. It configures the process and
-// then loads the bundled server (docs/decisions/process-settings.md).
+// then loads the bundled server.
 //
 // It is CommonJS because libuv reads the size of its thread pool when the pool is first used, and
 // loading an ES module already uses it. Log writes, LevelDB and gzip share that pool.
