@@ -5,7 +5,6 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { plotSvg } from "./plot.ts";
 import type { Results } from "./results.ts";
 import { plots } from "./scaling.ts";
-import { verdicts } from "./targets.ts";
 
 const page = new URL("../docs/performance.md", import.meta.url);
 const directory = new URL("../docs/performance/", import.meta.url);
@@ -106,14 +105,6 @@ function limits({ limits: { log, h2load } }: Results): string {
   return `${text}\n\n${table(["h2load, 100 in flight", "per s"], measured)}`;
 }
 
-function targetTable(results: Results): string {
-  const rows = verdicts(results).map(({ name, atLeast, measured, isMet }) => {
-    const met = isMet === undefined ? "-" : isMet ? "yes" : "no";
-    return [name, times(atLeast), times(measured ?? Number.NaN), met];
-  });
-  return table(["row", "target", "measured", "met"], rows);
-}
-
 function doorRates({ doors }: Results): string {
   const rows = doors.map(({ row, peer, peerPerSecond, perSecond }) => [
     row,
@@ -149,7 +140,6 @@ async function main(): Promise<void> {
   }
   let text = await readFile(page, "utf8");
   text = between(text, "machine", results.machine);
-  text = between(text, "targets", targetTable(results));
   text = between(text, "rows", comparison(results));
   text = between(text, "stores", `${stores(results)}\n\n${residentAfterRows(results)}`);
   text = between(text, "bulk", bulkCosts(results));

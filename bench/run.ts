@@ -2,7 +2,7 @@
 //
 // All of a kind run at the same time and take turns, row by row and round by round. The figures are
 // medians of rounds, and what counts is their ratio. Without an `etcd` on the PATH only those of
-// Quorate are printed. At the end stands what is aimed at (targets.ts).
+// Quorate are printed.
 //
 //   npm run bench -- --nodes=3 --rounds=5 --seconds=2 --rows="put, 100,range" --keys=100000 --json
 //

@@ -2,7 +2,6 @@
 
 import { describeDoor } from "./doors.ts";
 import type { Results } from "./results.ts";
-import { verdicts } from "./targets.ts";
 
 const columns = [
   ["nodes", 6],
@@ -74,13 +73,7 @@ export function printTable(results: Results): void {
   if (limits.h2load !== undefined) {
     lines.push(`h2load: ${JSON.stringify(limits.h2load)}`);
   }
-  lines.push("", ...doors.map(describeDoor), "", "targets, as ratios to the peer:");
-  for (const { name, atLeast, measured, isMet } of verdicts(results)) {
-    if (measured !== undefined) {
-      const missed = isMet === true ? "" : "  MISSED";
-      lines.push(`  ${name}: ${measured.toFixed(2)}x of ${atLeast}x${missed}`);
-    }
-  }
+  lines.push("", ...doors.map(describeDoor));
   process.stdout.write(`${lines.join("\n")}\n`);
 }
 
