@@ -2,9 +2,8 @@
 // notifies systemd.
 
 import type { Logger } from "../base/index.ts";
-import { busyPoll } from "../net/listener/index.ts";
 import type { InitialMember } from "../server/index.ts";
-import { startServer } from "../server/index.ts";
+import { busyPoll, startServer } from "../server/index.ts";
 import type { ServerConfig } from "./config/config.ts";
 import { optimiseEarly } from "./early-optimisation.ts";
 import type { Serve } from "./lifecycle.ts";

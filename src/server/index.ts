@@ -14,6 +14,7 @@
 // process. The `quorate` command sets 16 threads. An embedding program sets UV_THREADPOOL_SIZE
 // before it starts, or has 4 (docs/decisions/memory.md).
 
+export { busyPoll } from "../net/listener/index.ts";
 export {
   checkTimes,
   clientListenUrls,
