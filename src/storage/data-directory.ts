@@ -60,10 +60,8 @@ import type { HeldLog } from "./separate-log.ts";
 import { fillFromSnapshot } from "./snapshot-stream.ts";
 import {
   dataFormatAt,
-  joinedEntriesFormat,
   pointerName,
   readPointer,
-  reusedSegmentsFormat,
   stateName,
   stateNumber,
   writePointer,
@@ -434,12 +432,6 @@ class OpenDataDirectory implements DataDirectory {
     const format = dataFormatAt(featureLevel);
     if (this.#pointer.format < format) {
       await this.#point({ ...this.#pointer, format });
-    }
-    if (format >= reusedSegmentsFormat) {
-      this.wal.reuseSegments?.();
-    }
-    if (format >= joinedEntriesFormat) {
-      this.wal.joinEntries?.();
     }
   }
 

@@ -3,7 +3,7 @@
 // - The write-ahead log (wal/wal-contract.ts) makes entries and votes durable. An entry may be
 //   acknowledged only after its `append` has resolved. Codec: wal/wal-codec.ts, wal/wal-scan.ts;
 //   files:
-//   wal/wal-segments.ts, wal/spare-segments.ts, wal/segment-writer.ts, wal/file-wal.ts; recovery:
+//   wal/wal-segments.ts, wal/file-wal.ts; recovery:
 //   wal/wal-reader.ts, wal/open-wal.ts, wal/log-image.ts; reading for members that lag:
 //   wal/wal-archive.ts.
 // - The engine (engine/engine.ts) holds the state. It lags behind the log and catches up at a
@@ -71,7 +71,7 @@ export { createWal, openWal } from "./wal/open-wal.ts";
 export type { WalBeginning, WalOptions } from "./wal/open-wal.ts";
 export { fillFromSnapshot, streamSnapshot } from "./snapshot-stream.ts";
 export type { SnapshotHeader } from "./snapshot-stream.ts";
-export { dataFormatAt, joinedEntriesFormat, reusedSegmentsFormat } from "./state-pointer.ts";
+export { dataFormatAt } from "./state-pointer.ts";
 export type { Shadow } from "./engine/shadow.ts";
 export { WalArchive } from "./wal/wal-archive.ts";
 export {

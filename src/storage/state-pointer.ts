@@ -20,8 +20,7 @@ import { readCheckedJson, writeCheckedJson } from "./checked-json.ts";
 export const pointerName = "CURRENT";
 const formats = [1, 2, 3, 4] as const;
 type DataFormat = (typeof formats)[number];
-export const reusedSegmentsFormat = 3;
-export const joinedEntriesFormat = 4;
+const joinedEntriesFormat = 4;
 const stateNamePattern = /^state-([1-9][0-9]{0,14})$/;
 
 export interface StatePointer {

@@ -18,7 +18,7 @@ import {
 import type { Row } from "../../src/storage/engine/engine.ts";
 import { checksumBytes, openValue, sealValue } from "../../src/storage/engine/engine-records.ts";
 import { pointerName, readPointer, writePointer } from "../../src/storage/state-pointer.ts";
-import { decodeBody, encodeEntriesBody, recordTypes } from "../../src/storage/wal/wal-records.ts";
+import { decodeBody, recordTypes } from "../../src/storage/wal/wal-records.ts";
 import { entries, hardState, meta } from "../storage/engine/values.ts";
 import { expect } from "./expect.ts";
 import { clusterId, engineOf, loading, makeStates, open, rowsOf } from "./member-state.ts";
@@ -168,9 +168,6 @@ const logs: Target = {
       await createWal(path, { identity, salt: 77 }, { segmentSizeBytesMax });
       const { wal } = await openWal(path, { segmentSizeBytesMax });
       for (let from = 1; from <= 200; from += 20) {
-        if (from > 100) {
-          wal.joinEntries?.();
-        }
         await wal.append({
           hardState: hardState(2, 7n, from - 1),
           entries: entries(from, from + 19, 2),
@@ -195,13 +192,17 @@ const logs: Target = {
   }),
 };
 
+/** As 0.2.0 wrote it: first index, term, and nine entries with their lengths. */
+const sharedRecordBody = Buffer.from(
+  `00000000000000010000000000000002${"0000000576616c7565".repeat(9)}`,
+  "hex",
+);
+
 const joinedEntries: Target = {
   name: "entries that share a record",
   runs: 1_000,
   property: fc.property(edits, (list) => {
-    const whole = new Uint8Array(200);
-    const bodyBytes = encodeEntriesBody(entries(1, 9, 2), whole, new DataView(whole.buffer), 0);
-    const body = mutate(whole.subarray(0, bodyBytes), list);
+    const body = mutate(sharedRecordBody, list);
     const head = { type: recordTypes.entries, entryKind: 1 };
     const found = bounded([DecodeError], () => decodeBody(head, body));
     const foundBytes = found?.reduce(

@@ -217,30 +217,13 @@ describe("a data directory", () => {
   });
 
   test.for([
-    [1, 2, 1],
-    [31, 4, 2],
-  ] as const)("at level %i has format %i, and log segments of version %i", async (row) => {
-    const [level, format, version] = row;
+    [1, 2],
+    [31, 4],
+  ] as const)("at level %i has format %i", async ([level, format]) => {
     const path = await newDirectory();
     const directory = await openDataDirectory(path, identity, options);
     await directory.raiseFormat?.(level);
     expect(fromUtf8(await readFile(join(path, "CURRENT")))).toContain(`"format":${format},`);
-    const large = entry(1, 1, "x".repeat(options.segmentSizeBytesMax));
-    await directory.wal.append({ hardState: undefined, entries: [large], snapshot: undefined });
-    await directory.close();
-    expect((await readLog(join(path, "wal"))).version).toBe(version);
-  });
-
-  test.for([
-    [1, 480],
-    [31, 152],
-  ] as const)("at level %i ten small entries take %i bytes of the log", async (row) => {
-    const [level, sizeBytes] = row;
-    const directory = await openDataDirectory(await newDirectory(), identity, options);
-    await directory.raiseFormat?.(level);
-    const { wal } = directory;
-    await wal.append({ hardState: undefined, entries: entries(1, 10, 1), snapshot: undefined });
-    expect(wal.writtenBytes()).toBe(sizeBytes);
     await directory.close();
   });
 

@@ -1,16 +1,13 @@
 // The write-ahead log on segment files (wal-contract.ts).
 //
-// An append is one write (segment-writer.ts), made by a thread of the pool, and durable when it
-// returns. The next segment is made in the background, of an old one if that is allowed
-// (spare-segments.ts). Its header is written together with the first batch in it, so changing to
-// the next segment costs nothing.
+// An append is one O_DSYNC write on the thread pool, durable when it returns. The next segment is
+// preallocated in the background. Its header is written together with its first batch, so rolling
+// over costs no extra write.
 
-import { rename, rm } from "node:fs/promises";
+import { rename, rm, stat } from "node:fs/promises";
 import { StorageError, assert } from "../../base/index.ts";
 import type { HardState, LogIndex, SnapshotMeta } from "../../base/index.ts";
 import { storageFailure, syncDirectory } from "../durable-files.ts";
-import { SegmentWriter } from "./segment-writer.ts";
-import { SpareSegments } from "./spare-segments.ts";
 import { WalArchive } from "./wal-archive.ts";
 import {
   BatchEncoder,
@@ -26,10 +23,13 @@ import {
   archiveFilesIn,
   asidePath,
   checkSegmentsInPlace,
+  closeSegment,
   nextSegmentSizeBytes,
+  openSegment,
   prepareSegment,
   prepareSparseSegment,
   segmentPath,
+  writeDurably,
 } from "./wal-segments.ts";
 
 /** A segment on disk and the highest entry that was ever written to it. */
@@ -46,10 +46,10 @@ export interface FileWalState {
   readonly segmentSizeBytesMax: number;
   /** Ascending and at least one; the last one is in use. */
   readonly segments: SegmentInfo[];
-  /** Of the segment in use. */
+  /** Of the segment in use, and of all later ones: the next file may have stale bytes already. */
   readonly version: SegmentVersion;
   /** Of the segment in use. */
-  readonly writer: SegmentWriter;
+  readonly file: number;
   /** Offset 0 means that the segment in use has no header yet. */
   readonly position: WritePosition;
   readonly hardState: HardState;
@@ -74,12 +74,8 @@ export class FileWal implements Wal {
   readonly #encoder = new BatchEncoder();
   readonly #salt: number;
   readonly #segments: SegmentInfo[];
-  readonly #spares: SpareSegments;
-  /** Of the newest segment whose header is durable. */
-  #version: SegmentVersion;
-  /** Of the segments that begin from now on. */
-  #nextVersion: SegmentVersion;
-  #writer: SegmentWriter;
+  readonly #version: SegmentVersion;
+  #file: number;
   #position: WritePosition;
   #hardState: HardState;
   #snapshot: SnapshotMeta | undefined;
@@ -108,10 +104,8 @@ export class FileWal implements Wal {
     this.#segmentSizeBytesMax = state.segmentSizeBytesMax;
     this.#salt = state.salt;
     this.#segments = state.segments;
-    this.#spares = new SpareSegments(state.directory, state.segmentSizeBytesMax);
     this.#version = state.version;
-    this.#nextVersion = state.version;
-    this.#writer = state.writer;
+    this.#file = state.file;
     this.#position = state.position;
     this.#hardState = state.hardState;
     this.#snapshot = state.snapshot;
@@ -135,7 +129,7 @@ export class FileWal implements Wal {
   #checkInPlace(): Promise<void> {
     this.#checkedAtMs = performance.now();
     const paths = this.#segments.map(({ sequence }) => segmentPath(this.#directory, sequence));
-    return checkSegmentsInPlace(paths, this.#writer.file);
+    return checkSegmentsInPlace(paths, this.#file);
   }
 
   markSnapshot(meta: SnapshotMeta, keepFrom: LogIndex): Promise<void> {
@@ -152,14 +146,6 @@ export class FileWal implements Wal {
       await this.#unlessFailed(() => this.#remove(obsolete));
     });
     return this.#removing;
-  }
-
-  reuseSegments(): void {
-    this.#nextVersion = 2;
-  }
-
-  joinEntries(): void {
-    this.#encoder.joinEntries();
   }
 
   writtenBytes(): number {
@@ -191,8 +177,8 @@ export class FileWal implements Wal {
       await (this.#failure === undefined ? marked : marked.catch(() => undefined));
     } finally {
       await Promise.allSettled([this.#preparing, this.#removing]);
-      await Promise.all([this.archive.close(), this.#spares.close()]);
-      await this.#writer.close();
+      await this.archive.close();
+      await closeSegment(this.#file);
     }
   }
 
@@ -256,18 +242,13 @@ export class FileWal implements Wal {
     this.#batchBytes = sizeBytes;
     const encoder = this.#encoder;
     encoder.begin(this.#position, this.#carriedBytes() + sizeBytes);
-    let version = this.#version;
     if (this.#position.offset === 0) {
-      version = this.#nextVersion;
-      this.#encodeHead(encoder, version);
+      this.#encodeHead(encoder);
     }
     const start = encoder.position;
     encode(encoder);
     const { bytes, next } = encoder.end();
-    // To write a part of a block, the page cache would first read the stale rest from the disk.
-    const isPadded = version === 2 && !this.#writer.isDirect;
-    await this.#writer.append(isPadded ? encoder.toEndOfBlock() : bytes, this.#position.offset);
-    this.#version = version;
+    await writeDurably(this.#file, bytes, this.#position.offset);
     this.#writtenBytes += bytes.length;
     this.#recent.count++;
     this.#recent.sizeBytes += bytes.length;
@@ -279,10 +260,10 @@ export class FileWal implements Wal {
   }
 
   /** What opens a segment: its header, and what older segments may take with them when removed. */
-  #encodeHead(encoder: BatchEncoder, version: SegmentVersion): void {
+  #encodeHead(encoder: BatchEncoder): void {
     const { sequence, sizeBytes } = this.#segmentInUse;
     encoder.segmentHeader({
-      version,
+      version: this.#version,
       sequence,
       identity: this.#identity,
       salt: this.#salt,
@@ -310,10 +291,12 @@ export class FileWal implements Wal {
       await this.#makeNext();
     }
     const path = segmentPath(this.#directory, sequence + 1);
-    const writer = await SegmentWriter.open(path, new Uint8Array(0), this.#recentBatchBytes);
-    await this.#writer.close();
-    this.#writer = writer;
-    this.#segments.push({ sequence: sequence + 1, sizeBytes: writer.sizeBytes, lastIndex: 0 });
+    // An older release may have preallocated it in another size.
+    const { size } = await stat(path);
+    const previous = this.#file;
+    this.#file = await openSegment(path);
+    await closeSegment(previous);
+    this.#segments.push({ sequence: sequence + 1, sizeBytes: size, lastIndex: 0 });
     this.#position = { ...this.#position, offset: 0 };
     this.#prepared = false;
   }
@@ -333,18 +316,11 @@ export class FileWal implements Wal {
     );
   }
 
-  get #recentBatchBytes(): number {
-    return this.#recent.sizeBytes / Math.max(1, this.#recent.count);
-  }
-
   async #makeNext(): Promise<void> {
     const { sequence, sizeBytes } = this.#segmentInUse;
     const nextBytes = nextSegmentSizeBytes(this.#segmentSizeBytesMax, sizeBytes);
-    const areLarge = this.#recentBatchBytes > sparseBatchBytesMin;
+    const areLarge = this.#recent.sizeBytes > this.#recent.count * sparseBatchBytesMin;
     this.#recent = { count: 0, sizeBytes: 0 };
-    if (await this.#spares.reuse(sequence + 1)) {
-      return;
-    }
     await (areLarge
       ? prepareSparseSegment(this.#directory, sequence + 1, nextBytes)
       : prepareSegment(this.#directory, sequence + 1, nextBytes, () => this.#batchBytes));
@@ -364,10 +340,6 @@ export class FileWal implements Wal {
   }
 
   async #retire(sequence: number, isKept: boolean): Promise<void> {
-    // A reader expects stale bytes only after a segment of version 2 (wal-scan.ts).
-    if (!isKept && this.#version === 2) {
-      return this.#spares.retire(sequence);
-    }
     const path = segmentPath(this.#directory, sequence);
     await (isKept ? rename(path, asidePath(this.#directory, sequence)) : rm(path));
     await syncDirectory(this.#directory);

@@ -16,7 +16,6 @@ import {
   writeNewFile,
 } from "../durable-files.ts";
 import { FileWal } from "./file-wal.ts";
-import { SegmentWriter } from "./segment-writer.ts";
 import { BatchEncoder, logStart } from "./wal-codec.ts";
 import type { Wal, WalIdentity, WalRecovered } from "./wal-contract.ts";
 import { readLog } from "./wal-reader.ts";
@@ -100,7 +99,7 @@ async function openReadLog(
   log: ReadLog,
   options: WalOptions,
 ): Promise<{ readonly wal: Wal; readonly recovered: WalRecovered }> {
-  const { identity, hardState, snapshot, entries, tornTail, lastBatch, lastBlock, ...rest } = log;
+  const { identity, hardState, snapshot, entries, tornTail, lastBatch, ...rest } = log;
   await removeUnfinishedSegments(directory);
   if (tornTail !== undefined) {
     await cutTornTail(tornTail);
@@ -109,14 +108,14 @@ async function openReadLog(
   await syncDirectory(directory);
   await writePiece(lastBatch);
   const last = rest.segments.at(-1)?.sequence ?? 0;
-  const writer = await SegmentWriter.open(segmentPath(directory, last), lastBlock);
+  const file = await openSegment(segmentPath(directory, last));
   const wal = new FileWal({
     directory,
     identity,
     hardState,
     snapshot,
     segmentSizeBytesMax: options.segmentSizeBytesMax ?? segmentSizeBytesMaxDefault,
-    writer,
+    file,
     ...rest,
   });
   return { wal, recovered: { identity, hardState, snapshot, entries } };

@@ -166,10 +166,6 @@ export class WalArchive implements LogArchive {
       }
       return undefined;
     }
-    if (!this.#extents.includes(extent)) {
-      // Its file may be another segment by now.
-      return undefined;
-    }
     let { previousTerm } = extent;
     const entries: Entry[] = [];
     const { offset } = scanRecords(bytes, start, (record) => {

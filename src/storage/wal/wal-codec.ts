@@ -15,23 +15,19 @@
 // - The CRCs of bodies start from a random salt of the log. So bytes that a client stored can never
 //   look like a record.
 // - In a segment of version 1, bytes that are not written yet are zero.
-// - In one of version 2 they may be stale: what an earlier segment has left in the same file. So
-//   each segment has a salt of its own, with which the records of no other are valid. The first
-//   four bytes of a record are XORed with it too, so that nearly all stale bytes can be passed over
-//   without computing a CRC, whatever clients have stored in them.
-// - Versions never fall within a log.
-// - From data format 4 on, small entries of a batch share records (wal-records.ts). The CRC of a
-//   short body costs three times as much for each byte as that of a long one.
+// - Version 2 is that of 0.2.0, which reused its files. There they may be stale: what an earlier
+//   segment has left in the same file. So each segment has a salt of its own, with which the
+//   records of no other are valid. The first four bytes of a record are XORed with it too, so that
+//   nearly all stale bytes can be skipped without computing a CRC, whatever clients have stored.
+// - A new log has version 1, and a log keeps the version of its last segment.
 
 import type { Entry, HardState, SnapshotMeta } from "../../base/index.ts";
 import { checksum } from "../checksum.ts";
 import type { WalBatch, WalIdentity } from "./wal-contract.ts";
 import {
-  encodeEntriesBody,
   encodeEntryBody,
   encodeHardStateBody,
   encodeMetaBody,
-  endOfJoined,
   entryBodyBytes,
   entryKindCodes,
   hardStateBodyBytes,
@@ -44,8 +40,6 @@ export const segmentHeaderBytes = 64;
 export const recordHeaderBytes = 20;
 export const recordAlignment = 8;
 export const recordMagic = 0xd7;
-/** Of the page cache. Direct writes must be aligned to the disk's sectors, rarely larger. */
-export const blockBytes = 4096;
 /** "QRATEWL"; the version follows. */
 const segmentMagic = new Uint8Array([0x51, 0x52, 0x41, 0x54, 0x45, 0x57, 0x4c]);
 const segmentVersions = [1, 2] as const;
@@ -95,7 +89,7 @@ export function recordSizeBytes(bodyBytes: number): number {
   return Math.ceil((recordHeaderBytes + bodyBytes) / recordAlignment) * recordAlignment;
 }
 
-/** Bytes that `batch` takes in a segment; fewer if its entries share records. */
+/** Bytes that `batch` takes in a segment. */
 export function batchSizeBytes(batch: WalBatch): number {
   let size = batch.hardState === undefined ? 0 : recordSizeBytes(hardStateBodyBytes);
   if (batch.snapshot !== undefined) {
@@ -124,16 +118,9 @@ export class BatchEncoder {
   #start = 0;
   #chain = 0;
   #seal = logStart.seal;
-  #joinsEntries = false;
 
-  /** From now on entries share records, which versions before data format 4 cannot read. */
-  joinEntries(): void {
-    this.#joinsEntries = true;
-  }
-
-  /** Starts a batch of at most `batchBytes` bytes that will be written at `position`. */
-  begin(position: WritePosition, batchBytes: number): void {
-    const sizeBytes = batchBytes + blockBytes;
+  /** Starts a batch of at most `sizeBytes` bytes that will be written at `position`. */
+  begin(position: WritePosition, sizeBytes: number): void {
     const isSmall = this.#buffer.length > 4 * Math.max(sizeBytes, 1024 * 1024);
     this.#smallBatchCount = isSmall ? this.#smallBatchCount + 1 : 0;
     if (this.#buffer.length < sizeBytes || this.#smallBatchCount > smallBatchesMax) {
@@ -186,15 +173,8 @@ export class BatchEncoder {
     if (batch.snapshot !== undefined) {
       this.snapshot(batch.snapshot);
     }
-    const { entries } = batch;
-    for (let from = 0; from < entries.length;) {
-      const end = this.#joinsEntries ? endOfJoined(entries, from) : from + 1;
-      if (end === from + 1) {
-        this.entry(entries[from] as Entry);
-      } else {
-        this.#entries(entries.slice(from, end));
-      }
-      from = end;
+    for (const entry of batch.entries) {
+      this.entry(entry);
     }
     if (batch.hardState !== undefined) {
       this.hardState(batch.hardState);
@@ -209,18 +189,6 @@ export class BatchEncoder {
   /** The encoded batch, good until the next `begin`, and where the next one goes. */
   end(): { readonly bytes: Uint8Array; readonly next: WritePosition } {
     return { bytes: this.#buffer.subarray(0, this.#size), next: this.position };
-  }
-
-  /** The same bytes, and zeros up to the end of the segment's block in which they end. */
-  toEndOfBlock(): Uint8Array {
-    const size = Math.ceil((this.#start + this.#size) / blockBytes) * blockBytes - this.#start;
-    return this.#buffer.fill(0, this.#size, size).subarray(0, size);
-  }
-
-  #entries(entries: readonly Entry[]): void {
-    const bodyAt = this.#size + recordHeaderBytes;
-    const bodyBytes = encodeEntriesBody(entries, this.#buffer, this.#view, bodyAt);
-    this.#finish(recordTypes.entries, entryKindCodes[(entries[0] as Entry).kind], bodyBytes);
   }
 
   #meta(type: RecordType, meta: SnapshotMeta): void {

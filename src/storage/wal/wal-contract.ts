@@ -61,13 +61,6 @@ export interface Wal {
    * segments that lie wholly at or below `keepFrom` (exclusive).
    */
   markSnapshot(meta: SnapshotMeta, keepFrom: LogIndex): Promise<void>;
-  /**
-   * From now on the log may reuse its files, which versions before data format 3 would misread. A
-   * log in memory has none.
-   */
-  reuseSegments?(): void;
-  /** From now on entries may share records, which versions before data format 4 cannot read. */
-  joinEntries?(): void;
   sizeBytes(): number;
   /** Bytes written since it was opened. */
   writtenBytes(): number;

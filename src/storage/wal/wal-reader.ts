@@ -8,7 +8,7 @@ import { CorruptionError, adviceToRejoin, copyBytes, idToHex } from "../../base/
 import type { Entry, HardState, SnapshotMeta } from "../../base/index.ts";
 import type { SegmentInfo } from "./file-wal.ts";
 import { LogImage } from "./log-image.ts";
-import { blockBytes, logStart } from "./wal-codec.ts";
+import { logStart } from "./wal-codec.ts";
 import type { SegmentHeader, SegmentVersion, WritePosition } from "./wal-codec.ts";
 import type { WalIdentity } from "./wal-contract.ts";
 import { judgeDamagedStart, readSegmentStart, scanSegment } from "./wal-scan.ts";
@@ -39,8 +39,6 @@ export interface ReadLog {
    * again before anybody relies on what was read.
    */
   readonly lastBatch: Piece;
-  /** What lies between the last boundary of a block and `position`. */
-  readonly lastBlock: Uint8Array;
   readonly hardState: HardState;
   readonly snapshot: SnapshotMeta | undefined;
   readonly entries: readonly Entry[];
@@ -63,7 +61,6 @@ class LogReader {
   #nextIsPrepared = false;
   #tornTail: Piece | undefined;
   #lastBatch: Piece | undefined;
-  #lastBlock: Uint8Array = new Uint8Array(0);
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -89,7 +86,6 @@ class LogReader {
       nextIsPrepared: this.#nextIsPrepared,
       tornTail: this.#tornTail,
       lastBatch,
-      lastBlock: this.#lastBlock,
       ...this.#finish(),
     };
   }
@@ -203,7 +199,6 @@ class LogReader {
         from: end.batchAt,
         bytes: copyBytes(bytes.subarray(end.batchAt, to)),
       };
-      this.#lastBlock = copyBytes(bytes.subarray(to - (to % blockBytes), to));
     }
   }
 }

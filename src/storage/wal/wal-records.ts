@@ -18,7 +18,10 @@ export const recordTypes = {
   mark: 3,
   snapshot: 4,
   closed: 5,
-  /** Entries of one term and kind: first index u64 | term u64 | (length u32 | data)+ */
+  /**
+   * Written by 0.2.0 only. Entries of one term and kind:
+   * first index u64 | term u64 | (length u32 | data)+
+   */
   entries: 6,
 } as const;
 export type RecordType = (typeof recordTypes)[keyof typeof recordTypes];
@@ -39,8 +42,6 @@ export type WalRecord =
 export const hardStateBodyBytes = 24;
 const entryHeadBytes = 16;
 const lengthBytes = 4;
-/** So much is still in the processor's cache when its checksum is computed. */
-const joinedBytesMax = 32 * 1024;
 const metaHeadBytes = 33;
 
 export function entryBodyBytes(entry: Entry): number {
@@ -63,41 +64,6 @@ export function encodeEntryBody(entry: Entry, into: Uint8Array, view: DataView, 
   setCounter(view, at, entry.index);
   setCounter(view, at + 8, entry.term);
   into.set(entry.data, at + entryHeadBytes);
-}
-
-/** Where the entries end that may share a record with the one at `from`. */
-export function endOfJoined(entries: readonly Entry[], from: number): number {
-  const { index, term, kind, data } = entries[from] as Entry;
-  let bytes = data.length;
-  let end = from + 1;
-  for (; end < entries.length; end++) {
-    const next = entries[end] as Entry;
-    bytes += lengthBytes + next.data.length;
-    const follows = next.index === index + end - from && next.term === term && next.kind === kind;
-    if (!follows || bytes > joinedBytesMax) {
-      break;
-    }
-  }
-  return end;
-}
-
-/** Returns the length of the body. */
-export function encodeEntriesBody(
-  entries: readonly Entry[],
-  into: Uint8Array,
-  view: DataView,
-  at: number,
-): number {
-  const { index, term } = entries[0] as Entry;
-  setCounter(view, at, index);
-  setCounter(view, at + 8, term);
-  let end = at + entryHeadBytes;
-  for (const { data } of entries) {
-    view.setUint32(end, data.length);
-    into.set(data, end + lengthBytes);
-    end += lengthBytes + data.length;
-  }
-  return end - at;
 }
 
 export function encodeMetaBody(meta: SnapshotMeta, view: DataView, at: number): void {

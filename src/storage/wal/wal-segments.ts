@@ -47,8 +47,6 @@ const pieceBytesMin = 32 * 1024;
 const batchesPerPiece = 8;
 const readPieceBytes = 256 * 1024;
 const zeroPiece: Buffer = Buffer.alloc(readPieceBytes);
-/** The unit of `Stats.blocks`. */
-const statBlockBytes = 512;
 const namePattern = /^([0-9a-f]{16})\.wal$/;
 const temporarySuffix = ".tmp";
 
@@ -59,11 +57,6 @@ export function segmentPath(directory: string, sequence: number): string {
 /** Of a segment that has left the log. Every release removes a temporary file when it starts. */
 export function asidePath(directory: string, sequence: number): string {
   return `${segmentPath(directory, sequence)}.kept${temporarySuffix}`;
-}
-
-/** Of one that waits to be reused (spare-segments.ts). */
-export function sparePath(directory: string, sequence: number): string {
-  return `${segmentPath(directory, sequence)}.spare${temporarySuffix}`;
 }
 
 export function archiveFilesIn(directory: string): ArchiveFiles {
@@ -119,7 +112,7 @@ export async function listSegments(directory: string): Promise<number[]> {
   return sequences.sort((a, b) => a - b);
 }
 
-/** Removes what a crash left of segments that were being made, set aside or kept as spares. */
+/** Removes unfinished and archived segments that a crash left, and the spare files of 0.2.0. */
 export async function removeUnfinishedSegments(directory: string): Promise<void> {
   for (const entry of (await listDirectory(directory)) ?? []) {
     if (entry.name.endsWith(temporarySuffix)) {
@@ -207,8 +200,8 @@ async function createSegment(path: string, fill: (file: number) => Promise<void>
 }
 
 /** Opens a segment for `writeDurably`. */
-export function openSegment(path: string, moreFlags = 0): Promise<number> {
-  return openFile(path, constants.O_WRONLY | constants.O_DSYNC | moreFlags);
+export function openSegment(path: string): Promise<number> {
+  return openFile(path, constants.O_WRONLY | constants.O_DSYNC);
 }
 
 /** Writes to a file of `openSegment`, and resolves when the bytes would outlast a power failure. */
@@ -216,14 +209,6 @@ export function writeDurably(file: number, bytes: Uint8Array, offset: number): P
   const written = writeFully(file, bytes, offset);
   // On macOS O_DSYNC ends in the drive's cache. Node.js' fdatasync is F_FULLFSYNC there.
   return process.platform === "darwin" ? written.then(() => promisify(fdatasync)(file)) : written;
-}
-
-export function statSegment(file: number): Promise<Stats> {
-  return statFile(file);
-}
-
-export function hasHoles({ size, blocks }: Stats): boolean {
-  return blocks * statBlockBytes < size;
 }
 
 /** Throws unless all are there and the last is `file`: writes to a removed file still succeed. */

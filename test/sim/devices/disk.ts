@@ -4,13 +4,7 @@
 import { CorruptionError, assert } from "../../../src/base/index.ts";
 import type { Entry, HardState, MemberId, Rng, SnapshotMeta } from "../../../src/base/index.ts";
 import type { NodeDisk } from "../../../src/node/index.ts";
-import {
-  Incarnations,
-  dataFormatAt,
-  fillFromSnapshot,
-  joinedEntriesFormat,
-  reusedSegmentsFormat,
-} from "../../../src/storage/index.ts";
+import { Incarnations, dataFormatAt, fillFromSnapshot } from "../../../src/storage/index.ts";
 import type {
   BatchOperation,
   Engine,
@@ -317,14 +311,7 @@ class OpenVirtualDisk implements NodeDisk {
   }
 
   raiseFormat(featureLevel: number): Promise<void> {
-    const format = dataFormatAt(featureLevel);
-    this.#disk.format = Math.max(this.#disk.format, format);
-    if (format >= reusedSegmentsFormat) {
-      this.wal.reuseSegments();
-    }
-    if (format >= joinedEntriesFormat) {
-      this.wal.joinEntries();
-    }
+    this.#disk.format = Math.max(this.#disk.format, dataFormatAt(featureLevel));
     return Promise.resolve();
   }
 

@@ -1,5 +1,8 @@
 // The write-ahead log on bytes in memory (virtual-segment.ts), by the real codec. Segments outlive
 // processes.
+//
+// Every second log is one that 0.2.0 has left: its segments are of version 2, and their files have
+// stale records. A real one has only two such files. Here all are, so that crashes meet them.
 
 import { CorruptionError, assert, compareBytes, must } from "../../../src/base/index.ts";
 import type { Entry, HardState, LogIndex, SnapshotMeta } from "../../../src/base/index.ts";
@@ -76,7 +79,7 @@ export function createWalFiles(
   const encoder = new BatchEncoder();
   encoder.begin(logStart, 64 * 1024);
   encoder.segmentHeader({
-    version: 1,
+    version: salt % 2 === 0 ? 1 : 2,
     sequence: 1,
     identity,
     salt,
@@ -225,8 +228,7 @@ export class VirtualWal implements Wal {
   readonly #segments: OpenSegment[];
   /** The contents of files that have left the log. No later process looks at them either. */
   readonly #spares: Uint8Array[] = [];
-  #version: SegmentVersion;
-  #nextVersion: SegmentVersion;
+  readonly #version: SegmentVersion;
   #position: WritePosition;
   #hardState: HardState;
   #snapshot: SnapshotMeta | undefined;
@@ -249,7 +251,6 @@ export class VirtualWal implements Wal {
     this.#identity = state.identity;
     this.#segments = state.segments;
     this.#version = state.version;
-    this.#nextVersion = state.version;
     this.#position = state.position;
     this.#hardState = state.hardState;
     this.#snapshot = state.snapshot;
@@ -298,14 +299,6 @@ export class VirtualWal implements Wal {
       this.#snapshot = meta;
       await this.#removeBelow(keepFrom);
     });
-  }
-
-  reuseSegments(): void {
-    this.#nextVersion = 2;
-  }
-
-  joinEntries(): void {
-    this.#encoder.joinEntries();
   }
 
   writtenBytes(): number {
@@ -358,10 +351,9 @@ export class VirtualWal implements Wal {
     const segment = (this.#segments.at(-1) as OpenSegment).file;
     const encoder = this.#encoder;
     encoder.begin(this.#position, sizeBytes + headRoomBytes);
-    const version = this.#position.offset === 0 ? this.#nextVersion : this.#version;
     if (this.#position.offset === 0) {
       encoder.segmentHeader({
-        version,
+        version: this.#version,
         sequence: segment.sequence,
         identity: this.#identity,
         salt: this.#files.salt,
@@ -382,7 +374,6 @@ export class VirtualWal implements Wal {
       this.#files.lastWrite = { sequence: segment.sequence, offset: at };
       whenDurable();
     });
-    this.#version = version;
     this.#position = next;
     return start;
   }

@@ -4,12 +4,21 @@
 import { copyFile, mkdir, readFile, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { SeededRng, bytesToHex } from "../../../src/base/index.ts";
+import { SeededRng, bytesToHex, must } from "../../../src/base/index.ts";
 import type { Entry, HardState, LogIndex, SnapshotMeta } from "../../../src/base/index.ts";
 import type { Wal, WalBatch, WalRecovered } from "../../../src/storage/index.ts";
 import { openWal } from "../../../src/storage/index.ts";
+import { readLog } from "../../../src/storage/wal/wal-reader.ts";
+import { segmentPath } from "../../../src/storage/wal/wal-segments.ts";
 import { chosenSeed } from "../../support/seed.ts";
-import { entry, hardState, meta, newWal, temporaryDirectory } from "./wal-fixtures.ts";
+import {
+  entry,
+  hardState,
+  meta,
+  newWal,
+  newWalOfVersion2,
+  temporaryDirectory,
+} from "./wal-fixtures.ts";
 
 const segmentSizeBytesMax = 4096;
 const sectorBytes = 512;
@@ -111,38 +120,46 @@ async function loseSectors(before: string, after: string, rng: SeededRng): Promi
   }
 }
 
-/** Leaves files to be reused that are full of records. The model is of a log without entries. */
-async function fillSpares(wal: Wal): Promise<Model> {
-  wal.reuseSegments?.();
+/** Fills several segments with records. The model is of a log without entries. */
+async function fillSegments(wal: Wal): Promise<Model> {
   const count = 60;
   for (let index = 1; index <= count; index++) {
     const entries = [entry(index, 1, "s".repeat(300))];
     await wal.append({ hardState: hardState(1, 7n, index), entries, snapshot: undefined });
   }
-  await wal.markSnapshot(meta(count, 1), count as LogIndex);
+  await wal.markSnapshot(meta(count, 1), 0 as LogIndex);
   return { hardState: hardState(1, 7n, count), snapshot: meta(count, 1), entries: [] };
+}
+
+/** Makes the next segment as 0.2.0 did, of an old file. The log must be closed. */
+async function addReusedFile(path: string, stale: Buffer): Promise<void> {
+  const { segments } = await readLog(path);
+  await writeFile(segmentPath(path, must(segments.at(-1)).sequence + 1), stale);
 }
 
 async function runRound(seed: number, round: number, isReusing: boolean): Promise<number> {
   const rng = new SeededRng(seed, round);
   const directory = await temporaryDirectory();
-  const path = await newWal(directory, segmentSizeBytesMax);
+  const path = await (isReusing ? newWalOfVersion2 : newWal)(directory, segmentSizeBytesMax);
   let { wal } = await openWal(path, { segmentSizeBytesMax });
-  let model = isReusing ? await fillSpares(wal) : empty;
+  let model = isReusing ? await fillSegments(wal) : empty;
+  const stale = (await readFile(segmentPath(path, 1))).fill(0, 0, sectorBytes);
   for (let step = rng.below(25); step > 0; step--) {
     const action = rng.below(12);
-    if (action === 0) {
+    if (action === 0 || isReusing) {
       await wal.close();
+      if (isReusing) {
+        await addReusedFile(path, stale);
+      }
       const opened = await openWal(path, { segmentSizeBytesMax });
       expect(textOf(opened.recovered), `seed ${seed}, round ${round}`).toBe(textOf(model));
       wal = opened.wal;
-    } else if (action === 1 && model.entries.length > 2) {
+    }
+    if (action === 1 && model.entries.length > 2) {
       const marked = model.entries[rng.below(model.entries.length)] as Entry;
       const keep = Math.max(0, marked.index - rng.below(10)) as LogIndex;
       await wal.markSnapshot(meta(marked.index, marked.term), keep);
       model = withSnapshot(model, meta(marked.index, marked.term));
-    } else if (action === 2) {
-      wal.joinEntries?.();
     } else {
       const batch = randomBatch(model, rng);
       await wal.append(batch);

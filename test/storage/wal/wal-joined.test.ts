@@ -1,83 +1,58 @@
-// Entries that share a record of the log.
+// The log of 0.2.0, whose entries share records, and whose files are reused.
+//
+// log-0.2.0.tar.gz is a log that the storage module of that release has written, as a kill leaves
+// it. Its segments have 12 KiB. Entries 1 to 3,000 were appended ten at a time, and the log was cut
+// at 2,900. The segment in use and the next one are reused files, and a spare one lies beside them.
 
-import { readFile, writeFile } from "node:fs/promises";
-import { expect, onTestFinished, test } from "vitest";
+import { execFileSync } from "node:child_process";
+import { readdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
 import { DecodeError, must } from "../../../src/base/index.ts";
-import type { Entry, LogIndex } from "../../../src/base/index.ts";
-import { batchSizeBytes, openWal } from "../../../src/storage/index.ts";
+import { openWal } from "../../../src/storage/index.ts";
+import { readLog } from "../../../src/storage/wal/wal-reader.ts";
 import { decodeBody, recordTypes } from "../../../src/storage/wal/wal-records.ts";
 import { segmentPath } from "../../../src/storage/wal/wal-segments.ts";
-import { brief, entries, entry, newWal, recover, temporaryDirectory } from "./wal-fixtures.ts";
+import { brief, entries, recover, temporaryDirectory } from "./wal-fixtures.ts";
 
-const segmentSizeBytesMax = 1024 * 1024;
+const segmentSizeBytesMax = 12 * 1024;
 
-async function openLog() {
-  const path = await newWal(await temporaryDirectory(), segmentSizeBytesMax);
-  const { wal } = await openWal(path, { segmentSizeBytesMax });
-  onTestFinished(() => wal.close());
-  wal.joinEntries?.();
-  return {
-    path,
-    wal,
-    /** Resolves with the bytes that it took. */
-    append: async (some: readonly Entry[]): Promise<number> => {
-      const batch = { hardState: undefined, entries: some, snapshot: undefined };
-      const beforeBytes = wal.sizeBytes();
-      await wal.append(batch);
-      expect(wal.sizeBytes() - beforeBytes).toBeLessThanOrEqual(batchSizeBytes(batch));
-      return wal.sizeBytes() - beforeBytes;
-    },
-  };
+async function releasedLog(): Promise<string> {
+  const path = await temporaryDirectory();
+  execFileSync("tar", ["-xzf", join(import.meta.dirname, "log-0.2.0.tar.gz"), "-C", path]);
+  return path;
 }
 
-test("each takes four bytes beside its data", async () => {
-  const { append } = await openLog();
-  const some = Array.from({ length: 100 }, (_, i) => entry(1 + i, 1, "twelve bytes"));
-  expect(await append(some)).toBe(40 + 100 * (4 + 12));
-});
-
-test("they keep their terms, kinds and sizes", async () => {
-  const { path, wal, append } = await openLog();
-  const written = [
-    ...entries(1, 3, 1),
-    ...entries(4, 5, 2),
-    entry(6, 2, "", "noop"),
-    entry(7, 2, "", "noop"),
-    entry(8, 2, "change", "confChange"),
-    entry(9, 2, ""),
-    entry(10, 2, "large".repeat(20_000)),
-    ...entries(11, 9_000, 2),
-  ];
-  await append(written);
-  await wal.close();
-  expect((await recover(path, segmentSizeBytesMax)).entries).toEqual(written);
-});
-
-test("a later write may replace some of them", async () => {
-  const { path, wal, append } = await openLog();
-  await append(entries(1, 9, 1));
-  await append(entries(5, 6, 2));
-  await wal.close();
+test("is read whole, and its spare file is removed", async () => {
+  const path = await releasedLog();
+  const others = async (): Promise<string[]> =>
+    (await readdir(path)).filter((name) => !name.endsWith(".wal"));
+  expect(await others()).toEqual([expect.stringContaining(".spare.")]);
   const found = await recover(path, segmentSizeBytesMax);
-  expect(brief(found.entries)).toEqual(brief([...entries(1, 4, 1), ...entries(5, 6, 2)]));
+  expect(brief(found.entries)).toEqual(brief(entries(2_901, 3_000, 1)));
+  expect(await others()).toEqual([]);
 });
 
-test("a member that lags gets those that it lacks", async () => {
-  const { wal, append } = await openLog();
-  await append([...entries(1, 9, 1), ...entries(10, 20, 2)]);
-  const slice = must(await wal.archive?.readAfter(4 as LogIndex, 12 as LogIndex));
-  expect(slice.previousTerm).toBe(1);
-  expect(brief(slice.entries)).toEqual(brief([...entries(5, 9, 1), ...entries(10, 12, 2)]));
+test("goes on over its stale records, also from within a shared record", async () => {
+  const path = await releasedLog();
+  const expected = entries(2_901, 2_994, 1);
+  for (let from = 2_995; from < 4_000; from += 50) {
+    const { wal } = await openWal(path, { segmentSizeBytesMax });
+    const added = entries(from, from + 49, 2);
+    await wal.append({ hardState: undefined, entries: added, snapshot: undefined });
+    await wal.close();
+    expected.push(...added);
+    const log = await readLog(path);
+    expect([log.version, log.tornTail]).toEqual([2, undefined]);
+    expect(brief(log.entries)).toEqual(brief(expected));
+  }
 });
 
-test("damage to one is refused if another write follows", async () => {
-  const { path, wal, append } = await openLog();
-  await append(entries(1, 9, 1));
-  await append(entries(10, 11, 1));
-  const file = segmentPath(path, 1);
+test("is refused if a shared record is damaged and another write follows", async () => {
+  const path = await releasedLog();
+  const file = segmentPath(path, must((await readLog(path)).segments.at(-1)).sequence);
   const bytes = await readFile(file);
-  await wal.close();
-  bytes.write("V", bytes.indexOf("value 9"));
+  bytes.write("V", bytes.indexOf("value 2985"));
   await writeFile(file, bytes);
   await expect(recover(path, segmentSizeBytesMax)).rejects.toThrow("a record is damaged");
 });

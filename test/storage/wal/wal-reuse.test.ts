@@ -1,7 +1,6 @@
-// A log that reuses its files: stale records are neither entries nor damage, and damage is still
-// told from an interrupted write.
+// A log in files that 0.2.0 has reused: stale records are neither entries nor damage, and damage is
+// still told from a torn write.
 
-import fs from "node:fs";
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { basename, join } from "node:path";
@@ -9,17 +8,26 @@ import zlib from "node:zlib";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { CorruptionError, must, SeededRng } from "../../../src/base/index.ts";
 import type { Entry, LogIndex } from "../../../src/base/index.ts";
-import { logStart, openWal, WalArchive } from "../../../src/storage/index.ts";
+import { openWal } from "../../../src/storage/index.ts";
 import type { Wal } from "../../../src/storage/index.ts";
-import { blockBytes, decodeSegmentHeader } from "../../../src/storage/wal/wal-codec.ts";
+import { decodeSegmentHeader } from "../../../src/storage/wal/wal-codec.ts";
 import { readLog } from "../../../src/storage/wal/wal-reader.ts";
 import { listSegments, segmentPath } from "../../../src/storage/wal/wal-segments.ts";
 import { chosenSeed } from "../../support/seed.ts";
-import { brief, entry, meta, newWal, recover, temporaryDirectory } from "./wal-fixtures.ts";
+import {
+  brief,
+  entry,
+  meta,
+  newWal,
+  newWalOfVersion2,
+  recover,
+  temporaryDirectory,
+} from "./wal-fixtures.ts";
 
 const segmentSizeBytesMax = 32 * 1024;
 const options = { segmentSizeBytesMax };
 const sectorBytes = 512;
+const blockBytes = 4096;
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -32,19 +40,18 @@ class TestLog {
   /** Those after the last cut. */
   entries: Entry[] = [];
   #lastIndex = 0;
+  /** A full segment that has left the log. */
+  old: Buffer = Buffer.alloc(0);
 
   constructor(path: string, wal: Wal) {
     this.path = path;
     this.wal = wal;
   }
 
-  static async open({ isReusing = true } = {}): Promise<TestLog> {
-    const path = await newWal(await temporaryDirectory(), segmentSizeBytesMax);
+  static async open(create = newWalOfVersion2): Promise<TestLog> {
+    const path = await create(await temporaryDirectory(), segmentSizeBytesMax);
     const { wal } = await openWal(path, options);
     onTestFinished(() => wal.close());
-    if (isReusing) {
-      wal.reuseSegments?.();
-    }
     return new TestLog(path, wal);
   }
 
@@ -65,6 +72,19 @@ class TestLog {
       await this.append(2, data);
       left -= this.#roomBytes > roomBytes ? 1 : 0;
     }
+  }
+
+  /**
+   * Replaces the preallocated next segment as 0.2.0 made it: an old file without its first block.
+   */
+  async reuseAsNext(): Promise<void> {
+    while (this.offset <= segmentSizeBytesMax / 4) {
+      await this.append(2);
+    }
+    const { bytes } = await this.copy();
+    const next = must(decodeSegmentHeader(bytes)).sequence + 1;
+    await expect.poll(() => listSegments(this.path), { interval: 1 }).toContain(next);
+    await writeFile(segmentPath(this.path, next), Buffer.from(this.old).fill(0, 0, blockBytes));
   }
 
   async cut(): Promise<void> {
@@ -94,11 +114,13 @@ class TestLog {
   }
 }
 
-/** It has just begun a segment in a reused file, and has another spare. */
+/** It has just begun a segment in a reused file. */
 async function inReusedFile(data?: Uint8Array): Promise<TestLog> {
   const log = await TestLog.open();
-  await log.fillSegments(4, data);
+  await log.fillSegments(2, data);
+  log.old = await readFile(segmentPath(log.path, 2));
   await log.cut();
+  await log.reuseAsNext();
   await log.fillSegments(1);
   await log.cut();
   const { bytes } = await log.copy();
@@ -128,90 +150,11 @@ test("a segment as data format 3 has first written it is read", async () => {
   expect(hardState).toEqual({ term: 1, vote: 7n, commit: 1 });
 });
 
-describe("files", () => {
-  test("are made and removed no more once the log is cut as fast as it grows", async () => {
-    const log = await inReusedFile();
-    const [remove, syncZeros] = [vi.spyOn(fs.promises, "rm"), vi.spyOn(fs, "fdatasync")];
-    syncBuiltinESMExports();
-    for (let round = 0; round < 6; round++) {
-      await log.fillSegments(1);
-      await log.cut();
-    }
-    await log.fillSegments(1);
-    expect([...remove.mock.calls, ...syncZeros.mock.calls]).toEqual([]);
-    await log.wal.close();
-    expect(await found(log.path)).toEqual(brief(log.entries));
-  });
-
-  test("are not reused unless that is allowed: earlier versions need the zeros", async () => {
-    const log = await TestLog.open({ isReusing: false });
-    await log.fillSegments(4);
-    await log.cut();
-    expect(await namesEndingIn(log.path, ".tmp")).toEqual([]);
-    // The segment in use is still of version 1.
-    await log.fillSegments(1);
-    log.wal.reuseSegments?.();
-    await log.cut();
-    expect(await namesEndingIn(log.path, ".tmp")).toEqual([]);
-    expect((await readLog(log.path)).version).toBe(1);
-  });
-
-  test("two are kept at most, and none after closing or at the next start", async () => {
-    const log = await TestLog.open();
-    await log.fillSegments(5);
-    await log.cut();
-    const spares = await namesEndingIn(log.path, ".tmp");
-    expect(spares).toHaveLength(2);
-    await log.wal.close();
-    expect(await namesEndingIn(log.path, ".tmp")).toEqual([]);
-    await writeFile(join(log.path, must(spares[0])), "left by a kill");
-    await recover(log.path, segmentSizeBytesMax);
-    expect(await namesEndingIn(log.path, ".tmp")).toEqual([]);
-  });
-
-  test("one that has grown for a large batch is not kept", async () => {
-    const log = await TestLog.open();
-    await log.append(1, new Uint8Array(2 * segmentSizeBytesMax).fill(1));
-    await log.append(1);
-    await log.cut();
-    expect(await listSegments(log.path)).toEqual([2]);
-    expect(await namesEndingIn(log.path, ".tmp")).toEqual([]);
-  });
-
-  test("a file has its header under its old name, and none under the new one", async () => {
-    const log = await TestLog.open();
-    await log.fillSegments(2);
-    const { rename } = fs.promises;
-    const renamed: string[] = [];
-    vi.spyOn(fs.promises, "rename").mockImplementation(async (from, to) => {
-      const sequence = decodeSegmentHeader(await readFile(from))?.sequence;
-      renamed.push(`${basename(String(to)).replace(/^0+/, "")} ${sequence}`);
-      await rename(from, to);
-    });
-    syncBuiltinESMExports();
-    await log.cut();
-    await log.fillSegments(1);
-    expect(renamed).toEqual(["1.wal.spare.tmp 1", "2.wal.spare.tmp 2", "4.wal undefined"]);
-  });
-
-  test("through the page cache, writes end with a block", async () => {
-    const stats = Object.assign(fs.statfsSync("."), { type: 0 });
-    vi.spyOn(fs.promises, "statfs").mockResolvedValue(stats);
-    syncBuiltinESMExports();
-    const log = await inReusedFile();
-    await log.append(9);
-    const { path, bytes } = await log.copy();
-    const end = Math.ceil(log.offset / blockBytes) * blockBytes;
-    expect(bytes.subarray(log.offset, end)).toEqual(Buffer.alloc(end - log.offset));
-    expect(bytes.subarray(end, end + sectorBytes).some((byte) => byte !== 0)).toBe(true);
-    expect(await found(path)).toEqual(brief(log.entries));
-  });
-});
-
 describe("stale records", () => {
   test("are no entries and no torn write, wherever the log ends", async () => {
     const log = await inReusedFile();
-    // Into the next segment, which is ready for most of the way.
+    await log.reuseAsNext();
+    // Into the next segment.
     for (let batch = 0; batch < 12; batch++) {
       await log.append(7);
       const { path } = await log.copy();
@@ -238,25 +181,6 @@ describe("stale records", () => {
     );
     expect(checkedBytes).toBeGreaterThan(0);
     expect(checkedBytes).toBeLessThanOrEqual(log.offset);
-  });
-
-  test("are not given to a member that lags, if the file is reused while it is read", async () => {
-    const reading = { end: (_bytes: Uint8Array): void => {} };
-    const archive = new WalArchive({
-      read: () => new Promise((resolve) => Object.assign(reading, { end: resolve })),
-      remove: () => Promise.resolve(),
-      freeBytes: () => Promise.resolve(0),
-    });
-    const batch = {
-      hardState: undefined,
-      entries: [entry(1, 1), entry(2, 1)],
-      snapshot: undefined,
-    };
-    archive.wrote(batch, 1, { ...logStart, offset: 64 }, 256);
-    const read = archive.readAfter(1 as LogIndex, 2 as LogIndex);
-    await archive.retire(1, segmentSizeBytesMax, () => Promise.resolve());
-    reading.end(new Uint8Array(192).fill(7));
-    expect(await read).toBeUndefined();
   });
 });
 
@@ -299,6 +223,7 @@ describe("a last write that is cut short", () => {
 
   test("loses nothing else if it is the first of its segment", async () => {
     const log = await inReusedFile();
+    await log.reuseAsNext();
     await log.fillSegments(1);
     const { path, file, bytes } = await log.copy();
     await writeFile(file, bytes.fill(0, 0, sectorBytes));
@@ -310,7 +235,7 @@ describe("a last write that is cut short", () => {
   test("is cut though the next segment is ready, and full of stale records", async () => {
     const log = await inReusedFile();
     await log.append(20);
-    await expect.poll(() => listSegments(log.path)).toHaveLength(2);
+    await log.reuseAsNext();
     const { path } = await tear(log, 4, (sector) => sector === 0);
     expect(await found(path)).toEqual(brief(log.entries.slice(0, 20)));
   });
@@ -347,11 +272,11 @@ describe("damage is refused", () => {
   });
 
   test.for([
-    ["follows one of version 1", 1],
-    ["follows one of version 2", 2],
-  ] as const)("if zeros replace the header of a segment that %s", async ([, count]) => {
-    const log = await TestLog.open();
-    await log.fillSegments(count);
+    [1, newWal],
+    [2, newWalOfVersion2],
+  ] as const)("if zeros replace the header of a segment of version %i", async ([, create]) => {
+    const log = await TestLog.open(create);
+    await log.fillSegments(1);
     await log.append(1);
     const { path, file, bytes } = await log.copy();
     await writeFile(file, bytes.fill(0, 0, sectorBytes));
