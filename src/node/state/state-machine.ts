@@ -360,7 +360,6 @@ export class StateMachine {
     try {
       while (this.#next < this.#queue.length) {
         const hadPaused = this.#paused !== undefined;
-        this.#state.applier.lookahead.see(this.#queue, this.#next);
         const endedMs = this.#applyOne(this.#queue[this.#next] as Entry, nowMs);
         if (generation !== this.#generation) {
           return;

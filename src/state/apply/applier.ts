@@ -12,7 +12,6 @@ import { CallerRights } from "./caller-rights.ts";
 import type { CommandResult, CommitSink } from "./command.ts";
 import { CommandTable } from "./command-table.ts";
 import type { CommandDefinition, Execution, Position, ReplicatedParts } from "./definition.ts";
-import { Lookahead, type DecodedCommand } from "./lookahead.ts";
 import type { AnyOperation } from "./operation.ts";
 import {
   dataTrialLimits,
@@ -92,10 +91,15 @@ interface Paused {
   readonly steps: Steps<CommandResult>;
 }
 
+interface DecodedCommand {
+  readonly command: RawCommand;
+  readonly definition: CommandDefinition<unknown>;
+  readonly request: unknown;
+}
+
 export class Applier {
   /** Those that were registered; every state of this member must know the same. */
   readonly operations: readonly AnyOperation[];
-  readonly lookahead: Lookahead;
   readonly #parts: ReplicatedParts;
   readonly #table: CommandTable;
   /** Commits of a command that was broken off to load records: it goes on where it stopped. */
@@ -111,7 +115,6 @@ export class Applier {
     begun?: BegunEntry,
   ) {
     this.operations = operations;
-    this.lookahead = new Lookahead(parts.store);
     this.#parts = parts;
     this.#table = new CommandTable(operations);
     this.#begun = begun;
@@ -167,7 +170,7 @@ export class Applier {
   #begin(entry: CommandEntry): ApplyOutcome | undefined {
     const { index, term } = entry;
     const part = this.#partOf(index);
-    const read = part === undefined ? this.lookahead.take(entry.data) : this.#read;
+    const read = part === undefined ? undefined : this.#read;
     const command = read?.command ?? commandIn(entry.data, part);
     const definition = read?.definition ?? this.#table.definitionOf(command);
     if (command.lastTerm !== undefined && term > command.lastTerm) {

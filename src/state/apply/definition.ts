@@ -43,7 +43,7 @@ export type Execution = CommandResult | Steps<CommandResult>;
 /** What writes nothing, and notes which records are not in memory (recording-transaction.ts). */
 export type TrialTransaction = Omit<
   ValueTransaction,
-  "deleteLeaseKeys" | "deleteRange" | "expectNewKeys" | "prefetch"
+  "deleteLeaseKeys" | "deleteRange" | "expectNewKeys"
 > &
   Pick<CommitSink, "onWork">;
 

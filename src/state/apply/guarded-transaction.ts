@@ -250,10 +250,6 @@ export class GuardedTransaction implements DataTransaction {
     }
   }
 
-  prefetch(keys: readonly Uint8Array[]): void {
-    this.#inner.prefetch?.(keys);
-  }
-
   expectNewKeys(prefix: Uint8Array): void {
     try {
       this.#inner.expectNewKeys?.(prefix);

@@ -14,8 +14,6 @@ export interface DataWriter {
   delete(key: Uint8Array, wantPrevious: boolean): { readonly deleted: number };
   /** No key begins with `prefix`, nor ever has: what is written there costs less then. */
   expectNewKeys?(prefix: Uint8Array): void;
-  /** These records are about to be used. It only saves time, and counts as no read. */
-  prefetch?(keys: readonly Uint8Array[]): void;
   /**
    * So many records will be read and written for sure. Where work is bounded, too much is refused
    * here, before most of it is done in vain. It must not be more than earlier versions do, since
@@ -26,6 +24,9 @@ export interface DataWriter {
   readonly onWork?: (() => void) | undefined;
   /** Counts reads that were not made: where work is bounded, members must agree on it. */
   expendReads?(reads: number): void;
-  /** As `expect` for the records of a range: all are read, and all but `unwritten` written elsewhere. */
+  /**
+   * As `expect` for the records of a range: all are read, and all but `unwritten` written
+   * elsewhere.
+   */
   expectCopy?(start: Uint8Array, end: Uint8Array, unwritten: number): void;
 }

@@ -248,14 +248,6 @@ export class KeySpace implements StateClock {
     this.#writer.expect?.(reads, writes);
   }
 
-  /** These keys are about to be used. Reads no record, so it needs a database that is in use. */
-  prefetch(databaseIndex: number, keys: readonly Uint8Array[]): void {
-    const space = this.#databases[databaseIndex]?.space;
-    if (space !== undefined) {
-      this.#writer.prefetch?.(keys.map((key) => headKey(space, hashOf(key), key)));
-    }
-  }
-
   /** Writes all changes; to be called once, in the end. */
   flush(): void {
     for (const database of this.#databases) {

@@ -370,8 +370,6 @@ export interface Store extends StoreReader {
    * allowed, nor another transaction.
    */
   transactInSteps<T>(body: (txn: WriteTransaction) => Steps<T>): Steps<Transacted<T>>;
-  /** A hint: these very arrays are the keys of the next puts. Changes and loads nothing. */
-  expectPuts(keys: readonly Uint8Array[]): void;
   /**
    * Moves the compaction point (the caller has checked the revision); `compactStep` frees the
    * space.
@@ -453,8 +451,6 @@ export interface ValueTransaction extends WriteTransaction, ValueReader {
    * ValueReader find them.
    */
   expectNewKeys(prefix: Uint8Array): void;
-  /** These keys are about to be used. Searching for them together is faster. Loads nothing. */
-  prefetch(keys: readonly Uint8Array[]): void;
 }
 
 /** A store whose latest values can also be read by rank and backwards. */
@@ -463,8 +459,8 @@ export interface ValueStore extends Store, ValueReader {
   transact<T>(body: (txn: ValueTransaction) => T): Transacted<T>;
   transactInSteps<T>(body: (txn: ValueTransaction) => Steps<T>): Steps<Transacted<T>>;
   /**
-   * While `work` runs, the methods of ValueReader, `meta` and the writes of single keys ask `source`
-   * for what they miss, and go on. That holds inside of transactions too.
+   * While `work` runs, the methods of ValueReader, `meta` and the writes of single keys ask
+   * `source` for what they miss, and go on. That holds inside of transactions too.
    */
   withSource<T>(source: RecordSource, work: () => T): T;
   /**

@@ -31,8 +31,7 @@
 // Costs:
 //   put            search of two directory levels and a page, one append, one entry overwritten; a
 //                  key that the transaction has looked at is not searched again
-//                  (transaction/located-keys.ts); those of several commands are searched together
-//                  (transaction/upcoming-keys.ts)
+//                  (transaction/located-keys.ts)
 //   new keys       of one collection: an append for each, then whole pages at once
 //   (transaction/new-keys.ts) long deletion  an event and a tombstone for each key, written page by
 //   page (tree/bulk-deletion.ts) point read     the same search, then a block; the newest pair of a

@@ -265,10 +265,6 @@ export class OpenTransaction extends Reader implements ValueTransaction {
     }
   }
 
-  prefetch(keys: readonly Uint8Array[]): void {
-    this.state.located.upcoming.prefetch(keys);
-  }
-
   expectNewKeys(prefix: Uint8Array): void {
     for (;;) {
       try {

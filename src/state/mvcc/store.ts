@@ -82,10 +82,6 @@ export class MvccStore extends Reader implements ValueStore {
     }
   }
 
-  expectPuts(keys: readonly Uint8Array[]): void {
-    this.state.located.upcoming.expect(keys);
-  }
-
   #mustBeClosed(): void {
     assert(!this.#open, "a transaction has the store to itself");
   }

@@ -1,12 +1,10 @@
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import {
   concatBytes,
   CorruptionError,
   StorageError,
   DecodeError,
-  type Entry,
-  fromUtf8,
   toClusterId,
   toLogIndex,
   toMemberId,
@@ -25,7 +23,6 @@ import {
 import { AuthStore } from "../../../src/state/auth/index.ts";
 import { Lessor } from "../../../src/state/lease/index.ts";
 import { Membership } from "../../../src/state/membership/index.ts";
-import type { Store } from "../../../src/state/mvcc/contract.ts";
 import {
   AlarmRequestAlarmAction,
   AlarmType,
@@ -64,32 +61,6 @@ function put(key: string, value: string): Uint8Array {
   return encodeCommand("put", body, envelope);
 }
 
-function entriesOf(commands: readonly Uint8Array[]): Entry[] {
-  const term = toTerm(3);
-  return commands.map((data, at) => ({ kind: "command", index: toLogIndex(at + 1), term, data }));
-}
-
-test("commands that were seen ahead have the same outcomes, and the store hears of their keys", () => {
-  const value = PutRequest.create({ key: utf8("txn"), prevKv: true });
-  const txn = TxnRequest.create({ success: [{ request: { kind: "requestPut", value } }] });
-  const some = [
-    put("small", "v"),
-    put("large", "v".repeat(20_000)),
-    withLastTerm(put("void", "v"), 2),
-    encodeCommand("deleteRange", Uint8Array.of(0x0a, 5, ...utf8("small")), envelope),
-    encodeCommand("txn", TxnRequest.encode(txn), envelope),
-  ];
-  const entries = entriesOf(Array.from({ length: 20 }, () => some).flat());
-  const [ahead, usual] = [world(), world()];
-  const expectPuts = vi.spyOn<Store, "expectPuts">(ahead.store, "expectPuts");
-  for (const [at, entry] of entries.entries()) {
-    ahead.applier.lookahead.see(entries, at);
-    expect(ahead.applier.applyAtOnce(entry)).toEqual(usual.applier.applyAtOnce(entry));
-  }
-  const heard = expectPuts.mock.calls.flat(2).map((key) => `${fromUtf8(key)} `);
-  expect(heard.join("")).toBe("small void txn ".repeat(20));
-});
-
 test("an outcome names who waits for it", () => {
   const { origin, sequence, result } = world().applier.applyAtOnce({
     index: toLogIndex(1),
@@ -121,13 +92,6 @@ describe("what other members might execute stops this one", () => {
     ["a body that does not parse", encodeCommand("put", Uint8Array.of(0x0a, 9), envelope)],
     ["an empty entry", new Uint8Array(0)],
   ];
-  test.each(cases)("%s, in its turn though it was seen ahead", (_name, data) => {
-    const { applier, store } = world();
-    const entries = entriesOf([put("a", "1"), put("b", "2"), data, put("c", "3")]);
-    applier.lookahead.see(entries, 0);
-    expect(() => entries.forEach((entry) => applier.applyAtOnce(entry))).toThrow(StorageError);
-    expect(store.revision).toBe(3);
-  });
   test.each(cases)("%s", (_name, data) => {
     const { applier, store } = world();
     expect(() => applier.applyAtOnce({ index: toLogIndex(4), term: toTerm(1), data })).toThrow(

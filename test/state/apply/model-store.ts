@@ -223,8 +223,6 @@ export class ModelStore implements Store {
     throw new Error("not part of this model");
   }
 
-  expectPuts(): void {}
-
   compactStep(): boolean {
     return false;
   }

@@ -9,7 +9,6 @@ import { ErrorReply, type Reply } from "../resp/reply.ts";
 import type { Execution } from "./execution.ts";
 import { loggedCommands } from "./index.ts";
 import { AbortingError, exhausted, tooLarge } from "./limits.ts";
-import { prefetchedCommands, prefetchKeys } from "./prefetch.ts";
 import type { Turns } from "./blocking/turns.ts";
 
 /**
@@ -74,10 +73,6 @@ export function runCommands(
     } else {
       parts.leave(at);
       break;
-    }
-    // Not before the first command, which opens the database.
-    if ((at - first) % prefetchedCommands === 1) {
-      prefetchKeys(execution.keySpace, commands, at);
     }
     replies.push(refusal ?? turns?.take(at) ?? execution.run(databaseIndex, name, args));
     execution.calledByScripts?.reads.end(at - first);

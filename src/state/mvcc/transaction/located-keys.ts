@@ -3,14 +3,12 @@
 
 import type { PageRef } from "../tree/directory.ts";
 import type { PageTree } from "../tree/page-tree.ts";
-import { UpcomingKeys } from "./upcoming-keys.ts";
 
 const notedMax = 1024;
 /** Noted keys that are passed over at most, because they were not written. */
 const skippedMax = 4;
 
 export class LocatedKeys {
-  readonly upcoming: UpcomingKeys;
   readonly #tree: PageTree;
   readonly #keys: Uint8Array[] = [];
   readonly #refs: PageRef[] = [];
@@ -23,7 +21,6 @@ export class LocatedKeys {
   #readSlot = 0;
 
   constructor(tree: PageTree) {
-    this.upcoming = new UpcomingKeys(tree);
     this.#tree = tree;
   }
 
@@ -56,9 +53,7 @@ export class LocatedKeys {
         return this.#isAt(this.#refs[at], slot, key) ? slot : this.#tree.locate(key);
       }
     }
-    return this.#isAt(this.#readRef, this.#readSlot, key)
-      ? this.#readSlot
-      : this.upcoming.locate(key);
+    return this.#isAt(this.#readRef, this.#readSlot, key) ? this.#readSlot : this.#tree.locate(key);
   }
 
   /** Whether the entry of the key is still at a slot; the tree has found it then. */

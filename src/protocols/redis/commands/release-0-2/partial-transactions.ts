@@ -6,7 +6,6 @@ import type { RedisCommand, RedisTransaction } from "../../../../wire/index.ts";
 import { ErrorReply, type Reply } from "../../resp/reply.ts";
 import type { Execution } from "../execution.ts";
 import { AbortingError } from "../limits.ts";
-import { prefetchedCommands, prefetchKeys } from "../prefetch.ts";
 import { type CommandResults, plainReads, postponed, replyTo } from "../run-commands.ts";
 import type { Turns } from "../blocking/turns.ts";
 
@@ -39,9 +38,6 @@ export function runCommandsSeparately(
         parts.leave(at);
         break;
       }
-    }
-    if ((at - first) % prefetchedCommands === 1) {
-      prefetchKeys(execution.keySpace, commands, at);
     }
     const { databaseIndex, name, args } = commands[at] as RedisCommand;
     const isJoined = joined.has(at) || joined.has(at + 1);
