@@ -4,7 +4,7 @@
 
 import type { Socket } from "node:net";
 import { DecodeError, writeU32 } from "../base/index.ts";
-import { onChunk, Output } from "../net/listener/index.ts";
+import { Output } from "../net/listener/index.ts";
 import { takeFrame } from "./framing.ts";
 import type { ByteQueue } from "./framing.ts";
 
@@ -13,9 +13,6 @@ const socketBytesMax = 1024 * 1024;
 export const queueBytesMax = 64 * 1024 * 1024;
 /** Its `then` is queueMicrotask without the resource that Node.js makes for each call. */
 const resolved = Promise.resolve();
-
-/** Takes the appends of a busy leader whole. */
-const readBuffer = Buffer.allocUnsafeSlow(256 * 1024);
 
 /** Smaller frames hardly keep anything waiting. */
 const largePartBytesMin = 64 * 1024;
@@ -56,15 +53,7 @@ export class FrameSocket {
     this.#socket = socket;
     this.#received = received;
     this.#events = events;
-    // Later chunks do not pass the stream, and must not overtake what is in it.
-    while (socket.readableLength > 0) {
-      received.push(socket.read() as Uint8Array);
-    }
-    onChunk(socket, (chunk) => this.#onData(chunk), {
-      shared: readBuffer,
-      isBusy: true,
-      fill: this.#fillFrame,
-    });
+    socket.on("data", (chunk: Buffer) => this.#onData(chunk));
     socket.on("drain", () => this.flush());
     socket.on("error", (error) => {
       this.#error ??= error;
@@ -200,15 +189,6 @@ export class FrameSocket {
     this.#output.flush(socket);
     this.#events.onSent(bytes);
   }
-
-  /** The rest of a frame goes straight to its buffer: chunks for it would be as much garbage. */
-  readonly #fillFrame = (source: Buffer, length: number): number => {
-    const filled = this.#received.fill(source, length);
-    if (filled > 0) {
-      this.#events.onReceived(filled);
-    }
-    return filled;
-  };
 
   #onData(chunk: Uint8Array): void {
     this.#events.onReceived(chunk.length);

@@ -195,7 +195,7 @@ export class ByteQueue {
   }
 
   push(chunk: Uint8Array): void {
-    const filled = this.fill(chunk, chunk.length);
+    const filled = this.#fill(chunk);
     if (filled < chunk.length) {
       this.#chunks.push(filled === 0 ? chunk : chunk.subarray(filled));
       this.#size += chunk.length - filled;
@@ -212,10 +212,10 @@ export class ByteQueue {
     }
   }
 
-  /** Copies up to `length` bytes into what was reserved. Returns how many. */
-  fill(bytes: Uint8Array, length: number): number {
+  /** Copies the first bytes into what was reserved. Returns how many. */
+  #fill(bytes: Uint8Array): number {
     const reserved = this.#reserved;
-    const filled = Math.min(length, reserved.length);
+    const filled = Math.min(bytes.length, reserved.length);
     if (filled > 0) {
       reserved.set(bytes.subarray(0, filled));
       this.#reserved = filled === reserved.length ? emptyBytes : reserved.subarray(filled);

@@ -1,15 +1,9 @@
 // TLS connections between members. The caller supplies the certificates and decides who is
 // accepted; no socket is handed out before that decision.
 
-import { createServer, isIP, type Server, type Socket } from "node:net";
-import {
-  connect,
-  type ConnectionOptions,
-  createServer as createTlsServer,
-  type Server as TlsServer,
-  type TlsOptions,
-  type TLSSocket,
-} from "node:tls";
+import { createServer, type Server, type Socket } from "node:net";
+import { connect, type ConnectionOptions, type TlsOptions, type TLSSocket } from "node:tls";
+import { remoteAddressOf, TlsAcceptor } from "../net/listener/index.ts";
 import { hostAndPort, listenOn, type PeerListener, type PeerTransport } from "./transport.ts";
 import { tcpTransport } from "./transport.ts";
 import { lookUpPeer } from "./stale-lookups.ts";
@@ -66,22 +60,19 @@ export function tlsTransport(tls: PeerTls): PeerTransport {
 class TlsListener {
   readonly #tls: PeerTls;
   readonly #onSocket: (socket: Socket) => void;
-  /** Accepts; the one of TLS is handed its sockets and never listens. */
   readonly #server: Server;
-  readonly #handshakes: TlsServer;
+  readonly #handshakes: TlsAcceptor;
   /** By the address they come from: sockets that have not been let in yet. */
   readonly #waiting = new Map<string, Socket>();
-  #options: TlsOptions;
 
   constructor(tls: PeerTls, onSocket: (socket: Socket) => void) {
     this.#tls = tls;
     this.#onSocket = onSocket;
-    this.#options = tls.serverOptions();
-    this.#handshakes = createTlsServer({ ...this.#options, handshakeTimeout: handshakeMsMax });
-    this.#handshakes.on("secureConnection", (socket) => this.#judge(socket));
-    this.#handshakes.on("tlsClientError", (error, socket) => {
-      const { reason = error.message } = error as Error & { readonly reason?: string };
-      this.#refuse(socket, `TLS handshake failed: ${reason}`);
+    this.#handshakes = new TlsAcceptor({
+      defaults: { handshakeTimeout: handshakeMsMax },
+      serverOptions: () => tls.serverOptions(),
+      onSecured: (socket) => this.#judge(socket),
+      onFailed: (from, reason) => tls.onRefused(from, reason),
     });
     this.#server = createServer({ noDelay: true, keepAlive: true }, (socket) => {
       this.#accepted(socket);
@@ -107,19 +98,19 @@ class TlsListener {
       socket.destroy();
       return;
     }
-    const from = originOf(socket);
+    const from = remoteAddressOf(socket);
     this.#waiting.set(from, socket);
     socket.on("error", () => socket.destroy());
     socket.once("close", () => this.#waiting.delete(from));
-    const options = this.#tls.serverOptions();
-    if (options !== this.#options) {
-      this.#options = options;
-      this.#handshakes.setSecureContext(options);
-    }
-    this.#handshakes.emit("connection", socket);
+    this.#handshakes.accept(socket);
   }
 
   #judge(socket: TLSSocket): void {
+    const from = remoteAddressOf(socket);
+    const refuse = (reason: string): void => {
+      this.#tls.onRefused(from, reason);
+      socket.destroy();
+    };
     const onError = (): void => {
       socket.destroy();
     };
@@ -128,28 +119,16 @@ class TlsListener {
     this.#tls.refusal(socket).then(
       (reason) => {
         if (reason !== undefined) {
-          this.#refuse(socket, reason);
+          refuse(reason);
         } else if (!socket.destroyed) {
-          this.#waiting.delete(originOf(socket));
+          this.#waiting.delete(from);
           this.#onSocket(socket);
           socket.off("error", onError);
         }
       },
       (error: unknown) => {
-        this.#refuse(socket, error instanceof Error ? error.message : String(error));
+        refuse(error instanceof Error ? error.message : String(error));
       },
     );
   }
-
-  #refuse(socket: TLSSocket, reason: string): void {
-    // The TCP socket below still knows its address when the handshake has failed; the field is not
-    // documented, and without it no address is told.
-    const { _parent: below } = socket as TLSSocket & { readonly _parent?: Socket | null };
-    this.#tls.onRefused(originOf(below ?? socket), reason);
-    socket.destroy();
-  }
-}
-
-function originOf({ remoteAddress = "", remotePort = 0 }: Socket): string {
-  return `${isIP(remoteAddress) === 6 ? `[${remoteAddress}]` : remoteAddress}:${remotePort}`;
 }

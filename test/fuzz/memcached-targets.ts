@@ -14,7 +14,6 @@ import { BufferedTotal } from "../../src/net/listener/index.ts";
 import { MemcachedTransaction } from "../../src/wire/index.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";
-import { receive } from "./receive.ts";
 import { bounded, type Target } from "./target.ts";
 
 const line = fc
@@ -102,7 +101,7 @@ function parse(
   let from = 0;
   bounded([], () => {
     for (const end of [...ends, bytes.length]) {
-      receive(input, bytes.subarray(from, end));
+      input.feed(Buffer.from(bytes.subarray(from, end)));
       from = end;
       for (let next = parser.next(session); next !== undefined; next = parser.next(session)) {
         if (next instanceof Turn) {

@@ -9,7 +9,6 @@ import {
 } from "../../src/protocols/redis/resp/request-parser.ts";
 import { expect } from "./expect.ts";
 import { edits, mutate } from "./mutate.ts";
-import { receive } from "./receive.ts";
 import { bounded, type Target } from "./target.ts";
 
 const words = fc.array(
@@ -50,7 +49,7 @@ function parse(bytes: Uint8Array, cuts: readonly number[], isTrusted: boolean): 
   bounded([], () => {
     try {
       for (const end of [...ends, bytes.length]) {
-        receive(parser, bytes.subarray(from, end));
+        parser.feed(Buffer.from(bytes.subarray(from, end)));
         from = end;
         for (let next = parser.next(); next ?? parser.awaitedLength !== undefined;) {
           found.push(...(next === undefined ? [] : [next]));

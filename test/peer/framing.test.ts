@@ -1,6 +1,6 @@
 // Frames between members, however the network cuts them.
 
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { SeededRng } from "../../src/base/index.ts";
 import { ByteQueue, frameBytesMax, takeFrame } from "../../src/peer/framing.ts";
 import { chosenSeed } from "../support/seed.ts";
@@ -18,12 +18,9 @@ test("frames come whole and in order, also to a reader that pauses", () => {
   const stream = Buffer.concat(sent.flatMap((body) => [headOf(body.length), body]));
   const queue = new ByteQueue();
   const received: Uint8Array[] = [];
-  let filledBytes = 0;
   for (let at = 0; at < stream.length;) {
     const chunk = stream.subarray(at, at + anySize());
-    const filled = rng.below(2) === 0 ? queue.fill(stream.subarray(at), chunk.length) : 0;
-    queue.push(chunk.subarray(filled));
-    filledBytes += filled;
+    queue.push(chunk);
     at += chunk.length;
     while (at === stream.length || rng.below(10) > 0) {
       const frame = takeFrame(queue);
@@ -35,12 +32,12 @@ test("frames come whole and in order, also to a reader that pauses", () => {
   }
   expect([received.length, queue.size]).toEqual([sent.length, 0]);
   expect(sent.findIndex((body, i) => !body.equals(received[i]!))).toBe(-1);
-  expect(filledBytes).toBeGreaterThan(0);
 });
 
 test("a length alone reserves no memory", () => {
   const queue = new ByteQueue();
+  const reserve = vi.spyOn(queue, "reserve");
   queue.push(headOf(frameBytesMax - 1));
   expect(takeFrame(queue)).toBeUndefined();
-  expect(queue.fill(new Uint8Array(10), 10)).toBe(0);
+  expect(reserve).not.toHaveBeenCalled();
 });

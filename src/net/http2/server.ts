@@ -16,7 +16,6 @@ import {
   type PeerInfo,
   peerOf,
   ReadingPace,
-  writeAtOnce,
   ReceiveBudget,
 } from "../listener/index.ts";
 import type { Call } from "./call.ts";
@@ -51,8 +50,6 @@ class SocketConnection implements ConnectionHost, Holder {
   #closeWanted = false;
   readonly #pace: ReadingPace;
   #messagesSeen = 0;
-  /** Not counted by the socket. */
-  #writtenAtOnceBytes = 0;
 
   constructor(server: DirectServer, shared: ConnectionShared, socket: Socket) {
     this.#server = server;
@@ -123,11 +120,7 @@ class SocketConnection implements ConnectionHost, Holder {
     for (const chunk of chunks) {
       bytes += chunk.length;
       left--;
-      const taken = writeAtOnce(socket, chunk, chunk.length);
-      this.#writtenAtOnceBytes += taken;
-      if (taken < chunk.length) {
-        socket.write(chunk.subarray(taken), left === 0 ? this.#written : undefined);
-      }
+      socket.write(chunk, left === 0 ? this.#written : undefined);
     }
     if (chunks.length > 1) {
       socket.uncork();
@@ -211,7 +204,7 @@ class SocketConnection implements ConnectionHost, Holder {
     // Without replies to read there may be requests to finish.
     const isIdle = this.share.bytes === 0 || messagesAssembled !== this.#messagesSeen;
     if (queued > 0 || isIdle) {
-      this.#pace.look(nowMs, queued, this.#writtenAtOnceBytes + bytesWritten - writableLength);
+      this.#pace.look(nowMs, queued, bytesWritten - writableLength);
     }
     this.#messagesSeen = messagesAssembled;
   }

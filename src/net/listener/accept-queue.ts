@@ -13,18 +13,12 @@ const servedMsMin = 20;
 /** Requests wait for so many connections, or so long: a backlog of writes may come first. */
 const heldTurnsMax = 512;
 const heldMsMax = 500;
-/** Connections that wait for so long without a break come faster than they are accepted. */
-const congestedMs = 500;
 
 export class AcceptQueue {
-  /** Told when congestion begins and ends. */
-  readonly congestionListeners = new Set<(isCongested: boolean) => void>();
   readonly #clock: LoopClock;
   #isWatching = false;
   #hasAccepted = false;
   #holdsRequests = false;
-  #isCongested = false;
-  #watchedSinceMs = 0;
   /** Of the present phase, in which requests are served or held. */
   #turns = 0;
   #sinceMs = 0;
@@ -46,7 +40,6 @@ export class AcceptQueue {
       this.#isWatching = true;
       this.#heldMs = 0;
       this.#beginPhase(false);
-      this.#watchedSinceMs = this.#sinceMs;
       this.#clock.soon(this.#endTurn);
     }
   }
@@ -57,24 +50,12 @@ export class AcceptQueue {
     this.#sinceMs = this.#clock.monotonicMs();
   }
 
-  #checkCongestion(): void {
-    const isCongested =
-      this.#isWatching && this.#clock.monotonicMs() - this.#watchedSinceMs >= congestedMs;
-    if (isCongested !== this.#isCongested) {
-      this.#isCongested = isCongested;
-      for (const listener of this.congestionListeners) {
-        listener(isCongested);
-      }
-    }
-  }
-
   readonly #endTurn = (): void => {
     this.#isWatching = this.#hasAccepted;
     this.#hasAccepted = false;
     if (this.#isWatching) {
       this.#clock.soon(this.#endTurn);
     }
-    this.#checkCongestion();
     const phaseMs = this.#clock.monotonicMs() - this.#sinceMs;
     this.#turns++;
     if (!this.#holdsRequests) {

@@ -10,7 +10,8 @@ import { readFirstBytes } from "./first-bytes.ts";
 import { listen, ListenError, type Place } from "./listen.ts";
 import { filesLeftFree, leavesFilesFree } from "./open-files.ts";
 import { type Bound, Refusals } from "./refusals.ts";
-import { type ClientTls, TlsHandshakes } from "./tls-handshakes.ts";
+import type { TlsAcceptor } from "./tls-acceptor.ts";
+import { type ClientTls, clientTlsAcceptor } from "./tls-handshakes.ts";
 import type { UnreadLimits } from "./flow/unread-limits.ts";
 import { UnreadWatch } from "./flow/unread-watch.ts";
 
@@ -108,7 +109,7 @@ export class ClientPort {
     const inside = { ...address, plaintext: true };
     const handshakes =
       tls !== undefined && address.tls
-        ? new TlsHandshakes(tls, prefaceTimeoutMs, (socket) => this.#begin(socket, inside))
+        ? clientTlsAcceptor(tls, prefaceTimeoutMs, (socket) => this.#begin(socket, inside))
         : undefined;
     const { server, bound } = await listen(address, (socket) => {
       if (this.#admits(socket)) {
@@ -196,7 +197,7 @@ export class ClientPort {
   }
 
   /** `handshakes` begin where the connection turns out to be TLS. */
-  #begin(socket: Socket, address: ListenAddress, handshakes?: TlsHandshakes): void {
+  #begin(socket: Socket, address: ListenAddress, handshakes?: TlsAcceptor): void {
     const { only, plaintext } = address;
     socket.on("error", () => socket.destroy());
     if (only !== undefined && plaintext && handshakes === undefined) {
@@ -213,7 +214,7 @@ export class ClientPort {
       this.#undecided.delete(socket);
       const door = recipient === "tls" ? undefined : (recipient ?? only);
       if (recipient === "tls" && handshakes !== undefined) {
-        handshakes.begin(socket);
+        handshakes.accept(socket);
       } else if (door !== undefined && plaintext) {
         this.#handOver(socket, door);
       } else {

@@ -15,9 +15,7 @@
 //   waiting-door.ts     holds connections that a door cannot serve yet
 //   tls-handshakes.ts   TLS, inside of which the first bytes are examined again
 //   peer.ts             the client's address and certificate
-//   chunks.ts           hands on what a connection sends
 //   busy-poll.ts        stays awake for the next request of a client that sends one after another
-//   write-at-once.ts    writes what the system takes at once, without the socket's stream
 //   pipelined-socket.ts reads ahead of clients that write a whole pipeline before they read
 //   departures.ts       lets answers to several clients leave together
 //   close-socket.ts     ends a connection behind the last answer
@@ -49,7 +47,6 @@ export {
   type Holder,
 } from "./flow/buffered-total.ts";
 export { busyPoll } from "./busy-poll.ts";
-export { type Fill, onChunk } from "./chunks.ts";
 export * from "./client-port.ts";
 export { ClientWarnings, closedMessage } from "./client-warnings.ts";
 export { closeSocket } from "./close-socket.ts";
@@ -75,8 +72,8 @@ export { PipelinedSocket, readAheadBytesMin } from "./pipelined-socket.ts";
 export { isStalled, ReadingPace } from "./flow/reading-pace.ts";
 export { ReceiveBudget } from "./flow/receive-budget.ts";
 export { clearStaleSocket } from "./stale-socket.ts";
+export { remoteAddressOf, TlsAcceptor } from "./tls-acceptor.ts";
 export type { ClientTls } from "./tls-handshakes.ts";
 export { type UnreadLimits, unreadLimits } from "./flow/unread-limits.ts";
 export { UnreadWatch, type WatchedSocket } from "./flow/unread-watch.ts";
-export { writeAtOnce } from "./write-at-once.ts";
 export { bulkBytesMin, BulkWriter, WriteBacklog } from "./flow/write-backlog.ts";

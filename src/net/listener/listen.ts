@@ -1,16 +1,13 @@
 // Listening on an address, with errors in words for the operator.
 
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
-import { acceptQueue } from "./accept-queue.ts";
 import { clearStaleSocket } from "./stale-socket.ts";
 
 /**
- * Connections that wait to be accepted, where the system allows so many. One more would be tried
- * again a second later.
+ * Connections that may wait to be accepted, as in Redis. One more is retried by its system a second
+ * later. A longer queue can stay full of clients that have timed out and reconnected.
  */
-const backlog = 4_096;
-/** While they come too fast: behind a long queue, each client has given up when its turn comes. */
-const congestedBacklog = 511;
+const backlog = 511;
 
 /** Where to listen. */
 export interface Place {
@@ -76,23 +73,7 @@ export async function listen(
       const address = server.address();
       const isTcp = typeof address === "object" && address !== null;
       const bound = isTcp ? address : { address: path ?? "", family: "unix", port: 0 };
-      if (isTcp) {
-        followCongestion(server);
-      }
       resolve({ server, bound });
     });
   });
-}
-
-/** Not for unix sockets, whose clients get an error instead of trying again. */
-function followCongestion(server: Server): void {
-  const resize = (isCongested: boolean): void => {
-    // Not documented. It repeats listen(2), which keeps the connections that wait already.
-    const { _handle: handle } = server as {
-      readonly _handle?: { listen?(backlog: number): number } | null;
-    };
-    handle?.listen?.(isCongested ? congestedBacklog : backlog);
-  };
-  acceptQueue.congestionListeners.add(resize);
-  server.once("close", () => acceptQueue.congestionListeners.delete(resize));
 }

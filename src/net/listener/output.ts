@@ -5,7 +5,6 @@
 
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
-import { writeAtOnce } from "./write-at-once.ts";
 
 const slabBytes = 32 * 1024;
 const slabsKept = 64;
@@ -43,15 +42,10 @@ export class Output {
   /** Gives the socket all that was written. */
   flush(socket: Socket): void {
     const slab = this.#slab;
-    if (slab !== undefined && this.#chunks.length === 0) {
-      const taken = writeAtOnce(socket, slab, this.#at);
-      if (taken < this.#at) {
-        // A copy: each of many small answers that wait would keep a whole slab.
-        socket.write(Buffer.from(slab.subarray(taken, this.#at)));
-      }
-      this.#slab = undefined;
-      this.#at = 0;
-      giveBack(slab);
+    const isTls = socket instanceof TLSSocket;
+    if (slab !== undefined && this.#chunks.length === 0 && (isTls || socket.writableLength > 0)) {
+      // A copy: each of many small replies that wait would keep a whole slab.
+      socket.write(this.take());
       return;
     }
     const chunks = this.takeChunks();
@@ -65,7 +59,7 @@ export class Output {
       socket.uncork();
     }
     // The system has taken everything already: nobody looks at the slab.
-    if (socket.writableLength === 0 && !(socket instanceof TLSSocket)) {
+    if (socket.writableLength === 0 && !isTls) {
       giveBack(slab);
     }
   }

@@ -12,7 +12,6 @@ import {
   BufferedShare,
   bulkBytesMin,
   BulkWriter,
-  type Fill,
   type Holder,
   mediumRequestBytesMin,
   Output,
@@ -89,7 +88,7 @@ export class Connection implements Holder, Sender {
     member.sessions.add(this.#session);
     member.statistics.counts.total_connections++;
     this.share.total.join(this);
-    member.input.onChunk(socket, (chunk) => this.#read(chunk), this.#fill);
+    member.input.onChunk(socket, (chunk) => this.#read(chunk));
     // What came before the end is still executed and answered.
     socket.allowHalfOpen = true;
     socket.once("end", () => {
@@ -115,12 +114,6 @@ export class Connection implements Holder, Sender {
     this.#nowMs = performance.now();
     this.paceMs = this.#nowMs;
     this.#work();
-  };
-
-  readonly #fill: Fill = (source, length) => {
-    const count = this.#input.fill(source, length);
-    this.#member.statistics.counts.bytes_read += count;
-    return count;
   };
 
   #read(chunk: Buffer): void {

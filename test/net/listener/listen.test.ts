@@ -1,8 +1,6 @@
 import { readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
-import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { acceptQueue } from "../../../src/net/listener/accept-queue.ts";
 import { listen } from "../../../src/net/listener/listen.ts";
 
 /** Connections of a listening port that nobody has accepted yet. */
@@ -14,35 +12,16 @@ function waitingAt(port: number): number {
   return Number.parseInt(line?.split(":")[4] ?? "", 16);
 }
 
-/** Each turn of the event loop has a connection, for longer than a burst takes. */
-async function congest(): Promise<void> {
-  const endMs = performance.now() + 600;
-  while (performance.now() < endMs) {
-    acceptQueue.accepted();
-    await setImmediate();
-  }
-}
-
-async function congestAndCalm(): Promise<void> {
-  await congest();
-  await setImmediate();
-}
-
-test.for([
-  ["connections may come much faster than they are accepted", async () => {}, 600],
-  ["few connections wait while that lasts, so that none waits for long", congest, 512],
-  ["many may wait again afterwards", congestAndCalm, 600],
-] as const)("%s", async ([, before, waitingCount]) => {
+test("few connections wait to be accepted, and the others get in later", async () => {
   const accepted: Socket[] = [];
   const { server, bound } = await listen({ host: "127.0.0.1", port: 0 }, (socket) => {
     accepted.push(socket);
   });
-  await before();
   const count = 600;
   const clients = Array.from({ length: count }, () => connect(bound.port, "127.0.0.1"));
   // They begin now, and none is accepted before this turn of the event loop ends.
   await new Promise<void>((resolve) => process.nextTick(resolve));
-  expect(waitingAt(bound.port)).toBe(waitingCount);
+  expect(waitingAt(bound.port)).toBe(512);
   await expect.poll(() => accepted.length, { timeout: 10_000 }).toBe(count);
   for (const socket of [...clients, ...accepted]) {
     socket.destroy();

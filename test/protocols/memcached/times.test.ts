@@ -6,7 +6,6 @@ import type { Request } from "../../../src/protocols/memcached/protocol/request.
 import { TextParser } from "../../../src/protocols/memcached/protocol/text-parser.ts";
 import type { Session } from "../../../src/protocols/memcached/session/session.ts";
 import { BufferedTotal } from "../../../src/net/listener/index.ts";
-import { receive } from "../../fuzz/receive.ts";
 
 test.each([
   "set a 0 TIME 1\r\nx",
@@ -20,7 +19,7 @@ test.each([
   "md a I TTIME",
 ])("%j gets the latest time that can be stored", (form) => {
   const input = new Input();
-  receive(input, Buffer.from(`${form.replace("TIME", "9223372036854775807")}\r\n`));
+  input.feed(Buffer.from(Buffer.from(`${form.replace("TIME", "9223372036854775807")}\r\n`)));
   const session = { isLoggedIn: true, member: { buffered: new BufferedTotal() } } as Session;
   const [command] = (new TextParser(input).next(session) as Request).commands;
   expect(Math.max(command!.expirySeconds, command!.createdExpirySeconds)).toBe(9_007_199_254_740);

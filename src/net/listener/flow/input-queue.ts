@@ -9,7 +9,6 @@ import type { Socket } from "node:net";
 import { cooldownMsAfter, TimeSlices } from "../../../base/index.ts";
 import { type AcceptQueue, acceptQueue, loopClock } from "../accept-queue.ts";
 import { busyPoll } from "../busy-poll.ts";
-import { type Fill, onChunk } from "../chunks.ts";
 import { budgets } from "./budgets.ts";
 import { ByteBudget } from "./byte-budget.ts";
 
@@ -41,25 +40,21 @@ export class InputQueue {
   }
 
   /**
-   * As `onChunk`. Chunks that have waited come during a pause, too. `fill` must leave the last byte
-   * of a request to a chunk, since an empty one does not wait for its turn.
+   * Passes each chunk that the socket reads to `listener`. Queued ones come during a pause, too.
    */
-  onChunk(socket: Socket, listener: (chunk: Buffer) => void, fill?: Fill): void {
+  onChunk(socket: Socket, listener: (chunk: Buffer) => void): void {
     const input: Input = { socket, listener, chunks: [], sizeBytes: 0, isQueued: false };
     const deliver = (): void => this.#deliver(input);
     // The door hears of the end after all that came before it.
     socket.prependListener("end", deliver).prependListener("error", deliver);
     const client = busyPoll.addClient();
-    const take = (chunk: Buffer): void => {
-      if (chunk.length === 0 || this.#slices.admits()) {
+    socket.on("data", (chunk: Buffer) => {
+      if (this.#slices.admits()) {
         listener(chunk);
       } else {
         this.#add(input, chunk);
       }
       busyPoll.heard(client);
-    };
-    onChunk(socket, take, {
-      fill: fill && ((source, length) => (input.chunks.length === 0 ? fill(source, length) : 0)),
     });
   }
 

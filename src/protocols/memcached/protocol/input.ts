@@ -55,18 +55,6 @@ export class Input {
     this.#to += rest.length;
   }
 
-  /** Before `feed`: takes the first bytes of a read if a value lacks them. Returns how many. */
-  fill(source: Buffer, length: number): number {
-    const roomBytes = this.#buffer.length - this.#to;
-    const count = Math.min(length, roomBytes, this.#wantedBytes - this.sizeBytes - 1);
-    if (count <= 0) {
-      return 0;
-    }
-    source.copy(this.#buffer, this.#to, 0, count);
-    this.#to += count;
-    return count;
-  }
-
   /** The next line without its end, if all of it has come. */
   line(): Buffer | undefined {
     const start = Math.max(this.#from, this.#searchedTo);

@@ -92,7 +92,7 @@ export class Connection implements Link, Holder {
     member.sessions.set(this.#session.id, this.#session);
     member.statistics.connections++;
     this.share.total.join(this);
-    member.input.onChunk(socket, (chunk) => this.#read(chunk), this.#requests.fill);
+    member.input.onChunk(socket, (chunk) => this.#read(chunk));
     // What came before the end is still executed and answered.
     socket.allowHalfOpen = true;
     socket.once("end", () => this.#left());

@@ -5,7 +5,6 @@ import {
   type Admission,
   bulkBytesMin,
   BulkWriter,
-  type Fill,
   largeRequestBytesMin,
   type LargeRequests,
   mediumRequestBytesMin,
@@ -62,12 +61,6 @@ export class IncomingRequests {
   feed(chunk: Buffer): void {
     this.#parser.feed(chunk);
   }
-
-  readonly fill: Fill = (source, length) => {
-    const count = this.#parser.fill(source, length);
-    this.#session.member.statistics.inputBytes += count;
-    return count;
-  };
 
   /** Bytes that have not been looked at. */
   get waitingBytes(): number {

@@ -115,21 +115,6 @@ export class RequestParser {
     }
   }
 
-  /** Before `feed`: takes the first bytes of a read if an argument lacks them. Returns how many. */
-  fill(source: Buffer, length: number): number {
-    const bulk = this.#bulk;
-    if (bulk === undefined || this.waitingBytes > 0) {
-      return 0;
-    }
-    const count = Math.min(length, this.#bulkBytesMissing - 1);
-    if (this.#bulkAt < bulk.length) {
-      source.copy(bulk, this.#bulkAt, 0, count);
-    }
-    this.#bulkAt += count;
-    this.#bulkBytesMissing -= count;
-    return count;
-  }
-
   /** Forgets the arguments of the unfinished request; it will be given as too large. */
   dropRequest(): void {
     this.#isTooLarge = true;

@@ -1,6 +1,5 @@
 // Large values and long transactions: what a member takes, and what they may cost it.
 
-import { randomBytes } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { silentLogger, utf8 } from "../../../../src/base/index.ts";
 import { connect } from "../../../../src/client/transport/index.ts";
@@ -117,22 +116,6 @@ test("a client that has not logged in gets no turn to hold", () => {
     return parser.awaitedLength;
   };
   expect([awaitedLength(true), awaitedLength(false)]).toEqual([16_000, undefined]);
-});
-
-test("reads fill a long argument directly, but for the last byte, and only in their order", () => {
-  const value = randomBytes(200_000);
-  const rest = Buffer.concat([value.subarray(2_000), Buffer.from("\r\n")]);
-  const parser = new RequestParser();
-  parser.feed(Buffer.from(`*2\r\n$4\r\nECHO\r\n$${value.length}\r\n`));
-  expect(parser.next()).toBeUndefined();
-  parser.feed(value.subarray(0, 2_000));
-  expect(parser.fill(rest, 60_000)).toBe(0);
-  expect(parser.next()).toBeUndefined();
-  expect(parser.fill(rest, 60_000)).toBe(60_000);
-  expect(parser.fill(rest.subarray(60_000), 138_002)).toBe(138_001);
-  expect(parser.next()).toBeUndefined();
-  parser.feed(rest.subarray(-1));
-  expect(value.equals(parser.next()?.args[0] as Uint8Array)).toBe(true);
 });
 
 test("INFO counts all bytes of a long value", async () => {
