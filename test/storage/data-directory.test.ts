@@ -15,7 +15,6 @@ import {
   openDataDirectory,
   streamSnapshot,
 } from "../../src/storage/index.ts";
-import { readLog } from "../../src/storage/wal/wal-reader.ts";
 import {
   brief,
   entries,
