@@ -214,7 +214,7 @@ test("a table whose footer points behind its end is damage, not an error of the 
 testPowerCut.for([16, 17, 18, 19])(
   "a synced batch makes all before it durable, in whichever log: %i rows",
   async (rows, { disk }) => {
-    await disk.run("synced-writer.ts", `${rows}`);
+    await disk.run("wal/synced-writer.ts", `${rows}`);
     await disk.losePower(new SeededRng(rows));
     const engine = await openLevelEngine(disk.path);
     const keys = Array.from({ length: rows }, (_, i) => Uint8Array.of(i + 1));

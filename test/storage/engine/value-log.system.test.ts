@@ -292,7 +292,7 @@ testPowerCut.for([1, 2, 3, 4, 5, 6])(
     const seed = chosenSeed() * 10 + round;
     const rng = new SeededRng(seed);
     const written = 100 + rng.below(400);
-    await disk.run("value-writer.ts", `${written}`);
+    await disk.run("engine/value-writer.ts", `${written}`);
     await disk.losePower(rng);
     await expectPrefix(disk.path, written, `seed ${seed}`);
   },

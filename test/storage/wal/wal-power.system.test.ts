@@ -9,9 +9,9 @@ import { recover } from "./wal-fixtures.ts";
 testPowerCut.for([1, 2, 3])(
   "what was read of a log stays in it when the power goes, seed %i",
   async (seed, { disk }) => {
-    expect(await disk.run("wal-opener.ts", "make")).toContain("EIO");
+    expect(await disk.run("wal/wal-opener.ts", "make")).toContain("EIO");
     await disk.shim.clear();
-    expect(await disk.run("wal-opener.ts")).toBe("found 6\n");
+    expect(await disk.run("wal/wal-opener.ts")).toBe("found 6\n");
     await disk.losePower(new SeededRng(seed));
     const { entries } = await recover(disk.path, 64 * 1024);
     expect(entries.length).toBe(6);
