@@ -1,153 +1,221 @@
-// npm run bench:docs, second half: puts the figures of a run into docs/performance.md, between the
-// markers there, and draws the plots.
+// Writes docs/reference/benchmarks.md, its plots and the README's table from the recorded runs.
+//
+//   node bench/report.ts [run.json]
+//
+// A given run, as `npm run bench -- --out=run.json` writes it, is recorded first. Each row comes
+// from the latest run that has it, together with its peer's figure.
 
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
+import { page, table } from "../scripts/reference/markdown.ts";
 import { plotSvg } from "./plot.ts";
 import type { Results } from "./results.ts";
 import { plots } from "./scaling.ts";
 
-const page = new URL("../docs/performance.md", import.meta.url);
-const directory = new URL("../docs/performance/", import.meta.url);
+const docs = new URL("../docs/", import.meta.url);
+const recorded = new URL("performance/results.json", docs);
 const mib = 1024 * 1024;
 
-function cells(values: readonly (string | number)[]): string {
-  return `| ${values.join(" | ")} |`;
+async function readJson<T>(path: string | URL): Promise<T> {
+  return JSON.parse(await readFile(path, "utf8")) as T;
 }
 
-function table(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
-  return [cells(head), cells(head.map(() => "---")), ...rows.map(cells)].join("\n");
+/** Oldest first. */
+const runs = await readJson<Results[]>(recorded);
+if (process.argv[2] !== undefined) {
+  runs.push(await readJson<Results>(process.argv[2]));
+}
+const used = new Set<Results>();
+
+/** The latest row of each name, in the order in which the names were first measured. */
+function latest<Row>(
+  rowsOf: (run: Results) => readonly Row[],
+  nameOf: (row: Row) => string,
+): (Row & { readonly run: Results })[] {
+  const all = runs.flatMap((run) => rowsOf(run).map((row) => ({ ...row, run })));
+  const rows = [...new Map(all.map((row) => [nameOf(row), row])).values()];
+  rows.forEach(({ run }) => used.add(run));
+  return rows;
 }
 
-function whole(value: number): string {
-  return Number.isFinite(value) ? Math.round(value).toLocaleString("en") : "-";
-}
+const whole = (value: number): string => Math.round(value).toLocaleString("en");
+const times = (ratio: number): string => `${ratio.toFixed(ratio < 1 ? 2 : 1)}x`;
 
-function times(value: number): string {
-  return Number.isFinite(value) ? `${value.toFixed(2)}x` : "-";
-}
+const etcdRows = latest(
+  ({ figures }) =>
+    Map.groupBy(figures, ({ row, nodes, keys }) => `${row} ${nodes} ${keys}`)
+      .values()
+      .flatMap((pair) => {
+        const [own, peer] = ["quorate", "etcd"].map((name) =>
+          pair.find(({ system }) => system === name),
+        );
+        return own && peer ? [{ ...own, peer, ratio: own.perSecond / peer.perSecond }] : [];
+      })
+      .toArray(),
+  ({ row, nodes, keys }) => `${row} ${nodes} ${keys}`,
+);
+const cacheRows = latest(
+  ({ doors }) => doors,
+  ({ row }) => row,
+);
 
-function comparison({ figures }: Results): string {
-  const rows = figures
-    .filter(({ system }) => system === "quorate")
-    .map((own) => {
-      const peer = figures.find(
-        (each) =>
-          each.system === "etcd" &&
-          each.row === own.row &&
-          each.nodes === own.nodes &&
-          each.keys === own.keys,
-      );
-      return [
-        own.nodes,
-        whole(own.keys),
+function besideEtcd(members: number): string {
+  return table(
+    ["Row", "Keys", "Ratio", "Per second", "p99, ms", "CPU per request, µs", "Version"],
+    etcdRows
+      .filter(({ nodes }) => nodes === members)
+      .map((own) => [
         own.row,
-        whole(own.perSecond),
-        whole(peer?.perSecond ?? Number.NaN),
-        times(own.perSecond / (peer?.perSecond ?? Number.NaN)),
-        `${own.p99Ms.toFixed(1)} / ${peer?.p99Ms.toFixed(1) ?? "-"}`,
-        `${whole(own.cpuSecondsPerMillion)} / ${whole(peer?.cpuSecondsPerMillion ?? Number.NaN)}`,
-      ];
-    });
-  const head = ["members", "keys", "row", "per s", "etcd", "ratio", "p99 ms", "CPU s a million"];
-  return table(head, rows);
-}
-
-/** Of the largest member, once all rows have been run on it. */
-function residentAfterRows({ resident }: Results): string {
-  const rows = Object.entries(resident).map(([name, bytes]) => [name, whole(bytes / mib)]);
-  return table(["after the rows above", "resident, MiB"], rows);
-}
-
-function stores({ stores: all }: Results): string {
-  const rows = all.map((store) => [
-    store.system,
-    store.nodes,
-    whole(store.keys),
-    ...[store.residentFilled, store.residentUsed, store.residentRestarted].map((bytes) =>
-      whole(bytes / mib),
-    ),
-    store.restartSeconds.toFixed(1),
-  ]);
-  const head = ["system", "members", "keys", "filled, MiB", "used, MiB", "restarted, MiB"];
-  return table([...head, "restart, s"], rows);
-}
-
-function bulkCosts({ bulk }: Results): string {
-  const rows = bulk.map(({ row, medians: { quorate, etcd } }) => [
-    row,
-    ...[quorate, etcd].map((value) => whole(value ?? Number.NaN)),
-  ]);
-  return table(["one member", "Quorate", "etcd"], rows);
-}
-
-function limits({ limits: { log, h2load } }: Results): string {
-  const rows = log.map((each) => [
-    `put, ${each.inFlight}`,
-    whole(each.putsPerSecond),
-    each.entriesPerWrite,
-    whole(each.logEntriesPerSecond),
-    `${((each.putsPerSecond / each.logEntriesPerSecond) * 100).toFixed(0)}%`,
-  ]);
-  const head = ["one member", "puts per s", "entries a write", "log alone per s", "share"];
-  const text = table(head, rows);
-  if (h2load === undefined) {
-    return text;
-  }
-  const { ownCeilingPerSecond, echoPerSecond, linearizableRangePerSecond } = h2load;
-  const ranges = Object.entries(linearizableRangePerSecond).map(
-    ([name, rate]) => [`linearizable range of one key, ${name}`, whole(rate)] as const,
+        whole(own.keys),
+        times(own.ratio),
+        `${whole(own.perSecond)} / ${whole(own.peer.perSecond)}`,
+        `${own.p99Ms.toFixed(1)} / ${own.peer.p99Ms.toFixed(1)}`,
+        `${own.cpuSecondsPerMillion.toFixed(1)} / ${own.peer.cpuSecondsPerMillion.toFixed(1)}`,
+        own.run.version,
+      ]),
   );
-  const measured = [
-    ["nghttpd, a small file (its own ceiling)", whole(ownCeilingPerSecond)],
-    ["echo over src/net/http2", whole(echoPerSecond)],
-    ...ranges,
-  ];
-  return `${text}\n\n${table(["h2load, 100 in flight", "per s"], measured)}`;
 }
 
-function doorRates({ doors }: Results): string {
-  const rows = doors.map(({ row, peer, peerPerSecond, perSecond }) => [
-    row,
-    `${whole(peerPerSecond)} (${peer})`,
-    ...perSecond.map((rate) => `${whole(rate)} (${times(rate / peerPerSecond)})`),
-  ]);
-  return table(["row", "peer, per s", "one member", "three members"], rows);
+function besideCache(name: string): string {
+  return table(
+    ["Row", "One member", "Three members", `${name}, per second`, "Version"],
+    cacheRows
+      .filter(({ peer }) => peer === name)
+      .map(({ row, peerPerSecond, perSecond, run }) => [
+        row,
+        ...perSecond.map((rate) => `${times(rate / peerPerSecond)} (${whole(rate)})`),
+        whole(peerPerSecond),
+        run.version,
+      ]),
+  );
 }
 
-function between(text: string, name: string, content: string): string {
-  const begin = `<!-- bench:${name} -->`;
-  const end = `<!-- /bench:${name} -->`;
-  const [from, to] = [text.indexOf(begin), text.indexOf(end)];
-  if (from < 0 || to < from) {
-    throw new Error(`docs/performance.md has no place for ${name}`);
-  }
-  return `${text.slice(0, from + begin.length)}\n\n${content}\n\n${text.slice(to)}`;
+function largeStores(): string {
+  const stores = latest(
+    (run) => run.stores,
+    ({ system }) => system,
+  );
+  return table(
+    ["System", "Members", "Keys", "Filled", "After load", "Restarted", "Restart, s", "Version"],
+    stores.map((store) => [
+      store.system,
+      store.nodes,
+      whole(store.keys),
+      ...[store.residentFilled, store.residentUsed, store.residentRestarted].map(
+        (bytes) => `${whole(bytes / mib)} MiB`,
+      ),
+      store.restartSeconds.toFixed(1),
+      store.run.version,
+    ]),
+  );
 }
 
-async function main(): Promise<void> {
-  const path = process.argv[2] ?? new URL("results.json", directory);
-  const results = JSON.parse(await readFile(path, "utf8")) as Results;
-  await mkdir(directory, { recursive: true });
+function bulkCosts(): string {
+  const rows = latest(
+    ({ bulk }) => bulk,
+    ({ row }) => row,
+  );
+  return table(
+    ["Row", "Quorate", "etcd", "Version"],
+    rows.map(({ row, medians, run }) => [
+      row,
+      ...[medians.quorate, medians.etcd].map((value) => (value === undefined ? "" : whole(value))),
+      run.version,
+    ]),
+  );
+}
+
+function logShares(): string {
+  const rows = latest(
+    ({ limits }) => limits.log,
+    ({ inFlight }) => String(inFlight),
+  );
+  return table(
+    ["In flight", "Puts per second", "Entries per write", "Log alone, per second", "Version"],
+    rows.map(({ inFlight, putsPerSecond, entriesPerWrite, logEntriesPerSecond, run }) => [
+      ...[inFlight, putsPerSecond, entriesPerWrite, logEntriesPerSecond].map(whole),
+      run.version,
+    ]),
+  );
+}
+
+/** Writes the plots, and returns the Markdown that shows them. */
+async function drawPlots(): Promise<string[]> {
+  const measured = latest(
+    ({ scaling }) =>
+      [...Map.groupBy(scaling, ({ plot }) => plot)].map(([plot, points]) => ({ plot, points })),
+    ({ plot }) => plot,
+  );
+  const blocks: string[] = [];
   for (const { plot, title, x, y } of plots) {
-    const own = results.scaling.filter((point) => point.plot === plot);
-    const lines = [...new Set(own.map(({ system }) => system))].map((name) => ({
+    const { points = [], run } = measured.find((each) => each.plot === plot) ?? {};
+    const lines = [...Map.groupBy(points, ({ system }) => system)].map(([name, own]) => ({
       name,
-      points: own
-        .filter(({ system }) => system === name)
-        .map((point) => ({ x: point.x, y: point.perSecond })),
+      points: own.map((point) => ({ x: point.x, y: point.perSecond })),
     }));
-    await writeFile(new URL(`${plot}.svg`, directory), plotSvg({ title, x, y, lines }));
+    await writeFile(new URL(`performance/${plot}.svg`, docs), plotSvg({ title, x, y, lines }));
+    blocks.push(`By ${x}, version ${run?.version}:`, `![${title}](../performance/${plot}.svg)`);
   }
-  let text = await readFile(page, "utf8");
-  text = between(text, "machine", results.machine);
-  text = between(text, "rows", comparison(results));
-  text = between(text, "stores", `${stores(results)}\n\n${residentAfterRows(results)}`);
-  text = between(text, "bulk", bulkCosts(results));
-  text = between(text, "doors", doorRates(results));
-  text = between(text, "limits", limits(results));
-  const images = plots.map(({ plot, title }) => `![${title}](performance/${plot}.svg)`);
-  text = between(text, "plots", images.join("\n\n"));
-  await writeFile(page, text);
+  return blocks;
 }
 
-await main();
+/** Titles in the README, and their rows. */
+const headlineRows = {
+  "etcd put, 1 in flight": "put, 1",
+  "etcd put, 100 in flight": "put, 100",
+  "etcd linearizable read, 100 in flight": "linearizable range, 100",
+  "Redis `SET`, 50 clients": "Redis set, 50 clients",
+  "Redis `GET`, 50 clients": "Redis get, 50 clients",
+  "Redis `GET`, 1 client": "Redis get, 1 client",
+  "Redis scripts: BullMQ jobs done": "jobs of BullMQ, done",
+};
+
+function headline(): string {
+  const cells = [
+    ...etcdRows.filter(({ keys, run }) => keys === run.options.keys),
+    ...cacheRows.flatMap(({ row, perSecond: [one, three], peerPerSecond, run }) => [
+      { row, nodes: 1, ratio: one / peerPerSecond, run },
+      { row, nodes: 3, ratio: three / peerPerSecond, run },
+    ]),
+  ];
+  const rows = Object.entries(headlineRows).map(([title, name]) => {
+    const own = [1, 3].map((members) => {
+      const cell = cells.find(({ row, nodes }) => row === name && nodes === members);
+      if (cell === undefined) {
+        throw new Error(`no run has the row "${name}" for ${members} members`);
+      }
+      return cell;
+    });
+    const versions = new Set(own.map(({ run }) => run.version));
+    return [title, ...own.map(({ ratio }) => times(ratio)), [...versions].join(" / ")];
+  });
+  return table(["Throughput relative to etcd or Redis", "1 member", "3 members", "Version"], rows);
+}
+
+const blocks = [
+  "[Performance](../performance.md) has the method. A ratio is Quorate's rate divided by its " +
+    "peer's in the same run. The version is Quorate's, and names the [run](#runs).",
+  "## Beside etcd",
+  "Pairs are Quorate / etcd. The number in a row's name is that of the requests in flight.",
+  ...["### Three members", besideEtcd(3), "### One member", besideEtcd(1)],
+  ...["## Beside Redis", besideCache("redis-server")],
+  ...["## Beside Memcached", besideCache("memcached")],
+  ...["## Memory and restarts", "Resident memory of the largest member.", largeStores()],
+  ...["## Large deletions and many leases", "One member. Less is better.", bulkCosts()],
+  ...["## Beside the log alone", "One member, and its log with equal batches.", logShares()],
+  ...["## Scaling", ...(await drawPlots())],
+];
+const kept = runs.filter((run) => used.has(run));
+const setups = kept.map(({ version, machine }) => [version, machine]);
+await writeFile(
+  new URL("reference/benchmarks.md", docs),
+  page("Benchmarks", "node bench/report.ts", [
+    ...blocks,
+    "## Runs",
+    table(["Version", "Setup"], setups),
+  ]),
+);
+await writeFile(recorded, `${JSON.stringify(kept, undefined, 2)}\n`);
+
+const readme = new URL("../README.md", import.meta.url);
+const marked = /(?<=<!-- bench:headline -->\n).*(?=<!-- \/bench:headline -->)/s;
+await writeFile(readme, (await readFile(readme, "utf8")).replace(marked, `\n${headline()}\n\n`));

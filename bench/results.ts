@@ -9,6 +9,8 @@ import type { Point } from "./scaling.ts";
 
 /** What a run writes as JSON. */
 export interface Results {
+  /** Quorate's, with its commit. */
+  readonly version: string;
   /** In words. */
   readonly machine: string;
   readonly options: Options;

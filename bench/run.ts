@@ -10,13 +10,15 @@
 // and the rows of Redis and Memcached clients follow (doors.ts).
 // `--all` adds the rows with a million keys and a restart (million.ts), large deletions and many
 // leases (bulk.ts), the comparison with what is possible (limits.ts) and the curves (scaling.ts):
-// some 50 minutes. `npm run bench:docs` does that and puts the results into docs/performance.md.
+// some 50 minutes. `npm run bench:docs` does that, and report.ts puts the results into the docs.
 
+import { execFileSync } from "node:child_process";
 import { mkdir, writeFile } from "node:fs/promises";
 import { cpus, totalmem } from "node:os";
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
+import { quorateVersion } from "../src/server/index.ts";
 import { readArguments } from "../test/support/read-arguments.ts";
 import { measureBulk } from "./bulk.ts";
 import { clientRows } from "./client-rows.ts";
@@ -76,9 +78,17 @@ function chosenRows(only: readonly string[]): readonly Row[] {
   return chosen;
 }
 
+function describeVersion(): string {
+  const options = { cwd: import.meta.dirname, encoding: "utf8" } as const;
+  const commit = execFileSync("git", ["rev-parse", "--short=8", "HEAD"], options).trim();
+  return `${quorateVersion()} (${commit})`;
+}
+
 function describeMachine(options: Options): string {
   const { model } = cpus()[0] ?? { model: "unknown processor" };
-  const etcd = systemNames.includes("etcd") ? `, beside ${etcdVersion()}` : "";
+  const etcd = systemNames.includes("etcd")
+    ? `, beside ${etcdVersion().replace(" Version:", "")}`
+    : "";
   const memory = Math.round(totalmem() / 2 ** 30);
   return (
     `${cpus().length} cores (${model.trim()}), ${memory} GiB, Node.js ${process.version}${etcd}; ` +
@@ -119,6 +129,7 @@ async function main(): Promise<void> {
     ? await measureMillion(3, { ...options, keys: options.largeKeys })
     : undefined;
   const results: Results = {
+    version: describeVersion(),
     machine: describeMachine(options),
     options,
     figures: [...figures, ...(large?.figures ?? [])],
