@@ -75,10 +75,12 @@ export class Callers {
     };
   }
 
-  /** Makes the token of `caller` invalid on all members, and ends the streams that it has opened. */
+  /**
+   * Makes the token of `caller` invalid on all members, and ends the streams that it has opened.
+   */
   async signOut(caller: Caller, token: string): Promise<void> {
     const body = SignOut.encode({ tokenId: this.#idOf(token) });
-    succeeded(await this.#handle.data.changeUsers(caller, "signOut", body));
+    succeeded(await this.#handle.propose("signOut", body, caller));
   }
 
   /** Without the signature, which can be written in several ways. */

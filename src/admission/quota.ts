@@ -1,6 +1,6 @@
 // The space quota. A request that would take the store past its quota is refused and raises the
 // NOSPACE alarm. From then on `apply` refuses writes on every member, until an operator disarms the
-// alarm or it ends by itself (compaction/space-watch.ts).
+// alarm or it ends by itself (compaction/space-monitor.ts).
 //
 // The quota limits the space of history and index (Status.dbSizeInUse), not the size of the files.
 // Deleting and compacting reduce it at once, while the files shrink in the background.
@@ -25,7 +25,7 @@ export class QuotaGate {
 
   /** Throws noSpace when `costBytes` more would reach the quota. What costs nothing always may. */
   check(costBytes: number): void {
-    if (costBytes > 0 && !this.#handle.hasRoomFor(costBytes)) {
+    if (costBytes > 0 && !this.#handle.hasSpaceFor(costBytes)) {
       this.#raiseAlarm();
       throw new QuorateError("noSpace");
     }

@@ -5,7 +5,6 @@
 import type { Clock, ClusterId, Logger, MemberId, Rng } from "../base/index.ts";
 import type { StoreConfig } from "../state/mvcc/index.ts";
 import type { PeerNetwork } from "../peer/contract.ts";
-import type { CorruptionCheckConfig } from "./integrity/corruption-check.ts";
 import type { DataDirectory } from "../storage/index.ts";
 import type { EvictionPolicy } from "../state/keyspace/index.ts";
 
@@ -18,6 +17,13 @@ export interface NodeDevices {
   readonly logger: Logger;
   readonly disk: NodeDisk;
   readonly network: PeerNetwork;
+}
+
+export interface CorruptionCheckConfig {
+  /** Every so often; 0 for never. */
+  readonly everyMs: number;
+  /** Every so often, if the store was compacted since; 0 for never. */
+  readonly afterCompactionMs: number;
 }
 
 /** Settings of a node that are not devices. Times are milliseconds, sizes bytes. */

@@ -181,7 +181,8 @@ export interface OpenRead {
 /** `nowMs` is the time by which deadlines count. `horizon` is for `KeySpace.within`. */
 export type DataRead<T> = (data: DataReader, nowMs: number, horizon?: ExpiryHorizon) => T;
 
-export interface DataHandle {
+/** Reads of the data store, which holds the keys of Redis and Memcached clients. */
+export interface DataReads {
   /**
    * As `NodeHandle.read`. `caller` must be permitted to read all of `ranges`. `isOfOneKey` makes
    * it cheaper where that key is not in memory.
@@ -193,79 +194,60 @@ export interface DataHandle {
     read: DataRead<T>,
     isOfOneKey?: boolean,
   ): T | Promise<T>;
-  /** Logs and counts an error that nobody expected of `operation`. */
-  noteFault(operation: string, error: unknown): void;
   /**
-   * A linearizable `read` of about so many elements that only begins in `begin`. Its steps follow
-   * in later turns, on the data as it was then. It begins anew if a snapshot replaces the data.
+   * A linearizable read of about `elementCount` elements. It starts in `begin` and continues in
+   * chunks, on the data as it was then. It starts again if a snapshot replaces the data.
    */
-  readInSteps<T>(
+  readInChunks<T>(
     caller: Caller,
     ranges: readonly KeyRange[],
     elementCount: number,
     begin: DataRead<(pinned: PinnedReader) => ReadSteps<T>>,
   ): Promise<T>;
-  /** The same for a reader that takes the steps itself, and cannot begin anew. */
+  /** The same for a reader that asks for each chunk itself, and cannot start again. */
   openRead(
     caller: Caller,
     ranges: readonly KeyRange[],
     stepsOf: (pinned: PinnedReader) => ReadSteps<void>,
   ): Promise<OpenRead>;
   /**
-   * The data as after everything acknowledged so far, for a small read in this turn that shall not
-   * cost what `read` does. Whatever it throws, `read` takes care of. Undefined where others must be
-   * asked first, and where `caller` may not read `range`.
+   * The fast path for a small, synchronous, linearizable read. If the reader throws, fall back to
+   * `read`. Undefined if a ReadIndex round is needed, or `caller` may not read `range`.
    */
   current(caller: Caller, range: KeyRange): DataReader | undefined;
-  /** For such a read. */
+  /** For reads through `current`. */
   readonly horizon: ExpiryHorizon;
-  /**
-   * Tells `listener` what every command has done, whichever member it came from, in the order of
-   * the log. `isLate` if this member has proposed it and given up on it. Returns what ends it.
-   */
-  follow(listener: (result: DataResult, isLate?: boolean) => void): () => void;
-  /** The one in force. */
-  readonly featureLevel: number;
-  /** Finds or raises the highest level that all members know. Undefined if that is in force. */
-  advanceFeatureLevel(): Promise<void> | undefined;
-  /** Of the last change that listeners were told of. */
+  /** Of the last change that was published. */
   readonly revision: Revision;
   /** Is added to a revision to make a cas token; it grows with each revision bump. */
   readonly casOffset: number;
-  /** Whether that much more stays within the limits of this data. */
-  hasRoomFor(sizeBytes: number): boolean;
-  /** There may be room again soon, since keys are evicted or removed. */
-  readonly isMakingRoom: boolean;
+}
+
+export interface DataChanges {
   /**
-   * For writes of these sizes which find no room: resolves when they should look again, since keys
-   * are evicted or removed. Undefined where that would help none of them. Rejects in an outage.
+   * Calls `listener` with the result of every command on the data store, from any member, in log
+   * order. `isLate` if this member proposed it and it had timed out. Returns what unsubscribes.
    */
-  roomFor(sizesBytes: readonly number[]): Promise<void> | undefined;
-  /** Of what exists now. */
-  readonly sizeInUseBytes: number;
-  readonly limits: DataLimitsReader;
-  /** For what etcd's API has no call for; `body` is the encoded request. */
-  changeUsers(
-    caller: Caller,
-    kind: "aclChange" | "aclDeletion" | "signOut",
-    body: Uint8Array,
-  ): Promise<CommandResult>;
-  /** Changes settings for the whole cluster; only root and such users may. */
-  changeSettings(
-    caller: Caller,
-    settings: Partial<DataStoreSettings>,
-  ): Promise<CommandResult | ErrorResult>;
-  /** To be told of the hash of each key that a client reads: what is read is not evicted. */
-  readonly noteRead: (hash: number) => void;
-  /** And of each key that a client's write uses. */
-  noteWrite(hash: number): void;
-  /** Since a client of this member has used the key of that hash, or less. */
-  idleSeconds(hash: number): number;
-  /** How often it was used lately, from 0 to 255; undefined unless keys are evicted by that. */
-  frequencyOf(hash: number): number | undefined;
+  subscribe(listener: (result: DataResult, isLate?: boolean) => void): () => void;
+}
+
+/** Writes to the data store. */
+export interface Operations {
   /**
-   * The caller has just asked its clock for a call when the current events are handled, and will
-   * execute commands then. They get to the disk in the same turn, not in the next.
+   * As `NodeHandle.propose`, for an operation that was registered when the state was opened. A long
+   * one may be executed in parts: `onPart` gets each but the last. With a `deadlineMs` of Infinity
+   * it outlasts any outage.
+   */
+  execute<Request, Value>(
+    operation: AnyOperation<Request, Value>,
+    request: Request,
+    caller?: Caller,
+    onPart?: (part: OperationResult<Value>) => void,
+    deadlineMs?: number,
+  ): Promise<OperationResult<Value> | ErrorResult>;
+  /**
+   * The caller has just scheduled a callback that will execute operations. This gets them to the
+   * disk in the same tick of the event loop, not in the next.
    */
   expectCommands(): void;
   /**
@@ -273,14 +255,52 @@ export interface DataHandle {
    * commands time out. Else resolves when it is current, before further operations are proposed.
    */
   catchUp(): Promise<void> | undefined;
+}
+
+/** The quota of the data store. */
+export interface DataQuota {
+  /** Of the keys that exist now. */
+  readonly sizeInUseBytes: number;
+  readonly limits: DataLimitsReader;
+  /** Whether that much more stays within the limits. */
+  hasSpaceFor(sizeBytes: number): boolean;
+  /** Keys are being evicted or removed, so there may be space again soon. */
+  readonly isFreeingSpace: boolean;
+  /**
+   * For writes of these sizes that do not fit: resolves when they should be retried. Undefined if
+   * eviction and removal would help none of them. Rejects in an outage.
+   */
+  waitForSpace(sizesBytes: readonly number[]): Promise<void> | undefined;
+  /** Changes settings for the whole cluster; only root and such users may. */
+  changeSettings(
+    caller: Caller,
+    settings: Partial<DataStoreSettings>,
+  ): Promise<CommandResult | ErrorResult>;
+}
+
+/** How keys of the data store are used, by their hashes. Eviction chooses by this. */
+export interface KeyUsage {
+  readonly noteRead: (hash: number) => void;
+  noteWrite(hash: number): void;
+  /** Since a client of this member has used the key, or less. */
+  idleSeconds(hash: number): number;
+  /** How often it was used lately, from 0 to 255; undefined unless keys are evicted by that. */
+  frequencyOf(hash: number): number | undefined;
   /** How many keys of each database were evicted, and have expired, since this member started. */
   readonly evictedKeys: readonly number[];
   readonly expiredKeys: readonly number[];
-  readonly peers: DoorPeers;
 }
 
-/** The other members, for news and questions about clients that the log need not keep. */
-export interface DoorPeers {
+/** See base/feature-levels.ts. */
+export interface FeatureLevels {
+  /** The one in force. */
+  readonly level: number;
+  /** Finds or raises the highest level that all members know. Undefined if that is in force. */
+  advance(): Promise<void> | undefined;
+}
+
+/** Messages between the protocols of members, about client state that is not replicated. */
+export interface PeerMessaging {
   readonly own: MemberId;
   /** Hears what the others tell, and returns whether it could take that. */
   listener: ((news: Uint8Array) => boolean) | undefined;
@@ -311,7 +331,49 @@ export interface AccessListeners {
   follow(listener: () => void): () => void;
 }
 
+export interface Leases {
+  /** Renews on the leader, wherever it is; resolves with the TTL, seconds, 0 for no such lease. */
+  keepAlive(id: LeaseId): Promise<number>;
+  /** Rejects when the caller may not read all of the keys that it wants. */
+  timeToLive(caller: Caller, id: LeaseId, wantKeys: boolean): Promise<LeaseTimeToLive>;
+}
+
+export interface Members {
+  /** Adds a member by its peer URLs; resolves with it once the change is applied. */
+  add(peerUrls: readonly string[], isLearner: boolean): Promise<Member>;
+  remove(id: MemberId): Promise<void>;
+  update(id: MemberId, peerUrls: readonly string[]): Promise<void>;
+  promote(id: MemberId): Promise<void>;
+}
+
+export interface Maintenance {
+  /** Hash of the pairs up to `revision` (0 = current), equal on all members (etcd's HashKV). */
+  hashKv(revision: Revision | 0): Promise<HashResult>;
+  /** CRC-32C of everything stored; only for tests, as in etcd. */
+  hash(): Promise<number>;
+  /** Waits until compaction up to the compacted revision has freed its space on this member. */
+  compactionDone(): Promise<void>;
+  /**
+   * The state applied here now as an etcd backend file of `storageVersion`, without its hash; to be
+   * closed. It is made before this resolves, while everything goes on. Rejects with the reason of
+   * `signal` soon after that is aborted, and leaves nothing behind. Only root may have one.
+   */
+  backup(caller: Caller, storageVersion: string, signal: AbortSignal): Promise<Backup>;
+  /** Begins to give this member's disk the space back that nothing uses; never blocks. */
+  reclaimSpace(): void;
+}
+
 export interface NodeHandle {
+  readonly features: FeatureLevels;
+  readonly leases: Leases;
+  readonly members: Members;
+  readonly maintenance: Maintenance;
+  readonly operations: Operations;
+  readonly dataReads: DataReads;
+  readonly dataChanges: DataChanges;
+  readonly dataQuota: DataQuota;
+  readonly keyUsage: KeyUsage;
+  readonly peers: PeerMessaging;
   /** Users, roles and permissions as applied here now; cheap. */
   readonly auth: AuthReader;
   readonly accessChanges: AccessListeners;
@@ -328,8 +390,8 @@ export interface NodeHandle {
    * lack all keys and users, and must not be served; a linearizable read waits for that.
    */
   readonly hasJoined: boolean;
-  /** Whether that much more stays within the space quota, if there is one. */
-  hasRoomFor(sizeBytes: number): boolean;
+  /** Whether that much more stays within the quota of etcd's keys, if there is one. */
+  hasSpaceFor(sizeBytes: number): boolean;
   /**
    * Replicates a command and resolves with what applying it gave, once it is durable on a quorum
    * and applied here. `encoded` is the request message of that kind, already validated.
@@ -338,49 +400,14 @@ export interface NodeHandle {
    */
   propose(kind: CommandKind, encoded: Uint8Array, caller?: Caller): Promise<CommandResult>;
   /**
-   * The same for an operation that was registered when this member's state was opened. One that
-   * takes long may be executed in parts: `onPart` is told of each but the last one. With a
-   * `deadlineMs` of Infinity it outlasts any outage.
-   */
-  execute<Request, Value>(
-    operation: AnyOperation<Request, Value>,
-    request: Request,
-    caller?: Caller,
-    onPart?: (part: OperationResult<Value>) => void,
-    deadlineMs?: number,
-  ): Promise<OperationResult<Value> | ErrorResult>;
-  /**
    * Runs `read` on the applied state, which shows what `caller` may read: at once when serializable
    * and in memory, else after a ReadIndex round and the loading of what it misses. So `read` may
    * run several times and must not keep state. Errors that `read` throws reject.
    */
   read<T>(caller: Caller, linearizable: boolean, read: (state: StateReader) => T): T | Promise<T>;
-  /** The data of the other protocols, which etcd's clients do not see. `execute` changes it. */
-  readonly data: DataHandle;
   openWatchStream(sink: CallerWatchSink): CallerWatchStream;
-  /** Renews on the leader, wherever it is; resolves with the TTL, seconds, 0 for no such lease. */
-  leaseKeepAlive(id: LeaseId): Promise<number>;
-  /** Rejects when the caller may not read all of the keys that it wants. */
-  leaseTimeToLive(caller: Caller, id: LeaseId, wantKeys: boolean): Promise<LeaseTimeToLive>;
-  /** Hash of the pairs up to `revision` (0 = current), equal on all members (etcd's HashKV). */
-  hashKv(revision: Revision | 0): Promise<HashResult>;
-  /** CRC-32C of everything stored; only for tests, as in etcd. */
-  hash(): Promise<number>;
-  /** Waits until compaction up to the compacted revision has freed its space on this member. */
-  compactionDone(): Promise<void>;
-  /**
-   * The state applied here now as an etcd backend file of `storageVersion`, without its hash; to be
-   * closed. It is made before this resolves, while everything goes on. Rejects with the reason of
-   * `signal` soon after that is aborted, and leaves nothing behind. Only root may have one.
-   */
-  backup(caller: Caller, storageVersion: string, signal: AbortSignal): Promise<Backup>;
-  /** Begins to give this member's disk the space back that nothing uses; never blocks. */
-  reclaimSpace(): void;
   /** Hands leadership to `to`; resolves when it has happened. */
   moveLeader(to: MemberId): Promise<void>;
-  /** Adds a member by its peer URLs; resolves with it once the change is applied. */
-  memberAdd(peerUrls: readonly string[], isLearner: boolean): Promise<Member>;
-  memberRemove(id: MemberId): Promise<void>;
-  memberUpdate(id: MemberId, peerUrls: readonly string[]): Promise<void>;
-  memberPromote(id: MemberId): Promise<void>;
+  /** Logs and counts an unexpected error of `operation`. */
+  reportFault(operation: string, error: unknown): void;
 }

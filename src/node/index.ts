@@ -2,12 +2,12 @@
 //
 // A write takes this way:
 // 1. A front door calls `NodeHandle.propose`. The command gets an envelope and goes into the raft
-//    core (proposals/command-proposer.ts).
+//    core (proposals/proposal-queue.ts).
 // 2. Once per turn of the event loop, loop/raft-driver.ts sends the new entries to the other
 //    members and writes them to the log, in parallel.
-// 3. Committed commands are applied in one synchronous run (state/state-machine.ts). Their callers
-//    get the results (proposals/proposals.ts), and watchers get the events.
-// 4. History and pages are written to the engine in the background (state/checkpointer.ts).
+// 3. Committed commands are applied in one synchronous run (apply/state-machine.ts). Their callers
+//    get the results (proposals/pending-proposals.ts), and watchers get the events.
+// 4. History and pages are written to the engine in the background (checkpoints/checkpointer.ts).
 //
 // Linearizable reads are collected (reads/pending-reads.ts), and one ReadIndex round serves all of
 // them. Then each reads the applied state and loads what is not in memory.
@@ -25,7 +25,7 @@
 // wait at most five seconds and two election timeouts, or less if they were sent to a former leader
 // (proposals/former-leadership.ts). After that their outcome is unknown.
 //
-// Read next: node.ts, then loop/member-core.ts and loop/raft-driver.ts.
+// Read next: node.ts, then replica.ts and loop/raft-driver.ts.
 
 export { AutoCompaction } from "./compaction/auto-compaction.ts";
 export type { AutoCompactionPolicy } from "./compaction/auto-compaction.ts";
@@ -45,5 +45,5 @@ export { peerMetrics } from "./peers/peer-metrics.ts";
 export { realClock } from "./real-clock.ts";
 export { restoreSnapshot } from "./files/restore-snapshot.ts";
 export type { Restored, RestoreOptions } from "./files/restore-snapshot.ts";
-export { foundingRecords, openState } from "./state/replicated-state.ts";
-export type { OpenedState, StateOptions } from "./state/replicated-state.ts";
+export { foundingRecords, openState } from "./apply/replicated-state.ts";
+export type { OpenedState, StateOptions } from "./apply/replicated-state.ts";

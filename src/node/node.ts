@@ -1,118 +1,93 @@
-// QuorateNode: one member and the NodeHandle that the protocols use. This file starts and stops the
-// member and its services; loop/member-core.ts runs the main loop. Clock, disk, network and random
-// numbers are passed in, so the simulator runs this same class.
+// QuorateNode: the composition root of one member. It creates the replica (replica.ts) and the
+// services around it, starts, ticks and stops them, and offers them as a NodeHandle. Clock, disk,
+// network and random numbers are passed in, so the simulator runs this same class.
 
 import {
-  adviceToRejoin,
-  CorruptionError,
+  type Caller,
+  type MemberId,
+  type MetricsRegistry,
   nobody,
   noMember,
-  release02Level,
-  permit,
-  QuorateError,
-  system,
 } from "../base/index.ts";
-import type { Caller, LeaseId, MemberId, MetricsRegistry, Revision } from "../base/index.ts";
-import { encodeOperation } from "../state/apply/index.ts";
 import type { RaftStatus } from "../raft/index.ts";
-import { AccessChanges } from "./state/access-changes.ts";
-import { makeBackup } from "./snapshots/backup.ts";
-import { CatchUp } from "./loop/catch-up.ts";
-import { type ComparedStore, makeComparedStores } from "./integrity/compared-stores.ts";
-import type { CorruptionCheck } from "./integrity/corruption-check.ts";
+import { AccessChanges } from "./access/access-changes.ts";
+import { CallerWatches } from "./access/caller-watches.ts";
+import { TokenUsers } from "./access/token-users.ts";
+import { DataChangeFeed } from "./apply/data-change-feed.ts";
+import type { OpenedState } from "./apply/replicated-state.ts";
+import { writeBack } from "./checkpoints/write-back.ts";
+import { makeSpaceMonitor, type SpaceMonitor } from "./compaction/space-monitor.ts";
 import type { NodeConfig, NodeDevices } from "./devices.ts";
+import { DiskMonitor } from "./disk/disk-monitor.ts";
+import type { Environment } from "./environment.ts";
+import { ExpiryService } from "./expiry/expiry-service.ts";
 import type {
-  AnyOperation,
   AuthReader,
-  Backup,
   CallerWatchSink,
   CallerWatchStream,
   CommandKind,
   CommandResult,
-  ErrorResult,
-  HashResult,
-  LeaseTimeToLive,
-  Member,
+  DataQuota,
+  DataReads,
+  KeyUsage,
+  Maintenance,
   NodeHandle,
   NodeStatus,
-  OperationResult,
+  Operations,
   Standing,
   StateReader,
 } from "./handle.ts";
-import { DiskWatch } from "./disk/disk-watch.ts";
 import { Hasher } from "./integrity/hasher.ts";
-import { makeLatch } from "./loop/latch.ts";
-import type { Leadership } from "./loop/leadership.ts";
-import type { LearnerPromotion } from "./members/learner-promotion.ts";
-import type { LeaseService } from "./leases/lease-service.ts";
-import { MemberCore } from "./loop/member-core.ts";
+import { IntegrityChecks } from "./integrity/integrity-checks.ts";
+import { type LeaseService, makeLeaseService } from "./leases/lease-service.ts";
+import { Lifecycle } from "./lifecycle.ts";
 import { Ticker } from "./loop/ticker.ts";
-import { makePeerExchange } from "./member-peers.ts";
-import {
-  checkAgainstOthers,
-  makeCorruptionCheck,
-  makeDataService,
-  makeLeadership,
-  makeLearnerPromotion,
-  makeLeases,
-  makeMembership,
-  makeScrubber,
-  makeSnapshotExchange,
-  makeSpaceWatch,
-} from "./member-services.ts";
-import type { ServiceParts } from "./member-services.ts";
-import { RemovedError } from "./members/member-errors.ts";
-import type { MembershipService } from "./members/membership-service.ts";
-import type { NodeMetrics } from "./node-metrics.ts";
-import { makeMetrics, statusOf } from "./loop/node-status.ts";
-import type { OnPart } from "./proposals/proposals.ts";
+import { MaintenanceService } from "./maintenance-service.ts";
+import { type FeatureAgreement, makeFeatureAgreement } from "./members/feature-agreement.ts";
+import { type Leadership, makeLeadership } from "./members/leadership.ts";
+import { type LearnerPromotion, makeLearnerPromotion } from "./members/learner-promotion.ts";
+import { makeMembershipService, type MembershipService } from "./members/membership-service.ts";
+import { makeMetrics, statusOf } from "./metrics/node-status.ts";
+import { forwardedCall } from "./peers/forwarding.ts";
+import { makePeerExchange, type PeerCalls } from "./peers/make-peer-exchange.ts";
 import type { PeerExchange } from "./peers/peer-exchange.ts";
-import { publishAttributes } from "./members/publish.ts";
-import { CallerWatches } from "./state/caller-watches.ts";
-import type { DataService } from "./state/data-service.ts";
-import type { OpenedState } from "./state/replicated-state.ts";
-import { TokenUsers } from "./state/token-users.ts";
-import type { Scrubber } from "./integrity/scrubber.ts";
-import type { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
-import type { SpaceWatch } from "./compaction/space-watch.ts";
-import { timed } from "./work-metrics.ts";
-
-/** A removed member that nobody refuses stops after this many election timeouts. */
-const removedStayElections = 30;
+import { ProtocolMessaging } from "./peers/protocol-messaging.ts";
+import { OperationProposer } from "./proposals/operation-proposer.ts";
+import { ProposalGate } from "./proposals/proposal-gate.ts";
+import { DataReadService } from "./reads/data-read-service.ts";
+import { Replica, type ReplicaHooks } from "./replica.ts";
+import type { ReplicaParts } from "./parts.ts";
+import { Startup } from "./startup.ts";
 
 export class QuorateNode implements NodeHandle {
-  readonly #config: NodeConfig;
-  readonly #devices: NodeDevices;
-  readonly #tokens: TokenUsers;
-  readonly #onStopped: (error: unknown) => void;
-  readonly #metrics: NodeMetrics;
-  readonly #core: MemberCore;
-  readonly data: DataService;
   readonly accessChanges = new AccessChanges();
-  readonly #catchUp: CatchUp;
+  readonly features: FeatureAgreement;
+  readonly operations: Operations;
+  readonly dataReads: DataReads;
+  readonly dataChanges: DataChangeFeed;
+  readonly dataQuota: DataQuota;
+  readonly keyUsage: KeyUsage;
+  readonly peers: ProtocolMessaging;
+  readonly leases: LeaseService;
+  readonly members: MembershipService;
+  readonly maintenance: Maintenance;
+  readonly #environment: Environment;
+  readonly #lifecycle: Lifecycle;
+  readonly #replica: Replica;
+  readonly #gate: ProposalGate;
+  readonly #expiry: ExpiryService;
+  readonly #startup: Startup;
+  readonly #tokens: TokenUsers;
   readonly #leadership: Leadership;
-  readonly #leases: LeaseService;
-  readonly #membership: MembershipService;
   readonly #promotion: LearnerPromotion;
-  readonly #snapshots: SnapshotExchange;
-  readonly #peers: PeerExchange;
-  readonly #hasher: Hasher;
-  readonly #space: SpaceWatch;
-  readonly #compared: readonly ComparedStore[];
-  readonly #initialCheck: () => Promise<void>;
-  readonly #corruption: readonly CorruptionCheck[];
-  readonly #scrubber: Scrubber;
-  readonly #diskWatch: DiskWatch;
+  readonly #space: SpaceMonitor;
+  readonly #integrity: IntegrityChecks;
+  readonly #disk: DiskMonitor;
+  readonly #exchange: PeerExchange;
   readonly #ticker: Ticker;
-  #published: Promise<void> = Promise.resolve();
-  #stopping: Promise<void> | undefined;
-  /** Why the node stopped by itself. */
-  #failure: { readonly reason: unknown } | undefined;
-  /** Opens with `#failure`. */
-  readonly #failed = makeLatch();
 
   /**
-   * `opened` is the state found in the engine. `onStopped` hears when the node stops by itself:
+   * `opened` is the state found in the engine. `onStopped` is called when the node stops by itself:
    * its disk failed, or it was removed from the cluster.
    */
   constructor(
@@ -122,85 +97,53 @@ export class QuorateNode implements NodeHandle {
     registry: MetricsRegistry,
     onStopped: (error: unknown) => void,
   ) {
-    this.#config = config;
-    this.#devices = devices;
-    this.#onStopped = onStopped;
-    this.#ticker = this.#makeTicker();
-    this.#metrics = makeMetrics(config, devices, registry, () => this.#core, this);
-    this.#core = new MemberCore(config, devices, opened, {
-      metrics: this.#metrics,
-      peers: () => this.#peers,
-      snapshots: () => this.#snapshots,
-      onRaftChange: (before, now) => this.#onRaftChange(before, now),
-      onStateReplaced: () => this.#leases.stateReplaced(),
-      checkAccess: () => this.accessChanges.check(this.auth),
-      onMembersChanged: () => this.#membership.followMembership(),
-      onRemoved: () => this.#leave(),
-      beforeCommands: (commands) => this.data.upkeep.beforeCommands(commands),
-      onDataResult: (result, isLate) => this.data.applied(result, isLate),
-      onFatal: (error) => this.#fail(error),
-    });
-    this.data = makeDataService(config, devices, this.#core, this.#metrics, this);
-    this.#catchUp = new CatchUp(this.#core, devices.logger, () => this.#isOver);
-    this.#tokens = new TokenUsers(this.#core, this.#catchUp, devices.clock, config.authTokenTtlMs);
-    this.#leadership = makeLeadership(config, devices, this.#core);
-    this.#snapshots = makeSnapshotExchange(devices, this.#core, this.#fail);
-    this.#hasher = new Hasher(
-      this.#core.machine,
-      (restMs, step) => this.#core.steppedWork(restMs, step),
-      async () => (await this.#core.viewAtPoint()).view,
-      () => devices.disk.createScratchFile?.(),
-      devices.clock,
-      this.#metrics.work,
-    );
-    const parts: ServiceParts = {
-      config,
-      devices,
-      core: this.#core,
-      metrics: this.#metrics,
-      hasher: this.#hasher,
-      propose: (kind, encoded) => this.propose(kind, encoded, system),
-      onFatal: (error) => this.#fail(error),
-      isOver: () => this.#isOver,
-    };
-    this.#leases = makeLeases(parts, (linearizable, read) => this.read(system, linearizable, read));
-    this.#membership = makeMembership(parts);
-    this.#promotion = makeLearnerPromotion(parts, this.#membership);
-    this.#space = makeSpaceWatch(parts);
-    this.#compared = makeComparedStores(parts, this.data.upkeep);
-    this.#initialCheck = () => checkAgainstOthers(parts, this.#compared);
-    this.#corruption = this.#compared.map((store) => makeCorruptionCheck(parts, store));
-    this.#scrubber = makeScrubber(parts);
-    this.#diskWatch = new DiskWatch(parts, this.#leadership, registry);
-    this.#peers = makePeerExchange(parts, {
+    this.#lifecycle = new Lifecycle(devices.logger, onStopped);
+    const metrics = makeMetrics(config, devices, registry, () => this.#replica, this);
+    this.#environment = { ...devices, config, metrics, lifecycle: this.#lifecycle };
+    this.#replica = new Replica(this.#environment, opened, this.#replicaHooks());
+    const parts = { ...this.#environment, ...(this.#replica as ReplicaParts) };
+    this.features = makeFeatureAgreement(parts);
+    this.#gate = new ProposalGate(parts.proposer, this.features);
+    this.peers = new ProtocolMessaging(parts);
+    this.operations = new OperationProposer(parts, this.#gate, this.peers);
+    this.#expiry = new ExpiryService(parts, this.#gate);
+    const { maintainer, quota, usage } = this.#expiry;
+    this.dataQuota = quota;
+    this.keyUsage = usage;
+    this.dataReads = new DataReadService(parts, maintainer, this.#gate.probeLog, this.reportFault);
+    this.dataChanges = new DataChangeFeed(this.reportFault);
+    this.#startup = new Startup(parts, this.features);
+    this.#tokens = new TokenUsers(parts, this.#startup);
+    this.#leadership = makeLeadership(parts);
+    this.leases = makeLeaseService(parts);
+    this.members = makeMembershipService(parts);
+    this.#promotion = makeLearnerPromotion(parts, this.members);
+    this.#space = makeSpaceMonitor(parts);
+    const hasher = new Hasher(parts);
+    this.maintenance = new MaintenanceService(parts, hasher, this.#space);
+    this.#integrity = new IntegrityChecks(parts, hasher, maintainer);
+    this.#disk = new DiskMonitor(parts, this.#leadership, registry);
+    this.#exchange = makePeerExchange(parts, {
+      features: this.features,
       leadership: this.#leadership,
-      snapshots: this.#snapshots,
-      membership: this.#membership,
-      leases: this.#leases,
-      data: this.data,
-      disk: this.#diskWatch,
-      compared: this.#compared,
+      time: maintainer.time,
+      calls: this.#peerCalls(),
     });
+    this.#ticker = this.#makeTicker();
   }
 
   /** Opens the links and begins to take part. */
   async start(): Promise<void> {
-    this.#core.followMembership();
-    await this.#devices.network.start(this.#peers);
-    this.#core.start();
+    const { network, disk } = this.#environment;
+    this.#replica.membership.announce();
+    await network.start(this.#exchange);
+    this.#replica.start();
     this.#ticker.start();
     // The directory of a removed member: the others decide, for one may still need its vote.
-    if (this.#core.machine.state.membership.isRemoved(this.#config.memberId)) {
-      this.#leave();
-    }
-    if (this.#config.scrub === true) {
-      this.#scrubber.start();
-    }
-    this.#devices.disk.crashChecked?.catch((error: unknown) => this.#fail(error));
-    this.#catchUp.begin(() => this.#peers.features.beforeServing());
-    this.#published = this.#catchUp
-      .done()
-      .then(() => publishAttributes(this, this.#config, this.#devices.clock, () => this.#isOver));
+    this.#replica.membership.leaveIfRemoved();
+    this.#integrity.start();
+    disk.crashChecked?.catch(this.#lifecycle.fail);
+    this.#startup.begin();
   }
 
   /**
@@ -209,275 +152,171 @@ export class QuorateNode implements NodeHandle {
    * when the member stops by itself before that.
    */
   async untilReady(): Promise<void> {
-    for (const step of [this.#catchUp.done(), this.#published]) {
-      await Promise.race([step, this.#failed.opened]);
-      if (this.#failure !== undefined) {
-        throw this.#failure.reason;
-      }
-      this.#checkRunning();
-    }
+    await this.#lifecycle.whileRunning(this.#startup.caughtUp);
+    await this.#lifecycle.whileRunning(this.#startup.published);
   }
 
   /** Throws CorruptionError if this store differs from the others', or no majority agrees. */
   checkAgainstOthers(): Promise<void> {
-    return this.#initialCheck();
+    return this.#integrity.checkAgainstOthers();
   }
 
-  get standing(): Standing {
-    return this.#core.status;
-  }
-
-  get isStalled(): boolean {
-    return this.#diskWatch.isStalled;
-  }
-
-  get hasJoined(): boolean {
-    if (this.#catchUp.isCurrent) {
-      return true;
+  /**
+   * Transfers leadership, if this member leads and another one can take over; never rejects. This
+   * member keeps serving, and forwards requests to the new leader.
+   */
+  async handOver(): Promise<void> {
+    if (!this.#lifecycle.hasFailed) {
+      await this.leases.handOver();
+      await this.#leadership.handOver();
     }
-    // A member publishes its client URLs only once it has caught up.
-    const self = this.#core.machine.state.membership.member(this.#config.memberId);
-    return self !== undefined && self.clientUrls.length > 0;
   }
 
-  hasRoomFor(sizeBytes: number): boolean {
-    const { quotaBytes } = this.#config;
-    return (
-      quotaBytes <= 0 || this.#core.machine.state.store.sizeInUseBytes + sizeBytes < quotaBytes
-    );
+  /** Transfers leadership, writes out what is applied, and closes disk and network. */
+  stop(): Promise<void> {
+    return this.#lifecycle.stop(async () => {
+      const { network, disk, clock } = this.#environment;
+      const { snapshots, machine, checkpointer } = this.#replica;
+      await this.handOver();
+      this.#ticker.stop();
+      this.#integrity.stop();
+      this.#expiry.maintainer.stop();
+      await this.#replica.stop();
+      await snapshots.close();
+      await network.close();
+      if (!this.#lifecycle.hasFailed) {
+        await writeBack(machine.state.stores, checkpointer, clock);
+      }
+      await disk.close();
+    });
   }
 
   status(): NodeStatus {
-    return statusOf(this.#config, this.#core, this.#diskWatch.logWrite);
+    return statusOf(this.#environment.config, this.#replica, this.#disk.logWrite);
+  }
+
+  get standing(): Standing {
+    return this.#replica.driver.status;
+  }
+
+  get isStalled(): boolean {
+    return this.#disk.isStalled;
+  }
+
+  get hasJoined(): boolean {
+    return this.#startup.hasJoined;
   }
 
   get auth(): AuthReader {
-    return this.#core.machine.state.auth;
+    return this.#replica.machine.state.auth;
   }
 
   userOfToken(token: string): string | undefined {
     return this.#tokens.userOf(token);
   }
 
-  propose(
-    kind: CommandKind,
-    encoded: Uint8Array,
-    caller: Caller = nobody,
-    onPart?: OnPart,
-    deadlineMs?: number,
-  ): Promise<CommandResult> {
-    // Not an async function: that would be a second promise for each command.
-    try {
-      this.#checkRunning();
-      return this.#core.propose(kind, encoded, caller, onPart, deadlineMs);
-    } catch (error) {
-      return Promise.reject(error);
-    }
+  hasSpaceFor(sizeBytes: number): boolean {
+    return this.#space.hasSpaceFor(sizeBytes);
   }
 
-  execute<Request, Value>(
-    operation: AnyOperation<Request, Value>,
-    request: Request,
-    caller: Caller = nobody,
-    onPart?: (part: OperationResult<Value>) => void,
-    deadlineMs?: number,
-  ): Promise<OperationResult<Value> | ErrorResult> {
-    const body = encodeOperation(operation, request);
-    const result = this.#peers.features.use(release02Level, () =>
-      this.propose("operation", body, caller, onPart as OnPart, deadlineMs),
-    );
-    return result as Promise<OperationResult<Value>>;
-  }
-
-  /** Proposes a command that needs the feature `level`. */
-  proposeOnData(
-    kind: CommandKind,
-    encoded: Uint8Array,
-    caller: Caller,
-    level: number,
-  ): Promise<CommandResult> {
-    return this.#peers.features.use(level, () => this.propose(kind, encoded, caller));
-  }
-
-  advanceFeatureLevel(): Promise<void> | undefined {
-    return this.#peers.features.advance();
+  propose(kind: CommandKind, encoded: Uint8Array, caller: Caller = nobody): Promise<CommandResult> {
+    return this.#gate.propose(kind, encoded, caller);
   }
 
   read<T>(caller: Caller, linearizable: boolean, read: (state: StateReader) => T): T | Promise<T> {
-    this.#checkRunning();
-    const readHere = (): T | Promise<T> => this.#core.read(caller, read);
-    return linearizable ? this.#core.currentReads.read("keys", readHere) : readHere();
+    return this.#replica.stateReads.read(caller, linearizable, read);
   }
 
   openWatchStream(sink: CallerWatchSink): CallerWatchStream {
-    this.#checkRunning();
-    return new CallerWatches(this, this.#core.machine.state.hub, sink);
-  }
-
-  leaseKeepAlive(id: LeaseId): Promise<number> {
-    return this.#leases.keepAlive(id);
-  }
-
-  leaseTimeToLive(caller: Caller, id: LeaseId, wantKeys: boolean): Promise<LeaseTimeToLive> {
-    return this.#leases.timeToLive(caller, id, wantKeys);
-  }
-
-  async hashKv(revision: Revision | 0): Promise<HashResult> {
-    await this.compactionDone();
-    return this.#hasher.hashKv(revision);
-  }
-
-  hash(): Promise<number> {
-    return this.#hasher.hash();
-  }
-
-  compactionDone(): Promise<void> {
-    return this.#core.compactionDone();
-  }
-
-  async backup(caller: Caller, storageVersion: string, signal: AbortSignal): Promise<Backup> {
-    this.#checkRunning();
-    permit(this.auth.checkRoot(caller));
-    const source = {
-      view: () => this.#core.viewAtPoint(),
-      createFile: () => this.#devices.disk.createScratchFile?.(),
-      clock: this.#devices.clock,
-      isAnonymous: caller === nobody,
-    };
-    return timed(this.#devices.clock, this.#metrics.work.backupSeconds, () =>
-      makeBackup(source, storageVersion, signal),
-    );
-  }
-
-  reclaimSpace(): void {
-    this.#checkRunning();
-    this.#space.reclaim();
+    this.#lifecycle.checkRunning();
+    return new CallerWatches(this, this.#replica.machine.state.hub, sink);
   }
 
   async moveLeader(to: MemberId): Promise<void> {
-    await this.#leases.handOver();
+    await this.leases.handOver();
     return this.#leadership.move(to);
   }
 
-  memberAdd(peerUrls: readonly string[], isLearner: boolean): Promise<Member> {
-    return this.#membership.add(peerUrls, isLearner);
+  readonly reportFault = (operation: string, error: unknown): void => {
+    const { metrics, clock } = this.#environment;
+    metrics.fault(operation, error, clock.monotonicMs());
+  };
+
+  #replicaHooks(): ReplicaHooks {
+    return {
+      send: (message) => this.#exchange.send(message),
+      onRoleChange: (before, now) => this.#onRoleChange(before, now),
+      beforeCommands: (commands) => this.#expiry.maintainer.beforeCommands(commands),
+      onDataResult: (result, isLate) => {
+        this.#expiry.applied(result);
+        this.dataChanges.publish(result, isLate);
+      },
+      onAuthChange: () => this.accessChanges.check(this.auth),
+      onMembersChange: () => this.members.followMembership(),
+      onSnapshotInstalled: () => {
+        this.accessChanges.check(this.auth);
+        this.leases.stateReplaced();
+        this.#expiry.applied({ kind: "dataReplaced" });
+        this.dataChanges.publish({ kind: "dataReplaced" });
+      },
+    };
   }
 
-  memberRemove(id: MemberId): Promise<void> {
-    return this.#membership.remove(id);
-  }
-
-  memberUpdate(id: MemberId, peerUrls: readonly string[]): Promise<void> {
-    return this.#membership.update(id, peerUrls);
-  }
-
-  memberPromote(id: MemberId): Promise<void> {
-    return this.#membership.promote(id);
-  }
-
-  /** Hands leadership over, writes out what is applied, and lets go of disk and network. */
-  stop(): Promise<void> {
-    this.#stopping ??= this.#stop();
-    return this.#stopping;
-  }
-
-  /**
-   * Gives leadership to another member, if this one leads and there is one to take it; never
-   * rejects. This member goes on meanwhile and after: what it is asked it passes on.
-   */
-  async handOver(): Promise<void> {
-    if (this.#failure === undefined) {
-      await this.#leases.handOver();
-      await this.#leadership.handOver();
+  #onRoleChange(before: RaftStatus, now: RaftStatus): void {
+    if (this.#leadership.follow(before, now) && now.leader !== noMember) {
+      this.#environment.metrics.leaderChanges.inc();
     }
+    this.leases.followRole();
+    this.#expiry.maintainer.followRole();
+    this.members.followLeader();
   }
 
-  async #stop(): Promise<void> {
-    await this.handOver();
-    this.#ticker.stop();
-    this.#scrubber.stop();
-    this.data.upkeep.stop();
-    this.#compared.forEach(({ hashes }) => hashes.stop());
-    await this.#core.stop();
-    await this.#snapshots.close();
-    await this.#devices.network.close();
-    if (this.#failure === undefined) {
-      await this.#core.writeBack();
-    }
-    await this.#devices.disk.close();
-  }
-
-  get #isOver(): boolean {
-    return this.#stopping !== undefined || this.#failure !== undefined;
-  }
-
-  #checkRunning(): void {
-    if (this.#isOver) {
-      throw new QuorateError("stopped");
-    }
+  #peerCalls(): PeerCalls {
+    return {
+      [forwardedCall.leaseKeepAlive]: (body, call) => this.leases.answer(call, body),
+      [forwardedCall.leaseTimeToLive]: (body, call) => this.leases.answer(call, body),
+      [forwardedCall.memberChange]: (body) => this.members.answer(body),
+      [forwardedCall.hashKv]: (body) => this.#integrity.keys.hashes.answer(body),
+      [forwardedCall.hashData]: (body) => this.#integrity.data.hashes.answer(body),
+      [forwardedCall.keysRead]: (body) => this.#expiry.usage.answer(body),
+      [forwardedCall.time]: () => this.#expiry.maintainer.exchange.answer(),
+      [forwardedCall.protocolNotification]: (body, call) => this.peers.answer(call, body),
+      [forwardedCall.protocolRequest]: (body, call) => this.peers.answer(call, body),
+      [forwardedCall.appliedIndex]: (body) => this.#disk.answer(body),
+    };
   }
 
   #makeTicker(): Ticker {
-    const onLate = (): void => {
-      if (this.#core.status.role === "leader") {
-        this.#metrics.heartbeatSendFailures.inc();
-      }
-    };
-    return new Ticker(
-      {
-        tick: () => {
-          this.#core.driver.tick();
-          this.#diskWatch.tick();
-          this.#core.machine.state.hub.progress(this.#devices.clock.monotonicMs());
-        },
-        onLate,
-        housekeeping: (nowMs) => this.#housekeeping(nowMs),
+    const { config, clock, metrics } = this.#environment;
+    const { driver, machine } = this.#replica;
+    const ticked = {
+      tick: () => {
+        driver.tick();
+        this.#disk.tick();
+        machine.state.hub.progress(clock.monotonicMs());
       },
-      this.#devices.clock,
-      this.#config.heartbeatIntervalMs,
-    );
+      onLate: () => {
+        if (driver.isLeader) {
+          metrics.heartbeatSendFailures.inc();
+        }
+      },
+      housekeeping: (nowMs: number) => this.#housekeeping(nowMs),
+    };
+    return new Ticker(ticked, clock, config.heartbeatIntervalMs);
   }
 
   #housekeeping(nowMs: number): void {
-    this.#core.expireWaiters(nowMs);
+    const { compactor, snapshots } = this.#replica;
+    this.#replica.expireRequests(nowMs);
     this.#tokens.expire(nowMs);
-    this.#leases.tick();
-    this.#core.pursueCompaction();
+    this.leases.tick();
+    compactor.resume();
     this.#space.tick(nowMs);
-    this.#diskWatch.files.tick(nowMs);
-    this.data.tick(nowMs);
-    this.#corruption.forEach((check) => check.tick(nowMs));
+    this.#disk.files.tick(nowMs);
+    this.#expiry.tick(nowMs);
+    this.#integrity.tick(nowMs);
     this.#promotion.tick(nowMs);
-    this.#peers.tick(nowMs);
-    this.#snapshots.tick();
+    this.#exchange.tick(nowMs);
+    snapshots.tick();
   }
-
-  #onRaftChange(before: RaftStatus, now: RaftStatus): void {
-    if (this.#leadership.follow(before, now) && now.leader !== noMember) {
-      this.#metrics.leaderChanges.inc();
-    }
-    this.#leases.followRole();
-    this.data.upkeep.followRole();
-    this.#membership.followLeader();
-  }
-
-  /**
-   * Removed: stays until a voter refuses it, which shows that the change is durable there.
-   * Gone earlier, it might leave a survivor that was killed at the wrong moment without its vote.
-   */
-  #leave(): void {
-    const stayMs = removedStayElections * this.#config.electionTimeoutMs;
-    this.#devices.clock.after(stayMs, () => this.#fail(new RemovedError()));
-  }
-
-  readonly #fail = (error: unknown): void => {
-    if (this.#isOver) {
-      return;
-    }
-    this.#failure = { reason: error };
-    this.#failed.open();
-    const advice = error instanceof CorruptionError ? `. ${adviceToRejoin}` : "";
-    this.#devices.logger.error({ err: error }, `the node stops${advice}`);
-    this.#onStopped(error);
-  };
 }

@@ -309,7 +309,7 @@ export class MemberServer {
     const [self] = members;
     const isAlone = members.length === 1 && self?.id === memberId;
     if (isAlone && self.peerUrls.join(",") !== this.peerUrls.join(",")) {
-      await this.#node.memberUpdate(memberId, this.peerUrls);
+      await this.#node.members.update(memberId, this.peerUrls);
     }
   }
 

@@ -110,7 +110,7 @@ export class PeerProtection implements DialbackRules {
         // It is tried again, until all members are upgraded.
         this.#parts
           .node()
-          .advanceFeatureLevel()
+          .features.advance()
           ?.catch(() => undefined);
       }
       this.#checkLater();

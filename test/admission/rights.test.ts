@@ -18,9 +18,9 @@ import {
 import { Membership } from "../../src/state/membership/index.ts";
 import type { CallerWatchNotice, NodeHandle, RangeQuery } from "../../src/node/handle.ts";
 import { foundingRecords, openState } from "../../src/node/index.ts";
-import type { ReplicatedState } from "../../src/node/state/replicated-state.ts";
-import { AccessChanges } from "../../src/node/state/access-changes.ts";
-import { CallerWatches } from "../../src/node/state/caller-watches.ts";
+import type { ReplicatedState } from "../../src/node/apply/replicated-state.ts";
+import { AccessChanges } from "../../src/node/access/access-changes.ts";
+import { CallerWatches } from "../../src/node/access/caller-watches.ts";
 import { StateReaders } from "../../src/node/reads/state-reader.ts";
 import { encodeCommand } from "../../src/state/apply/index.ts";
 import { createMemoryEngine } from "../../src/storage/index.ts";

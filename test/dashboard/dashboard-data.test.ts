@@ -121,11 +121,11 @@ describe("a search", () => {
 
 it("leases are told without a leader too, but for the time that is left", async () => {
   const lease = toLeaseId(7n);
-  node.leases.set(lease, 60);
+  node.leaseTtls.set(lease, 60);
   const told = (): Promise<unknown> => ask("leases", {});
   expect(await told()).toMatchObject({ leases: [{ id: "7", leftSeconds: 59, keyCount: 0 }] });
   // As long as a new one may take.
-  const asked = vi.spyOn(node, "leaseTimeToLive").mockReturnValue(new Promise(() => undefined));
+  const asked = vi.spyOn(node, "timeToLive").mockReturnValue(new Promise(() => undefined));
   expect(await told()).toEqual({
     leases: [{ id: "7", keyCount: 0, contends: false, keys: [] }],
     count: 1,
@@ -137,7 +137,7 @@ it("leases are told without a leader too, but for the time that is left", async 
   expect(asked).toHaveBeenCalledTimes(1);
   asked.mockRestore();
   node.statusOverrides = {};
-  node.leases.clear();
+  node.leaseTtls.clear();
 });
 
 it("a lock is held by its oldest key, whichever leases are looked at", async () => {
@@ -157,7 +157,7 @@ it("a lock is held by its oldest key, whichever leases are looked at", async () 
   };
   // The holder's lease is not among the first 200.
   for (let id = 1n; id <= 255n; id++) {
-    locked.leases.set(toLeaseId(id), 60);
+    locked.leaseTtls.set(toLeaseId(id), 60);
   }
   await put("chief/ff", 255n, "host-1");
   await put("chief/1", 1n, "host-2");

@@ -9,7 +9,7 @@ import { MissingRecords } from "../../src/state/mvcc/index.ts";
 import { Membership } from "../../src/state/membership/index.ts";
 import { deriveMemberId, foundingRecords, openState } from "../../src/node/index.ts";
 import type { OpenedState } from "../../src/node/index.ts";
-import { takeCheckpoint } from "../../src/node/state/replicated-state.ts";
+import { takeCheckpoint } from "../../src/node/apply/replicated-state.ts";
 import { createMemoryEngine } from "../../src/storage/index.ts";
 import type { Engine, Row } from "../../src/storage/engine/engine.ts";
 import {

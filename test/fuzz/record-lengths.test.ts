@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import { CorruptionError, concatBytes } from "../../src/base/index.ts";
-import { takeCheckpoint } from "../../src/node/state/replicated-state.ts";
+import { takeCheckpoint } from "../../src/node/apply/replicated-state.ts";
 import type { Row } from "../../src/storage/engine/engine.ts";
 import { engineOf, makeStates, open } from "./member-state.ts";
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { silentLogger } from "../../src/base/index.ts";
-import { SpaceWatch } from "../../src/node/compaction/space-watch.ts";
+import { SpaceMonitor } from "../../src/node/compaction/space-monitor.ts";
 import type { Engine } from "../../src/storage/engine/engine.ts";
 
 const mebibyte = 1024 * 1024;
@@ -23,7 +23,7 @@ class World {
   readonly passesAtMs: number[] = [];
   #pass: { readonly endMs: number; readonly end: (wonBytes: number) => void } | undefined;
   #onWritten: (() => void) | undefined;
-  readonly #watch: SpaceWatch;
+  readonly #watch: SpaceMonitor;
 
   constructor() {
     const engine = {
@@ -64,7 +64,7 @@ class World {
       after: () => ({ cancel: () => {} }),
       soon: () => {},
     };
-    this.#watch = new SpaceWatch(node, 0, clock, silentLogger);
+    this.#watch = new SpaceMonitor(node, 0, clock, silentLogger);
   }
 
   async run(forMs: number, everyMs = 1_000): Promise<void> {

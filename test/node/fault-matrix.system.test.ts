@@ -2,7 +2,7 @@
 // promise that is broken is broken every time.
 
 import { expect, test } from "vitest";
-import { applyBacklogEntriesMax, must, system, utf8 } from "../../src/base/index.ts";
+import { applyBacklogEntriesMax, must, utf8 } from "../../src/base/index.ts";
 import { PutRequest } from "../../src/wire/index.ts";
 import type { SimMember } from "../sim/member.ts";
 import { healthyLink } from "../sim/devices/network.ts";
@@ -127,10 +127,7 @@ test("writes are refused while too many are committed and not applied, and then 
 
 test("forwarded writes that the leader has no room for are taken when they come again", async () => {
   const cluster = await VirtualCluster.start(3, { segmentBytes: 8 * 1024 * 1024 });
-  const { leader, world } = cluster;
-  // Commands are sent again from feature level 1 on.
-  leader.process?.run(() => void leader.node?.proposeOnData("put", putOf(1), system, 1));
-  await cluster.run(100);
+  const { world } = cluster;
   const large = putOf(1_000_000);
   const outcomes: string[] = [];
   for (const { process, node } of world.members) {

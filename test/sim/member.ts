@@ -226,7 +226,7 @@ export class SimMember {
   /** The same for the data of Redis clients. It must be up. */
   get isCompactingData(): boolean {
     const isPending = (data: unknown): boolean => (data as Store).compactionPending;
-    return this.#node?.data.read(system, [], false, isPending, true) !== false;
+    return this.#node?.dataReads.read(system, [], false, isPending, true) !== false;
   }
 
   /** The versions that compaction has freed in this run, in both stores. It must be up. */
@@ -234,7 +234,7 @@ export class SimMember {
     const freedIn = (store: unknown): number => (store as Store).compactedVersions;
     return [
       this.#node?.read(system, false, ({ store }) => freedIn(store)),
-      this.#node?.data.read(system, [], false, freedIn, true),
+      this.#node?.dataReads.read(system, [], false, freedIn, true),
     ].reduce((sum: number, freed) => sum + (typeof freed === "number" ? freed : 0), 0);
   }
 

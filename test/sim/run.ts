@@ -323,7 +323,9 @@ export class Simulation {
       const { node, process } = member;
       this.#guard(() => demand(node !== undefined, `${member.name} is healed and not up`));
       process?.run(() => {
-        const hash = node?.compactionDone().then(() => node.hashKv(revision));
+        const hash = node?.maintenance
+          .compactionDone()
+          .then(() => node.maintenance.hashKv(revision));
         hash?.then(
           ({ hash, hashRevision, compactedRevision }) =>
             hashes.set(member.name, `${hash} at ${hashRevision}, ${compactedRevision}`),

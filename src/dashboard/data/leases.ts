@@ -165,7 +165,7 @@ class LeaseSearch {
     if (this.#handle.standing.leader === noMember) {
       return known;
     }
-    const asked = unlessRefused(() => this.#handle.leaseTimeToLive(this.#caller, id, false));
+    const asked = unlessRefused(() => this.#handle.leases.timeToLive(this.#caller, id, false));
     const told = await Promise.race([asked, this.#late]);
     return told === undefined ? known : { ...known, leftSeconds: told.ttlSeconds };
   }

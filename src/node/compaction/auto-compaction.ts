@@ -24,16 +24,18 @@ interface Note {
   readonly revision: number;
 }
 
+type CompactedNode = Pick<NodeHandle, "status" | "propose">;
+
 export class AutoCompaction {
   readonly #policy: AutoCompactionPolicy;
-  readonly #handle: NodeHandle;
+  readonly #handle: CompactedNode;
   readonly #clock: Clock;
   readonly #logger: Logger;
   #timer: Timer | undefined;
   #notes: Note[] = [];
   #compactedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(policy: AutoCompactionPolicy, handle: NodeHandle, clock: Clock, logger: Logger) {
+  constructor(policy: AutoCompactionPolicy, handle: CompactedNode, clock: Clock, logger: Logger) {
     this.#policy = policy;
     this.#handle = handle;
     this.#clock = clock;

@@ -1,7 +1,7 @@
 // What time it is for the data store, as far as this member knows.
 //
-// Only the log moves the clock of the state (data-upkeep.ts). Each member counts on from there with
-// its monotonic clock, so setting a wall clock changes no time to live.
+// Only the log moves the clock of the state (data-maintainer.ts). Each member counts on from there
+// with its monotonic clock, so setting a wall clock changes no time to live.
 //
 // A member that has just started does not know the time yet. The others tell it when they introduce
 // themselves (peers/introductions.ts). If none of them knows it either, because the whole cluster

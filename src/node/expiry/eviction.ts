@@ -1,15 +1,15 @@
 // Evicts keys of the data store before it is full, if it is to be a cache: then the leader chooses
 // keys that all members remove (keyspace/expiry/eviction.ts).
 //
-// It begins while there is room left, so that few writes must wait for it (room-queue.ts).
+// It begins while there is room left, so that few writes must wait for it (space-queue.ts).
 // It stops where nothing may be evicted, and writes fail at the limit.
 
 import type { Clock, Logger, Rng } from "../../base/index.ts";
 import type { ValueStore } from "../../state/mvcc/contract.ts";
 import type { EvictionSearch } from "../../state/keyspace/index.ts";
-import type { DataLimits } from "../state/data-limits.ts";
+import type { DataLimits } from "./data-limits.ts";
 import type { KeyReads } from "./key-reads.ts";
-import { removedAtOnce } from "../state/piece-size.ts";
+import { removedAtOnce } from "../loading/batch-size.ts";
 
 /** What is kept free: a share of the limit, and so many bytes at most. */
 const reserveShare = 0.1;

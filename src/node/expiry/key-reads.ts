@@ -56,8 +56,8 @@ export class KeyReads {
       return;
     }
     const isFirstRead = this.#mark(hash) < this.#toldAt;
-    const isNews = this.frequencies?.note(hash) ?? isFirstRead;
-    if (isNews && this.#untold.length < toldMax) {
+    const isReported = this.frequencies?.note(hash) ?? isFirstRead;
+    if (isReported && this.#untold.length < toldMax) {
       this.#untold.push(hash);
     }
   }
@@ -95,8 +95,8 @@ export class KeyReads {
     return at === 0 ? 0 : this.#since + at;
   }
 
-  /** Keys that were read here since the last call, for `hear` on other members. */
-  takeNews(): Uint8Array | undefined {
+  /** Keys that were read here since the last call, for `merge` on other members. */
+  takeReport(): Uint8Array | undefined {
     const hashes = this.#untold;
     this.#untold = [];
     this.#toldAt = this.#revision() - this.#since;
@@ -114,13 +114,13 @@ export class KeyReads {
   }
 
   /** Throws DecodeError. */
-  hear(news: Uint8Array): void {
-    if (news.length % hashBytes !== 0) {
+  merge(report: Uint8Array): void {
+    if (report.length % hashBytes !== 0) {
       throw new DecodeError("keys that were read have 6 bytes each");
     }
-    for (let at = 0; at < news.length && this.isOn; at += hashBytes) {
-      const high = (news[at] as number) * 0x100 + (news[at + 1] as number);
-      const hash = high * 2 ** 32 + readU32(news, at + 2);
+    for (let at = 0; at < report.length && this.isOn; at += hashBytes) {
+      const high = (report[at] as number) * 0x100 + (report[at + 1] as number);
+      const hash = high * 2 ** 32 + readU32(report, at + 2);
       this.#mark(hash);
       this.frequencies?.raise(hash);
     }

@@ -9,11 +9,11 @@ import { commonDatabase, KeySpace } from "../../state/keyspace/index.ts";
 import { KeyValue } from "../../wire/index.ts";
 import type { AnyOperation } from "../handle.ts";
 import { hashCopy } from "../integrity/data-hash.ts";
-import { loading } from "../state/loading.ts";
-import { keysInPiece } from "../state/piece-size.ts";
+import { loading } from "../loading/loading.ts";
+import { keysInPiece } from "../loading/batch-size.ts";
 import { hashState, replayLog } from "./offline-state.ts";
-import { openState } from "../state/replicated-state.ts";
-import type { OpenedState, ReplicatedState } from "../state/replicated-state.ts";
+import { openState } from "../apply/replicated-state.ts";
+import type { OpenedState, ReplicatedState } from "../apply/replicated-state.ts";
 
 const memoryBudgetBytes = 64 * 1024 * 1024;
 const keysAtOnce = 1_000;

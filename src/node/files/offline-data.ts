@@ -9,8 +9,8 @@ import { inspectDirectory, openDataDirectory } from "../../storage/index.ts";
 import type { Finding } from "../../storage/index.ts";
 import type { AnyOperation, HashResult } from "../handle.ts";
 import { hashState, replayLog } from "./offline-state.ts";
-import { openState } from "../state/replicated-state.ts";
-import type { OpenedState } from "../state/replicated-state.ts";
+import { openState } from "../apply/replicated-state.ts";
+import type { OpenedState } from "../apply/replicated-state.ts";
 import { restoreSnapshot } from "./restore-snapshot.ts";
 import type { Engine } from "../../storage/engine/engine.ts";
 

@@ -6,8 +6,8 @@ import type { Store } from "../../state/mvcc/contract.ts";
 import type { ReadLog } from "../../storage/index.ts";
 import type { EngineReader } from "../../storage/engine/engine.ts";
 import type { HashResult } from "../handle.ts";
-import { loading } from "../state/loading.ts";
-import type { OpenedState } from "../state/replicated-state.ts";
+import { loading } from "../loading/loading.ts";
+import type { OpenedState } from "../apply/replicated-state.ts";
 
 const progressEvery = 1_000;
 

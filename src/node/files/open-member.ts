@@ -25,9 +25,9 @@ import type { Member } from "../handle.ts";
 import { decodeConfChange } from "../members/conf-change.ts";
 import { deriveClusterId, deriveMemberId } from "../members/ids.ts";
 import { checkIsNew, findCluster } from "../members/join.ts";
-import { isPublished } from "../peers/introductions.ts";
-import { foundingRecords, openState } from "../state/replicated-state.ts";
-import type { OpenedState, StateOptions } from "../state/replicated-state.ts";
+import { isPublished } from "../../state/membership/index.ts";
+import { foundingRecords, openState } from "../apply/replicated-state.ts";
+import type { OpenedState, StateOptions } from "../apply/replicated-state.ts";
 
 /** What the flags say of the cluster's beginning. */
 export interface Founding {

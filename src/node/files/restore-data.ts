@@ -5,8 +5,8 @@ import type { EtcdSnapshot } from "../../storage/etcd-snapshot/index.ts";
 import { dataRecords } from "../../state/mvcc/index.ts";
 import type { Engine, Row } from "../../storage/engine/engine.ts";
 import { KeySpace, transientDatabase } from "../../state/keyspace/index.ts";
-import { loading } from "../state/loading.ts";
-import { openStore } from "../state/open-store.ts";
+import { loading } from "../loading/loading.ts";
+import { openStore } from "../apply/open-store.ts";
 import type { OriginHash } from "./origin-hash.ts";
 
 const memoryBudgetBytes = 64 * 1024 * 1024;

@@ -33,8 +33,8 @@ import { foundingState } from "./open-member.ts";
 import { OriginHash } from "./origin-hash.ts";
 import { restoreData } from "./restore-data.ts";
 import { foundingIndex } from "../peers/introductions.ts";
-import { loading } from "../state/loading.ts";
-import { foundingRecords } from "../state/replicated-state.ts";
+import { loading } from "../loading/loading.ts";
+import { foundingRecords } from "../apply/replicated-state.ts";
 
 /** Changes are handed to the engine when they are so many, bytes. */
 const batchBytes = 4 * 1024 * 1024;

@@ -3,7 +3,7 @@
 import { type Entry, release02Level } from "../../base/index.ts";
 import { checkLogTail } from "../../state/apply/index.ts";
 import { inspectDirectory, readPointer } from "../../storage/index.ts";
-import { type OpenedState, openState, type StateOptions } from "../state/replicated-state.ts";
+import { type OpenedState, openState, type StateOptions } from "../apply/replicated-state.ts";
 
 /** Release 0.2 gave it to the directories between level 0 and its own. */
 const intermediateFormat = 2;

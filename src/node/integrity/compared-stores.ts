@@ -1,80 +1,73 @@
-// The stores that members compare by hash: etcd's keys, and what Redis and Memcached clients have
-// stored. Each has a check of its own, so that a large cache does not delay the other one.
+// The stores that members compare by hash: etcd's keys, and the data of Redis and Memcached
+// clients. Each has a check of its own, so that a large cache does not delay the other one.
 
 import { CorruptionError, type Revision } from "../../base/index.ts";
-import type { ServiceParts } from "../member-services.ts";
+import type { DataMaintainer } from "../expiry/data-maintainer.ts";
+import type { HashResult } from "../handle.ts";
+import type { Parts } from "../parts.ts";
 import { forwardedCall } from "../peers/forwarding.ts";
 import { HashExchange } from "./hash-exchange.ts";
-import type { DataUpkeep } from "../expiry/data-upkeep.ts";
+import type { Hasher } from "./hasher.ts";
 
-/** Comparing stores rests so long after each block, milliseconds: it is never in a hurry. */
-const restMs = 1;
+/** The pause after each block: a comparison is never urgent. */
+const pauseMs = 1;
 
 export interface ComparedStore {
-  /** For the log. */
+  /** For log lines. */
   readonly title: string;
-  /** The peers' call that asks for its hash. */
-  readonly call: number;
   readonly hashes: HashExchange;
-  /** Without it there is nothing to compare. */
+  /** An unused store is not compared. */
   isUsed(): boolean;
   /** A revision that all members will be able to hash when they are asked at once. */
   nextRevision(): Revision;
-  /** It is worth a comparison when this has changed. */
+  /** A new comparison is worthwhile when this has changed. */
   progress(): Revision;
 }
 
-export function makeComparedStores(
-  parts: ServiceParts,
-  upkeep: Pick<DataUpkeep, "holdCompaction">,
-): readonly ComparedStore[] {
-  const { config, devices, core, hasher } = parts;
-  const { memberId: self } = config;
-  const { machine } = core;
-  const hashData = async (revision: Revision): ReturnType<typeof hasher.hashData> => {
+export type ComparedParts = Parts<"config" | "clock" | "network" | "lifecycle" | "machine">;
+
+export function comparedKeys(
+  { config, clock, network, machine }: ComparedParts,
+  hasher: Pick<Hasher, "hashKv">,
+): ComparedStore {
+  const revision = (): Revision => machine.state.store.revision;
+  const hash = (at: Revision): Promise<HashResult> => hasher.hashKv(at, pauseMs);
+  const node = { self: config.memberId, revision, hash };
+  return {
+    title: "keys of etcd clients",
+    hashes: new HashExchange(node, network, clock, forwardedCall.hashKv),
+    isUsed: () => true,
+    nextRevision: revision,
+    // Compaction reads the whole store as well.
+    progress: () => machine.state.store.compactedRevision,
+  };
+}
+
+export function comparedData(
+  { config, clock, network, lifecycle, machine }: ComparedParts,
+  hasher: Pick<Hasher, "hashData">,
+  maintainer: Pick<DataMaintainer, "holdCompaction">,
+): ComparedStore {
+  const revision = (): Revision => machine.state.data.revision;
+  const hash = async (at: Revision): Promise<HashResult> => {
     try {
-      return await hasher.hashData(revision, restMs);
+      return await hasher.hashData(at, pauseMs);
     } catch (error) {
       if (error instanceof CorruptionError) {
-        parts.onFatal(error);
+        lifecycle.fail(error);
       }
       throw error;
     }
   };
-  return [
-    {
-      title: "keys of etcd clients",
-      call: forwardedCall.hashKv,
-      hashes: new HashExchange(
-        {
-          self,
-          revision: () => machine.state.store.revision,
-          hash: (revision) => hasher.hashKv(revision, restMs),
-        },
-        devices.network,
-        devices.clock,
-        forwardedCall.hashKv,
-      ),
-      isUsed: () => true,
-      nextRevision: () => machine.state.store.revision,
-      // Compaction reads the whole store as well.
-      progress: () => machine.state.store.compactedRevision,
+  const node = { self: config.memberId, revision, hash };
+  return {
+    title: "data of Redis and Memcached clients",
+    hashes: new HashExchange(node, network, clock, forwardedCall.hashData),
+    isUsed: () => revision() > 1,
+    nextRevision: () => {
+      maintainer.holdCompaction();
+      return revision();
     },
-    {
-      title: "data of Redis and Memcached clients",
-      call: forwardedCall.hashData,
-      hashes: new HashExchange(
-        { self, revision: () => machine.state.data.revision, hash: hashData },
-        devices.network,
-        devices.clock,
-        forwardedCall.hashData,
-      ),
-      isUsed: () => machine.state.data.revision > 1,
-      nextRevision: () => {
-        upkeep.holdCompaction();
-        return machine.state.data.revision;
-      },
-      progress: () => machine.state.data.revision,
-    },
-  ];
+    progress: revision,
+  };
 }

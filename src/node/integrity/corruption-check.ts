@@ -18,6 +18,7 @@
 import { idToHex, noMember, QuorateError, toMemberId } from "../../base/index.ts";
 import type { Logger, MemberId } from "../../base/index.ts";
 import { AlarmRequest, AlarmRequestAlarmAction, AlarmType } from "../../wire/index.ts";
+import type { CorruptionCheckConfig } from "../devices.ts";
 import type { CommandKind, CommandResult } from "../handle.ts";
 import type { ComparedStore } from "./compared-stores.ts";
 
@@ -26,13 +27,6 @@ const attemptsMax = 5;
 /** A check that took longer than this is followed by a pause of so many times its duration. */
 const quickMs = 1_000;
 const pauseFactor = 20;
-
-export interface CorruptionCheckConfig {
-  /** Every so often; 0 for never. */
-  readonly everyMs: number;
-  /** Every so often, if the store was compacted since; 0 for never. */
-  readonly afterCompactionMs: number;
-}
 
 export interface CorruptionCheckNode {
   isLeader(): boolean;

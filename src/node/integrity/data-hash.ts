@@ -12,8 +12,8 @@ import type { HashWalk, Store } from "../../state/mvcc/contract.ts";
 import type { EngineReader } from "../../storage/engine/engine.ts";
 import type { Overlay } from "../../storage/index.ts";
 import type { HashResult } from "../handle.ts";
-import { loading } from "../state/loading.ts";
-import { openCopy } from "../snapshots/store-copy.ts";
+import { loading } from "../loading/loading.ts";
+import { openCopy } from "../backup/store-copy.ts";
 
 /**
  * `rest` is called after each step. Throws QuorateError for a revision that `reader` does not

@@ -1,46 +1,28 @@
 // Computes HashKV and Hash over the whole store, and the hash of the data store, in steps between
 // requests.
 
-import type { Clock, Revision } from "../../base/index.ts";
+import type { Revision } from "../../base/index.ts";
 import { crc32c, emptyBytes, equalBytes, QuorateError } from "../../base/index.ts";
 import { dataRecords, mainRecords } from "../../state/mvcc/index.ts";
-import type { EngineView } from "../../storage/engine/engine.ts";
-import { type CreateScratchFile, Overlay } from "../../storage/index.ts";
+import { Overlay } from "../../storage/index.ts";
 import type { HashResult } from "../handle.ts";
-import type { StateMachine } from "../state/state-machine.ts";
-import type { SteppedWork } from "../loop/stepped-work.ts";
-import type { WorkMetrics } from "../work-metrics.ts";
+import type { Parts } from "../parts.ts";
+import { taskOnState } from "../loop/background-task.ts";
 import { hashData } from "./data-hash.ts";
 
-export class Hasher {
-  readonly #machine: StateMachine;
-  readonly #work: (restMs: number, step: () => boolean) => SteppedWork;
-  readonly #view: () => Promise<EngineView>;
-  readonly #createFile: CreateScratchFile;
-  readonly #clock: Clock;
-  readonly #metrics: Pick<WorkMetrics, "hashSeconds" | "hashRevisionSeconds">;
+type HasherParts = Parts<"clock" | "disk" | "metrics" | "lifecycle" | "machine" | "checkpointer">;
 
-  /** `view` gives the engine as it is with everything applied so far. */
-  constructor(
-    machine: StateMachine,
-    work: (restMs: number, step: () => boolean) => SteppedWork,
-    view: () => Promise<EngineView>,
-    createFile: CreateScratchFile,
-    clock: Clock,
-    metrics: Pick<WorkMetrics, "hashSeconds" | "hashRevisionSeconds">,
-  ) {
-    this.#machine = machine;
-    this.#work = work;
-    this.#view = view;
-    this.#createFile = createFile;
-    this.#clock = clock;
-    this.#metrics = metrics;
+export class Hasher {
+  readonly #parts: HasherParts;
+
+  constructor(parts: HasherParts) {
+    this.#parts = parts;
   }
 
   /** Of the records that the engine holds: this member's alone, as in etcd. */
   async hash(): Promise<number> {
-    const startedMs = this.#clock.monotonicMs();
-    const view = await this.#view();
+    const startedMs = this.#parts.clock.monotonicMs();
+    const { view } = await this.#parts.checkpointer.view();
     try {
       let hash = 0;
       for await (const rows of view.scan({ from: emptyBytes, to: undefined })) {
@@ -51,7 +33,9 @@ export class Hasher {
           }
         }
       }
-      this.#metrics.hashSeconds.observe((this.#clock.monotonicMs() - startedMs) / 1000);
+      this.#parts.metrics.work.hashSeconds.observe(
+        (this.#parts.clock.monotonicMs() - startedMs) / 1000,
+      );
       return hash;
     } finally {
       await view.close();
@@ -63,8 +47,8 @@ export class Hasher {
    * a block, for `restMs`.
    */
   async hashKv(revision: Revision | 0, restMs = 0): Promise<HashResult> {
-    const startedMs = this.#clock.monotonicMs();
-    const { state } = this.#machine;
+    const startedMs = this.#parts.clock.monotonicMs();
+    const { state } = this.#parts.machine;
     const { store } = state;
     const at = revision === 0 ? store.revision : revision;
     if (at > store.revision) {
@@ -75,9 +59,9 @@ export class Hasher {
     }
     const walk = store.beginHash(at);
     let refusal: QuorateError | undefined;
-    const work = this.#work(restMs, () => {
+    const work = taskOnState(this.#parts, restMs, () => {
       try {
-        return this.#machine.state === state && walk.step();
+        return this.#parts.machine.state === state && walk.step();
       } catch (error) {
         if (!(error instanceof QuorateError)) {
           throw error;
@@ -92,10 +76,12 @@ export class Hasher {
     if (refusal !== undefined) {
       throw refusal;
     }
-    if (this.#machine.state !== state) {
+    if (this.#parts.machine.state !== state) {
       throw new QuorateError("leaderChanged");
     }
-    this.#metrics.hashRevisionSeconds.observe((this.#clock.monotonicMs() - startedMs) / 1000);
+    this.#parts.metrics.work.hashRevisionSeconds.observe(
+      (this.#parts.clock.monotonicMs() - startedMs) / 1000,
+    );
     return {
       hash: walk.hash,
       compactedRevision: walk.compactedRevision,
@@ -105,12 +91,12 @@ export class Hasher {
 
   /** Of the data store at `revision`, equal on all members. It rests after each block. */
   async hashData(revision: Revision, restMs: number): Promise<HashResult> {
-    const view = await this.#view();
+    const { view } = await this.#parts.checkpointer.view();
     const rest = (): Promise<void> =>
       new Promise((resolve) => {
-        this.#clock.after(restMs, resolve);
+        this.#parts.clock.after(restMs, resolve);
       });
-    const overlay = new Overlay(view, this.#createFile);
+    const overlay = new Overlay(view, () => this.#parts.disk.createScratchFile?.());
     try {
       return await hashData(overlay, revision, rest);
     } finally {

@@ -4,7 +4,7 @@
 // A renewal is acknowledged only after a ReadIndex round that began after the request arrived. A
 // leader that was paused may have been replaced, and its successor may have expired the lease.
 
-import { QuorateError } from "../../base/index.ts";
+import { QuorateError, system } from "../../base/index.ts";
 import type { Caller, Clock, LeaseId, Term } from "../../base/index.ts";
 import type { CommandKind, CommandResult } from "../../state/apply/command.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
@@ -19,11 +19,12 @@ import {
   forwardedCall,
 } from "../peers/forwarding.ts";
 import type { LeaseTimeToLive, StateReader } from "../handle.ts";
-import { LeaderCalls } from "../peers/leader-calls.ts";
-import type { LeaderCallsNode } from "../peers/leader-calls.ts";
+import { LeaderCalls, leaderCallsNode } from "../peers/leader-calls.ts";
+import type { LeaderCallsNode, LeaderCallsParts } from "../peers/leader-calls.ts";
 import type { LeaseMetrics } from "./lease-metrics.ts";
-import type { ReplicatedState } from "../state/replicated-state.ts";
+import type { ReplicatedState } from "../apply/replicated-state.ts";
 import { permitKeys } from "../reads/state-reader.ts";
+import type { Parts } from "../parts.ts";
 
 /** Leases named in one command, as a rule. */
 const expiriesPerCommand = 500;
@@ -41,6 +42,23 @@ export interface LeaseServiceNode extends LeaderCallsNode {
   linearize(): Promise<void>;
   read<T>(linearizable: boolean, read: (state: StateReader) => T): T | Promise<T>;
   propose(kind: CommandKind, encoded: Uint8Array): Promise<CommandResult>;
+}
+
+export function makeLeaseService(
+  parts: LeaderCallsParts &
+    Parts<"config" | "network" | "metrics" | "machine" | "proposer" | "readIndex" | "stateReads">,
+): LeaseService {
+  const { config, clock, network, metrics, driver, machine } = parts;
+  const node: LeaseServiceNode = {
+    ...leaderCallsNode(parts),
+    state: () => machine.state,
+    term: () => driver.status.term,
+    availableMs: driver.availableTime.nowMs,
+    linearize: () => parts.readIndex.linearize(),
+    read: (linearizable, read) => parts.stateReads.read(system, linearizable, read),
+    propose: (kind, encoded) => parts.proposer.propose(kind, encoded, system),
+  };
+  return new LeaseService(node, network, clock, config.electionTimeoutMs, metrics.leases);
 }
 
 export class LeaseService {

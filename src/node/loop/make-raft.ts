@@ -1,8 +1,9 @@
 // Makes the raft core of a member from its configuration and what its disk holds, and starts it.
 
+import type { ConfState } from "../../base/index.ts";
 import { RaftNode } from "../../raft/index.ts";
 import type { NodeConfig, NodeDevices } from "../devices.ts";
-import type { OpenedState } from "../state/replicated-state.ts";
+import type { OpenedState } from "../apply/replicated-state.ts";
 import { electionTicksOf, restartPromiseTicks } from "./election-promise.ts";
 
 export function makeRaft(config: NodeConfig, devices: NodeDevices, opened: OpenedState): RaftNode {
@@ -24,7 +25,7 @@ export function makeRaft(config: NodeConfig, devices: NodeDevices, opened: Opene
  * A sole voter need not wait for anybody. Others leave a leader that lives two heartbeats and the
  * random part of the election timeout to show itself, as etcd does; the pre-vote keeps that safe.
  */
-export function hastenElection(raft: RaftNode, config: NodeConfig, { conf }: OpenedState): void {
+export function hastenElection(raft: RaftNode, config: NodeConfig, conf: ConfState): void {
   if (conf.voters.length === 1 && conf.votersOutgoing.length === 0) {
     raft.campaign();
   } else if (config.electionTickAdvance) {

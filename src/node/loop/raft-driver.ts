@@ -24,6 +24,7 @@ import type {
   Message,
   Persist,
   RaftCore,
+  RaftStatus,
   ReadReady,
 } from "../../raft/index.ts";
 import type { Wal } from "../../storage/wal/wal-contract.ts";
@@ -52,7 +53,7 @@ export interface RaftDriverHooks {
   /** Before each pump: the place to ask for gathered reads and to retry parked proposals. */
   beforePump(): void;
   /** After each pump: roles and terms may have changed. */
-  afterPump(): void;
+  afterPump(before: RaftStatus): void;
   onWalWrite(elapsedMs: number): void;
   onFatal(error: unknown): void;
 }
@@ -64,6 +65,7 @@ export class RaftDriver {
   readonly #wal: Wal;
   readonly #clock: Clock;
   readonly #hooks: RaftDriverHooks;
+  #status: RaftStatus;
   #pumpScheduled = false;
   /** Whether the last write had several entries, and there are other voters to send them to. */
   #isBusy = false;
@@ -82,6 +84,7 @@ export class RaftDriver {
     this.#wal = wal;
     this.#clock = clock;
     this.#hooks = hooks;
+    this.#status = raft.status();
     const sendAtOnce = (messages: readonly Message[]): void => {
       if (!this.#stopped) {
         this.#send(messages);
@@ -100,6 +103,15 @@ export class RaftDriver {
   /** For reading only (status); changes go through this class. */
   get raft(): RaftCore {
     return this.#raft;
+  }
+
+  /** As of the last pump; cheaper than `raft.status()`. */
+  get status(): RaftStatus {
+    return this.#status;
+  }
+
+  get isLeader(): boolean {
+    return this.#status.role === "leader";
   }
 
   /** Installing a snapshot does not count: it takes as long as the store is large. */
@@ -257,7 +269,9 @@ export class RaftDriver {
           this.#isHandingOut = false;
         }
       }
-      this.#hooks.afterPump();
+      const before = this.#status;
+      this.#status = this.#raft.status();
+      this.#hooks.afterPump(before);
       if (!tellCommit && this.#raft.hasReady(false, true)) {
         this.#commitHeld = true;
         this.schedule();

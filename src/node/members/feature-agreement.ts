@@ -8,9 +8,18 @@
 // its name, and does not wait for those that have not started. That is an entry of the log, not a
 // part of the first state: founders may run different versions, and must begin with the same state.
 
-import { idToHex, QuorateError, release02Level } from "../../base/index.ts";
+import {
+  idToHex,
+  newestFeatureLevel,
+  QuorateError,
+  release02Level,
+  system,
+} from "../../base/index.ts";
 import type { Logger, MemberId } from "../../base/index.ts";
-import type { CommandResult } from "../handle.ts";
+import { FeatureLevelRecord } from "../../wire/index.ts";
+import type { CommandResult, FeatureLevels } from "../handle.ts";
+import type { Parts } from "../parts.ts";
+import { isPublished } from "../../state/membership/index.ts";
 
 export interface FeatureAgreementNode {
   /** The level in force, as far as this member has applied the log. */
@@ -24,7 +33,24 @@ export interface FeatureAgreementNode {
   raise(level: number): Promise<CommandResult>;
 }
 
-export class FeatureAgreement {
+export function makeFeatureAgreement(
+  parts: Parts<"config" | "logger" | "machine" | "proposer" | "readIndex">,
+): FeatureAgreement {
+  const { config, logger, machine, proposer, readIndex } = parts;
+  const members = () => machine.state.membership.members();
+  const node: FeatureAgreementNode = {
+    level: () => machine.state.features.value,
+    others: () => members().flatMap(({ id }) => (id === config.memberId ? [] : [id])),
+    isFounding: () => config.isNewCluster === true && !members().some(isPublished),
+    linearize: () => readIndex.linearize(),
+    raise: (level) =>
+      proposer.propose("featureLevel", FeatureLevelRecord.encode({ level }), system),
+  };
+  const own = config.featureLevel ?? newestFeatureLevel;
+  return new FeatureAgreement(own, node, logger);
+}
+
+export class FeatureAgreement implements FeatureLevels {
   /** The highest level that this member knows. */
   readonly own: number;
   readonly #node: FeatureAgreementNode;
@@ -40,7 +66,7 @@ export class FeatureAgreement {
     this.#logger = logger;
   }
 
-  get inForce(): number {
+  get level(): number {
     return this.#node.level();
   }
 
@@ -50,7 +76,7 @@ export class FeatureAgreement {
     this.#known.set(from, level);
     if (isNew && this.isOutdated(from)) {
       this.#logger.warn(
-        { peer: idToHex(from), "level-known": level, "level-in-use": this.inForce },
+        { peer: idToHex(from), "level-known": level, "level-in-use": this.level },
         level < release02Level
           ? "refused a member of Quorate 0.1.0: upgrade all members to 0.2.0 first"
           : "refused a member whose version does not know what the cluster uses: upgrade it",
@@ -62,7 +88,7 @@ export class FeatureAgreement {
   /** Whether `id` was heard to know too little to be a peer. */
   isOutdated(id: MemberId): boolean {
     const known = this.#known.get(id);
-    return known !== undefined && known < Math.max(this.inForce, release02Level);
+    return known !== undefined && known < Math.max(this.level, release02Level);
   }
 
   /**
@@ -70,8 +96,8 @@ export class FeatureAgreement {
    * less than `needed`.
    */
   use<T>(needed: number, work: () => Promise<T>): Promise<T> {
-    const level = Math.max(needed, this.inForce < this.own ? this.#common : 0);
-    return this.inForce >= level ? work() : this.#agree(level).then(work);
+    const level = Math.max(needed, this.level < this.own ? this.#common : 0);
+    return this.level >= level ? work() : this.#agree(level).then(work);
   }
 
   /**
@@ -88,7 +114,7 @@ export class FeatureAgreement {
   }
 
   #raiseToCommon(): Promise<void> | undefined {
-    return this.inForce < this.#common ? this.#agree(this.#common) : undefined;
+    return this.level < this.#common ? this.#agree(this.#common) : undefined;
   }
 
   /**
@@ -99,7 +125,7 @@ export class FeatureAgreement {
     if (this.#node.isFounding()) {
       return this.#raiseToCommon();
     }
-    return this.inForce > 0 ? this.#agree(release02Level) : undefined;
+    return this.level > 0 ? this.#agree(release02Level) : undefined;
   }
 
   /** The highest level that all members know. */
@@ -112,7 +138,7 @@ export class FeatureAgreement {
 
   async #agree(level: number): Promise<void> {
     // What is under way may be a lower level.
-    while (this.inForce < level) {
+    while (this.level < level) {
       this.#raising ??= this.#raise(level).finally(() => {
         this.#raising = undefined;
       });
@@ -123,7 +149,7 @@ export class FeatureAgreement {
   async #raise(level: number): Promise<void> {
     // A member that has just started may find the level further on in its log.
     await this.#node.linearize();
-    if (this.inForce >= level) {
+    if (this.level >= level) {
       return;
     }
     if (this.#common < level) {

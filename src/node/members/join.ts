@@ -7,7 +7,7 @@ import { DecodeError, idToHex, StorageError, toClusterId, toMemberId } from "../
 import type { ClusterId, MemberId } from "../../base/index.ts";
 import { hostAndPort, type PeerTransport } from "../../peer/index.ts";
 import type { Member } from "../handle.ts";
-import { isPublished } from "../peers/introductions.ts";
+import { isPublished } from "../../state/membership/index.ts";
 import { DataLostError } from "./member-errors.ts";
 
 const askTimeoutMs = 5_000;

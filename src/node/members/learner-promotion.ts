@@ -6,9 +6,10 @@
 // quorum. If a promotion is refused, because too few members are healthy or another change is in
 // progress, it is tried again. A new leader starts measuring anew, which costs a second.
 
-import type { MemberId } from "../../base/index.ts";
+import { idToHex, type MemberId } from "../../base/index.ts";
 import type { RaftStatus } from "../../raft/index.ts";
 import type { Member } from "../handle.ts";
+import type { Parts } from "../parts.ts";
 
 /** Entries that a learner may be behind; those under way to it are not counted as held. */
 const lagEntriesMax = 5_000;
@@ -19,6 +20,25 @@ export interface LearnerPromotionNode {
   raft(): RaftStatus;
   members(): readonly Member[];
   promote(id: MemberId): Promise<void>;
+}
+
+export function makeLearnerPromotion(
+  { config, logger, driver, machine }: Parts<"config" | "logger" | "driver" | "machine">,
+  members: Pick<LearnerPromotionNode, "promote">,
+): LearnerPromotion {
+  const node: LearnerPromotionNode = {
+    raft: () => driver.raft.status(),
+    members: () => machine.state.membership.members(),
+    promote: (id) => members.promote(id),
+  };
+  const log = (id: MemberId, error: unknown): void => {
+    if (error === undefined) {
+      logger.info({ member: idToHex(id) }, "promoted a learner that has caught up");
+    } else {
+      logger.warn({ member: idToHex(id), err: error }, "could not promote a learner");
+    }
+  };
+  return new LearnerPromotion(node, config.promoteLearners ?? false, config.electionTimeoutMs, log);
 }
 
 export class LearnerPromotion {

@@ -15,23 +15,24 @@ import { ConfChange, ConfChangeStepKind } from "../../wire/index.ts";
 import type { ConfChangeStep } from "../../wire/index.ts";
 import { toRaftChange } from "./conf-change.ts";
 import { forwardedCall } from "../peers/forwarding.ts";
-import { LeaderCalls } from "../peers/leader-calls.ts";
-import type { LeaderCallsNode } from "../peers/leader-calls.ts";
+import { LeaderCalls, leaderCallsNode } from "../peers/leader-calls.ts";
+import type { LeaderCallsNode, LeaderCallsParts } from "../peers/leader-calls.ts";
 import type { Member } from "../handle.ts";
 import { deriveMemberId } from "./ids.ts";
 import { makeLatch } from "../loop/latch.ts";
-import type { Proposals } from "../proposals/proposals.ts";
+import type { PendingProposals } from "../proposals/pending-proposals.ts";
 import type { RaftDriver } from "../loop/raft-driver.ts";
 import { additionRefusal, promotionRefusal, removalRefusal } from "./strict-check.ts";
 import type { Activity } from "./strict-check.ts";
+import type { Parts } from "../parts.ts";
 
 /** A learner may be promoted once it holds this share of the leader's log, as in etcd. */
 const readyShare = 0.9;
 
 export interface MembershipServiceNode extends LeaderCallsNode {
   readonly self: MemberId;
-  readonly driver: RaftDriver;
-  readonly proposals: Proposals;
+  readonly driver: Pick<RaftDriver, "proposeConfChange">;
+  readonly proposals: PendingProposals;
   readonly learnersMax: number;
   /** --strict-reconfig-check. */
   readonly strict: boolean;
@@ -44,6 +45,26 @@ export interface MembershipServiceNode extends LeaderCallsNode {
   linearize(deadlineMs: number): Promise<void>;
   /** A promotion was carried out on this leader, or refused with a text. */
   onPromotion(refused: string | undefined): void;
+}
+
+export function makeMembershipService(
+  parts: LeaderCallsParts &
+    Parts<"config" | "network" | "metrics" | "machine" | "proposals" | "readIndex">,
+): MembershipService {
+  const { config, clock, network, metrics, driver, machine, proposals, readIndex } = parts;
+  const node: MembershipServiceNode = {
+    ...leaderCallsNode(parts),
+    self: config.memberId,
+    driver,
+    proposals,
+    learnersMax: config.learnersMax,
+    strict: config.strictReconfiguration,
+    membership: () => machine.state.membership,
+    raft: () => driver.raft.status(),
+    linearize: (deadlineMs) => readIndex.linearize(deadlineMs),
+    onPromotion: (refused) => metrics.promotion(refused),
+  };
+  return new MembershipService(node, network, clock);
 }
 
 export class MembershipService {

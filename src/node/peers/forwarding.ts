@@ -14,8 +14,8 @@ export const forwardedCall = {
   hashKv: 4,
   keysRead: 5,
   hashData: 6,
-  doorNews: 7,
-  doorQuestion: 8,
+  protocolNotification: 7,
+  protocolRequest: 8,
   appliedIndex: 9,
   time: 10,
 } as const;

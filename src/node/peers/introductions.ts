@@ -25,7 +25,7 @@
 
 import { idToHex } from "../../base/index.ts";
 import type { Logger, LogIndex, MemberId } from "../../base/index.ts";
-import type { Member, Membership } from "../../state/membership/index.ts";
+import { isPublished, type Membership } from "../../state/membership/index.ts";
 import type { IntroductionJudge, RefusalReason } from "../../peer/contract.ts";
 import type { RaftStatus } from "../../raft/index.ts";
 import type { Incarnations, PeerIncarnation } from "../../storage/index.ts";
@@ -230,11 +230,6 @@ function hasStarted(told: Introduction, known: PeerIncarnation): boolean {
   const nonces = [...told.earlierNonces, told.nonce];
   const nonce = nonces[nonces.length - 1 - startsSince];
   return startsSince >= 0 && (nonce === undefined || nonce === known.nonce);
-}
-
-/** A member publishes its name and client URLs once it is current, so that its log has entries. */
-export function isPublished({ name, clientUrls }: Pick<Member, "name" | "clientUrls">): boolean {
-  return name !== "" || clientUrls.length > 0;
 }
 
 const refusalTexts: Readonly<Record<DiskRefusal, string>> = {

@@ -8,6 +8,7 @@
 import { errorTable, QuorateError, noMember } from "../../base/index.ts";
 import type { Clock, ErrorCode, MemberId } from "../../base/index.ts";
 import type { PeerNetwork } from "../../peer/contract.ts";
+import type { Parts } from "../parts.ts";
 
 const retryMs = 50;
 const forwardTimeoutMs = 5_000;
@@ -31,6 +32,19 @@ export interface LeaderCallsNode {
   overdueMs(): number;
   /** This member has stopped, or is about to. */
   isOver(): boolean;
+}
+
+export type LeaderCallsParts = Parts<"clock" | "lifecycle" | "driver" | "deadlines">;
+
+export function leaderCallsNode(parts: LeaderCallsParts): LeaderCallsNode {
+  const { clock, lifecycle, driver, deadlines } = parts;
+  return {
+    isLeader: () => driver.isLeader,
+    leader: () => driver.status.leader,
+    deadlineMs: () => deadlines.deadlineMs(),
+    overdueMs: () => deadlines.overdueMs(clock.monotonicMs()),
+    isOver: () => lifecycle.isOver,
+  };
 }
 
 export interface LeaderCall<T> {

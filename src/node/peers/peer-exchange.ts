@@ -16,7 +16,7 @@ import type {
   RefusalReason,
 } from "../../peer/contract.ts";
 import { proposalNumberOf } from "../../wire/index.ts";
-import { ForwardedNumbers } from "./forwarded-numbers.ts";
+import { ForwardedNumbers } from "../proposals/forwarded-numbers.ts";
 import { decodeMessage, encodeFrame, raftFrameType } from "./peer-codec.ts";
 import type { FeatureAgreement } from "../members/feature-agreement.ts";
 import { DataLostError, RemovedError } from "../members/member-errors.ts";

@@ -13,7 +13,7 @@ import type {
   StoreReader,
 } from "../../state/mvcc/contract.ts";
 import type { Alarm, ErrorResult, KeyReader, Member, StateReader, TxnResult } from "../handle.ts";
-import type { ReplicatedState } from "../state/replicated-state.ts";
+import type { ReplicatedState } from "../apply/replicated-state.ts";
 
 /** Throws unless the caller has logged in and may read each of `keys`. */
 export function permitKeys(auth: AuthReader, caller: Caller, keys: readonly Uint8Array[]): void {

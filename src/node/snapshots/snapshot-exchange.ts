@@ -10,7 +10,7 @@ import type { PeerNetwork } from "../../peer/contract.ts";
 import { PeerError } from "../../peer/index.ts";
 import type { ReceivedState } from "../../storage/index.ts";
 import type { NodeDevices } from "../devices.ts";
-import type { LaggingMembers } from "../peers/lagging-members.ts";
+import type { LaggingMembers } from "./lagging-members.ts";
 import { decodeMessage, encodeMessage } from "../peers/peer-codec.ts";
 import type { RaftDriver } from "../loop/raft-driver.ts";
 

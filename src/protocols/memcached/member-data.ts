@@ -53,18 +53,18 @@ export class MemberData implements DataAccess {
       },
       (callback) => {
         clock.soon(callback);
-        handle.data.expectCommands();
+        handle.operations.expectCommands();
       },
       requestBytesMax,
     );
   }
 
   get sizeInUseBytes(): number {
-    return this.#handle.data.sizeInUseBytes;
+    return this.#handle.dataQuota.sizeInUseBytes;
   }
 
   count(): number | Promise<number> {
-    return this.#handle.data.read(
+    return this.#handle.dataReads.read(
       system,
       [],
       false,
@@ -77,12 +77,12 @@ export class MemberData implements DataAccess {
     cursor: number,
     limit: number,
   ): Promise<{ readonly cursor: number; readonly items: readonly StoredItem[] }> {
-    return this.#handle.data.read(caller, [everything], true, (data, nowMs, horizon) => {
+    return this.#handle.dataReads.read(caller, [everything], true, (data, nowMs, horizon) => {
       const keySpace = new KeySpace(data).within(horizon);
       const scanned = keySpace.database(commonDatabase).scan(cursor, limit);
       const items = scanned.keys.flatMap((key) => {
         const command = MemcachedCommand.create({ key, returnsCas: true });
-        const item = read(keySpace, command, nowMs, this.#handle.data.casOffset);
+        const item = read(keySpace, command, nowMs, this.#handle.dataReads.casOffset);
         return item instanceof Item ? [{ key, item }] : [];
       });
       return { cursor: scanned.cursor, items };
@@ -114,12 +114,12 @@ export class MemberData implements DataAccess {
     commands: readonly MemcachedCommand[],
     refusals: readonly (Refusal | undefined)[],
   ): Promise<void> | undefined {
-    const { data } = this.#handle;
+    const { dataQuota } = this.#handle;
     if (!refusals.includes(outOfMemory)) {
       return undefined;
     }
     const refused = commands.filter((_, at) => refusals[at] === outOfMemory);
-    return data.roomFor(refused.map(({ key, value }) => key.length + value.length));
+    return dataQuota.waitForSpace(refused.map(({ key, value }) => key.length + value.length));
   }
 
   /** What is refused has its error, and the rest is executed. Outdated values are deleted. */
@@ -150,7 +150,7 @@ export class MemberData implements DataAccess {
     commands: readonly MemcachedCommand[],
     large?: LargeReplies,
   ): readonly Answer[] | Promise<readonly Answer[]> {
-    const { auth, data: handle } = this.#handle;
+    const { auth, dataReads, keyUsage } = this.#handle;
     const ranges = auth.enabled ? commands.map(rangeOf) : [];
     const refuse = (error: unknown): readonly Answer[] => refuseAll(commands, error);
     const finish = (found: readonly Result[] | number): ReturnType<DataAccess["run"]> =>
@@ -162,15 +162,17 @@ export class MemberData implements DataAccess {
           )
         : this.#finishReads(caller, commands, found);
     const readAll: DataRead<readonly Result[] | number> = (data, nowMs, horizon) => {
-      const places = this.#places.at(data, handle.revision);
-      const keySpace = new KeySpace(data, undefined, handle.noteRead, places).within(horizon);
+      const places = this.#places.at(data, dataReads.revision);
+      const keySpace = new KeySpace(data, undefined, keyUsage.noteRead, places).within(horizon);
       const laterMs = Math.max(nowMs, keySpace.clockMs);
-      const found = commands.map((command) => read(keySpace, command, laterMs, handle.casOffset));
+      const found = commands.map((command) =>
+        read(keySpace, command, laterMs, dataReads.casOffset),
+      );
       const sizeBytes = data.missingBytes === undefined ? sizeOfValues(found) : 0;
       return large?.admits(sizeBytes) === false ? sizeBytes : found;
     };
     try {
-      const results = handle.read(caller, ranges, true, readAll, commands.length === 1);
+      const results = dataReads.read(caller, ranges, true, readAll, commands.length === 1);
       return results instanceof Promise ? results.then(finish, refuse) : finish(results);
     } catch (error) {
       return refuse(error);
@@ -194,7 +196,7 @@ export class MemberData implements DataAccess {
   async #write(caller: Caller, commands: readonly MemcachedCommand[]): Promise<readonly Answer[]> {
     try {
       const done = await this.#renewed.run(caller, (current) =>
-        this.#handle.execute(memcachedTransaction, { commands }, current),
+        this.#handle.operations.execute(memcachedTransaction, { commands }, current),
       );
       if (done.kind === "error") {
         const refusal = refusalOfCode(done.code);
@@ -203,13 +205,13 @@ export class MemberData implements DataAccess {
       const { value: results, revision } = done;
       for (const result of results) {
         if (result instanceof Item && result.cas === 0) {
-          result.cas = this.#handle.data.casOffset + revision;
+          result.cas = this.#handle.dataReads.casOffset + revision;
         }
       }
       // What is read between writes must not be evicted either.
       for (const { action, key } of commands) {
         if (action === GET) {
-          this.#handle.data.noteRead(hashOf(key));
+          this.#handle.keyUsage.noteRead(hashOf(key));
         }
       }
       return results;
@@ -219,7 +221,7 @@ export class MemberData implements DataAccess {
   }
 
   #refusalOf(caller: Caller, command: MemcachedCommand): Refusal | undefined {
-    const { auth, data } = this.#handle;
+    const { auth, dataQuota } = this.#handle;
     if (auth.enabled) {
       const renewed = auth.renewed(caller);
       const rights = {
@@ -238,7 +240,7 @@ export class MemberData implements DataAccess {
     if (sizeBytes + itemOverheadBytes > this.#requestBytesMax) {
       return tooLarge;
     }
-    return data.hasRoomFor(sizeBytes) ? undefined : outOfMemory;
+    return dataQuota.hasSpaceFor(sizeBytes) ? undefined : outOfMemory;
   }
 }
 

@@ -11,7 +11,9 @@ import type { LogIndex } from "../../base/index.ts";
 import type { BatchOperation } from "../../storage/engine/engine.ts";
 import { type RevisionBump, RevisionBumpRecord } from "../../wire/index.ts";
 import type { CommandResult, CommitSink } from "./command.ts";
-import type { ReplicatedParts } from "./definition.ts";
+import type { AuthStore } from "../auth/index.ts";
+import type { Store, ValueStore } from "../mvcc/contract.ts";
+import type { FeatureLevel } from "./feature-level.ts";
 
 export const revisionBumpKey: Uint8Array = Uint8Array.of(0x62);
 
@@ -83,8 +85,16 @@ export class RevisionBumps {
   }
 }
 
+interface BumpedParts {
+  readonly store: Store;
+  readonly data: ValueStore;
+  readonly auth: AuthStore;
+  readonly features: FeatureLevel;
+  readonly bumps: RevisionBumps;
+}
+
 export function bumpRevision(
-  { store, data, auth, features, bumps }: ReplicatedParts,
+  { store, data, auth, features, bumps }: BumpedParts,
   { requestedIndex, keepsRevision, wallClockMs }: RevisionBump,
   commits: CommitSink,
 ): CommandResult {

@@ -14,6 +14,7 @@ export {
   decodeMembership,
   emptyOrigin,
   unknownOrigin,
+  isPublished,
   Membership,
   membershipKey,
 } from "./membership.ts";

@@ -284,3 +284,8 @@ export function decodeMembership(value: Uint8Array): Membership {
     { stored: true },
   );
 }
+
+/** Whether a member has ever started: it then publishes its name and client URLs. */
+export function isPublished({ name, clientUrls }: Pick<Member, "name" | "clientUrls">): boolean {
+  return name !== "" || clientUrls.length > 0;
+}

@@ -25,7 +25,7 @@ it("does not wait for the data of Redis clients, which may never be done", async
   const request = CompactionRequest.encode(CompactionRequest.create({ revision: 20 }));
   const hash = await redis.on(leader, async () => {
     await leader.node?.propose("compaction", request, nobody);
-    return leader.node?.hashKv(0);
+    return leader.node?.maintenance.hashKv(0);
   });
   expect(hash).toMatchObject({ compactedRevision: 20 });
   expect([...stores].map((store) => store.compactionPending)).toEqual([false, false]);

@@ -13,7 +13,7 @@ it.each([1_000, 15_000, 29_000])(
     const { leader } = cluster;
     const check = (data: unknown): boolean =>
       (data as Store).compactedRevision === (data as Store).revision;
-    const isCompacted = () => leader.node?.data.read(system, [], false, check, true);
+    const isCompacted = () => leader.node?.dataReads.read(system, [], false, check, true);
     await redis.run(leader, "SET key old");
     for (let waitedMs = 0; isCompacted() !== true; waitedMs += 100) {
       expect(waitedMs).toBeLessThan(31_000);

@@ -2,9 +2,9 @@
 
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { emptyBytes, must, toLeaseId, utf8 } from "../../../src/base/index.ts";
-import { DiskWatch } from "../../../src/node/disk/disk-watch.ts";
+import { DiskMonitor } from "../../../src/node/disk/disk-monitor.ts";
 import { makeLatch } from "../../../src/node/loop/latch.ts";
-import { LaggingMembers } from "../../../src/node/peers/lagging-members.ts";
+import { LaggingMembers } from "../../../src/node/snapshots/lagging-members.ts";
 import { SnapshotExchange } from "../../../src/node/snapshots/snapshot-exchange.ts";
 import { PeerError } from "../../../src/peer/index.ts";
 import { DeleteRangeRequest, PutRequest } from "../../../src/wire/index.ts";
@@ -172,9 +172,9 @@ describe("a leader hands over", () => {
   test("to a member of an earlier version, which tells only what it has applied", async () => {
     const cluster = await VirtualCluster.start(3);
     const { leader, follower } = cluster;
-    const { answer } = DiskWatch.prototype;
-    const asked = vi.spyOn(DiskWatch.prototype, "answer");
-    asked.mockImplementation(function (this: DiskWatch) {
+    const { answer } = DiskMonitor.prototype;
+    const asked = vi.spyOn(DiskMonitor.prototype, "answer");
+    asked.mockImplementation(function (this: DiskMonitor) {
       return answer.call(this, emptyBytes);
     });
     hangCheckpoints(leader);

@@ -54,7 +54,7 @@ test("other members come to the same count", () => {
     return reads;
   }) as [KeyReads, KeyReads];
   use(here, "hot", 500);
-  there.hear(here.takeNews() as Uint8Array);
+  there.merge(here.takeReport() as Uint8Array);
   expect(here.frequencies?.countOf(hash("hot"))).toBeGreaterThan(20);
   expect(there.frequencies?.countOf(hash("hot"))).toBe(here.frequencies?.countOf(hash("hot")));
 });

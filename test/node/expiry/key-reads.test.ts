@@ -12,7 +12,7 @@ test("reads are known by their revision, here and on members that were told", ()
   const reads = new KeyReads(() => revision);
   const others = new KeyReads(() => revision);
   reads.note(hashes[0] as number);
-  expect(reads.takeNews()).toBeUndefined();
+  expect(reads.takeReport()).toBeUndefined();
   expect(reads.lastRead(hashes[0] as number)).toBe(0);
   reads.isOn = true;
   others.isOn = true;
@@ -24,16 +24,16 @@ test("reads are known by their revision, here and on members that were told", ()
   expect(exact).toBeGreaterThan(hashes.length * 0.99);
   expect(hashes.every((hash, at) => reads.lastRead(hash) >= 11 + at)).toBe(true);
 
-  const news = reads.takeNews();
-  expect(news).toHaveLength(4096 * 6);
-  others.hear(news as Uint8Array);
+  const report = reads.takeReport();
+  expect(report).toHaveLength(4096 * 6);
+  others.merge(report as Uint8Array);
   expect(hashes.filter((hash) => others.lastRead(hash) === revision)).toHaveLength(4096);
 
   // Each key is told once, and again when it was read again.
-  expect(reads.takeNews()).toBeUndefined();
+  expect(reads.takeReport()).toBeUndefined();
   revision++;
   for (let time = 0; time < 3; time++) {
     reads.note(hashes[5] as number);
   }
-  expect(reads.takeNews()).toHaveLength(6);
+  expect(reads.takeReport()).toHaveLength(6);
 });

@@ -4,7 +4,7 @@
 import { expect, test, vi } from "vitest";
 import { type LeaseId, toLeaseId } from "../../../src/base/index.ts";
 import type { QuorateNode } from "../../../src/node/index.ts";
-import { MemberCore } from "../../../src/node/loop/member-core.ts";
+import { ReadIndex } from "../../../src/node/reads/read-index.ts";
 import { LeaseGrantRequest } from "../../../src/wire/index.ts";
 import type { SimMember } from "../../sim/member.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
@@ -24,7 +24,7 @@ async function clusterWithLeases(size: number): Promise<VirtualCluster> {
 /** The answers, as they come. */
 function renew(member: SimMember, answers: unknown[] = []): unknown[] {
   member.process?.run(() => {
-    (member.node as QuorateNode).leaseKeepAlive(renewed).then(
+    (member.node as QuorateNode).leases.keepAlive(renewed).then(
       (ttl) => answers.push(ttl),
       (error: unknown) => answers.push(error),
     );
@@ -128,7 +128,7 @@ test("a lease outlasts a renewal that takes longer to be confirmed than the leas
   const { leader } = cluster;
   // As behind a large deletion.
   using _ = vi
-    .spyOn(MemberCore.prototype, "linearize")
+    .spyOn(ReadIndex.prototype, "linearize")
     .mockReturnValueOnce(new Promise((resolve) => leader.process?.after(6_000, resolve)));
   const answers = renew(leader);
   await cluster.run(7_000);

@@ -8,7 +8,9 @@ import { LeaseGrantRequest, PutRequest } from "../../../src/wire/index.ts";
 import type { SimMember } from "../../sim/member.ts";
 import { VirtualCluster, electionTimeoutMs } from "../virtual-cluster.ts";
 
-/** Calls `member` and gives what came of it, or the error's code, once simulated time has passed. */
+/**
+ * Calls `member` and gives what came of it, or the error's code, once simulated time has passed.
+ */
 async function call<T>(
   cluster: VirtualCluster,
   member: SimMember,
@@ -48,12 +50,12 @@ test("a leader that dies at any moment of a forwarded call leaves no outcome ope
     const put = PutRequest.encode(PutRequest.create({ key, value: key }));
     const calls = {
       update: await call(cluster, follower, (node) =>
-        node.memberUpdate(updated.id, urls).then(() => "done"),
+        node.members.update(updated.id, urls).then(() => "done"),
       ),
-      renewal: await call(cluster, follower, (node) => node.leaseKeepAlive(lease)),
+      renewal: await call(cluster, follower, (node) => node.leases.keepAlive(lease)),
       remaining: await call(cluster, follower, (node) =>
-        node
-          .leaseTimeToLive(system, lease, false)
+        node.leases
+          .timeToLive(system, lease, false)
           .then(({ grantedTtlSeconds }) => grantedTtlSeconds),
       ),
       read: await call(cluster, follower, (node) => node.read(system, true, () => "read")),
@@ -87,7 +89,7 @@ test("whoever is removed, and whoever is asked for it, the answer is that it is 
   const cluster = await VirtualCluster.start(5);
   const remove = async (asked: SimMember, removed: SimMember): Promise<void> => {
     const outcome = await call(cluster, asked, (node) =>
-      node.memberRemove(removed.id).then(() => "done"),
+      node.members.remove(removed.id).then(() => "done"),
     );
     await cluster.run(2 * electionTimeoutMs);
     expect(outcome()).toBe("done");
@@ -110,7 +112,7 @@ test.each([2, 3, 5])(
   async (members) => {
     const cluster = await VirtualCluster.start(members, { leaseReads: true });
     const { leader, follower } = cluster;
-    leader.process?.run(() => void leader.node?.memberRemove(leader.id));
+    leader.process?.run(() => void leader.node?.members.remove(leader.id));
     await cluster.run(electionTimeoutMs / 4);
     const outcomes: string[] = [];
     cluster.put(follower, "k", (outcome) => outcomes.push(outcome));

@@ -61,7 +61,7 @@ test("a member that was not heard counts as one of the previous release", async 
   const { agreement, raised } = makeAgreement();
   expect(await agreement.use(previous, work)).toBe("done");
   agreement.heard(other, newest);
-  expect(await agreement.use(previous, () => Promise.resolve(agreement.inForce))).toBe(newest);
+  expect(await agreement.use(previous, () => Promise.resolve(agreement.level))).toBe(newest);
   expect(raised).toEqual([previous, newest]);
 });
 

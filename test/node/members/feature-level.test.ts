@@ -8,7 +8,7 @@ import { VirtualCluster } from "../virtual-cluster.ts";
 async function useOperation(cluster: VirtualCluster, member: SimMember): Promise<string> {
   let outcome = "no answer";
   member.process?.run(() => {
-    member.node?.execute(doNothing, undefined).then(
+    member.node?.operations.execute(doNothing, undefined).then(
       (result) => {
         outcome = result.kind;
       },

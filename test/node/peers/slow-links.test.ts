@@ -58,6 +58,6 @@ test.for([
     const grant = LeaseGrantRequest.encode({ id, ttl: 5 });
     await outcomeOf(cluster, leader, (node) => node.propose("leaseGrant", grant));
     await cluster.run(afterMs);
-    expect(await outcomeOf(cluster, leader, (node) => node.leaseKeepAlive(id))).toBe(ttl);
+    expect(await outcomeOf(cluster, leader, (node) => node.leases.keepAlive(id))).toBe(ttl);
   },
 );

@@ -10,7 +10,7 @@ import {
   windowBytesMax,
   windowBytesMin,
 } from "../../../src/node/proposals/operation-window.ts";
-import { BacklogAge } from "../../../src/node/state/backlog-age.ts";
+import { BacklogAge } from "../../../src/node/apply/backlog-age.ts";
 
 const operationBytes = 16 * 1024;
 

@@ -21,7 +21,7 @@ it.each([3, 4, 4.125, 64])(
     const request = CompactionRequest.encode(CompactionRequest.create({ revision: 20 }));
     const hash = await redis.on(leader, async () => {
       await leader.node?.propose("compaction", request, nobody);
-      return leader.node?.hashKv(0);
+      return leader.node?.maintenance.hashKv(0);
     });
     expect(hash).toMatchObject({ compactedRevision: 20 });
   },

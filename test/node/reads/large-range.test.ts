@@ -13,7 +13,7 @@ import {
 import { encodeCommand } from "../../../src/state/apply/index.ts";
 import { Membership } from "../../../src/state/membership/index.ts";
 import { foundingRecords, openState } from "../../../src/node/index.ts";
-import type { ReplicatedState } from "../../../src/node/state/replicated-state.ts";
+import type { ReplicatedState } from "../../../src/node/apply/replicated-state.ts";
 import { createMemoryEngine } from "../../../src/storage/index.ts";
 import { PutRequest, RangeRequest } from "../../../src/wire/index.ts";
 import { FakeCall, handlerOf, joined, makeWorld } from "../../protocols/etcd/harness.ts";

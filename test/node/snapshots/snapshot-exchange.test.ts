@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import type { Logger, LogIndex, MemberId, SnapshotMeta, Term } from "../../../src/base/index.ts";
 import { silentLogger, toMemberId } from "../../../src/base/index.ts";
-import type { LaggingMembers } from "../../../src/node/peers/lagging-members.ts";
+import type { LaggingMembers } from "../../../src/node/snapshots/lagging-members.ts";
 import { encodeMessage } from "../../../src/node/peers/peer-codec.ts";
 import { SnapshotExchange } from "../../../src/node/snapshots/snapshot-exchange.ts";
 import { emptyConf } from "../../../src/raft/index.ts";

@@ -33,16 +33,19 @@ import type {
   CommandResult,
   ErrorResult,
   HashResult,
+  Leases,
   LeaseTimeToLive,
+  Maintenance,
   Member,
+  Members,
   NodeHandle,
   NodeStatus,
   StateReader,
   TxnOpResult,
   TxnResult,
 } from "../../../src/node/handle.ts";
-import { AccessChanges } from "../../../src/node/state/access-changes.ts";
-import { CallerWatches } from "../../../src/node/state/caller-watches.ts";
+import { AccessChanges } from "../../../src/node/access/access-changes.ts";
+import { CallerWatches } from "../../../src/node/access/caller-watches.ts";
 import { CallerKeys, permitKeys } from "../../../src/node/reads/state-reader.ts";
 import { WatchHub } from "../../../src/state/watch/hub.ts";
 import {
@@ -73,13 +76,24 @@ class Failed extends Error {
 }
 
 export class FakeNode implements NodeHandle {
-  readonly data = noDataOf(memberId);
+  readonly #noData = noDataOf(memberId);
+  readonly features = this.#noData.features;
+  readonly operations = this.#noData.operations;
+  readonly dataReads = this.#noData.dataReads;
+  readonly dataChanges = this.#noData.dataChanges;
+  readonly dataQuota = this.#noData.dataQuota;
+  readonly keyUsage = this.#noData.keyUsage;
+  readonly peers = this.#noData.peers;
+  readonly reportFault = this.#noData.reportFault;
+  readonly leases: Leases = this;
+  readonly members: Members = this;
+  readonly maintenance: Maintenance = this;
   readonly store = new FakeStore();
-  readonly leases = new Map<LeaseId, number>();
+  readonly leaseTtls = new Map<LeaseId, number>();
   alarms: Alarm[] = [];
   readonly auth = new AuthStore();
   readonly proposed: { readonly kind: CommandKind; readonly body: Uint8Array }[] = [];
-  readonly members: Member[] = [];
+  readonly memberList: Member[] = [];
   /** Linearizable and other reads made. */
   readonly reads: boolean[] = [];
   statusOverrides: Partial<NodeStatus> = {};
@@ -129,7 +143,7 @@ export class FakeNode implements NodeHandle {
     return this.status();
   }
 
-  hasRoomFor(sizeBytes: number): boolean {
+  hasSpaceFor(sizeBytes: number): boolean {
     const { quotaBytes, sizeInUseBytes } = this.status();
     return quotaBytes <= 0 || sizeInUseBytes + sizeBytes < quotaBytes;
   }
@@ -156,10 +170,6 @@ export class FakeNode implements NodeHandle {
       }
       throw error;
     }
-  }
-
-  execute(): Promise<never> {
-    return Promise.reject(new Error("the fake knows no operations"));
   }
 
   /** Makes what was written to `store` one revision. */
@@ -191,16 +201,16 @@ export class FakeNode implements NodeHandle {
     }
   }
 
-  async leaseKeepAlive(id: LeaseId): Promise<number> {
+  async keepAlive(id: LeaseId): Promise<number> {
     if (this.failWith !== undefined) {
       throw this.failWith;
     }
-    return this.leases.get(id) ?? 0;
+    return this.leaseTtls.get(id) ?? 0;
   }
 
-  async leaseTimeToLive(caller: Caller, id: LeaseId, wantKeys: boolean): Promise<LeaseTimeToLive> {
+  async timeToLive(caller: Caller, id: LeaseId, wantKeys: boolean): Promise<LeaseTimeToLive> {
     permitKeys(this.auth, caller, wantKeys ? this.store.leaseKeys(id) : []);
-    const granted = this.leases.get(id);
+    const granted = this.leaseTtls.get(id);
     return granted === undefined
       ? { ttlSeconds: -1, grantedTtlSeconds: 0, keys: [] }
       : {
@@ -229,33 +239,33 @@ export class FakeNode implements NodeHandle {
     this.compactionDoneCalls++;
   }
 
-  async memberAdd(peerUrls: readonly string[], isLearner: boolean): Promise<Member> {
-    const id = toMemberId(BigInt(this.members.length + 100));
+  async add(peerUrls: readonly string[], isLearner: boolean): Promise<Member> {
+    const id = toMemberId(BigInt(this.memberList.length + 100));
     const member: Member = { id, name: "", peerUrls, clientUrls: [], isLearner };
-    this.members.push(member);
+    this.memberList.push(member);
     return member;
   }
 
-  async memberRemove(id: MemberId): Promise<void> {
-    this.members.splice(this.#positionOf(id), 1);
+  async remove(id: MemberId): Promise<void> {
+    this.memberList.splice(this.#positionOf(id), 1);
   }
 
-  async memberUpdate(id: MemberId, peerUrls: readonly string[]): Promise<void> {
+  async update(id: MemberId, peerUrls: readonly string[]): Promise<void> {
     const at = this.#positionOf(id);
-    this.members[at] = { ...must(this.members[at]), peerUrls };
+    this.memberList[at] = { ...must(this.memberList[at]), peerUrls };
   }
 
-  async memberPromote(id: MemberId): Promise<void> {
+  async promote(id: MemberId): Promise<void> {
     const at = this.#positionOf(id);
-    const member = must(this.members[at]);
+    const member = must(this.memberList[at]);
     if (!member.isLearner) {
       throw new QuorateError("memberNotLearner");
     }
-    this.members[at] = { ...member, isLearner: false };
+    this.memberList[at] = { ...member, isLearner: false };
   }
 
   #positionOf(id: MemberId): number {
-    const at = this.members.findIndex((member) => member.id === id);
+    const at = this.memberList.findIndex((member) => member.id === id);
     if (at < 0) {
       throw new QuorateError("memberNotFound");
     }
@@ -278,7 +288,7 @@ export class FakeNode implements NodeHandle {
   }
 
   async moveLeader(to: MemberId): Promise<void> {
-    if (to === noMember || !this.members.some(({ id }) => id === to)) {
+    if (to === noMember || !this.memberList.some(({ id }) => id === to)) {
       throw new QuorateError("badLeaderTransferee");
     }
     this.movedTo = to;
@@ -286,18 +296,18 @@ export class FakeNode implements NodeHandle {
 
   *#leaseIds(): Steps<BigUint64Array> {
     yield;
-    return BigUint64Array.from(this.leases.keys()).sort();
+    return BigUint64Array.from(this.leaseTtls.keys()).sort();
   }
 
   #reader(caller: Caller): StateReader {
     return {
       store: new CallerKeys(this.store, this.auth, caller),
       readTxn: (encoded) => this.#guarded(() => this.#txn(TxnRequest.decode(encoded))),
-      leaseCount: this.leases.size,
-      hasLease: (id) => this.leases.has(id),
-      leaseIds: (max) => [...this.leases.keys()].sort(compareIds).slice(0, max),
+      leaseCount: this.leaseTtls.size,
+      hasLease: (id) => this.leaseTtls.has(id),
+      leaseIds: (max) => [...this.leaseTtls.keys()].sort(compareIds).slice(0, max),
       allLeaseIds: () => this.#leaseIds(),
-      members: () => this.members,
+      members: () => this.memberList,
       alarms: () => this.alarms,
       auth: this.auth,
       checkLease: () => this.auth.checkRoot(caller),
@@ -346,7 +356,7 @@ export class FakeNode implements NodeHandle {
       throw new Failed("keyNotFound");
     }
     const lease = request.ignoreLease ? (previous?.lease ?? 0n) : request.lease;
-    if (lease !== 0n && !this.leases.has(toLeaseId(lease))) {
+    if (lease !== 0n && !this.leaseTtls.has(toLeaseId(lease))) {
       throw new Failed("leaseNotFound");
     }
     const value = request.ignoreValue ? (previous?.value ?? emptyBytes) : request.value;
@@ -423,16 +433,16 @@ export class FakeNode implements NodeHandle {
     if (request.ttl > leaseTtlSecondsMax) {
       throw new Failed("leaseTtlTooLarge");
     }
-    if (this.leases.has(id)) {
+    if (this.leaseTtls.has(id)) {
       throw new Failed("leaseExists");
     }
     const ttlSeconds = Math.max(2, request.ttl);
-    this.leases.set(id, ttlSeconds);
+    this.leaseTtls.set(id, ttlSeconds);
     return { kind: "leaseGrant", revision: this.store.revision, id, ttlSeconds };
   }
 
   #revoke(id: LeaseId): CommandResult {
-    if (!this.leases.delete(id)) {
+    if (!this.leaseTtls.delete(id)) {
       throw new Failed("leaseNotFound");
     }
     for (const key of this.store.leaseKeys(id)) {

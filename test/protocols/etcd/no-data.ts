@@ -6,48 +6,68 @@ import {
   QuorateError,
   toRevision,
 } from "../../../src/base/index.ts";
-import type { DataHandle } from "../../../src/node/handle.ts";
+import type { NodeHandle } from "../../../src/node/handle.ts";
 
-export function noDataOf(memberId: MemberId): DataHandle {
+type DataParts = Pick<
+  NodeHandle,
+  | "features"
+  | "operations"
+  | "dataReads"
+  | "dataChanges"
+  | "dataQuota"
+  | "keyUsage"
+  | "peers"
+  | "reportFault"
+>;
+
+const refuse = (): Promise<never> => Promise.reject(new QuorateError("stopped"));
+
+export function noDataOf(memberId: MemberId): DataParts {
   return {
-    read: () => {
-      throw new QuorateError("stopped");
+    features: {
+      level: newestFeatureLevel,
+      advance: () => undefined,
     },
-    readInSteps: () => Promise.reject(new QuorateError("stopped")),
-    openRead: () => Promise.reject(new QuorateError("stopped")),
-    noteFault: (_operation, error) => {
-      throw error;
+    operations: { execute: refuse, catchUp: () => undefined, expectCommands: () => undefined },
+    dataReads: {
+      read: () => {
+        throw new QuorateError("stopped");
+      },
+      readInChunks: refuse,
+      openRead: refuse,
+      current: () => undefined,
+      horizon: () => 0,
+      revision: toRevision(1),
+      casOffset: 0,
     },
-    horizon: () => 0,
-    current: () => undefined,
-    follow: () => () => undefined,
-    revision: toRevision(1),
-    casOffset: 0,
-    hasRoomFor: () => true,
-    isMakingRoom: false,
-    featureLevel: newestFeatureLevel,
-    advanceFeatureLevel: () => undefined,
-    roomFor: () => undefined,
-    sizeInUseBytes: 0,
-    limits: { evictionPolicy: "noeviction", settings: { maxBytes: 0 }, bytesMax: 0 },
-    changeUsers: () => Promise.reject(new QuorateError("stopped")),
-    changeSettings: () => Promise.reject(new QuorateError("stopped")),
-    noteRead: () => undefined,
-    noteWrite: () => undefined,
-    frequencyOf: () => undefined,
-    idleSeconds: () => 0,
-    catchUp: () => undefined,
-    expectCommands: () => undefined,
-    evictedKeys: [],
-    expiredKeys: [],
+    dataChanges: { subscribe: () => () => undefined },
+    dataQuota: {
+      sizeInUseBytes: 0,
+      limits: { evictionPolicy: "noeviction", settings: { maxBytes: 0 }, bytesMax: 0 },
+      hasSpaceFor: () => true,
+      isFreeingSpace: false,
+      waitForSpace: () => undefined,
+      changeSettings: refuse,
+    },
+    keyUsage: {
+      noteRead: () => undefined,
+      noteWrite: () => undefined,
+      frequencyOf: () => undefined,
+      idleSeconds: () => 0,
+      evictedKeys: [],
+      expiredKeys: [],
+    },
     peers: {
       own: memberId,
       listener: undefined,
       answerer: undefined,
       connected: () => [],
       matchIndexOf: () => undefined,
-      ask: () => Promise.reject(new QuorateError("stopped")),
-      tell: () => Promise.reject(new QuorateError("stopped")),
+      ask: refuse,
+      tell: refuse,
+    },
+    reportFault: (_operation, error) => {
+      throw error;
     },
   };
 }

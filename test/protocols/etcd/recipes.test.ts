@@ -19,7 +19,7 @@ import { FakeCall, handlerOf, joined, makeWorld, settled, type World } from "./h
 function world(): World {
   const made = makeWorld();
   for (const id of [0xa1n, 0xb2n, 0xc3n]) {
-    made.node.leases.set(toLeaseId(id), 30);
+    made.node.leaseTtls.set(toLeaseId(id), 30);
   }
   return made;
 }
@@ -174,7 +174,7 @@ describe("Lock", () => {
     const w = world();
     const { key } = await lock(w, 0n).reply;
     const [, hex] = fromUtf8(key).split("/");
-    expect(w.node.leases.get(toLeaseId(BigInt(`0x${hex}`)))).toBe(60);
+    expect(w.node.leaseTtls.get(toLeaseId(BigInt(`0x${hex}`)))).toBe(60);
     expect(w.node.store.meta(key)?.lease).not.toBe(noLease);
   });
 

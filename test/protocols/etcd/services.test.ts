@@ -120,7 +120,7 @@ describe("Lease", () => {
     it("keeps the order when renewals overtake each other", async () => {
       const world = makeWorld();
       const release: (() => void)[] = [];
-      world.node.leaseKeepAlive = (id) =>
+      world.node.keepAlive = (id) =>
         new Promise((resolve) => release.push(() => resolve(Number(id))));
       const stream = world.stream(lease("LeaseKeepAlive"));
       for (const id of [1n, 2n, 3n]) {
@@ -186,7 +186,7 @@ describe("Cluster", () => {
       clientUrls: [],
       isLearner: false,
     });
-    world.node.members.push(member(0xf000000000000000n, "z"), member(2n, "b"), member(1n, "a"));
+    world.node.memberList.push(member(0xf000000000000000n, "z"), member(2n, "b"), member(1n, "a"));
     const bytes = MemberListRequest.encode({ linearizable: true });
     const reply = MemberListResponse.decode(
       await world.call("/etcdserverpb.Cluster/MemberList", bytes),
@@ -204,7 +204,7 @@ describe("Cluster", () => {
       const call = world.call("/etcdserverpb.Cluster/MemberAdd", bytes);
       await expect(call).rejects.toEqual(new QuorateError("memberBadUrls"));
     }
-    expect(world.node.members).toEqual([]);
+    expect(world.node.memberList).toEqual([]);
   });
 
   it("adds, promotes and removes a member, each reply with the members there are now", async () => {
@@ -272,7 +272,7 @@ describe("Maintenance", () => {
       world.call(maintenance("MoveLeader"), MoveLeaderRequest.encode({ targetId }));
     await expect(move(5n)).rejects.toMatchObject({ code: "badLeaderTransferee" });
     const five = { id: toMemberId(5n), name: "", peerUrls: [], clientUrls: [], isLearner: false };
-    world.node.members.push(five);
+    world.node.memberList.push(five);
     expect(await move(5n)).toEqual(empty);
     expect(world.node.movedTo).toBe(5n);
     world.node.statusOverrides = { isLeader: false };

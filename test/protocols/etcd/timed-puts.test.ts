@@ -42,7 +42,7 @@ describe("a put with a time to live", () => {
     const lease = await put(world, "a", 60);
     expect(world.node.proposed.map(({ kind }) => kind)).toEqual(["leaseGrant", "put"]);
     expect(granted(world)).toEqual([61]);
-    expect(world.node.leases.get(toLeaseId(lease))).toBe(61);
+    expect(world.node.leaseTtls.get(toLeaseId(lease))).toBe(61);
   });
 
   it("shares its lease with keys that end within the same second, or thousandth", async () => {
@@ -72,7 +72,7 @@ describe("a put with a time to live", () => {
       const nowMs = world.clock.monotonicMs();
       if (!ends.has(lease)) {
         grants++;
-        ends.set(lease, nowMs + (world.node.leases.get(toLeaseId(lease)) ?? 0) * 1000);
+        ends.set(lease, nowMs + (world.node.leaseTtls.get(toLeaseId(lease)) ?? 0) * 1000);
       }
       const lateMs = (ends.get(lease) ?? 0) - (nowMs + ttlSeconds * 1000);
       expect(lateMs).toBeGreaterThanOrEqual(0);
@@ -115,8 +115,8 @@ describe("a put with a time to live", () => {
     const reply = TxnResponse.decode(await world.call("/etcdserverpb.KV/Txn", bytes));
     expect(reply.responses).toHaveLength(4);
     const [a, b, c, d] = ["a", "b", "c", "d"].map((name) => leaseOf(world, name));
-    expect(world.node.leases.get(toLeaseId(a ?? 0n))).toBe(61);
-    expect(world.node.leases.get(toLeaseId(b ?? 0n))).toBe(3602);
+    expect(world.node.leaseTtls.get(toLeaseId(a ?? 0n))).toBe(61);
+    expect(world.node.leaseTtls.get(toLeaseId(b ?? 0n))).toBe(3602);
     expect([c, d]).toEqual([a, 0n]);
   });
 
@@ -130,10 +130,10 @@ describe("a put with a time to live", () => {
   it("gets another lease when somebody has revoked the shared one", async () => {
     const world = worldOf();
     const first = await put(world, "a", 60);
-    world.node.leases.delete(toLeaseId(first));
+    world.node.leaseTtls.delete(toLeaseId(first));
     const second = await put(world, "b", 60);
     expect(second).not.toBe(first);
-    expect(world.node.leases.has(toLeaseId(second))).toBe(true);
+    expect(world.node.leaseTtls.has(toLeaseId(second))).toBe(true);
   });
 
   it("gets another lease when the machine was suspended meanwhile", async () => {
@@ -152,7 +152,7 @@ describe("a put with a time to live", () => {
     for (const reason of reasons) {
       expect(reason).toMatchObject({ reason: { message: expect.stringContaining("too many") } });
     }
-    world.node.leases.clear();
+    world.node.leaseTtls.clear();
     expect(await put(world, "b", 120)).not.toBe(0n);
   });
 

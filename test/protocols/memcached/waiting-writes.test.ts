@@ -21,7 +21,7 @@ test("a write waits for room though one that came with it can never fit", async 
   const answers = await redis.on(leader, async () => {
     const door = new MemberData(node, must(leader.process).clock);
     await door.run(nobody, filling);
-    await node.data.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
+    await node.dataQuota.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
     return door.run(nobody, [set("large", maxBytes), set("small", 100)]);
   });
   expect(answers.map((answer) => answer instanceof Refusal)).toEqual([true, false]);

@@ -32,7 +32,7 @@ afterEach(() => {
 /** Everything in the data store, and when each record was written. */
 async function recordsOf(redis: RedisCluster, member: SimMember): Promise<string[]> {
   return redis.on(member, () =>
-    (member.node as NonNullable<SimMember["node"]>).data.read(system, [], true, (data) =>
+    (member.node as NonNullable<SimMember["node"]>).dataReads.read(system, [], true, (data) =>
       data
         .rows(Uint8Array.of(0), Uint8Array.of(255), 1000, false)
         .map(

@@ -70,7 +70,7 @@ export class Operator {
     const chance = this.#rng.below(8);
     if (learner !== undefined && chance < 5) {
       this.#change(at, `promote ${learner.id}`, "member promoted", (node) =>
-        node.memberPromote(learner.id),
+        node.members.promote(learner.id),
       );
     } else if (chance < 4 && members.length < machinesMax) {
       this.#add(at);
@@ -82,7 +82,7 @@ export class Operator {
       }
       const urls = [...member.peerUrls, `http://also${this.#rng.below(100)}:2380`].slice(-2);
       this.#change(at, `update ${member.id}`, "member updated", (node) =>
-        node.memberUpdate(member.id, urls),
+        node.members.update(member.id, urls),
       );
     } else {
       const victim = listed[this.#rng.below(Math.max(1, listed.length))];
@@ -139,12 +139,12 @@ export class Operator {
     const url = `http://m${this.#nextUrl++}:2380`;
     const isLearner = this.#rng.below(2) === 0;
     this.#change(at, `add ${isLearner ? "learner" : "voter"} ${url}`, "member added", (node) =>
-      node.memberAdd([url], isLearner),
+      node.members.add([url], isLearner),
     );
   }
 
   #remove(at: SimMember, id: MemberId, done: () => void = () => {}): void {
-    this.#change(at, `remove ${id}`, "member removed", (node) => node.memberRemove(id), done);
+    this.#change(at, `remove ${id}`, "member removed", (node) => node.members.remove(id), done);
   }
 
   #change(

@@ -1,8 +1,7 @@
 // Members that begin with an older version while others want to use what that does not know: nobody
 // may agree to that before the last one was upgraded.
 
-import { encodeSettings } from "../../../src/state/apply/index.ts";
-import { release02Level, release03Level, system } from "../../../src/base/index.ts";
+import { release02Level, release03Level } from "../../../src/base/index.ts";
 import type { Rng } from "../../../src/base/index.ts";
 import { demand } from "../violation.ts";
 import type { World } from "../world.ts";
@@ -43,12 +42,14 @@ export class Upgrade {
     const up = members.filter((member) => member.node !== undefined);
     const asked = up[this.#rng.below(Math.max(1, up.length))];
     asked?.process?.run(() => {
-      asked.node?.proposeOnData("dataSettings", encodeSettings({}), system, release03Level).then(
-        () => marks.hit("feature used"),
-        (error: { readonly code?: string }) => {
-          marks.count("feature refused", error.code === "clusterUpgrading" ? 1 : 0);
-        },
-      );
+      asked.node?.features
+        .use(release03Level, () => Promise.resolve())
+        .then(
+          () => marks.hit("feature used"),
+          (error: { readonly code?: string }) => {
+            marks.count("feature refused", error.code === "clusterUpgrading" ? 1 : 0);
+          },
+        );
     });
   }
 

@@ -58,7 +58,7 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "steps-see-changes",
     bug: "the steps of a long read see what was written between them",
-    file: "src/node/reads/stepped-reads.ts",
+    file: "src/node/reads/chunked-reads.ts",
     find: "readTogetherFrom(data, pinned, step)",
     replace: "readTogetherFrom(data, data, step)",
     flags: ["--redis"],
@@ -108,9 +108,9 @@ export const dataMutants: readonly Mutant[] = [
   {
     name: "limit-kept",
     bug: "a member keeps its old memory limit when it gets a snapshot",
-    file: "src/node/state/data-service.ts",
-    find: "      this.#readSettings();\n      this.#parts.debt.clear();",
-    replace: "      this.#parts.debt.clear();",
+    file: "src/node/expiry/expiry-service.ts",
+    find: "      this.#readSettings();\n      this.#debt.clear();",
+    replace: "      this.#debt.clear();",
     flags: ["--cache", "--faults", "leaveBehind"],
   },
   {

@@ -127,7 +127,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "retry-forwarded",
     bug: "a proposal that was given to the leader is given again",
-    file: "src/node/proposals/command-proposer.ts",
+    file: "src/node/proposals/proposal-queue.ts",
     find: '!== "refused") {\n      return true;',
     replace: '!== "refused") {\n      return outcome.kind === "appended";',
   },
@@ -141,14 +141,14 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "taken-twice",
     bug: "a leader takes a forwarded command as often as it comes",
-    file: "src/node/peers/forwarded-numbers.ts",
+    file: "src/node/proposals/forwarded-numbers.ts",
     find: "return lastTerm === taken.lastTerm && add(taken.ranges, sequence);",
     replace: "return lastTerm === taken.lastTerm;",
   },
   {
     name: "repeated-after-state",
     bug: "a command is proposed again that a received state includes",
-    file: "src/node/proposals/command-proposer.ts",
+    file: "src/node/proposals/proposal-queue.ts",
     find: "waiter.lastTerm = 0;",
     replace: "waiter.lastTerm = Math.max(1, waiter.lastTerm);",
   },

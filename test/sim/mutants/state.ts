@@ -13,14 +13,14 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "cut-before-sync",
     bug: "the log is cut behind a state that is not synced",
-    file: "src/node/state/checkpointer.ts",
+    file: "src/node/checkpoints/checkpointer.ts",
     find: "await this.#engine.write(operations, { sync });",
     replace: "await this.#engine.write(operations, { sync: false });",
   },
   {
     name: "applied-index-apart",
     bug: "the applied index is written apart from the state",
-    file: "src/node/state/checkpointer.ts",
+    file: "src/node/checkpoints/checkpointer.ts",
     find: "await this.#engine.write(operations, { sync });",
     replace:
       "await this.#engine.write(operations.slice(-1), { sync: false });\n" +
@@ -29,7 +29,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "snapshot-without-point",
     bug: "a state is streamed under an index that it does not stand at",
-    file: "src/node/state/checkpointer.ts",
+    file: "src/node/checkpoints/checkpointer.ts",
     find: "used = { value: use(meta, this.#engine) };",
     replace:
       "const index = (meta.index + 1) as typeof meta.index;\n" +
@@ -38,7 +38,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "install-without-quiesce",
     bug: "a received state is put in place while the old one is being read",
-    file: "src/node/state/state-machine.ts",
+    file: "src/node/apply/state-machine.ts",
     find: "    this.#replacing = makeLatch();\n    await this.#loader.drain();\n",
     replace: "",
   },
@@ -102,7 +102,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "executed-again",
     bug: "the last entry is executed again after a restart",
-    file: "src/node/state/replicated-state.ts",
+    file: "src/node/apply/replicated-state.ts",
     find: "applied: { index, term },",
     replace: "applied: { index: Math.max(1, index - 1) as LogIndex, term },",
   },

@@ -99,7 +99,7 @@ export class Cache {
   async #limit(client: SimulatedClient, maxBytes: number): Promise<boolean> {
     const settings = { maxBytes, evictionPolicy: this.#policy };
     const { call, done } = client.ask([`maxmemory ${maxBytes}`], async ({ node }) => {
-      const { kind } = await node.data.changeSettings(system, settings);
+      const { kind } = await node.dataQuota.changeSettings(system, settings);
       return [kind];
     });
     await done;
@@ -195,7 +195,8 @@ export class Cache {
     const isAbove = ({ node, isRemoved }: SimMember): boolean =>
       node !== undefined &&
       !isRemoved &&
-      (node.data.limits.bytesMax !== limitBytes || node.data.sizeInUseBytes >= limitBytes);
+      (node.dataQuota.limits.bytesMax !== limitBytes ||
+        node.dataQuota.sizeInUseBytes >= limitBytes);
     for (const untilMs = client.nowMs + evictedWithinMs; healed.some(isAbove);) {
       demand(client.nowMs < untilMs, () => `${healed.find(isAbove)?.name} does not keep the limit`);
       await client.pause(100);

@@ -175,7 +175,7 @@ export class SimulatedClient implements RedisClient {
   transactInVain(databaseIndex: number, lines: readonly string[]): Asked {
     const commands = commandsOf(databaseIndex, lines);
     return this.ask(lines, ({ data, node }) =>
-      node.data.featureLevel < release03Level ? undefined : data.transact(system, commands, []),
+      node.features.level < release03Level ? undefined : data.transact(system, commands, []),
     );
   }
 

@@ -90,7 +90,9 @@ export class StoreWatch {
       return;
     }
     const read = async (): Promise<void> => {
-      judge(await node.data.read(system, [], false, (data, ms) => look(data as ValueStore, ms)));
+      judge(
+        await node.dataReads.read(system, [], false, (data, ms) => look(data as ValueStore, ms)),
+      );
     };
     process.run(() => {
       read().catch((error: unknown) => {
@@ -130,7 +132,7 @@ export class StoreWatch {
 
 function wrongLimitOf({ node }: SimMember, store: ValueStore): string | undefined {
   const { maxBytes } = readSettings(store);
-  const known = node?.data.limits.bytesMax ?? maxBytes;
+  const known = node?.dataQuota.limits.bytesMax ?? maxBytes;
   return maxBytes === 0 || known === maxBytes
     ? undefined
     : `a limit of ${known} bytes where its store has ${maxBytes}`;

@@ -315,7 +315,7 @@ export class Client {
     const request = this.#requests.compareAndAdd();
     const call = (node: QuorateNode): Promise<CommandResult> => {
       const caller = this.#callerAt(node, member, operation);
-      return node.execute({ ...compareAndAdd, request: format }, request, caller);
+      return node.operations.execute({ ...compareAndAdd, request: format }, request, caller);
     };
     this.#call(member, operation, call, (result) => {
       this.#note(operation, result);
@@ -393,7 +393,7 @@ export class Client {
     this.#call(
       member,
       operation,
-      (node) => node.leaseKeepAlive(toLeaseId(id)),
+      (node) => node.leases.keepAlive(toLeaseId(id)),
       (seconds) => {
         if (seconds !== undefined) {
           operation.answer = `${seconds}`;
@@ -407,8 +407,8 @@ export class Client {
 
   #timeToLive(member: SimMember, id: bigint, done: () => void): void {
     const operation = this.#begin(member, "timeToLive", undefined);
-    const ask = (node: QuorateNode): ReturnType<QuorateNode["leaseTimeToLive"]> =>
-      node.leaseTimeToLive(system, toLeaseId(id), false);
+    const ask = (node: QuorateNode): ReturnType<QuorateNode["leases"]["timeToLive"]> =>
+      node.leases.timeToLive(system, toLeaseId(id), false);
     this.#call(member, operation, ask, (answer) => {
       if (answer !== undefined) {
         operation.answer = `${answer.ttlSeconds}`;

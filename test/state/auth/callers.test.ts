@@ -193,7 +193,7 @@ describe("a token that is not applied here yet", () => {
 
   it("keeps the order of messages and the end of them", async () => {
     const world = behind("root");
-    world.node.leases.set(7n as never, 60);
+    world.node.leaseTtls.set(7n as never, 60);
     const stream = world.stream("/etcdserverpb.Lease/LeaseKeepAlive", { token: ahead });
     for (const id of [7n, 8n]) {
       stream.send(LeaseKeepAliveRequest.encode({ id }));

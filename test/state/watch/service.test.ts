@@ -10,8 +10,8 @@ import type { ReplyBytes, RpcError, StreamCall } from "../../../src/net/http2/in
 import { AuthStore } from "../../../src/state/auth/index.ts";
 import { WatchHub } from "../../../src/state/watch/hub.ts";
 import type { CallerWatchSink, NodeHandle } from "../../../src/node/handle.ts";
-import { AccessChanges } from "../../../src/node/state/access-changes.ts";
-import { CallerWatches } from "../../../src/node/state/caller-watches.ts";
+import { AccessChanges } from "../../../src/node/access/access-changes.ts";
+import { CallerWatches } from "../../../src/node/access/caller-watches.ts";
 import { Requests } from "../../../src/admission/index.ts";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/wire/index.ts";
 import { bytesToText, FakeStore } from "./fake-store.ts";

@@ -7,9 +7,9 @@ import { expect, test } from "vitest";
 import { noLease, SeededRng, utf8 } from "../../../src/base/index.ts";
 import { dataRecords } from "../../../src/state/mvcc/index.ts";
 import { openMember, realClock, restoreSnapshot } from "../../../src/node/index.ts";
-import { makeBackup } from "../../../src/node/snapshots/backup.ts";
-import { loading } from "../../../src/node/state/loading.ts";
-import { openStore } from "../../../src/node/state/open-store.ts";
+import { makeBackup } from "../../../src/node/backup/backup.ts";
+import { loading } from "../../../src/node/loading/loading.ts";
+import { openStore } from "../../../src/node/apply/open-store.ts";
 import { diskAt } from "../../../src/storage/index.ts";
 import { KeySpace, transientDatabase } from "../../../src/state/keyspace/index.ts";
 

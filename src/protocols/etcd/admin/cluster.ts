@@ -40,26 +40,26 @@ export function clusterService(api: ApiContext): Service {
 async function memberAdd(api: ApiContext, bytes: Uint8Array): Promise<ReplyBytes> {
   const { peerUrls, isLearner } = MemberAddRequest.decode(bytes);
   checkPeerUrls(peerUrls);
-  const member = await api.handle.memberAdd(peerUrls, isLearner);
+  const member = await api.handle.members.add(peerUrls, isLearner);
   return MemberAddResponse.encode({ ...(await changed(api)), member });
 }
 
 async function memberRemove(api: ApiContext, bytes: Uint8Array): Promise<ReplyBytes> {
   const { id } = MemberRemoveRequest.decode(bytes);
-  await api.handle.memberRemove(toMemberId(id));
+  await api.handle.members.remove(toMemberId(id));
   return MemberRemoveResponse.encode(await changed(api));
 }
 
 async function memberUpdate(api: ApiContext, bytes: Uint8Array): Promise<ReplyBytes> {
   const { id, peerUrls } = MemberUpdateRequest.decode(bytes);
   checkPeerUrls(peerUrls);
-  await api.handle.memberUpdate(toMemberId(id), peerUrls);
+  await api.handle.members.update(toMemberId(id), peerUrls);
   return MemberUpdateResponse.encode(await changed(api));
 }
 
 async function memberPromote(api: ApiContext, bytes: Uint8Array): Promise<ReplyBytes> {
   const { id } = MemberPromoteRequest.decode(bytes);
-  await api.handle.memberPromote(toMemberId(id));
+  await api.handle.members.promote(toMemberId(id));
   return MemberPromoteResponse.encode(await changed(api));
 }
 

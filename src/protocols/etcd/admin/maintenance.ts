@@ -126,13 +126,13 @@ function status(api: ApiContext, bytes: Uint8Array): ReplyBytes | Promise<ReplyB
 
 async function hash(api: ApiContext, bytes: Uint8Array): Promise<ReplyBytes> {
   HashRequest.decode(bytes);
-  const value = await api.handle.hash();
+  const value = await api.handle.maintenance.hash();
   return HashResponse.encode({ header: api.currentHeader(), hash: value });
 }
 
 async function hashKv(api: ApiContext, bytes: Uint8Array): Promise<ReplyBytes> {
   const { revision } = HashKVRequest.decode(bytes);
-  const result = await api.handle.hashKv(revision <= 0 ? 0 : toRevision(revision));
+  const result = await api.handle.maintenance.hashKv(revision <= 0 ? 0 : toRevision(revision));
   return HashKVResponse.encode({
     header: api.currentHeader(),
     hash: result.hash,
@@ -144,7 +144,7 @@ async function hashKv(api: ApiContext, bytes: Uint8Array): Promise<ReplyBytes> {
 
 function defragment(api: ApiContext, bytes: Uint8Array): ReplyBytes {
   DefragmentRequest.decode(bytes);
-  api.handle.reclaimSpace();
+  api.handle.maintenance.reclaimSpace();
   // This response has no header, in etcd too.
   return emptyBytes;
 }

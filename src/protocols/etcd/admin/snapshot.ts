@@ -38,7 +38,7 @@ async function send(api: ApiContext, call: StreamCall, bytes: Uint8Array): Promi
   SnapshotRequest.decode(bytes);
   const startedMs = api.clock.monotonicMs();
   await catchUp(api, call);
-  const backup = await api.handle.backup(
+  const backup = await api.handle.maintenance.backup(
     api.callerOf(call),
     api.options.storageVersion,
     cancelSignal(call),

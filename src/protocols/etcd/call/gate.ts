@@ -163,7 +163,7 @@ export class Gate {
       const go = (): void | Promise<void> => {
         try {
           this.#authorize(rpc, call);
-          // Watches, also those of recipes, end one by one (state/caller-watches.ts).
+          // Watches, also those of recipes, end one by one (access/caller-watches.ts).
           if ((rpc.access === "keys" || rpc.access === "root") && !stream.cancelled) {
             this.#followAccess(rpc, stream);
           }

@@ -288,7 +288,7 @@ class Kv {
     const result = await handle.propose("compaction", bytes, this.#api.callerOf(call));
     const { revision } = expectKind(result, "compaction");
     if (physical) {
-      await handle.compactionDone();
+      await handle.maintenance.compactionDone();
     }
     return this.#api.headerField(revision);
   }

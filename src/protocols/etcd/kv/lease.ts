@@ -105,7 +105,7 @@ async function timeToLive(
   call: CallContext,
 ): Promise<ReplyBytes> {
   const { id, keys } = LeaseTimeToLiveRequest.decode(bytes);
-  const lease = await api.handle.leaseTimeToLive(api.callerOf(call), toLeaseId(id), keys);
+  const lease = await api.handle.leases.timeToLive(api.callerOf(call), toLeaseId(id), keys);
   return LeaseTimeToLiveResponse.encode({
     header: api.currentHeader(),
     id,
@@ -241,7 +241,7 @@ class KeepAliveStream {
         permit(state.checkLease(id));
       });
     }
-    return handle.leaseKeepAlive(id);
+    return handle.leases.keepAlive(id);
   }
 
   #flush(): void {

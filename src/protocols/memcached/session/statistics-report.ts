@@ -12,7 +12,7 @@ export type Fields = readonly (readonly [name: string, value: string | number])[
 
 async function general({ member }: Session): Promise<Fields> {
   const { clock, data, sessions, sinceMs, statistics: counted } = member;
-  const { limits } = member.requests.handle.data;
+  const { limits } = member.requests.handle.dataQuota;
   const usage = process.resourceUsage();
   const items = await data.count();
   return [
@@ -36,7 +36,7 @@ async function general({ member }: Session): Promise<Fields> {
     ["curr_items", items],
     ["expired_unfetched", 0],
     ["evicted_unfetched", 0],
-    ["evictions", member.requests.handle.data.evictedKeys[commonDatabase] ?? 0],
+    ["evictions", member.requests.handle.keyUsage.evictedKeys[commonDatabase] ?? 0],
     ["reclaimed", 0],
   ];
 }
@@ -54,7 +54,7 @@ async function items({ member }: Session): Promise<Fields> {
     ["age_warm", 0],
     ["age", 0],
     ["mem_requested", data.sizeInUseBytes],
-    ["evicted", member.requests.handle.data.evictedKeys[commonDatabase] ?? 0],
+    ["evicted", member.requests.handle.keyUsage.evictedKeys[commonDatabase] ?? 0],
     ["evicted_nonzero", 0],
     ["evicted_time", 0],
     ["outofmemory", counted.counts.store_no_memory],
@@ -102,7 +102,7 @@ async function slabs({ member }: Session): Promise<Fields> {
 }
 
 function settings({ member }: Session): Fields {
-  const { limits } = member.requests.handle.data;
+  const { limits } = member.requests.handle.dataQuota;
   return [
     ["maxbytes", limits.bytesMax],
     ["maxconns", member.connections.max],

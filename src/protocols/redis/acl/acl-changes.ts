@@ -48,7 +48,7 @@ function checkOwner(result: CommandResult): void {
 
 export async function setUser(session: Session, args: readonly Uint8Array[]): Promise<Answer> {
   const { requests, settings } = session.member;
-  const { auth, data } = requests.handle;
+  const { auth } = requests.handle;
   const name = parseName(args[0] as Uint8Array);
   const modifiers = parseModifiers(args.slice(1));
   if (name === defaultUser && !auth.enabled) {
@@ -63,7 +63,7 @@ export async function setUser(session: Session, args: readonly Uint8Array[]): Pr
     opensChannels: settings.get("acl-pubsub-default") === "allchannels",
   });
   const result = await administer(session, ["acl", "setuser"], (caller) =>
-    data.changeUsers(caller, "aclChange", change),
+    requests.handle.propose("aclChange", change, caller),
   );
   checkOwner(result);
   if (result.kind === "aclFault") {
@@ -80,7 +80,7 @@ export async function deleteUsers(session: Session, args: readonly Uint8Array[])
     throw new ErrorReply("ERR The 'default' user cannot be removed");
   }
   const result = await administer(session, ["acl", "deluser"], (caller) =>
-    requests.handle.data.changeUsers(caller, "aclDeletion", AclDeletion.encode({ names })),
+    requests.handle.propose("aclDeletion", AclDeletion.encode({ names }), caller),
   );
   checkOwner(result);
   return expectKind(result, "aclDeletion").count;

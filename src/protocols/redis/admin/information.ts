@@ -54,7 +54,7 @@ const memory: Section = async ({ member, caller }) => {
   const countScripts = { databaseIndex: scriptDatabase, name: "dbsize", args: [] };
   const [scripts] = await member.data.run(caller, [countScripts]);
   const rssBytes = process.memoryUsage.rss();
-  const { sizeInUseBytes, limits } = member.requests.handle.data;
+  const { sizeInUseBytes, limits } = member.requests.handle.dataQuota;
   const peakBytes = member.samples.peakBytes();
   return [
     ["used_memory", sizeInUseBytes],

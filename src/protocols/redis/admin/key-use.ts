@@ -15,7 +15,7 @@ import type { Session } from "../connection/session.ts";
 export const idleQuestion: Question = {
   name: "idle time",
   answer: ({ requests }, [hash]) =>
-    String(requests.handle.data.idleSeconds(Number(fromUtf8(hash as Uint8Array)))),
+    String(requests.handle.keyUsage.idleSeconds(Number(fromUtf8(hash as Uint8Array)))),
 };
 
 export function asksForUse({ name, args }: DataCommand): boolean {
@@ -30,7 +30,7 @@ async function frequency({ member, caller }: Session, command: DataCommand): Pro
   const [reply] = await member.data.run(caller, [command]);
   // That is its answer where the key exists and the client may ask.
   return reply instanceof ErrorReply && reply.message === noFrequency
-    ? (member.requests.handle.data.frequencyOf(hashOf(command.args[1] as Uint8Array)) ?? reply)
+    ? (member.requests.handle.keyUsage.frequencyOf(hashOf(command.args[1] as Uint8Array)) ?? reply)
     : reply;
 }
 
@@ -45,5 +45,5 @@ async function idleTime({ member, caller }: Session, command: DataCommand): Prom
   const { handle } = member.requests;
   // Keys are deleted for being idle, so what is not known counts as used.
   const isKnown = others.length >= handle.status().otherMemberCount;
-  return isKnown ? Math.min(handle.data.idleSeconds(hash), ...others.map(Number)) : 0;
+  return isKnown ? Math.min(handle.keyUsage.idleSeconds(hash), ...others.map(Number)) : 0;
 }

@@ -24,7 +24,7 @@ export async function memoryStatistics({ member, caller }: Session): Promise<Rep
   });
   const sizes = await member.data.run(caller, counting);
   const keys = sizes.reduce<number>((sum, size) => sum + (typeof size === "number" ? size : 0), 0);
-  const usedBytes = member.requests.handle.data.sizeInUseBytes;
+  const usedBytes = member.requests.handle.dataQuota.sizeInUseBytes;
   const peakBytes = member.samples.peakBytes();
   const fields: readonly (readonly [string, Reply])[] = [
     ["peak.allocated", peakBytes],

@@ -27,7 +27,7 @@ async function setSettings(session: Session, args: readonly Uint8Array[]): Promi
     const shared = sharedSettings(checked);
     if (shared !== undefined) {
       const result = await administer(session, ["config", "set"], (caller) =>
-        member.requests.handle.data.changeSettings(caller, shared),
+        member.requests.handle.dataQuota.changeSettings(caller, shared),
       );
       if (result.kind === "error") {
         throw new QuorateError(result.code);

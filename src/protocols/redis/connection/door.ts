@@ -45,7 +45,7 @@ export class RedisDoor implements ProtocolDoor {
   constructor(parts: RedisMemberParts) {
     this.#member = new RedisMember(parts, sessionCommands);
     const questions = [...clientQuestions, idleQuestion, listenersQuestion, pauseQuestion];
-    parts.requests.handle.data.peers.answerer = answererOf(this.#member, questions);
+    parts.requests.handle.peers.answerer = answererOf(this.#member, questions);
   }
 
   speaks(head: Uint8Array): boolean | undefined {

@@ -22,7 +22,7 @@ export function executeOnSession(
     if (passedOn.some((kind) => error instanceof kind)) {
       throw error;
     }
-    session.member.requests.handle.data.noteFault(command.name, error);
+    session.member.requests.handle.reportFault(command.name, error);
     throw new InternalError(`${command.name} has failed`, { cause: error });
   };
   try {

@@ -148,16 +148,16 @@ export class RedisMember {
     this.clock = clock;
     this.connections = connections;
     this.isStandalone = isStandalone;
-    this.listeners = new MemberListeners(listeners, requests.handle.data.peers, clock);
+    this.listeners = new MemberListeners(listeners, requests.handle.peers, clock);
     this.samples = new Samples(clock, {
       hasClients: () => this.sessions.size > 0,
       traffic: () => this.statistics,
-      sizeBytes: () => requests.handle.data.sizeInUseBytes,
+      sizeBytes: () => requests.handle.dataQuota.sizeInUseBytes,
     });
     this.#lastId = clientIdBaseOf(requests.handle.status().memberId);
     this.slowLog = new SlowLog(clock);
     this.settings = new Settings(
-      requests.handle.data.limits,
+      requests.handle.dataQuota.limits,
       new Map([
         ["maxclients", String(connections.max)],
         ["proto-max-bulk-len", String(valueBytesMaxOf(writeBytesMax))],
@@ -213,7 +213,7 @@ export class RedisMember {
   }
 
   get totals(): Totals {
-    const { expiredKeys, evictedKeys } = this.requests.handle.data;
+    const { expiredKeys, evictedKeys } = this.requests.handle.keyUsage;
     return {
       refusedConnections: this.connections.refused(),
       expiredKeys: ofClients(expiredKeys) + this.#expiredByCommands,

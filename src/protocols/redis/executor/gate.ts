@@ -50,12 +50,12 @@ export class Gate {
 
   /** Resolves when they should be tried again: there may be room then, or a higher level. */
   waitFor(commands: readonly DataCommand[], refusals: Refusals): Promise<void> | undefined {
-    const { data } = this.#handle;
-    const advanced = refusals.includes(stillUpgrading) ? data.advanceFeatureLevel() : undefined;
+    const { features, dataQuota } = this.#handle;
+    const advanced = refusals.includes(stillUpgrading) ? features.advance() : undefined;
     if (advanced !== undefined) {
       return advanced;
     }
-    const isFull = !data.hasRoomFor(0);
+    const isFull = !dataQuota.hasSpaceFor(0);
     if (!isFull && !refusals.includes(outOfMemory)) {
       return undefined;
     }
@@ -65,13 +65,13 @@ export class Gate {
       const ofScript = isFull && isScript(command) ? [sizeBytes, 0] : [];
       return refusals[at] === outOfMemory ? [sizeBytes] : ofScript;
     });
-    return data.roomFor(sizesBytes);
+    return dataQuota.waitForSpace(sizesBytes);
   }
 
   refusalOf(caller: Caller, sent: DataCommand): ErrorReply | undefined {
     const { databaseIndex, name, args } = sent;
     const command = loggedCommands.get(name) as Command;
-    const { auth, data } = this.#handle;
+    const { auth, features, dataQuota } = this.#handle;
     const denial = sent.recheck?.();
     if (denial !== undefined) {
       return denial;
@@ -83,7 +83,7 @@ export class Gate {
     ) {
       return noPermission;
     }
-    if (data.featureLevel < (command.featureLevel ?? 0)) {
+    if (features.level < (command.featureLevel ?? 0)) {
       return stillUpgrading;
     }
     const { group, flags } = command;
@@ -93,7 +93,7 @@ export class Gate {
     }
     return flags.includes("denyoom") &&
       isWrite(command, args) &&
-      !data.hasRoomFor(totalLength(args)) &&
+      !dataQuota.hasSpaceFor(totalLength(args)) &&
       command.isTakenWhenFull?.(args) !== true
       ? outOfMemory
       : undefined;

@@ -150,7 +150,7 @@ export class LogEntries {
     if (hasTooManyWords(commands, requestBytesMax)) {
       throw new QuorateError("requestTooLarge");
     }
-    const isFull = !handle.data.hasRoomFor(0) && !handle.data.isMakingRoom;
+    const isFull = !handle.dataQuota.hasSpaceFor(0) && !handle.dataQuota.isFreeingSpace;
     const { streamNodeEntries, streamNodeBytes } = member;
     const { lacksFollowers } = gate;
     const own = { seed, isFull, streamNodeEntries, streamNodeBytes, lacksFollowers };
@@ -180,7 +180,7 @@ export class LogEntries {
         const acl = aclOf(handle.auth, current.user);
         transaction.aclRules = acl && hasScripts ? acl.encoded : emptyBytes;
       }
-      return handle.execute(redisTransaction, transaction, current, tell, deadlineMs);
+      return handle.operations.execute(redisTransaction, transaction, current, tell, deadlineMs);
     });
     return noted(outcomeOf(result));
   }

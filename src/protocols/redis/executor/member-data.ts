@@ -134,7 +134,7 @@ export class MemberData implements DataAccess {
     this.#left = new LeftPlaces(clock, (left) => this.#entries.execute(system, { left }));
     const soon = (callback: () => void): void => {
       clock.soon(callback);
-      handle.data.expectCommands();
+      handle.operations.expectCommands();
     };
     this.#writes = new GatheredWrites(
       {
@@ -216,7 +216,7 @@ export class MemberData implements DataAccess {
 
   /** A command of the member itself that must not share an entry with those of clients. */
   async #runAlone(command: DataCommand): Promise<readonly Reply[]> {
-    return changesData(command) && this.#handle.data.featureLevel >= release03Level
+    return changesData(command) && this.#handle.features.level >= release03Level
       ? ((await this.#entries.execute(system, { commands: [command] })).replies ?? [])
       : this.run(system, [command]);
   }
@@ -382,9 +382,9 @@ export class MemberData implements DataAccess {
     messages: readonly Message[] = [],
     areStillMissing: () => boolean = () => false,
   ): Promise<readonly Reply[] | undefined> {
-    const { data } = this.#handle;
+    const { dataReads } = this.#handle;
     // What is made and deleted while the transaction waits for room counts as a change.
-    const seen = () => watched.map((key) => ({ missingUntil: data.revision, ...key }));
+    const seen = () => watched.map((key) => ({ missingUntil: dataReads.revision, ...key }));
     const isAsSeen = (reader: DataReader): boolean => areUnchanged(new KeySpace(reader), seen());
     for (let attempt = 1; ; attempt++) {
       const replies = await this.#transact(
@@ -401,7 +401,7 @@ export class MemberData implements DataAccess {
       const isInDoubt = replies === undefined && attempt < attemptsMax && areStillMissing();
       if (
         !isInDoubt ||
-        !(await data.read(system, noRanges, false, isAsSeen)) ||
+        !(await dataReads.read(system, noRanges, false, isAsSeen)) ||
         !areStillMissing()
       ) {
         return replies;
@@ -451,7 +451,7 @@ export class MemberData implements DataAccess {
   ): Promise<readonly WatchedKey[]> {
     const ranges = keys.map((key) => rangeOfKey(databaseIndex, key));
     const look = async (linearizable: boolean): Promise<readonly WatchedKey[]> =>
-      this.#handle.data.read(caller, ranges, linearizable, (data, _, horizon) => {
+      this.#handle.dataReads.read(caller, ranges, linearizable, (data, _, horizon) => {
         onLook?.();
         const keySpace = new KeySpace(data).within(horizon);
         return keys.map((key) => lookAt(keySpace, databaseIndex, key));
@@ -485,7 +485,7 @@ export class MemberData implements DataAccess {
   }
 
   follow(listener: (happened: Happened, isLate?: boolean) => void): () => void {
-    return this.#handle.data.follow((result, isLate) => {
+    return this.#handle.dataChanges.subscribe((result, isLate) => {
       const happened = happenedIn(result);
       if (happened !== undefined) {
         listener(happened, isLate);

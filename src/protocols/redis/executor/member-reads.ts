@@ -61,7 +61,7 @@ export class MemberReads {
     this.#rng = rng;
     this.#scripts = scripts;
     this.#places = new KnownPlaces((hash, exists, key, databaseIndex) => {
-      handle.data.noteRead(hash);
+      handle.keyUsage.noteRead(hash);
       if (exists) {
         this.lookups.hits++;
       } else {
@@ -72,13 +72,16 @@ export class MemberReads {
 
   /** A string, null where there is no key; undefined unless it can be told at once. */
   string(caller: Caller, databaseIndex: number, key: Uint8Array): Uint8Array | null | undefined {
-    const { auth, data } = this.#handle;
-    const reader = data.current(caller, auth.enabled ? rangeOfKey(databaseIndex, key) : everything);
+    const { auth, dataReads } = this.#handle;
+    const reader = dataReads.current(
+      caller,
+      auth.enabled ? rangeOfKey(databaseIndex, key) : everything,
+    );
     if (reader === undefined) {
       return undefined;
     }
     try {
-      const keySpace = this.#places.at(reader, data.revision).within(data.horizon);
+      const keySpace = this.#places.at(reader, dataReads.revision).within(dataReads.horizon);
       const text = keySpace.database(databaseIndex).plainString(key);
       return text === notPlain ? undefined : (text ?? null);
     } catch {
@@ -132,7 +135,7 @@ export class MemberReads {
     read: Read<T>,
     isOfOneKey = false,
   ): T | Promise<T> {
-    const { data: handle } = this.#handle;
+    const { dataReads } = this.#handle;
     const seed = this.#rng.below(0x1_0000_0000);
     let uses: KeyUses | undefined;
     const execute: DataRead<T> = (data, nowMs, horizon) => {
@@ -141,7 +144,7 @@ export class MemberReads {
       uses = execution.uses;
       return read(execution);
     };
-    const result = handle.read(caller, ranges, true, execute, isOfOneKey);
+    const result = dataReads.read(caller, ranges, true, execute, isOfOneKey);
     const count = (value: T): T => {
       this.note(value instanceof Unfinished ? undefined : uses);
       return value;
@@ -158,17 +161,22 @@ export class MemberReads {
   ): Promise<T> {
     const isAbandoned = requester?.watchAbandonment();
     const seed = this.#rng.below(0x1_0000_0000);
-    return this.#handle.data.readInSteps(caller, ranges, elementCount, (data, nowMs, horizon) => {
-      const execution = this.#execution(caller, data, nowMs, horizon, seed, true);
-      const replies = read(execution);
-      return (pinned) =>
-        completeReplies(execution, replies, {
-          pinned,
-          isAbandoned,
-          executionOn: (reader) => this.#execution(caller, reader, nowMs, horizon, seed, false),
-          onUsed: (uses) => this.note(uses),
-        });
-    });
+    return this.#handle.dataReads.readInChunks(
+      caller,
+      ranges,
+      elementCount,
+      (data, nowMs, horizon) => {
+        const execution = this.#execution(caller, data, nowMs, horizon, seed, true);
+        const replies = read(execution);
+        return (pinned) =>
+          completeReplies(execution, replies, {
+            pinned,
+            isAbandoned,
+            executionOn: (reader) => this.#execution(caller, reader, nowMs, horizon, seed, false),
+            onUsed: (uses) => this.note(uses),
+          });
+      },
+    );
   }
 
   /** `isLatest` unless `data` is of a pinned revision. */
@@ -180,13 +188,13 @@ export class MemberReads {
     seed: number,
     isLatest: boolean,
   ): Execution {
-    const { auth, data: handle } = this.#handle;
+    const { auth, dataReads, features } = this.#handle;
     const uses = new KeyUses();
-    const places = isLatest ? this.#places.at(data, handle.revision) : undefined;
+    const places = isLatest ? this.#places.at(data, dataReads.revision) : undefined;
     const keySpace = new KeySpace(data, undefined, uses.add, places).within(horizon);
     const clockMs = Math.max(nowMs, keySpace.clockMs);
     const limits = {
-      clusterLevel: handle.featureLevel,
+      clusterLevel: features.level,
       rights: auth.enabled ? rightsOf(auth, caller) : undefined,
       acl: aclOf(auth, caller.user),
       elementsAtOnceMax: isLatest ? this.#limits.elementsAtOnceMax : undefined,
@@ -199,17 +207,17 @@ export class MemberReads {
     if (uses === undefined) {
       return;
     }
-    const { data } = this.#handle;
+    const { keyUsage } = this.#handle;
     this.lookups.hits += uses.hits;
     this.lookups.misses += uses.silentMisses;
     if (uses.missed !== undefined) {
       this.#noteMissed(uses.missed);
     }
     for (const hash of uses.read) {
-      data.noteRead(hash);
+      keyUsage.noteRead(hash);
     }
     for (const hash of uses.written) {
-      data.noteWrite(hash);
+      keyUsage.noteWrite(hash);
     }
   }
 

@@ -60,7 +60,7 @@ export class ReadOnlyScripts {
   }
 
   #mayStore(texts: readonly Uint8Array[]): boolean {
-    return this.#handle.data.hasRoomFor(totalLength(texts));
+    return this.#handle.dataQuota.hasSpaceFor(totalLength(texts));
   }
 
   /** If that fails, clients get NOSCRIPT and send the text again. */

@@ -11,7 +11,7 @@ import type { Session } from "../connection/session.ts";
 const byMember = new WeakMap<RedisMember, Exports>();
 
 function exportsOf({ member }: Session): Exports {
-  const make = (): Exports => new Exports(member.requests.handle.data, member.clock);
+  const make = (): Exports => new Exports(member.requests.handle.dataReads, member.clock);
   return byMember.getOrInsertComputed(member, make);
 }
 

@@ -4,7 +4,7 @@
 // its client stops asking, and there are few at a time.
 
 import { type Caller, type Clock, type Timer, utf8 } from "../../../base/index.ts";
-import type { DataHandle, OpenRead } from "../../../node/handle.ts";
+import type { DataReads, OpenRead } from "../../../node/handle.ts";
 import type { Acl } from "../commands/acl.ts";
 import { everything } from "../commands/rights.ts";
 import { ErrorReply, type Reply } from "../resp/reply.ts";
@@ -30,11 +30,11 @@ interface Running {
 }
 
 export class Exports {
-  readonly #data: DataHandle;
+  readonly #data: DataReads;
   readonly #clock: Clock;
   readonly #running = new Map<Exporter, Running>();
 
-  constructor(data: DataHandle, clock: Clock) {
+  constructor(data: DataReads, clock: Clock) {
     this.#data = data;
     this.#clock = clock;
   }

@@ -23,7 +23,7 @@ function countOf(session: Session, kind: SubscriptionKind): number {
  * heard already. The wait ends without an error, since clients do not subscribe again after one.
  */
 function pastOldMessages({ member }: Session): Promise<void> | undefined {
-  const current = member.requests.handle.data.catchUp();
+  const current = member.requests.handle.operations.catchUp();
   if (current === undefined) {
     return undefined;
   }

@@ -5,7 +5,7 @@
 // first and then what changes, one call at a time. After a call that failed it gets all again.
 
 import type { Clock, MemberId, Timer } from "../../../base/index.ts";
-import type { DoorPeers } from "../../../node/handle.ts";
+import type { PeerMessaging } from "../../../node/handle.ts";
 import { RedisSubscribers, type RedisSubscriberCount } from "../../../wire/index.ts";
 import { type SubscriptionKind, subscriptionKinds } from "./subscription-kinds.ts";
 
@@ -20,7 +20,7 @@ export type Audiences = Readonly<
   Record<SubscriptionKind, ReadonlyMap<string, { readonly sessions: { readonly size: number } }>>
 >;
 
-type Peers = Pick<DoorPeers, "own" | "connected" | "tell">;
+type Peers = Pick<PeerMessaging, "own" | "connected" | "tell">;
 
 interface Receiver {
   /** Of the last call; 0 before the first. */

@@ -51,7 +51,7 @@ export class Subscriptions {
   readonly remote: RemoteSubscribers;
   readonly #news: SubscriberNews;
   readonly #data: DataAccess;
-  readonly #handle: Pick<NodeHandle, "data">;
+  readonly #handle: Pick<NodeHandle, "peers">;
   readonly #keyspaceEvents: KeyspaceEvents;
   /** By name, with a character for each byte. */
   readonly #audiences = {
@@ -71,7 +71,10 @@ export class Subscriptions {
 
   constructor(
     data: DataAccess,
-    { handle, state }: { readonly handle: Pick<NodeHandle, "data">; readonly state: StateBudget },
+    {
+      handle,
+      state,
+    }: { readonly handle: Pick<NodeHandle, "peers" | "reportFault">; readonly state: StateBudget },
     keyspaceEvents: KeyspaceEvents,
     clock: Pick<Clock, "after" | "monotonicMs" | "soon">,
   ) {
@@ -85,18 +88,18 @@ export class Subscriptions {
     this.#deliveries = new DeliveryQueue(clock, {
       end: () => this.#fanOut.flush(),
       onFault: (error) => {
-        handle.data.noteFault("deliver", error);
+        handle.reportFault("deliver", error);
         this.disconnectAll();
       },
     });
     this.remote = new RemoteSubscribers(clock, state);
-    this.#news = new SubscriberNews(this.#audiences, handle.data.peers, clock);
-    handle.data.peers.listener = (news) => this.remote.hear(news);
+    this.#news = new SubscriberNews(this.#audiences, handle.peers, clock);
+    handle.peers.listener = (news) => this.remote.hear(news);
     data.followMisses?.((keys) => this.#deliverMisses(keys));
   }
 
   stop(): void {
-    this.#handle.data.peers.listener = undefined;
+    this.#handle.peers.listener = undefined;
     this.remote.stop();
     this.#news.stop();
   }

@@ -6,7 +6,7 @@
 // record, and later commands can be executed. So a start reads only the directory and this piece of
 // history.
 //
-// The caller can await and follows these steps (src/node/state/open-store.ts):
+// The caller can await and follows these steps (src/node/apply/open-store.ts):
 //   1. new Recovery(config, value of records.metaKey or undefined)
 //   2. addGroups(rows) with all rows of `records.groupRange`, in pieces
 //   3. addBlocks(rows) with all rows of `redoRange()`, in pieces, in order; after each piece

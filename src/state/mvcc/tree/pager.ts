@@ -8,7 +8,7 @@ import { CorruptionError } from "../../../base/index.ts";
 import { MissingRecords } from "../contract.ts";
 import { decodeGroupRefs, groupStampOf } from "./directory.ts";
 import type { Group, PageRef } from "./directory.ts";
-import { JoinedPages } from "../range/joined-pairs.ts";
+import { JoinedPages } from "../range/joined-pages.ts";
 import { Page } from "./page.ts";
 import { applyPatch, makePatch } from "./page-parts.ts";
 import { describeRecord } from "../recovery/record-keys.ts";

@@ -175,8 +175,8 @@ describe("unary calls", () => {
     const late = [504, { code: 4, message: "context deadline exceeded" }];
     const timeout = { "grpc-timeout": "20m" };
     await post("/v3/lock/lock", '{"name":"YQ==","lease":"1"}');
-    world.node.leases.set(toLeaseId(1n), 60);
-    world.node.leases.set(toLeaseId(2n), 60);
+    world.node.leaseTtls.set(toLeaseId(1n), 60);
+    world.node.leaseTtls.set(toLeaseId(2n), 60);
     expect((await post("/v3/lock/lock", '{"name":"YQ==","lease":1}', timeout))[0]).toBe(200);
     expect(await post("/v3/lock/lock", '{"name":"YQ==","lease":2}', timeout)).toEqual(late);
     expect(ended.at(-1)).toEqual(["/v3lockpb.Lock/Lock", 4]);
@@ -230,7 +230,7 @@ describe("streams", () => {
   });
 
   it("fail as a unary call does before their first answer", async () => {
-    world.node.leaseKeepAlive = () => Promise.reject(new QuorateError("noLeader"));
+    world.node.keepAlive = () => Promise.reject(new QuorateError("noLeader"));
     const failed = await post("/v3/lease/keepalive", '{"ID":"1"}');
     expect(failed).toMatchObject([503, { code: 14, message: "etcdserver: no leader" }]);
     expect((await post("/v3/watch", "{bad"))[0]).toBe(400);
@@ -239,7 +239,7 @@ describe("streams", () => {
   it("fail with a last line after it", async () => {
     const id = '{"ID":"1"}';
     let asked = 0;
-    world.node.leaseKeepAlive = () =>
+    world.node.keepAlive = () =>
       ++asked === 1 ? Promise.resolve(9) : Promise.reject(new RangeError("odd"));
     const response = await fetch(`${base}/v3/lease/keepalive`, { method: "POST", body: id + id });
     const lines = (await response.text()).trim().split("\n");

@@ -141,7 +141,7 @@ it("keeps a pipeline in order when a pause ends between its entries", async () =
   const refusal = (number: number, leftMs: number) =>
     ({ kind: "operation", value: new Paused([number, leftMs, 0]) }) as never;
   const last = await lastOfTwoWrites((redis) => {
-    vi.spyOn(must(redis.cluster.leader.node), "execute")
+    vi.spyOn(must(redis.cluster.leader.node).operations, "execute")
       .mockResolvedValueOnce(refusal(1, 100_000))
       .mockResolvedValueOnce(refusal(2, 0));
     return () => undefined;

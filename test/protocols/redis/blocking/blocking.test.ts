@@ -178,7 +178,9 @@ it("serves the next client after its member was cut off during the try of the fi
   const { world, cluster, leader, first } = await startThree();
   await world.wait(first, "a", "BLPOP k 0");
   await world.wait(first, "b", "BLPOP k 0");
-  const stop = first.node?.data.follow(({ kind }) => cluster.setCut(first, kind === "operation"));
+  const stop = first.node?.dataChanges.subscribe(({ kind }) =>
+    cluster.setCut(first, kind === "operation"),
+  );
   await world.run(leader, "RPUSH k 1");
   await cluster.run(30_000);
   stop?.();
@@ -280,7 +282,7 @@ it.each(mishaps)("puts back what was popped for a gone client; mishap: %s", asyn
     // The command is on its way to the leader.
     await world.redis.cluster.run(0.2);
     expect(taken, taking).toBeUndefined();
-    const room = vi.spyOn((follower.node as NodeHandle).data, "hasRoomFor");
+    const room = vi.spyOn((follower.node as NodeHandle).dataQuota, "hasSpaceFor");
     room.mockReturnValue(mishap !== "no room");
     if (mishap === "its user is deleted") {
       vi.spyOn(client, "caller", "get").mockImplementation(() => {

@@ -117,10 +117,10 @@ it("lets EXACTLY wait for its number, on any member, and holds up nobody meanwhi
   await world.run(leader, "RPUSH k 2 3");
   // Too few are no reason to pass a client, or to try again and again.
   const node = leader.node as NodeHandle;
-  const { revision } = node.data;
+  const { revision } = node.dataReads;
   using tries = vi.spyOn(Turns.prototype, "take");
   await cluster.run(5_000);
-  expect([tries.mock.calls.length, node.data.revision]).toEqual([0, revision]);
+  expect([tries.mock.calls.length, node.dataReads.revision]).toEqual([0, revision]);
   expect(world.served).toEqual([]);
   await world.run(second, "RPUSH k 4 5 6");
   expect(world.served.splice(0)).toEqual(['a ["2","3","4"]']);

@@ -62,7 +62,7 @@ test("so does a change of the settings", async () => {
   const { redis, letGo } = await startStuck();
   const { leader, world } = redis.cluster;
   world.scheduler.after(1_000, letGo);
-  const change = () => leader.node?.data.changeSettings(nobody, { maxBytes: 1_000_000 });
+  const change = () => leader.node?.dataQuota.changeSettings(nobody, { maxBytes: 1_000_000 });
   expect(await redis.on(leader, change)).toMatchObject({ kind: "dataSettings" });
 });
 

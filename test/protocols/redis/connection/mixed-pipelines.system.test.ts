@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Rng, SeededRng } from "../../../../src/base/index.ts";
-import { MemberCore } from "../../../../src/node/loop/member-core.ts";
+import { ReadIndex } from "../../../../src/node/reads/read-index.ts";
 import {
   startTestCluster,
   type TestCluster,
@@ -121,7 +121,7 @@ describe.each([0, 1, 2])("through member %i", (index) => {
   it("share few rounds with the leader if they only read", async () => {
     const client = await connect(member());
     await client.send("SET r 1");
-    const linearize = vi.spyOn(MemberCore.prototype, "linearize");
+    const linearize = vi.spyOn(ReadIndex.prototype, "linearize");
     onTestFinished(() => linearize.mockRestore());
     const round = ["MULTI", "GET r", "PTTL r", "EXEC", "PING"];
     const replies = await sendTogether(client, Array.from({ length: 200 }, () => round).flat());

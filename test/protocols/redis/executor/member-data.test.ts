@@ -108,7 +108,7 @@ it("lets no script write under a limit that has room for nothing", async () => {
   const { leader } = redis.cluster;
   const limit = (maxBytes: number): Promise<unknown> => {
     const settings = { evictionPolicy: "volatile-random", maxBytes } as const;
-    return redis.on(leader, async () => leader.node?.data.changeSettings(system, settings));
+    return redis.on(leader, async () => leader.node?.dataQuota.changeSettings(system, settings));
   };
   await redis.run(leader, "SET kept a");
   for (const delayMs of [6_000, 0]) {
@@ -126,7 +126,7 @@ it("removes groups and lets fields expire at the limit, also in scripts", async 
   const groups = ["g", "h"].map((group) => `XGROUP CREATE s ${group} 0 MKSTREAM`);
   await redis.run(leader, ...groups, "XGROUP CREATECONSUMER s g c", "HSET h a 1 b 2 c 3");
   const settings = { evictionPolicy: "noeviction", maxBytes: 1 } as const;
-  await redis.on(leader, async () => leader.node?.data.changeSettings(system, settings));
+  await redis.on(leader, async () => leader.node?.dataQuota.changeSettings(system, settings));
   const refusal = expect.stringMatching(/^OOM /);
   const replies = {
     "XGROUP CREATE s other 0": refusal,
@@ -187,14 +187,11 @@ it("takes a key that came and went while a transaction waited for room as change
   });
   const handle = {
     auth: node.auth,
-    data: {
-      get revision() {
-        return node.data.revision;
-      },
-      hasRoomFor: () => !isFull,
-      roomFor: () => room,
-    },
-    execute: node.execute.bind(node),
+    features: node.features,
+    operations: node.operations,
+    keyUsage: node.keyUsage,
+    dataReads: node.dataReads,
+    dataQuota: { hasSpaceFor: () => !isFull, waitForSpace: () => room },
   };
   const outcome = await redis.on(leader, async (data) => {
     const { clock } = leader.process as SimProcess;
@@ -219,10 +216,11 @@ it("knows in the log whether a key that was missing has existed since", async ()
       const request = RedisTransaction.create({
         watched: [{ databaseIndex: 0, key: utf8("lock"), revision: 0, missingUntil, spaceMark: 0 }],
       });
-      const done = await leader.node?.execute(redisTransaction, request, nobody);
+      const done = await leader.node?.operations.execute(redisTransaction, request, nobody);
       return done?.kind === "operation" && done.value.replies;
     });
-  const revision = (): Promise<number> => redis.on(leader, () => leader.node?.data.revision ?? 0);
+  const revision = (): Promise<number> =>
+    redis.on(leader, () => leader.node?.dataReads.revision ?? 0);
   const before = await revision();
   await redis.run(leader, "SET lock 1", "SET other 1", "DEL other");
   expect(await transact(await revision())).toBe(undefined);
@@ -238,9 +236,9 @@ it("writes nothing for a transaction that only reads", async () => {
   const watched = await redis.on(leader, (data) => data.watch(nobody, 0, [utf8("a")]));
   const read = (): Promise<readonly unknown[] | undefined> =>
     redis.on(leader, (data) => data.transact(nobody, ["GET a", "GET b"].map(commandOf), watched));
-  const revision = leader.node?.data.revision;
+  const revision = leader.node?.dataReads.revision;
   expect((await read())?.map((reply) => plain(reply as never))).toEqual(["1", null]);
-  expect(leader.node?.data.revision).toBe(revision);
+  expect(leader.node?.dataReads.revision).toBe(revision);
   await redis.run(leader, "SET a 2");
   expect(await read()).toBe(undefined);
 });
@@ -292,7 +290,7 @@ it("counts keys that were looked up, and those that have expired", async () => {
   });
   expect(lookups).toEqual({ hits: 2, misses: 2 });
   await redis.cluster.run(200);
-  expect(leader.node?.data.expiredKeys[0]).toBe(1);
+  expect(leader.node?.keyUsage.expiredKeys[0]).toBe(1);
 });
 
 it("tells every member of changes, messages and expired keys, in one order", async () => {

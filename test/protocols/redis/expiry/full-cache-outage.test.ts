@@ -15,10 +15,10 @@ async function overfullFollower() {
   const redis = await RedisCluster.start(3, { memoryBudgetBytes: 100_000_000 });
   const { cluster } = redis;
   const { follower } = cluster;
-  const { data } = must(follower.node);
+  const { dataQuota } = must(follower.node);
   const pairs = Array.from({ length: 2_000 }, (_, at) => `${at} ${value}`);
   await redis.on(follower, async (door) => {
-    await data.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
+    await dataQuota.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
     // Each is checked against what is stored, so together they pass the limit.
     await door.run(
       nobody,
@@ -27,7 +27,7 @@ async function overfullFollower() {
     cluster.setCut(follower, true);
   });
   await cluster.run(10);
-  expect(data.hasRoomFor(0)).toBe(false);
+  expect(dataQuota.hasSpaceFor(0)).toBe(false);
   return { redis, follower };
 }
 

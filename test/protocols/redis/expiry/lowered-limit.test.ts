@@ -13,21 +13,21 @@ test.each(["leader", "follower"])("a %s takes writes while the data shrinks", as
   const redis = await RedisCluster.start(3, { memoryBudgetBytes: 100_000_000 });
   const { leader, world } = redis.cluster;
   const member = role === "leader" ? leader : must(world.members.find((each) => each !== leader));
-  const { data } = must(member.node);
+  const { dataQuota } = must(member.node);
   const pairs = (prefix: string): string =>
     Array.from({ length: 500 }, (_, at) => `${prefix}:${at} ${value}`).join(" ");
   for (let batch = 0; batch < 12; batch++) {
     await redis.run(member, `MSET ${pairs(`old${batch}`)}`);
   }
-  const fullBytes = data.sizeInUseBytes;
+  const fullBytes = dataQuota.sizeInUseBytes;
   const maxBytes = Math.floor(fullBytes / 4);
   const sizes = await redis.on(member, async (door) => {
-    await data.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
+    await dataQuota.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
     const seen: number[] = [];
-    for (let at = 0; data.sizeInUseBytes >= maxBytes; at++) {
+    for (let at = 0; dataQuota.sizeInUseBytes >= maxBytes; at++) {
       const writes = Array.from({ length: 100 }, (_, i) => commandOf(`SET new${at}:${i} ${value}`));
       expect(new Set((await door.run(nobody, writes)).map(plain))).toEqual(new Set(["OK"]));
-      seen.push(data.sizeInUseBytes);
+      seen.push(dataQuota.sizeInUseBytes);
     }
     return seen;
   });
@@ -39,17 +39,17 @@ test.each(["leader", "follower"])("a %s takes writes while the data shrinks", as
 test("writes go on while an evicted collection is swept", async () => {
   const redis = await RedisCluster.start(1, { memoryBudgetBytes: 100_000_000 });
   const { leader } = redis.cluster;
-  const { data } = must(leader.node);
+  const { dataQuota } = must(leader.node);
   for (let batch = 0; batch < 12; batch++) {
     const fields = Array.from({ length: 500 }, (_, at) => `${batch}:${at} ${value}`);
     await redis.run(leader, `HSET large ${fields.join(" ")}`);
   }
-  const fullBytes = data.sizeInUseBytes;
+  const fullBytes = dataQuota.sizeInUseBytes;
   const sizeBytes = await redis.on(leader, async (door) => {
     const maxBytes = Math.floor(fullBytes / 10);
-    await data.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
+    await dataQuota.changeSettings(nobody, { maxBytes, evictionPolicy: "allkeys-lru" });
     expect(await door.run(nobody, [commandOf(`SET new ${value}`)])).toEqual(["OK"]);
-    return data.sizeInUseBytes;
+    return dataQuota.sizeInUseBytes;
   });
   expect(sizeBytes).toBeGreaterThan(fullBytes / 3);
 });
@@ -58,12 +58,12 @@ test("writes go on while an evicted collection is swept", async () => {
 async function overfull() {
   const redis = await RedisCluster.start(1, { memoryBudgetBytes: 100_000_000 });
   const { leader } = redis.cluster;
-  const { data } = must(leader.node);
+  const { dataQuota } = must(leader.node);
   const fields = Array.from({ length: 2_000 }, (_, at) => `${at} ${value}`);
   await redis.run(leader, `HSET large ${fields.join(" ")}`);
-  const maxBytes = Math.floor(data.sizeInUseBytes / 10);
+  const maxBytes = Math.floor(dataQuota.sizeInUseBytes / 10);
   const limit = (evictionPolicy: EvictionPolicy) =>
-    data.changeSettings(nobody, { maxBytes, evictionPolicy });
+    dataQuota.changeSettings(nobody, { maxBytes, evictionPolicy });
   return { redis, leader, limit, tooLarge: "x".repeat(maxBytes) };
 }
 

@@ -32,7 +32,7 @@ async function peakBytes(redis: RedisCluster, rounds: number, next: (at: number)
   await redis.on(follower, async (data) => {
     for (let round = 0; round < rounds; round++) {
       expect((await data.run(nobody, [next(round)]))[0]).not.toBeInstanceOf(Error);
-      bytesMax = Math.max(bytesMax, must(follower.node).data.sizeInUseBytes);
+      bytesMax = Math.max(bytesMax, must(follower.node).dataQuota.sizeInUseBytes);
     }
   });
   return bytesMax;
@@ -42,7 +42,7 @@ test("a large collection that is overwritten again and again does not pile up", 
   const redis = await RedisCluster.start(2, sizes);
   const { leader } = redis.cluster;
   await run(redis, leader, times(12_000, "'sadd', 'source', 'member' .. i"));
-  const oneBytes = must(leader.node).data.sizeInUseBytes;
+  const oneBytes = must(leader.node).dataQuota.sizeInUseBytes;
   const bytesMax = await peakBytes(redis, 10, () => commandOf("COPY source target REPLACE"));
   expect(bytesMax / oneBytes).toBeLessThan(5.5);
 }, 90_000);
@@ -62,23 +62,23 @@ test("sweeps 40 collections of a few records in one step", async () => {
   const { leader } = redis.cluster;
   await run(redis, leader, times(40, "'hset', i, 'f', ('x'):rep(20000)"));
   let steps = 0;
-  must(leader.node).data.follow((result) => {
+  must(leader.node).dataChanges.subscribe((result) => {
     steps += Number(result.kind === "dataMaintenance" && result.swept > 0);
   });
   await run(redis, leader, times(40, "'del', i"));
   await redis.cluster.run(2_000);
   expect(steps).toBe(1);
-  expect(must(leader.node).data.sizeInUseBytes).toBeLessThan(20_000);
+  expect(must(leader.node).dataQuota.sizeInUseBytes).toBeLessThan(20_000);
 });
 
 async function startFull(evictionPolicy: "noeviction" | "volatile-lru") {
   const redis = await RedisCluster.start(1, sizes);
   const { leader } = redis.cluster;
-  const { data } = must(leader.node);
+  const { dataQuota } = must(leader.node);
   await run(redis, leader, times(5_000, "'sadd', 'large', 'member' .. i"));
   await run(redis, leader, times(1_000, "'sadd', 'small', 'member' .. i"));
-  const maxBytes = Math.floor(data.sizeInUseBytes / 2);
-  await redis.on(leader, () => data.changeSettings(nobody, { maxBytes, evictionPolicy }));
+  const maxBytes = Math.floor(dataQuota.sizeInUseBytes / 2);
+  await redis.on(leader, () => dataQuota.changeSettings(nobody, { maxBytes, evictionPolicy }));
   expect(JSON.stringify(await redis.run(leader, "SET k v"))).toContain("OOM");
   return { redis, leader };
 }

@@ -2,7 +2,7 @@
 
 import { setTimeout } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { DataService } from "../../../../src/node/state/data-service.ts";
+import { DataReadService } from "../../../../src/node/reads/data-read-service.ts";
 import { endOfInputMsMax } from "../../../../src/protocols/redis/connection/abandonment.ts";
 import { startNode } from "../../../../src/server/start-node.ts";
 import { RawClient } from "../support/door-world.ts";
@@ -23,19 +23,19 @@ async function read(
   const node = await startNode({ memory: true });
   const port = Number(new URL(node.clientUrls[0] as string).port);
   const [client, other] = [new RawClient(port), new RawClient(port)];
-  const { readInSteps } = DataService.prototype;
-  const spy = vi.spyOn(DataService.prototype, "readInSteps");
+  const { readInChunks } = DataReadService.prototype;
+  const spy = vi.spyOn(DataReadService.prototype, "readInChunks");
   onTestFinished(async () => {
     spy.mockRestore();
     [client, other].forEach(({ socket }) => socket.destroy());
     await node[Symbol.asyncDispose]();
   });
   expect(await client.send(request(`RPUSH list${" e".repeat(9_000)}`)).line()).toBe(":9000");
-  spy.mockImplementationOnce(async function (this: DataService, ...args) {
+  spy.mockImplementationOnce(async function (this: DataReadService, ...args) {
     await setTimeout(2 * endOfInputMsMax);
     await other.send(request("PING")).line();
     await meanwhile(client, other);
-    return readInSteps.apply(this, args);
+    return readInChunks.apply(this, args);
   });
   send(client);
   await expect.poll(() => spy.mock.calls.length).toBe(1);

@@ -51,7 +51,7 @@ function begin(redis: RedisCluster, member: SimMember, line: string): { reply?: 
 async function leftoversOf(redis: RedisCluster): Promise<unknown> {
   const { leader } = redis.cluster;
   return redis.on(leader, () =>
-    must(leader.node).data.read(nobody, [], true, (data) => [
+    must(leader.node).dataReads.read(nobody, [], true, (data) => [
       new KeySpace(data).database(transientDatabase).keyCount,
       hasLeftovers(data),
     ]),
@@ -113,9 +113,9 @@ it("stops at the quota, and gives the space of its draft back at once", async ()
   using _ = limitRecords(recordsMax);
   const redis = await start(1);
   const { leader } = redis.cluster;
-  const { data } = must(leader.node);
+  const { dataQuota } = must(leader.node);
   await redis.on(leader, () =>
-    data.changeSettings(nobody, { maxBytes: data.sizeInUseBytes * 1.5 }),
+    dataQuota.changeSettings(nobody, { maxBytes: dataQuota.sizeInUseBytes * 1.5 }),
   );
   expect(await redis.run(leader, "ZUNIONSTORE d 1 a")).toEqual([expect.stringMatching(/^OOM/)]);
   await redis.cluster.run(3_000);

@@ -127,7 +127,7 @@ it.each([
     `EVAL redis.call('append','${key}',string.char(${byte}):rep(1e3):rep(5e3)) 0`;
   await redis.run(leader, line.includes("ones") ? fill("ones", 255) : fill("zeros", 0));
   await redis.run(leader, `SETBIT zeros ${lastBit} 1`);
-  const inSteps = vi.spyOn((leader.node as QuorateNode).data, "readInSteps");
+  const inSteps = vi.spyOn((leader.node as QuorateNode).dataReads, "readInChunks");
   const replies = await redis.on(leader, (data) => {
     data.elementsAtOnceMax = 100;
     return data.run(nobody, [commandOf(line)]);

@@ -10,19 +10,19 @@ const value = "v".repeat(900_000);
 test.each(["sweep", "expiry", "eviction"])("a step of %s takes some megabytes", async (way) => {
   const redis = await RedisCluster.start(1, { memoryBudgetBytes: 100_000_000 });
   const { leader, world } = redis.cluster;
-  const { data } = must(leader.node);
+  const { dataChanges, dataQuota } = must(leader.node);
   for (let key = 0; key < keyCount; key++) {
     await redis.run(leader, `SET ${key} ${value}`);
   }
   const steps: number[] = [];
-  data.follow((result) => {
+  dataChanges.subscribe((result) => {
     if (result.kind === "dataMaintenance") {
       steps.push(result.swept + result.expired.length + result.evicted.length);
     }
   });
   if (way === "eviction") {
     const settings = { maxBytes: 1_000, evictionPolicy: "allkeys-random" } as const;
-    await redis.on(leader, () => data.changeSettings(nobody, settings));
+    await redis.on(leader, () => dataQuota.changeSettings(nobody, settings));
   } else if (way === "expiry") {
     await redis.run(leader, ...Array.from({ length: keyCount }, (_, key) => `PEXPIRE ${key} 50`));
   } else {

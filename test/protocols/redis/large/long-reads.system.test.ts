@@ -57,10 +57,10 @@ async function ask(data: MemberData, line: string, elementsAtOnceMax: number): P
 
 /** Calls `meanwhile` when the next long read has begun, whose steps wait for its end. */
 function interrupt(redis: RedisCluster, meanwhile: () => Promise<unknown>): void {
-  const { data } = redis.cluster.leader.node as QuorateNode;
-  const readInSteps = data.readInSteps.bind(data);
-  vi.spyOn(data, "readInSteps").mockImplementationOnce((caller, ranges, count, begin) =>
-    readInSteps(caller, ranges, count, (reader, nowMs) => {
+  const { dataReads: data } = redis.cluster.leader.node as QuorateNode;
+  const readInChunks = data.readInChunks.bind(data);
+  vi.spyOn(data, "readInChunks").mockImplementationOnce((caller, ranges, count, begin) =>
+    readInChunks(caller, ranges, count, (reader, nowMs) => {
       const stepsOf = begin(reader, nowMs);
       return function* (pinned) {
         const state = { isOver: false };
@@ -199,7 +199,7 @@ it.each([
 ])("answers %s in one step, since it ends soon", async (line) => {
   const redis = await filled(line);
   const { leader } = redis.cluster;
-  const inSteps = vi.spyOn((leader.node as QuorateNode).data, "readInSteps");
+  const inSteps = vi.spyOn((leader.node as QuorateNode).dataReads, "readInChunks");
   expect(await redis.on(leader, (data) => ask(data, line, 100))).not.toBeInstanceOf(ErrorReply);
   expect(inSteps).not.toHaveBeenCalled();
 });

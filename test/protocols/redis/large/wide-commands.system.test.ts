@@ -46,7 +46,7 @@ it.each(lines)("executes %s", (line) => {
 it("takes a transaction of very many commands while there is no room", async () => {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
-  await redis.on(leader, () => leader.node?.data.changeSettings(nobody, { maxBytes: 1 }));
+  await redis.on(leader, () => leader.node?.dataQuota.changeSettings(nobody, { maxBytes: 1 }));
   const queued = [...new Array(count).fill(commandOf("GET k")), commandOf("SET k v")];
   await expect(redis.on(leader, (data) => data.transact(nobody, queued, []))).rejects.toThrow(
     /OOM/,

@@ -21,7 +21,7 @@ it("looks at no pattern for a write unless it is one for changes of keys", () =>
   } as Partial<DataAccess> as DataAccess;
   const subscriptions = new Subscriptions(
     data,
-    { handle: { data: noDataOf(memberId) }, state: new StateBudget() },
+    { handle: noDataOf(memberId), state: new StateBudget() },
     { eventClasses: undefined },
     realClock,
   );
@@ -71,7 +71,7 @@ function slowDeliveries() {
   };
   const subscriptions = new Subscriptions(
     { follow } as Partial<DataAccess> as DataAccess,
-    { handle: { data: noDataOf(memberId) }, state: new StateBudget() },
+    { handle: noDataOf(memberId), state: new StateBudget() },
     { eventClasses: undefined },
     clock,
   );

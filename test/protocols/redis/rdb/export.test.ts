@@ -25,7 +25,7 @@ async function open(lines: readonly string[]) {
     );
   await run(lines);
   const exports = new Exports(
-    (leader.node as QuorateNode).data,
+    (leader.node as QuorateNode).dataReads,
     (leader.process as SimProcess).clock,
   );
   const ask = (call: () => Promise<unknown>) =>

@@ -42,7 +42,7 @@ it("is known to the next command of a pipeline or transaction", async () => {
 it("costs one write, and none if it does not compile", async () => {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
-  const writes = vi.spyOn(leader.node as QuorateNode, "execute");
+  const writes = vi.spyOn((leader.node as QuorateNode).operations, "execute");
   for (const text of ["return(1)", "return(1)", "return("]) {
     await redis.run(leader, `EVAL_RO ${text} 0`, `EVAL_RO ${text} 0`);
   }
@@ -52,7 +52,7 @@ it("costs one write, and none if it does not compile", async () => {
 it("is answered if it cannot be stored", async () => {
   const redis = await RedisCluster.start(1);
   const { leader } = redis.cluster;
-  vi.spyOn(leader.node as QuorateNode, "execute").mockRejectedValue(
+  vi.spyOn((leader.node as QuorateNode).operations, "execute").mockRejectedValue(
     new QuorateError("requestTooLarge"),
   );
   expect(await redis.run(leader, ...textThenHash(1))).toEqual([

@@ -138,7 +138,10 @@ async function run(channelCount: number, ...scripts: string[]) {
       allNameCount: (kind) => (kind === "channels" ? channelCount : 0),
       allReceivers: ({ channel }) => countOf(channel),
     });
-    using execute = vi.spyOn(leader.node as NonNullable<typeof leader.node>, "execute");
+    using execute = vi.spyOn(
+      (leader.node as NonNullable<typeof leader.node>).operations,
+      "execute",
+    );
     const commands = scripts.map((text) => commandOf(`EVAL ${text.replaceAll(" ", "\t")} 0 1 x`));
     const all = await data.run(nobody, commands);
     entries = execute.mock.calls.length;

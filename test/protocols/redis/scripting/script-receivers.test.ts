@@ -15,7 +15,7 @@ function listeners(patterns: number): Parameters<typeof scriptReceivers>[0] {
 it("is not sent until all members know the counts, since they must agree", async () => {
   const redis = await RedisCluster.startUnused(3, {});
   const script = commandOf("EVAL return(redis.call('publish',ARGV[1],'x')) 0 news");
-  using execute = vi.spyOn(redis.cluster.leader.node as NodeHandle, "execute");
+  using execute = vi.spyOn((redis.cluster.leader.node as NodeHandle).operations, "execute");
   const answers = await redis.on(redis.cluster.leader, async (data) => {
     data.useSubscribers({ ...noSubscribers, ...listeners(0) });
     // The first write raises the feature level, and then asks.

@@ -6,7 +6,7 @@ import { AuthStore } from "../../../../src/state/auth/index.ts";
 import { type Caller, MetricsRegistry, silentLogger } from "../../../../src/base/index.ts";
 import type { NodeHandle } from "../../../../src/node/handle.ts";
 import { realClock } from "../../../../src/node/index.ts";
-import { AccessChanges } from "../../../../src/node/state/access-changes.ts";
+import { AccessChanges } from "../../../../src/node/access/access-changes.ts";
 import {
   BufferedTotal,
   ClientPort,
@@ -25,7 +25,7 @@ const auth = new AuthStore();
 const member = {
   auth,
   accessChanges: new AccessChanges(),
-  data: noDataOf(memberId),
+  ...noDataOf(memberId),
   standing: { leader: 1n },
   status: () => ({ memberId: 1n, leader: 1n, term: 3, applied: 9, safeFollowerCount: 1 }),
   read: (_caller: Caller, _linearizable: boolean, read: (state: unknown) => unknown) =>

@@ -1,4 +1,4 @@
-// Opens a store on a FakeEngine, in the steps of src/node/state/open-store.ts.
+// Opens a store on a FakeEngine, in the steps of src/node/apply/open-store.ts.
 
 import type { Store, ValueStore } from "../../../../src/state/mvcc/contract.ts";
 import {

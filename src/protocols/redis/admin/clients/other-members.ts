@@ -2,7 +2,7 @@
 // not know on which member another one is, so the member that is asked asks the others.
 
 import { fromUtf8, utf8 } from "../../../../base/index.ts";
-import type { DoorPeers } from "../../../../node/handle.ts";
+import type { PeerMessaging } from "../../../../node/handle.ts";
 import { RedisCommand } from "../../../../wire/index.ts";
 import type { RedisMember } from "../../connection/member.ts";
 
@@ -18,7 +18,7 @@ export async function askOthers(
   { name }: Question,
   args: readonly Uint8Array[],
 ): Promise<string[]> {
-  const { peers } = requests.handle.data;
+  const { peers } = requests.handle;
   const encoded = RedisCommand.encode({ databaseIndex: 0, name, args });
   const answers = await Promise.allSettled(peers.connected().map((id) => peers.ask(id, encoded)));
   return answers.flatMap((each) => (each.status === "fulfilled" ? [fromUtf8(each.value)] : []));
@@ -27,7 +27,7 @@ export async function askOthers(
 export function answererOf(
   member: RedisMember,
   questions: readonly Question[],
-): DoorPeers["answerer"] {
+): PeerMessaging["answerer"] {
   return async (encoded) => {
     const { name, args } = RedisCommand.decode(encoded);
     const question = questions.find((each) => each.name === name);

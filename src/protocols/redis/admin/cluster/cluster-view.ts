@@ -49,7 +49,7 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
   const members = await handle.read(system, false, (state) => state.members());
   const { memberId, leader: leaderId, term, applied } = handle.status();
   const isLeaderKnown = members.some(({ id }) => id === leaderId);
-  const { peers } = handle.data;
+  const { peers } = handle;
   const reached = [memberId, ...peers.connected()];
   const voters = members.filter(({ isLearner }) => !isLearner);
   const offset = Number(applied);

@@ -19,14 +19,14 @@ export function isFailoverChannel(name: Uint8Array): boolean {
 }
 
 export class FailoverNews {
-  readonly #handle: Pick<NodeHandle, "standing" | "data">;
+  readonly #handle: Pick<NodeHandle, "standing" | "peers">;
   readonly #clock: Pick<Clock, "after">;
   readonly #listeners = new Set<Session>();
   /** Those that listeners may take for the master. */
   readonly #masters = new Set<MemberId>();
   #timer: Timer | undefined;
 
-  constructor(handle: Pick<NodeHandle, "standing" | "data">, clock: Pick<Clock, "after">) {
+  constructor(handle: Pick<NodeHandle, "standing" | "peers">, clock: Pick<Clock, "after">) {
     this.#handle = handle;
     this.#clock = clock;
   }
@@ -56,7 +56,7 @@ export class FailoverNews {
     }
     this.#timer = this.#clock.after(lookMs, () => this.#look());
     const { leader } = this.#handle.standing;
-    const { peers } = this.#handle.data;
+    const { peers } = this.#handle;
     if (leader === noMember) {
       return;
     }

@@ -2,7 +2,7 @@
 // members ask each other.
 
 import { type Clock, fromUtf8, type MemberId } from "../../../../base/index.ts";
-import type { DoorPeers } from "../../../../node/handle.ts";
+import type { PeerMessaging } from "../../../../node/handle.ts";
 import { RedisCommand } from "../../../../wire/index.ts";
 import type { Listener } from "./client-routes.ts";
 import type { Question } from "../clients/other-members.ts";
@@ -19,14 +19,14 @@ const waitMs = 100;
 
 export class MemberListeners {
   readonly own: readonly Listener[];
-  readonly #peers: DoorPeers;
+  readonly #peers: PeerMessaging;
   readonly #clock: Clock;
   /** "none": the member serves no Redis clients. */
   readonly #known = new Map<MemberId, readonly Listener[] | "none">();
   readonly #asked = new Set<MemberId>();
   #round = { beganMs: Number.NEGATIVE_INFINITY, done: Promise.resolve() };
 
-  constructor(own: readonly Listener[], peers: DoorPeers, clock: Clock) {
+  constructor(own: readonly Listener[], peers: PeerMessaging, clock: Clock) {
     this.own = own;
     this.#peers = peers;
     this.#clock = clock;

@@ -1,0 +1,17 @@
+// A second store on a view of the engine, for work that needs one which stands still: backups and
+// hashes. It has little memory, however many unwritten pages the member's own store has.
+
+import type { ValueStore } from "../../state/mvcc/contract.ts";
+import type { StoreConfig } from "../../state/mvcc/index.ts";
+import type { Overlay } from "../../storage/index.ts";
+import { openStore } from "../apply/open-store.ts";
+
+/** For the pages and blocks that are looked at. */
+export const copyMemoryBytes: number = 16 * 1024 * 1024;
+/** While it is opened, it can also use what its readers take later for positions and sorting. */
+const redoMemoryBytes = 3 * copyMemoryBytes;
+
+/** Its records must be loaded from `view`. */
+export function openCopy(view: Overlay, records: StoreConfig["records"]): Promise<ValueStore> {
+  return openStore(view, { memoryBudgetBytes: copyMemoryBytes, records }, redoMemoryBytes);
+}

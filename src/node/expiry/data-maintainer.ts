@@ -1,0 +1,468 @@
+// Time in the data store, and what is due there. Only the log moves its clock, so that all members
+// agree on which keys have expired.
+//
+// - The leader puts the time into the log when the next key expires. Then expired keys are removed
+//   as well, and what deleted keys have left behind.
+// - It also does so before a command, if a key is due. Reads that meet a key which may be due send
+//   a command for that.
+// - A command tells how much later it was when the leader took it, since deadlines are counted from
+//   then. It is a byte, so the time itself need not be in the log before each command.
+// - Between entries each member counts on by itself (data-clock.ts), and the next leader continues
+//   from there.
+// - No client asks for old revisions of this store. They are compacted once they may take a third
+//   as much space as what is current, and some time after the last change.
+
+import { type Clock, type Logger, StorageError, type Term, type Timer } from "../../base/index.ts";
+import {
+  clockAgeMsMax,
+  type CommandResult,
+  correctedDateMs,
+  type DataMaintenanceResult,
+  isDataSettings,
+  isOperation,
+  readTogether,
+  setClockAge,
+} from "../../state/apply/index.ts";
+import {
+  type EvictionSearch,
+  findEvictable,
+  hasLeftovers,
+  nextExpiryMs,
+  toUnixMs,
+} from "../../state/keyspace/index.ts";
+import { DataMaintenance } from "../../wire/index.ts";
+import type { ReplicatedState } from "../apply/replicated-state.ts";
+import { removedAtOnce } from "../loading/batch-size.ts";
+import type { RemovalDebt } from "./removal-debt.ts";
+import { DataClock } from "./data-clock.ts";
+import type { Eviction } from "./eviction.ts";
+import { RemovalSteps } from "./removal-steps.ts";
+import { TimeExchange, type TimeExchangeNode } from "./time-exchange.ts";
+
+/**
+ * Before a command the time is put into the log again after this, milliseconds; at most
+ * `clockAgeMsMax`. So the clocks of the members do not drift apart.
+ */
+const tellAgainMs = 100;
+/** Deadlines that commands have set are looked at after this, milliseconds. */
+const lookAfterMs = 5;
+/** Removed by one command: some tenths of a millisecond. */
+const expiredMax = 100;
+const sweptMax = 500;
+/** Timers cannot wait longer than some weeks. */
+const timerMsMax = 3_600_000;
+/**
+ * Overwritten data that is not worth a compaction of its own, bytes. Each writes all changed pages,
+ * and copies more the less is dead: with a quarter of this, a small store takes a sixth fewer
+ * writes.
+ */
+const overwrittenBytesMinDefault = 64 * 1024 * 1024;
+/** Everything that was deleted or overwritten is compacted after this, milliseconds. */
+const compactAfterMs = 30_000;
+/**
+ * What has failed by a fault in the program, or was refused because of an alarm, is tried again
+ * after this, milliseconds.
+ */
+const againMs = 1_000;
+/** In this time members begin to hash a revision that must still be there, milliseconds. */
+const holdMs = 5_000;
+/** How often members compare their clocks, milliseconds. */
+const compareEveryMs = 1_000;
+/** With a negative offset a restart loses the time since the last entry: so much at most. */
+const untoldMsMax = 60_000;
+
+export interface DataMaintainerNode extends TimeExchangeNode {
+  readonly logger: Logger;
+  /** The term that this member leads; undefined when it does not. As of now. */
+  leadingTerm(): Term | undefined;
+  /** Resolves when everything is applied that the leader has committed by now. */
+  linearize(): Promise<void>;
+  state(): ReplicatedState;
+  /** Whether this leader has applied all that any member may have. */
+  isCaughtUp(): boolean;
+  read<T>(read: (state: ReplicatedState) => T): T | Promise<T>;
+  /**
+   * Appends a command to the leader's log; false when it is refused. Nobody waits for its result.
+   */
+  append(kind: "dataMaintenance", encoded: Uint8Array): boolean;
+  /** To be told of an error that nobody expected. */
+  fault(error: unknown): void;
+}
+
+interface Due {
+  /** When the first key expires. */
+  readonly expiryMs: number;
+  readonly hasLeftovers: boolean;
+  /** Records of keys that are to make room, as of a revision; undefined when that is not needed. */
+  readonly evicted: readonly Uint8Array[] | undefined;
+  readonly evictedRevision: number;
+}
+
+export class DataMaintainer {
+  readonly #node: DataMaintainerNode;
+  readonly #clock: Clock;
+  readonly #eviction: Eviction;
+  readonly #debt: RemovalDebt;
+  readonly #overwrittenBytesMin: number;
+  #steps = new RemovalSteps();
+  readonly time: DataClock;
+  readonly exchange: TimeExchange;
+  #comparedAtMs = Number.NEGATIVE_INFINITY;
+  /** The same by the clock that goes on while a machine is suspended. */
+  #comparedWallMs = Number.POSITIVE_INFINITY;
+  /** The time in an entry is that of its arrival, not of an entry that this member had missed. */
+  #isInTouch = false;
+  #isGettingInTouch = false;
+  #touchLosses = 0;
+  #toldTerm: Term | undefined;
+  /** The last `entryMs` in the log. */
+  #toldMs = 0;
+  /** The latest time at which a command was executed. */
+  #executedMs = 0;
+  #timer: Timer | undefined;
+  #timerMs = Number.POSITIVE_INFINITY;
+  #isStopped = false;
+  /** Nothing is looked for until then. */
+  #restsUntilMs = 0;
+  /** Keys were chosen that may still be there until then: what they free is not counted yet. */
+  #evictsUntilMs = 0;
+  /** The last compaction that this member has seen, and how things were then. */
+  #compactedRevision = -1;
+  #compactedAtMs = 0;
+  #putBytesThen = 0;
+  #heldUntilMs = 0;
+
+  constructor(
+    node: DataMaintainerNode,
+    eviction: Eviction,
+    debt: RemovalDebt,
+    clock: Clock,
+    overwrittenBytesMin = overwrittenBytesMinDefault,
+  ) {
+    this.#overwrittenBytesMin = overwrittenBytesMin;
+    this.#debt = debt;
+    this.#node = node;
+    this.#eviction = eviction;
+    this.#clock = clock;
+    this.time = new DataClock(clock, () => node.leadingTerm() !== undefined);
+    this.exchange = new TimeExchange(node, this.time, clock);
+  }
+
+  /** What the clock of the state would be now. It is never ahead of it on the leader. */
+  get nowMs(): number {
+    return Math.floor(this.time.nowMs);
+  }
+
+  /**
+   * A follower hears the time late. Its reads must not come before a write that they see: a key
+   * would have more time left than it was given, and a delivery would not have happened yet.
+   */
+  get readMs(): number {
+    return Math.max(this.nowMs, this.#executedMs);
+  }
+
+  /** To be called before the leader appends commands to its log. */
+  beforeCommands(commands: readonly Uint8Array[]): void {
+    const operations = commands.filter(isOperation);
+    const isOnData = operations.length > 0 || commands.some(isDataSettings);
+    const term = isOnData ? this.#node.leadingTerm() : undefined;
+    if (term === undefined) {
+      return;
+    }
+    const untoldMs = this.#untoldMs;
+    if (term !== this.#toldTerm || untoldMs >= tellAgainMs || (untoldMs > 0 && this.#mayBeDue)) {
+      this.#tell(term, {});
+    }
+    const clockAgeMs = Math.max(0, Math.min(clockAgeMsMax, this.#untoldMs));
+    operations.forEach((operation) => setClockAge(operation, clockAgeMs));
+  }
+
+  /** Whether the time may be up for a key that a client has been told of. */
+  get #mayBeDue(): boolean {
+    try {
+      const isKnown = this.#node.isCaughtUp();
+      return !isKnown || (nextExpiryMs(this.#node.state().data) ?? Infinity) <= this.nowMs;
+    } catch {
+      // `#look` loads what is not in memory, and reports what is wrong.
+      return true;
+    }
+  }
+
+  get #untoldMs(): number {
+    return Math.floor(this.time.entryMs) - this.#toldMs;
+  }
+
+  /** Some times a second. */
+  tick(atMs: number): void {
+    if (atMs < this.#comparedAtMs + compareEveryMs || !this.#comparesClocks) {
+      return;
+    }
+    this.#noteStandstill();
+    this.#comparedAtMs = atMs;
+    this.#comparedWallMs = this.#clock.wallMs();
+    this.exchange.ask();
+    const term = this.#node.leadingTerm();
+    if (term === undefined) {
+      return;
+    }
+    this.time.lead(term);
+    const { stored } = this.time;
+    const unixMs = toUnixMs(stored, this.nowMs);
+    const bounds = this.exchange.boundsSince(atMs);
+    const isDateWrong = bounds !== undefined && correctedDateMs(unixMs, bounds) !== unixMs;
+    const mayLoseTime = stored.clockOffsetMs < 0 && this.nowMs > stored.clockMs + untoldMsMax;
+    // Until a guess is in the log, each member has its own.
+    if (isDateWrong || mayLoseTime || !this.time.isKnown) {
+      this.#tell(term, {});
+    }
+  }
+
+  /** Not in a cluster that only etcd's clients use. */
+  get #comparesClocks(): boolean {
+    return this.time.stored.clockMs > 0 && !this.#isStopped;
+  }
+
+  /** Looks at every result that concerns the data store, in the order of the log. */
+  applied(result: CommandResult): void {
+    if (result.kind === "operation") {
+      const executedMs = this.time.stored.clockMs + (result.clockAgeMs ?? 0);
+      this.#executedMs = Math.max(this.#executedMs, executedMs);
+    }
+    if (result.kind !== "dataMaintenance") {
+      this.#lookAfter(lookAfterMs);
+      return;
+    }
+    const { clockMs, expired, chosen, swept, isComplete } = result;
+    if (clockMs > 0) {
+      this.#steps.applied(result.toldMs);
+      this.#followDate(result);
+      this.#followTime(result);
+    }
+    if (chosen > 0) {
+      this.#evictsUntilMs = 0;
+    }
+    if (!isComplete) {
+      this.#rest();
+    }
+    const isMoreLikely = expired.length > 0 || swept > 0 || chosen > 0;
+    this.#lookAfter(isMoreLikely ? 0 : lookAfterMs);
+  }
+
+  #followDate({ clockMs, clockOffsetMs, term }: DataMaintenanceResult): void {
+    const stepMs = clockOffsetMs - this.time.stored.clockOffsetMs;
+    if (stepMs !== 0 && term === this.#toldTerm) {
+      this.#node.logger.info(
+        { "step-ms": stepMs },
+        "set the date of Redis and Memcached data to that of the members; times to live stay",
+      );
+    }
+    this.time.stored = { clockMs, clockOffsetMs };
+  }
+
+  #followTime(result: DataMaintenanceResult): void {
+    const { clockMs, toldMs, term } = result;
+    const { time } = this;
+    this.#noteStandstill();
+    if (!time.isKnown && term === this.#toldTerm) {
+      // The state has made a time of this member's guess.
+      time.follow(time.entryMs + clockMs - toldMs, result);
+      if (clockMs !== toldMs) {
+        this.#toldMs = Number.NEGATIVE_INFINITY;
+        this.#steps = new RemovalSteps();
+      }
+    } else if (this.#node.leadingTerm() !== undefined) {
+      // Entries of earlier leaders may be of any age.
+      if (time.isKnown) {
+        time.follow(clockMs, result);
+      }
+    } else if (this.#isInTouch) {
+      time.follow(clockMs, result);
+    } else if (!this.#isGettingInTouch) {
+      this.#getInTouch();
+    }
+  }
+
+  /** Entries that have waited for this process may be of any age. */
+  #noteStandstill(): void {
+    const isOverdue = this.#clock.wallMs() > this.#comparedWallMs + 2 * compareEveryMs;
+    if (isOverdue && this.#comparesClocks) {
+      this.#loseTouch();
+    }
+  }
+
+  #loseTouch(): void {
+    this.#touchLosses++;
+    this.#isInTouch = false;
+  }
+
+  /** Waits until this member has all that was in the log when it began to follow its leader. */
+  #getInTouch(): void {
+    const losses = this.#touchLosses;
+    this.#isGettingInTouch = true;
+    const end = (isInTouch: boolean): void => {
+      this.#isGettingInTouch = false;
+      this.#isInTouch = isInTouch && losses === this.#touchLosses;
+    };
+    this.#node.linearize().then(
+      () => end(true),
+      () => end(false),
+    );
+  }
+
+  /** This member follows another leader, or none, or has become the leader. */
+  followRole(): void {
+    this.#loseTouch();
+    this.#steps = new RemovalSteps();
+    this.#evictsUntilMs = 0;
+    this.#lookAfter(lookAfterMs);
+    const term = this.#node.leadingTerm();
+    if (term !== undefined) {
+      this.time.lead(term);
+    }
+    // A candidate has the answers before the votes, which wait for disks.
+    if (this.#comparesClocks) {
+      this.exchange.ask();
+    }
+  }
+
+  /** Nothing is compacted for some seconds, as long as this member leads. */
+  holdCompaction(): void {
+    this.#heldUntilMs = this.#clock.monotonicMs() + holdMs;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#debt.clear();
+    this.#timer?.cancel();
+  }
+
+  #rest(): void {
+    this.#restsUntilMs = this.#clock.monotonicMs() + againMs;
+  }
+
+  #lookAfter(delayMs: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    const atMs = Math.max(nowMs + delayMs, this.#restsUntilMs);
+    if (atMs >= this.#timerMs || this.#isStopped || this.#node.leadingTerm() === undefined) {
+      return;
+    }
+    this.#timer?.cancel();
+    this.#timerMs = atMs;
+    this.#timer = this.#clock.after(atMs - nowMs, () => {
+      this.#timerMs = Number.POSITIVE_INFINITY;
+      void this.#look();
+    });
+  }
+
+  /** Never rejects. */
+  async #look(): Promise<void> {
+    const isEvicting = this.#clock.monotonicMs() < this.#evictsUntilMs;
+    const search = isEvicting ? undefined : this.#eviction.search(this.#node.state().data);
+    try {
+      this.#act(await this.#node.read((state) => dueIn(state, search)));
+    } catch (error) {
+      // A failure to read stops the member by itself.
+      if (!(error instanceof StorageError)) {
+        this.#node.fault(error);
+        this.#rest();
+        this.#lookAfter(lookAfterMs);
+      }
+    }
+  }
+
+  #act({ expiryMs, hasLeftovers: isSweepDue, evicted, evictedRevision }: Due): void {
+    const term = this.#node.leadingTerm();
+    if (term === undefined || this.#isStopped) {
+      return;
+    }
+    if (evicted !== undefined) {
+      this.#eviction.found(evicted.length);
+    }
+    const { nowMs } = this;
+    const compact = this.#isCompactionDue();
+    const isEvictionDue = evicted !== undefined && evicted.length > 0;
+    if (expiryMs <= nowMs || isSweepDue || compact || isEvictionDue) {
+      const isAppended = this.#remove(term, { compact, evicted: evicted ?? [], evictedRevision });
+      if (isAppended && isEvictionDue) {
+        this.#evictsUntilMs = this.#clock.monotonicMs() + againMs;
+      }
+      // Nobody tells here of a command that is refused when it is applied.
+      this.#lookAfter(isAppended ? againMs : lookAfterMs);
+      return;
+    }
+    const { data } = this.#node.state();
+    const isAllCompacted = data.revision <= Math.max(1, data.compactedRevision);
+    const compactAtMs = Math.max(this.#compactedAtMs + compactAfterMs, this.#heldUntilMs);
+    const waitMs = isAllCompacted ? timerMsMax : compactAtMs - this.#clock.monotonicMs();
+    if (expiryMs < Number.POSITIVE_INFINITY || !isAllCompacted) {
+      this.#lookAfter(Math.max(1, Math.ceil(Math.min(waitMs, expiryMs - this.time.nowMs))));
+    }
+  }
+
+  /** Appends `work` and the time in any case, and the steps of removal that are missing. */
+  #remove(term: Term, work: Partial<DataMaintenance>): boolean {
+    const count = this.#steps.countFor(this.#debt.records);
+    if (count === 0) {
+      return this.#tell(term, work);
+    }
+    const { data } = this.#node.state();
+    const step = {
+      expiredMax: removedAtOnce(data, expiredMax),
+      sweptMax: removedAtOnce(data, sweptMax),
+    };
+    let appended = 0;
+    while (appended < count && this.#tell(term, appended === 0 ? { ...work, ...step } : step)) {
+      this.#steps.appended(this.#toldMs);
+      appended++;
+    }
+    return appended > 0;
+  }
+
+  #tell(term: Term, work: Partial<DataMaintenance>): boolean {
+    if (term !== this.#toldTerm) {
+      this.time.keep();
+    }
+    const sinceMs = this.#clock.monotonicMs();
+    const clockMs = Math.floor(this.time.entryMs);
+    const time = { clockMs, isWallTime: !this.time.isKnown, ...this.exchange.boundsSince(sinceMs) };
+    const command = DataMaintenance.encode(DataMaintenance.create({ ...work, ...time, term }));
+    const isAppended = this.#node.append("dataMaintenance", command);
+    if (isAppended) {
+      this.#toldTerm = term;
+      this.#toldMs = clockMs;
+    }
+    return isAppended;
+  }
+
+  #isCompactionDue(): boolean {
+    const { revision, compactedRevision, putBytes, liveBytes } = this.#node.state().data;
+    const atMs = this.#clock.monotonicMs();
+    if (compactedRevision !== this.#compactedRevision) {
+      this.#compactedRevision = compactedRevision;
+      this.#compactedAtMs = atMs;
+      this.#putBytesThen = putBytes;
+    }
+    if (atMs < this.#heldUntilMs) {
+      return false;
+    }
+    const overwrittenBytes = putBytes - this.#putBytesThen;
+    return (
+      overwrittenBytes > Math.max(this.#overwrittenBytesMin, liveBytes / 3) ||
+      (revision > Math.max(1, compactedRevision) && atMs - this.#compactedAtMs >= compactAfterMs)
+    );
+  }
+}
+
+/** What deleted keys have left behind goes first: it may make room enough. */
+function dueIn({ data }: ReplicatedState, search: EvictionSearch | undefined): Due {
+  const isSweepDue = hasLeftovers(data);
+  return {
+    expiryMs: nextExpiryMs(data) ?? Number.POSITIVE_INFINITY,
+    hasLeftovers: isSweepDue,
+    evicted:
+      search === undefined || isSweepDue
+        ? undefined
+        : readTogether(data, (reader) => findEvictable(reader, search)),
+    evictedRevision: data.revision,
+  };
+}

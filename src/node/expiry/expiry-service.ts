@@ -1,0 +1,128 @@
+// Connects the parts that expire and evict keys of the data store and enforce its quota, and passes
+// each applied command to them.
+
+import { type DataStoreSettings, readSettings } from "../../state/apply/index.ts";
+import { readClock } from "../../state/keyspace/index.ts";
+import type { DataResult } from "../handle.ts";
+import type { Parts } from "../parts.ts";
+import type { ProposalGate } from "../proposals/proposal-gate.ts";
+import { DataLimits } from "./data-limits.ts";
+import { DataMaintainer, type DataMaintainerNode } from "./data-maintainer.ts";
+import { Eviction } from "./eviction.ts";
+import { KeyUsageTracker } from "./key-usage-tracker.ts";
+import { QuotaEnforcer } from "./quota-enforcer.ts";
+import { RemovalDebt } from "./removal-debt.ts";
+
+type ExpiryParts = Parts<
+  | "config"
+  | "clock"
+  | "rng"
+  | "logger"
+  | "network"
+  | "metrics"
+  | "driver"
+  | "machine"
+  | "proposer"
+  | "readIndex"
+>;
+
+export class ExpiryService {
+  readonly maintainer: DataMaintainer;
+  readonly quota: QuotaEnforcer;
+  readonly usage: KeyUsageTracker;
+  readonly #machine: ExpiryParts["machine"];
+  readonly #limits: DataLimits;
+  readonly #debt: RemovalDebt;
+
+  constructor(parts: ExpiryParts, gate: ProposalGate) {
+    const { config, clock, metrics, machine, proposer } = parts;
+    const limits = new DataLimits(config);
+    this.#machine = machine;
+    this.#limits = limits;
+    metrics.showData({
+      store: () => machine.state.data,
+      limits,
+      read: (read) => machine.read(({ data }) => read(data)),
+    });
+    this.#debt = new RemovalDebt(
+      {
+        pauseWrites: (until) => proposer.queue.pauseOperations(until),
+        onPaused: (elapsedMs) => metrics.work.removalWaitSeconds.inc(elapsedMs / 1_000),
+      },
+      clock,
+    );
+    this.usage = new KeyUsageTracker(parts);
+    this.quota = new QuotaEnforcer(parts, limits, this.#debt, gate);
+    const eviction = new Eviction(limits, this.usage.reads, parts, () => this.quota.cannotEvict());
+    this.maintainer = new DataMaintainer(
+      maintainedNode(parts),
+      eviction,
+      this.#debt,
+      clock,
+      config.overwrittenBytesMin,
+    );
+    this.#readSettings();
+  }
+
+  /** To be called some times a second. */
+  tick(nowMs: number): void {
+    this.maintainer.tick(nowMs);
+    this.usage.tick(nowMs);
+  }
+
+  /** Takes each result in log order. */
+  applied(result: DataResult): void {
+    if (result.kind === "dataReplaced") {
+      this.#readSettings();
+      this.#debt.clear();
+    } else {
+      this.#debt.applied(result, this.#machine.state.data);
+      this.maintainer.applied(result);
+    }
+    if (result.kind === "dataSettings") {
+      this.#useSettings(result.settings);
+    } else if (result.kind === "dataMaintenance") {
+      this.usage.countRemoved(result);
+    }
+    this.quota.applied(result);
+  }
+
+  /** Of a store that was just opened. */
+  #readSettings(): void {
+    const found = this.#machine.read(({ data }) => {
+      this.maintainer.time.stored = readClock(data);
+      this.#useSettings(readSettings(data));
+    });
+    // A failure to read stops the member by itself.
+    Promise.resolve(found).catch(() => undefined);
+  }
+
+  #useSettings(settings: DataStoreSettings): void {
+    this.#limits.settings = settings;
+    this.usage.trackFor(this.#limits.evictionPolicy);
+  }
+}
+
+function maintainedNode(parts: ExpiryParts): DataMaintainerNode {
+  const { config, clock, network, logger, metrics, driver, machine, proposer, readIndex } = parts;
+  return {
+    self: config.memberId,
+    network,
+    logger,
+    voters: () => machine.state.membership.confState.voters,
+    leader: () => driver.status.leader,
+    leadingTerm: () => {
+      const { role, term } = driver.raft.status();
+      return role === "leader" ? term : undefined;
+    },
+    linearize: () => readIndex.linearize(),
+    state: () => machine.state,
+    read: (read) => machine.read(read),
+    isCaughtUp: () => {
+      const { commit, term } = driver.raft.status();
+      return machine.applied >= commit && machine.appliedTerm === term;
+    },
+    append: (kind, encoded) => proposer.append(kind, encoded),
+    fault: (error) => metrics.fault("DataMaintenance", error, clock.monotonicMs()),
+  };
+}

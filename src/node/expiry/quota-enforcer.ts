@@ -1,0 +1,124 @@
+// Decides whether a write fits into the data store, and lets it wait while space is being freed.
+
+import {
+  type CommandResult,
+  type DataStoreSettings,
+  encodeSettings,
+} from "../../state/apply/index.ts";
+import { type Caller, greatestOf } from "../../base/index.ts";
+import { hasLeftovers } from "../../state/keyspace/index.ts";
+import { MissingRecords } from "../../state/mvcc/index.ts";
+import type { DataQuota, DataResult } from "../handle.ts";
+import type { Parts } from "../parts.ts";
+import type { ProposalGate } from "../proposals/proposal-gate.ts";
+import type { DataLimits } from "./data-limits.ts";
+import { reserveBytesOf } from "./eviction.ts";
+import { FallingLimit } from "./falling-limit.ts";
+import type { RemovalDebt } from "./removal-debt.ts";
+import { SpaceQueue } from "./space-queue.ts";
+
+export class QuotaEnforcer implements DataQuota {
+  readonly limits: DataLimits;
+  readonly #machine: Parts<"machine">["machine"];
+  readonly #debt: Pick<RemovalDebt, "isRemovalDue">;
+  readonly #gate: ProposalGate;
+  readonly #fallingLimit = new FallingLimit();
+  /** Writes that wait for keys to be evicted. */
+  readonly #awaitingEviction: SpaceQueue;
+  /** Writes that wait for expired and deleted keys to be removed. */
+  readonly #awaitingRemoval: SpaceQueue;
+
+  constructor(
+    { clock, machine }: Parts<"clock" | "machine">,
+    limits: DataLimits,
+    debt: Pick<RemovalDebt, "isRemovalDue">,
+    gate: ProposalGate,
+  ) {
+    this.limits = limits;
+    this.#machine = machine;
+    this.#debt = debt;
+    this.#gate = gate;
+    this.#awaitingEviction = new SpaceQueue(clock, gate.probeLog);
+    this.#awaitingRemoval = new SpaceQueue(clock, gate.probeLog);
+  }
+
+  get sizeInUseBytes(): number {
+    return this.#machine.state.data.liveBytes;
+  }
+
+  hasSpaceFor(sizeBytes: number): boolean {
+    const { bytesMax } = this.limits;
+    const afterBytes = this.sizeInUseBytes + sizeBytes;
+    return (
+      bytesMax === 0 ||
+      afterBytes < bytesMax ||
+      (afterBytes < this.#fallingLimit.bytesMax && this.#isEvicting)
+    );
+  }
+
+  get isFreeingSpace(): boolean {
+    return this.#isEvicting || this.#isRemoving;
+  }
+
+  waitForSpace(sizesBytes: readonly number[]): Promise<void> | undefined {
+    const { bytesMax } = this.limits;
+    const wait = (queue: SpaceQueue, freeBytes: number): Promise<void> | undefined => {
+      const fitting = sizesBytes.filter((sizeBytes) => sizeBytes < freeBytes);
+      return fitting.length > 0 ? queue.wait(greatestOf(fitting)) : undefined;
+    };
+    // Eviction frees the reserve as soon as nobody writes, and no more.
+    return (
+      (this.#isEvicting ? wait(this.#awaitingEviction, reserveBytesOf(bytesMax)) : undefined) ??
+      (this.#isRemoving ? wait(this.#awaitingRemoval, bytesMax) : undefined)
+    );
+  }
+
+  changeSettings(caller: Caller, settings: Partial<DataStoreSettings>): Promise<CommandResult> {
+    return this.#gate.propose("dataSettings", encodeSettings(settings), caller);
+  }
+
+  /** The leader has found no key that it may evict. */
+  cannotEvict(): void {
+    this.#awaitingEviction.giveUp();
+  }
+
+  /** Takes each result in log order, and releases the waiting writes that fit now. */
+  applied(result: DataResult): void {
+    const isMaintenance = result.kind === "dataMaintenance";
+    // The elements of an evicted collection are swept.
+    const hasEvicted = isMaintenance && result.evicted.length + result.swept > 0;
+    this.#fallingLimit.follow(this.sizeInUseBytes, this.limits.bytesMax, hasEvicted);
+    this.#awaitingEviction.changed(hasEvicted, this.#fits);
+    // Nobody knows how much removal will free, so that alone is no reason to wait longer.
+    this.#awaitingRemoval.changed(false, this.#fits);
+    if (isMaintenance && !result.isComplete) {
+      this.#awaitingRemoval.giveUp();
+    } else if (isMaintenance && !result.isRemovalDue) {
+      this.#awaitingRemoval.releaseAll();
+    }
+  }
+
+  readonly #fits = (sizeBytes: number): boolean => this.hasSpaceFor(sizeBytes);
+
+  get #isEvicting(): boolean {
+    const { bytesMax, evictionPolicy } = this.limits;
+    // Under a tiny limit nothing fits, whatever is evicted.
+    const canFit = reserveBytesOf(bytesMax) >= 1;
+    return canFit && evictionPolicy !== "noeviction" && !this.#awaitingEviction.isInVain;
+  }
+
+  get #isRemoving(): boolean {
+    if (this.#awaitingRemoval.isInVain) {
+      return false;
+    }
+    try {
+      return this.#debt.isRemovalDue || hasLeftovers(this.#machine.state.data);
+    } catch (error) {
+      // What was deleted since the last maintenance would be in memory.
+      if (error instanceof MissingRecords) {
+        return false;
+      }
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,108 @@
+// Where writes wait for the room that evicted, expired or deleted keys leave.
+//
+// The leader evicts before the limit is reached (eviction.ts), but many clients together
+// write faster than that. Their writes wait here instead of failing, in the order of their arrival,
+// as long as keys go. They fail once that is in vain: the leader knows it when it finds no key to
+// evict, and other members when none has gone for a while. Nor does any go during an election or an
+// outage, so that time counts only once an entry has made its way through the log.
+
+import type { Clock, Timer } from "../../base/index.ts";
+
+/** No key has gone for so long before that entry, and after it: nobody waits any more. */
+const patienceMs = 1_000;
+/** Nobody begins to wait for so long after that. */
+const vainMs = 5_000;
+
+interface WaitingWrite {
+  readonly sizeBytes: number;
+  readonly goOn: () => void;
+  readonly fail: (error: unknown) => void;
+}
+
+export class SpaceQueue {
+  readonly #clock: Pick<Clock, "monotonicMs" | "after">;
+  readonly #probeLog: () => Promise<unknown>;
+  #waiting: WaitingWrite[] = [];
+  /** Stays while the probe that it has sent is of interest. */
+  #timer: Timer | undefined;
+  #vainUntilMs = Number.NEGATIVE_INFINITY;
+
+  /** `probeLog` resolves when a new entry has been applied here, and rejects as a write does. */
+  constructor(clock: Pick<Clock, "monotonicMs" | "after">, probeLog: () => Promise<unknown>) {
+    this.#clock = clock;
+    this.#probeLog = probeLog;
+  }
+
+  /** Nobody should wait now. */
+  get isInVain(): boolean {
+    return this.#clock.monotonicMs() < this.#vainUntilMs;
+  }
+
+  /** Resolves when the write should be tried again. Rejects if the log stands still. */
+  wait(sizeBytes: number): Promise<void> {
+    if (this.#waiting.length === 0) {
+      this.#lookForward();
+    }
+    return new Promise((goOn, fail) => {
+      this.#waiting.push({ sizeBytes, goOn, fail });
+    });
+  }
+
+  /** Lets go on who fits in together, after the data has changed. */
+  changed(hasEvicted: boolean, hasRoomFor: (sizeBytes: number) => boolean): void {
+    if (this.#waiting.length === 0) {
+      return;
+    }
+    let bytes = 0;
+    const tooMany = this.#waiting.findIndex(({ sizeBytes }) => !hasRoomFor((bytes += sizeBytes)));
+    this.#release(tooMany < 0 ? this.#waiting.length : tooMany);
+    if ((hasEvicted || tooMany > 0) && this.#waiting.length > 0) {
+      this.#lookForward();
+    }
+  }
+
+  /** No room will come. */
+  giveUp(): void {
+    this.#vainUntilMs = this.#clock.monotonicMs() + vainMs;
+    this.releaseAll();
+  }
+
+  releaseAll(): void {
+    this.#release(this.#waiting.length);
+  }
+
+  #lookForward(): void {
+    this.#timer?.cancel();
+    this.#timer = this.#clock.after(patienceMs, () => void this.#probe());
+  }
+
+  async #probe(): Promise<void> {
+    const timer = this.#timer;
+    const count = this.#waiting.length;
+    try {
+      await this.#probeLog();
+      if (this.#timer === timer) {
+        this.#timer = this.#clock.after(patienceMs, () => this.giveUp());
+      }
+    } catch (error) {
+      if (this.#timer === timer) {
+        // Those that came later have not had their time yet.
+        this.#waiting.splice(0, count).forEach(({ fail }) => fail(error));
+        if (this.#waiting.length > 0) {
+          this.#lookForward();
+        }
+      }
+    }
+  }
+
+  #release(count: number): void {
+    const released = this.#waiting.splice(0, count);
+    if (this.#waiting.length === 0) {
+      this.#timer?.cancel();
+      this.#timer = undefined;
+    }
+    for (const { goOn } of released) {
+      goOn();
+    }
+  }
+}

@@ -1,0 +1,112 @@
+// Reads of the data store that would keep the member from everything else for too long. Each pins
+// the revision at which it begins, and others have their turn between its steps.
+
+import { readTogetherFrom } from "../../state/apply/index.ts";
+import { type Clock, QuorateError } from "../../base/index.ts";
+import type { PinnedReader, ReadSteps, ValueStore } from "../../state/mvcc/contract.ts";
+import type { OpenRead } from "../handle.ts";
+import type { StateMachine } from "../apply/state-machine.ts";
+
+export interface ChunkedReadsNode {
+  readonly machine: Pick<StateMachine, "read">;
+  readonly isStopped: boolean;
+}
+
+export interface PinnedRead<T> {
+  readonly store: ValueStore;
+  readonly pinned: PinnedReader;
+  readonly steps: ReadSteps<T>;
+}
+
+/** Calls `work`, and throws what the client is to be told of a failure. */
+type Guard = <T>(work: () => T) => T;
+
+export class ChunkedReads {
+  readonly #node: ChunkedReadsNode;
+  readonly #clock: Pick<Clock, "soon">;
+  readonly #guard: Guard;
+  /** The last read of each order of magnitude. */
+  readonly #last: Promise<unknown>[] = [];
+
+  constructor(node: ChunkedReadsNode, clock: Pick<Clock, "soon">, guard: Guard) {
+    this.#node = node;
+    this.#clock = clock;
+    this.#guard = guard;
+  }
+
+  /**
+   * Reads of about the same size take turns: together they would be no faster, and each holds what
+   * it has found. So memory is bounded by the longest one, for which no short one waits.
+   */
+  run<T>(elementCount: number, begin: () => PinnedRead<T> | Promise<PinnedRead<T>>): Promise<T> {
+    const magnitude = String(elementCount).length;
+    const done = (this.#last[magnitude] ?? Promise.resolve()).then(async () => {
+      for (;;) {
+        const result = await this.#finish(await begin());
+        if (result !== undefined) {
+          return result.value;
+        }
+      }
+    });
+    this.#last[magnitude] = done.then(ignore, ignore);
+    return done;
+  }
+
+  /** For a read whose steps are taken when its client asks. It waits for no other one. */
+  open(read: PinnedRead<void>): OpenRead {
+    let isClosed = false;
+    return {
+      step: async () => {
+        const outcome = await this.#step(read, () => isClosed);
+        return typeof outcome === "string" ? outcome : "done";
+      },
+      close: () => {
+        if (!isClosed) {
+          isClosed = true;
+          read.pinned.release();
+        }
+      },
+    };
+  }
+
+  /** Undefined if a snapshot has replaced the store meanwhile. */
+  async #finish<T>(read: PinnedRead<T>): Promise<{ readonly value: T } | undefined> {
+    try {
+      for (;;) {
+        const outcome = await this.#step(read);
+        if (outcome !== "taken") {
+          return outcome === "lost" ? undefined : outcome;
+        }
+      }
+    } finally {
+      read.pinned.release();
+    }
+  }
+
+  async #step<T>(
+    { store, pinned, steps }: PinnedRead<T>,
+    isReleased?: () => boolean,
+  ): Promise<"taken" | "lost" | { readonly value: T }> {
+    await new Promise<void>((resolve) => this.#clock.soon(resolve));
+    if (this.#node.isStopped) {
+      throw new QuorateError("stopped");
+    }
+    const next = this.#guard(() => steps.next());
+    if (next.done === true) {
+      return next;
+    }
+    const step = next.value;
+    return this.#node.machine.read(({ data }) => {
+      // Compaction may have freed the revision while this step waited for the disk.
+      if (data !== store || isReleased?.() === true) {
+        return "lost";
+      }
+      if (step !== undefined) {
+        this.#guard(() => readTogetherFrom(data, pinned, step));
+      }
+      return "taken";
+    });
+  }
+}
+
+function ignore(): void {}

@@ -1,0 +1,25 @@
+import { expect, it } from "vitest";
+import { MetricsRegistry } from "../../../src/base/index.ts";
+import { registerDataMetrics } from "../../../src/node/metrics/data-metrics.ts";
+import { CommandWorld } from "../../protocols/redis/support/command-world.ts";
+
+// Alerts, the dashboard and `doctor` compare the two.
+it("tells the size that counts for the quota, without what was overwritten or deleted", () => {
+  const world = new CommandWorld();
+  const registry = new MetricsRegistry();
+  registerDataMetrics(registry, {
+    store: () => world.store,
+    limits: { bytesMax: 1_000_000, evictionPolicy: "noeviction" },
+    read: (read) => read(world.store),
+  });
+  const kilobytes = (): number =>
+    Math.floor(
+      Number(/^quorate_data_size_in_use_bytes (\d+)/m.exec(registry.render())?.[1]) / 1_000,
+    );
+  for (let round = 0; round < 20; round++) {
+    world.run("SET", "key", new Uint8Array(100_000));
+  }
+  expect(kilobytes()).toBe(100);
+  world.run("DEL key");
+  expect(kilobytes()).toBe(0);
+});
