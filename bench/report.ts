@@ -167,6 +167,7 @@ const headlineRows = {
   "Redis `GET`, 50 clients": "Redis get, 50 clients",
   "Redis `GET`, 1 client": "Redis get, 1 client",
   "Redis scripts: BullMQ jobs done": "jobs of BullMQ, done",
+  "Memcached `set`, 50 clients": "Memcached set, 50 clients",
 };
 
 function headline(): string {
@@ -188,7 +189,7 @@ function headline(): string {
     const versions = new Set(own.map(({ run }) => run.version));
     return [title, ...own.map(({ ratio }) => times(ratio)), [...versions].join(" / ")];
   });
-  return table(["Throughput relative to etcd or Redis", "1 member", "3 members", "Version"], rows);
+  return table(["Throughput relative to the original", "1 member", "3 members", "Version"], rows);
 }
 
 const blocks = [

@@ -10,7 +10,8 @@
 //   3  the log may have segments of version 2, in reused files (wal/wal-codec.ts)
 //   4  a record of the log may hold several entries (wal/wal-records.ts)
 // A change of any format in the directory (log, records of the engine) that earlier versions cannot
-// read must add a format here, still read the earlier ones, and be listed in docs/upgrades.md.
+// read must add a format here, still read the earlier ones, and be listed in
+// docs/operations/upgrades.md.
 
 import { join } from "node:path";
 import { LaterVersionError, release02Level } from "../base/index.ts";

@@ -39,6 +39,7 @@ export interface ClientPortOptions {
 export const clientPortLimits = {
   connectionsMax: 16_384,
   connectionsPerAddressMax: 8_192,
+  /** @limit all: Time for a TLS handshake. The connection is closed. */
   prefaceTimeoutMs: 10_000,
 } as const satisfies Partial<ClientPortOptions>;
 

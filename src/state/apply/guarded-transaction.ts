@@ -14,7 +14,10 @@ import type {
 import { TooMuchWork } from "../keyspace/index.ts";
 import type { DataTransaction } from "./operation.ts";
 
-/** Records that one part of an operation may read: about half a second. */
+/**
+ * Records that one part of an operation may read: about half a second.
+ * @limit redis: Records that a write or script reads; a change counts twice. It is rolled back.
+ */
 export const readRecordsMax = 600_000;
 /** And several parts together, before others have their turn: a millisecond or two. */
 const togetherRecordsMax = 2_000;

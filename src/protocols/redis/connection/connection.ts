@@ -35,7 +35,7 @@ import { isPausedTurn, isPausedWrite } from "./writes.ts";
 
 /** Others have their turn after so long, milliseconds. */
 const turnMsMax = 10;
-/** A subscriber that has so many unread messages is disconnected, as by Redis. */
+/** @limit redis: Unread messages of a subscriber. It is disconnected. */
 const unsentMessagesBytesMax = 32 * 1024 * 1024;
 
 export class Connection implements Link, Holder {
