@@ -2,7 +2,7 @@
 
 import { resolveSrv } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
-import { toUtf8 } from "../base/index.ts";
+import { decodeTextFile, TextError } from "../base/text/text-file.ts";
 import type { ClientOptions, TlsOptions, UserOptions } from "../client/transport/index.ts";
 import { CommandError, exitCodes, textOf } from "./command-line/failure.ts";
 import { goQuoteText } from "./output/go-text.ts";
@@ -50,11 +50,12 @@ export async function readTls(files: TlsFiles, flagPrefix = "--"): Promise<TlsOp
   };
 }
 
-async function fileOf(flag: string, path: string): Promise<Uint8Array> {
+async function fileOf(flag: string, path: string): Promise<string> {
   try {
-    return toUtf8(await readFile(path));
+    return decodeTextFile(await readFile(path));
   } catch (error) {
-    throw new CommandError(exitCodes.badArguments, `${flag}: ${textOf(error)}`);
+    const file = error instanceof TextError ? `${path}: ` : "";
+    throw new CommandError(exitCodes.badArguments, `${flag}: ${file}${textOf(error)}`);
   }
 }
 

@@ -4,8 +4,9 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
-import { ConfigError, type PemKind, pemFault, TextFault, toUtf8 } from "../base/index.ts";
-import { pemBlocks, toPem } from "./der.ts";
+import { ConfigError } from "../base/index.ts";
+import { decodeTextFile, TextError } from "../base/text/text-file.ts";
+import { pemBlocks } from "./pem.ts";
 import { readRevocationLists, type RevokedSerials } from "./revocation.ts";
 import { type TlsSettings, tlsFlag } from "./settings.ts";
 
@@ -22,10 +23,13 @@ export interface TlsMaterial {
   readonly exposedKeys: readonly string[];
 }
 
+type Certificates = readonly [X509Certificate, ...X509Certificate[]];
+
 interface Pair {
-  readonly cert: Buffer;
-  readonly key: Buffer;
-  readonly leaf: X509Certificate;
+  readonly cert: string;
+  readonly key: string;
+  /** The leaf first. */
+  readonly chain: Certificates;
 }
 
 /** Paths that a change of would matter. */
@@ -50,7 +54,7 @@ export function loadMaterial(settings: TlsSettings): TlsMaterial {
     minVersion: shape.minVersion,
     maxVersion: shape.maxVersion,
     ...(shape.ciphers === undefined ? {} : { ciphers: shape.ciphers }),
-    ...(authorities === undefined ? {} : { ca: authorities }),
+    ...(authorities === undefined ? {} : { ca: authorities.map((each) => each.toString()) }),
   };
   const server = { ...common, cert: pair.cert, key: pair.key, honorCipherOrder: true };
   const client = { ...common, cert: own.cert, key: own.key };
@@ -80,12 +84,9 @@ export function endOf(certificate: X509Certificate): number {
   return Date.parse(certificate.validTo);
 }
 
-function endOfPair({ cert, leaf }: Pair, authorities: readonly string[] = []): number {
-  const chain = pemBlocks(cert.toString("latin1"), "CERTIFICATE").slice(1);
-  return endOfChain(
-    leaf,
-    [...chain, ...authorities].map((each) => new X509Certificate(each)),
-  );
+function endOfPair({ chain }: Pair, authorities: readonly X509Certificate[] = []): number {
+  const [leaf, ...issuers] = chain;
+  return endOfChain(leaf, [...issuers, ...authorities]);
 }
 
 /** An authority that was renewed may be there twice: the later one counts. */
@@ -109,34 +110,25 @@ function readPair(
       `${certFlag} and ${keyFlag} must both be present (set to "${certFile}" and "${keyFile}")`,
     );
   }
-  const cert = readFile(certFlag, certFile);
-  const key = readFile(keyFlag, keyFile);
-  const leaf = parsePem(certFlag, certFile, cert, "certificate", () => {
-    const [first] = pemBlocks(cert.toString("latin1"), "CERTIFICATE");
-    return new X509Certificate(first ?? Buffer.alloc(0));
-  });
-  const privateKey = parsePem(keyFlag, keyFile, key, "private key", () => createPrivateKey(key));
-  if (!leaf.checkPrivateKey(privateKey)) {
+  const [cert, chain] = readPem(certFlag, certFile, "certificate", parseCertificates);
+  const [key, privateKey] = readPem(keyFlag, keyFile, "unencrypted private key", createPrivateKey);
+  if (!chain[0].checkPrivateKey(privateKey)) {
     throw new ConfigError(
       `${keyFlag}: the key in ${keyFile} does not belong to the certificate in ${certFile}`,
     );
   }
-  return { cert, key, leaf };
+  return { cert, key, chain };
 }
 
-function readAuthorities({ role, trustedCaFile }: TlsSettings): string[] {
+function readAuthorities({ role, trustedCaFile }: TlsSettings): Certificates {
   const flag = tlsFlag(role, "trusted-ca-file");
-  const file = readFile(flag, trustedCaFile);
-  const blocks = pemBlocks(file.toString("latin1"), "CERTIFICATE");
-  return parsePem(flag, trustedCaFile, file, "certificate", () => {
-    if (blocks.length === 0) {
-      throw new RangeError("no certificate");
-    }
-    return blocks.map((block) => {
-      new X509Certificate(block);
-      return toPem(block, "CERTIFICATE");
-    });
-  });
+  return readPem(flag, trustedCaFile, "certificate", parseCertificates)[1];
+}
+
+/** Throws unless there is at least one. */
+function parseCertificates(text: string): Certificates {
+  const [first = "", ...others] = pemBlocks(text, "CERTIFICATE");
+  return [new X509Certificate(first), ...others.map((block) => new X509Certificate(block))];
 }
 
 function readRevoked({ role, crlFile }: TlsSettings): RevokedSerials {
@@ -149,13 +141,22 @@ function readRevoked({ role, crlFile }: TlsSettings): RevokedSerials {
   }
 }
 
-/** What `read` makes of a PEM file, or the reason why it cannot. */
-function parsePem<T>(flag: string, path: string, file: Buffer, kind: PemKind, read: () => T): T {
+/** The text of a PEM file, and what `parse` makes of it. */
+function readPem<T>(
+  flag: string,
+  path: string,
+  kind: string,
+  parse: (text: string) => T,
+): readonly [string, T] {
+  const file = readFile(flag, path);
   try {
-    return read();
-  } catch {
+    const text = decodeTextFile(file);
+    return [text, parse(text)];
+  } catch (error) {
     // OpenSSL's own message explains nothing, and might quote the file.
-    throw new ConfigError(`${flag}: cannot use ${path}: ${pemFault(file, kind)}`);
+    const cause =
+      error instanceof TextError ? error.message : `it holds no valid ${kind} in PEM format`;
+    throw new ConfigError(`${flag}: cannot use ${path}: ${cause}`);
   }
 }
 
@@ -167,11 +168,8 @@ const readReasons: Readonly<Record<string, string>> = {
 
 function readFile(flag: string, path: string): Buffer {
   try {
-    return Buffer.from(toUtf8(readFileSync(path)));
+    return readFileSync(path);
   } catch (error) {
-    if (error instanceof TextFault) {
-      throw new ConfigError(`${flag}: cannot use ${path}: ${error.message}`);
-    }
     const { code = "" } = error as NodeJS.ErrnoException;
     throw new ConfigError(`${flag}: cannot read ${path}: ${readReasons[code] ?? reasonOf(error)}`);
   }

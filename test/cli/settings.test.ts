@@ -350,6 +350,10 @@ discovery-config:
     expect(load(["--config-file", file("encoded.yml", contents)]).config.name).toBe("Grüße");
   });
 
+  it("ends a line at a carriage return alone", () => {
+    expect(load(["--config-file", file("cr.yml", "# note\rname: a\r")]).config.name).toBe("a");
+  });
+
   it("takes keys of tokens in UTF-16 too, but secrets byte by byte", () => {
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
@@ -366,7 +370,7 @@ discovery-config:
 
   it("refuses text that is not Unicode, and a second document, by line", () => {
     const latin = file("latin.yml", Buffer.from("data-dir: d\nname: Gr\xfc\xdfe\n", "latin1"));
-    expect(refusal(["--config-file", latin])).toContain(`1: ${latin}: line 2: it is not Unicode`);
+    expect(refusal(["--config-file", latin])).toContain(`1: ${latin}: it is neither UTF-8 nor`);
     const two = file("two.yml", "# a\n---\nname: a\n---\nname: b\n");
     expect(refusal(["--config-file", two])).toBe(
       `1: ${two}: a second YAML document begins in line 4; a configuration file has one`,

@@ -62,7 +62,9 @@ test("a file for TLS that cannot be used is named", async () => {
   const absent = await prepare("absent", "token-3", `--discovery-cacert=${directory}/absent.pem`);
   await expect(absent.start()).rejects.toThrow(/cannot read a file for discovery: .*absent\.pem/);
   const wrong = await prepare("wrong", "token-3", `--discovery-cacert=${import.meta.filename}`);
-  await expect(wrong.start()).rejects.toThrow("--discovery-cacert cannot be used: it is not PEM");
+  await expect(wrong.start()).rejects.toThrow(
+    "--discovery-cacert cannot be used: it holds no valid",
+  );
   const half = await prepare("half", "token-3", `--discovery-cert=${import.meta.filename}`);
   await expect(half.start()).rejects.toThrow("give both --discovery-cert and --discovery-key");
 });

@@ -83,7 +83,7 @@ test("diff shows a key's last change, and what changed below a prefix", async ()
   await put("d/a", "one\n2\nthree");
   await put("d/b", "new");
   expect(await printed([at, "diff", "d/a"])).toContain(
-    "@@ -1,4 +1,4 @@\n one\n-two\n+2\n three\n \\ No newline at end\n",
+    "@@ -1,3 +1,3 @@\n one\n-two\n+2\n three\n\\ No newline at end of file\n",
   );
   const prefix = [at, "diff", "--prefix", `--from=${first}`, "d/"];
   expect(await printed([...prefix, "--keys-only"])).toBe("~ d/a\n+ d/b\n");
@@ -222,7 +222,7 @@ describe("files of text", () => {
     writeFileSync(path, Buffer.from(`${good}\n${line.replace(/.from 日本/, "")}`, "latin1"));
     const refused = await control([at, "import", path]);
     expect(refused).toMatchObject({ exit: 3, out: "" });
-    expect(refused.err).toContain(`${path}, line 2: it is not Unicode text`);
+    expect(refused.err).toContain(`${path}, line 2: it is neither UTF-8 nor`);
     expect(await printed([at, "get", "--prefix", "latin/"])).toBe("");
   });
 
@@ -233,7 +233,7 @@ describe("files of text", () => {
     expect(await printed([at, "get", "script/ä"])).toBe("script/ä\nö\n");
     const latin = await control([at, "txn"], { input: Buffer.from(script, "latin1") });
     expect(latin).toMatchObject({ exit: 3, out: "" });
-    expect(latin.err).toContain("standard input, line 1: it is not Unicode text");
+    expect(latin.err).toContain("standard input, line 1: it is neither UTF-8 nor");
     expect(latin.err).toContain(String.raw`"\xe4", in double quotes`);
     const binary = 'value("\\xe4") = "\\xff"\n\n\nput "\\xe4" "\\xff"\n\n';
     expect(await control([at, "txn"], { input: binary })).toMatchObject({ exit: 0, err: "" });

@@ -59,7 +59,11 @@ it.each([
   ["export a b", 128, "export takes at most one argument"],
   ["export --redis --auth-jwt-token=t", 128, "--auth-jwt-token cannot be used with --redis"],
   ["export --redis --cert=DIR/text --key=DIR/text", 2, "PEM"],
-  ["get a --cacert=DIR/text", 128, "--cacert cannot be used: it is not PEM"],
+  [
+    "get a --cacert=DIR/text",
+    128,
+    "--cacert cannot be used: it holds no valid certificate in PEM format",
+  ],
   ["get a --limit=9007199254740993", 1, "expected a whole number"],
   ["hashkv", 128, "hashkv expects one argument"],
   ["import a b", 128, "import takes at most one argument"],

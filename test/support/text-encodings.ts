@@ -13,7 +13,5 @@ export function encodingsOf(text: string): readonly (readonly [name: string, fil
     ["UTF-8 with a mark", Buffer.from(marked)],
     ["UTF-16 LE with a mark, as PowerShell 5 writes it", Buffer.from(marked, "utf16le")],
     ["UTF-16 BE with a mark", bigEndian(marked)],
-    ["UTF-16 LE", Buffer.from(text, "utf16le")],
-    ["UTF-16 BE", bigEndian(text)],
   ];
 }

@@ -345,19 +345,19 @@ describe("files that are not right", () => {
       `--cert-file and --key-file must both be present (set to "${own.certFile}" and "")`,
     );
     expect(refusal({ certFile: junk })).toBe(
-      `--cert-file: cannot use ${junk}: its certificate is damaged`,
+      `--cert-file: cannot use ${junk}: it holds no valid certificate in PEM format`,
     );
     expect(refusal({ keyFile: junk })).toBe(
-      `--key-file: cannot use ${junk}: it holds no private key, but CERTIFICATE`,
+      `--key-file: cannot use ${junk}: it holds no valid unencrypted private key in PEM format`,
     );
     expect(refusal({ keyFile: other.keyFile })).toBe(
       `--key-file: the key in ${other.keyFile} does not belong to the certificate in ` +
         own.certFile,
     );
     expect(refusal({ trustedCaFile: junk })).toBe(
-      `--trusted-ca-file: cannot use ${junk}: its certificate is damaged`,
+      `--trusted-ca-file: cannot use ${junk}: it holds no valid certificate in PEM format`,
     );
-    expect(refusal({ trustedCaFile: own.keyFile })).toContain("it holds no certificate, but");
+    expect(refusal({ trustedCaFile: own.keyFile })).toContain("it holds no valid certificate");
     expect(refusal({ crlFile: own.certFile })).toBe(
       `--client-crl-file: ${own.certFile} holds no certificate revocation list`,
     );
@@ -365,7 +365,7 @@ describe("files that are not right", () => {
     expect(refusal({ role: "peer", certFile: absent })).toContain("--peer-cert-file: cannot read");
   });
 
-  it("may be UTF-16, and are told from DER", () => {
+  it("may be UTF-16, but not DER or Latin-1", () => {
     const files = { certFile: own.cert, keyFile: own.key, trustedCaFile: ca.cert };
     for (const [flag, pem] of Object.entries(files)) {
       for (const [name, bytes] of encodingsOf(pem)) {
@@ -376,10 +376,9 @@ describe("files that are not right", () => {
         ]);
       }
       const der = folder.file("der", Buffer.from(pem.replaceAll(/-----.*-----/g, ""), "base64"));
-      expect(refusal({ [flag]: der })).toContain(`cannot use ${der}: it is DER, not PEM`);
+      expect(refusal({ [flag]: der })).toContain(`cannot use ${der}: it is neither UTF-8 nor`);
     }
-    // What stands outside of the certificate is for people, in whichever encoding.
     const noted = folder.file("noted", Buffer.from(`f\xfcr uns\n${own.cert}`, "latin1"));
-    expect(refusal({ certFile: noted })).toBe("accepted");
+    expect(refusal({ certFile: noted })).toContain(`cannot use ${noted}: it is neither UTF-8 nor`);
   });
 });

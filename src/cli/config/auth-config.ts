@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import type { JwtOptions } from "../../admission/index.ts";
 import type { AuthConfig } from "../../server/index.ts";
-import { TextFault, toUtf8 } from "../../base/index.ts";
+import { decodeTextFile, TextError } from "../../base/text/text-file.ts";
 import { ConfigError, quoted } from "./config-error.ts";
 import type { SettingReader } from "./setting-reader.ts";
 import { parseDurationMs } from "./values.ts";
@@ -67,10 +67,10 @@ function readKeyFile(
   }
   try {
     const file = readFileSync(path);
-    return signMethod.startsWith("HS") ? file : toUtf8(file);
+    return signMethod.startsWith("HS") ? file : Buffer.from(decodeTextFile(file));
   } catch (error) {
     const reason =
-      error instanceof TextFault
+      error instanceof TextError
         ? error.message
         : ((error as NodeJS.ErrnoException).code ?? "unknown error");
     throw new ConfigError(`--auth-token: cannot read ${option} ${quoted(path)}: ${reason}`);

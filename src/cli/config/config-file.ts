@@ -10,7 +10,8 @@ import type * as Yaml from "yaml";
 import { ConfigError } from "./config-error.ts";
 import { type FlagKind, flagTable, lookUpFlag } from "../flags/index.ts";
 import type { Setting } from "./setting.ts";
-import { decodeTextFile, ownValue, suggest, TextFault } from "../../base/index.ts";
+import { ownValue, suggest } from "../../base/index.ts";
+import { decodeTextFile, TextError } from "../../base/text/text-file.ts";
 
 /** Keys -> flags, or further sections. */
 interface Section {
@@ -72,12 +73,13 @@ export function readConfigFile(path: string): Map<string, Setting> {
   try {
     text = decodeTextFile(readFileSync(path));
   } catch (error) {
-    if (error instanceof TextFault) {
+    if (error instanceof TextError) {
       throw new ConfigError(`${path}: ${error.message}`);
     }
     throw new ConfigError(`cannot read the configuration file: ${(error as Error).message}`);
   }
-  return parseConfigFile(text, path);
+  // In YAML a carriage return alone is a line break, which the parser does not know.
+  return parseConfigFile(text.replaceAll(/\r(?!\n)/g, "\n"), path);
 }
 
 /** The same from text; `path` is only for messages. */

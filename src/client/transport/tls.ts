@@ -3,7 +3,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { type ChannelCredentials, credentials } from "@grpc/grpc-js";
-import { pemFault, TextFault, toUtf8 } from "../../base/index.ts";
+import { decodeTextFile, TextError } from "../../base/text/text-file.ts";
 
 /** TLS towards the servers. Certificates and keys are PEM, as text or as the bytes of a file. */
 export interface TlsOptions {
@@ -34,28 +34,18 @@ function pemOf(
   if (value === undefined) {
     return null;
   }
-  const kind = option === "privateKey" ? "private key" : "certificate";
+  const isKey = option === "privateKey";
   try {
-    const pem = Buffer.from(typeof value === "string" ? value : toUtf8(value));
-    if (!isPemOf(kind, pem)) {
-      throw new TextFault(pemFault(pem, kind));
-    }
-    return pem;
+    const pem = typeof value === "string" ? value : decodeTextFile(value);
+    // Parsed for its errors: OpenSSL would take a list without any certificate for an empty one.
+    void (isKey ? createPrivateKey(pem) : new X509Certificate(pem));
+    return Buffer.from(pem);
   } catch (error) {
-    throw error instanceof TextFault
-      ? new TypeError(`tls.${option} cannot be used: ${error.message}`)
-      : error;
-  }
-}
-
-/** OpenSSL takes a list of authorities without any certificate in it for an empty one. */
-function isPemOf(kind: "certificate" | "private key", pem: Buffer): boolean {
-  try {
-    const parsed = kind === "certificate" ? new X509Certificate(pem) : createPrivateKey(pem);
-    return parsed !== undefined && pem.includes("-----BEGIN ");
-  } catch {
-    // OpenSSL's own message names no option, and may hold parts of a key.
-    return false;
+    // OpenSSL's own message names no option, and may quote a key.
+    const kind = isKey ? "unencrypted private key" : "certificate";
+    const cause =
+      error instanceof TextError ? error.message : `it holds no valid ${kind} in PEM format`;
+    throw new TypeError(`tls.${option} cannot be used: ${cause}`);
   }
 }
 

@@ -8,7 +8,8 @@ import { chmod, mkdir, open, readFile, rename } from "node:fs/promises";
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
-import { decodeTextFile, ownValue, suggest } from "../../base/index.ts";
+import { ownValue, suggest } from "../../base/index.ts";
+import { decodeTextFile } from "../../base/text/text-file.ts";
 import { CommandError, exitCodes, textOf } from "./failure.ts";
 import type { Environment, Layer, Settings } from "./settings.ts";
 

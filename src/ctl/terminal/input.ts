@@ -1,9 +1,8 @@
 // Reads standard input line by line, and takes no more of it than was asked for.
 
 import type { ReadStream } from "node:tty";
-import { decodeLine, Utf8Transcoder } from "../../base/index.ts";
+import { TextLines } from "../../base/text/text-file.ts";
 
-const lineFeed = 0x0a;
 const endOfText = "\u0003";
 const endOfInput = "\u0004";
 
@@ -11,39 +10,34 @@ const endOfInput = "\u0004";
 export class InputLines {
   readonly #stream: NodeJS.ReadStream;
   #chunks: AsyncIterator<Uint8Array> | undefined;
-  #pending: Uint8Array = new Uint8Array(0);
-  /** Once lines are asked for, standard input is a text file in whichever encoding. */
-  #transcoder: Utf8Transcoder | undefined;
-  #lines = 0;
+  readonly #lines = new TextLines();
 
   constructor(stream: NodeJS.ReadStream) {
     this.#stream = stream;
   }
 
-  /** The next line without its end; undefined at the end. Throws TextFault. */
+  /** The next line without its end; undefined at the end. Throws TextError. */
   async next(): Promise<string | undefined> {
-    this.#transcoder ??= new Utf8Transcoder();
     for (;;) {
-      const end = this.#pending.indexOf(lineFeed);
-      if (end >= 0) {
-        const line = this.#pending.subarray(0, end);
-        this.#pending = this.#pending.subarray(end + 1);
-        return decodeLine(line, ++this.#lines);
+      const line = this.#lines.next();
+      if (line !== undefined) {
+        return line;
       }
-      if (!(await this.#read((bytes) => bytes.includes(lineFeed)))) {
-        const rest = this.#pending;
-        this.#pending = new Uint8Array(0);
-        return rest.length === 0 ? undefined : decodeLine(rest, ++this.#lines);
+      const chunk = await this.#read();
+      if (chunk === undefined) {
+        return this.#lines.end();
       }
+      this.#lines.push(chunk);
     }
   }
 
   /** Everything that is left. */
   async rest(): Promise<Uint8Array> {
-    await this.#read(() => false);
-    const rest = this.#pending;
-    this.#pending = new Uint8Array(0);
-    return rest;
+    const chunks: Uint8Array[] = [];
+    for (let chunk = await this.#read(); chunk !== undefined; chunk = await this.#read()) {
+      chunks.push(chunk);
+    }
+    return this.#lines.rest(chunks);
   }
 
   /**
@@ -72,39 +66,27 @@ export class InputLines {
 
   async #typed(): Promise<string | undefined> {
     let text = "";
-    do {
-      const typed = Array.from(Buffer.from(this.#pending).toString());
-      this.#pending = new Uint8Array(0);
+    let chunk: Uint8Array | undefined = this.#lines.rest([]);
+    for (; chunk !== undefined; chunk = await this.#read()) {
+      const typed = Array.from(Buffer.from(chunk).toString());
       for (const [at, character] of typed.entries()) {
         if (character === endOfText) {
           return undefined;
         }
         if (character === "\n" || character === "\r" || character === endOfInput) {
-          this.#pending = Buffer.from(typed.slice(at + 1).join(""));
+          this.#lines.push(Buffer.from(typed.slice(at + 1).join("")));
           return text;
         }
         const erases = character === "\u007f" || character === "\b";
         text = erases ? Array.from(text).slice(0, -1).join("") : text + character;
       }
-    } while (await this.#read(() => true));
+    }
     return text;
   }
 
-  /** Adds chunks to what is pending, up to one that `isEnough`; false at the end. */
-  async #read(isEnough: (chunk: Uint8Array) => boolean): Promise<boolean> {
+  /** The next chunk; undefined at the end. */
+  async #read(): Promise<Uint8Array | undefined> {
     this.#chunks ??= this.#stream.iterator({ destroyOnReturn: false })[Symbol.asyncIterator]();
-    // Joined once: a value or a line may have a thousand chunks.
-    const parts = [this.#pending];
-    for (;;) {
-      const { done, value } = await this.#chunks.next();
-      const bytes = done === true ? new Uint8Array(0) : (value as Uint8Array);
-      const decoder = this.#transcoder;
-      const chunk = (done === true ? decoder?.end() : decoder?.push(bytes)) ?? bytes;
-      parts.push(chunk);
-      if (done === true || isEnough(chunk)) {
-        this.#pending = Buffer.concat(parts);
-        return done !== true;
-      }
-    }
+    return (await this.#chunks.next()).value as Uint8Array | undefined;
   }
 }

@@ -2,7 +2,7 @@
 
 import { fstatSync, writeFileSync } from "node:fs";
 import type { Readable } from "node:stream";
-import { TextFault } from "../../base/index.ts";
+import { TextError } from "../../base/text/text-file.ts";
 import { CommandError, exitCodes, systemText } from "../command-line/failure.ts";
 import type { Environment } from "../command-line/settings.ts";
 import { InputLines } from "./input.ts";
@@ -143,7 +143,7 @@ const binaryHint =
 
 /** Standard input that is no text as a failure of the command. */
 function inputFailure(error: unknown, hint?: string): unknown {
-  return error instanceof TextFault
+  return error instanceof TextError
     ? new CommandError(exitCodes.invalidInput, `standard input, ${error.message}`, hint)
     : error;
 }

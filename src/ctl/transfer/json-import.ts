@@ -3,7 +3,8 @@
 import { createReadStream, createWriteStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
-import { bytesToHex, TextFault, TextLines } from "../../base/index.ts";
+import { bytesToHex } from "../../base/index.ts";
+import { TextError, TextLines } from "../../base/text/text-file.ts";
 import { LeaseNotFoundError, onAbort } from "../../client/transport/index.ts";
 import {
   Compare,
@@ -135,12 +136,18 @@ async function* textLinesOf({ path, name }: Input, io: Io): AsyncGenerator<strin
   const lines = new TextLines();
   const stopListening = onAbort(io.interruption(), () => input.destroy());
   try {
-    for await (const piece of input) {
-      yield* lines.push(piece as Uint8Array);
+    for await (const chunk of input) {
+      lines.push(chunk as Uint8Array);
+      for (let line = lines.next(); line !== undefined; line = lines.next()) {
+        yield line;
+      }
     }
-    yield* lines.end();
+    const last = lines.end();
+    if (last !== undefined) {
+      yield last;
+    }
   } catch (error) {
-    throw error instanceof TextFault
+    throw error instanceof TextError
       ? new CommandError(exitCodes.invalidInput, `${name}, ${error.message}`)
       : error;
   } finally {

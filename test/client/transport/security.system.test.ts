@@ -110,9 +110,11 @@ describe("TLS", () => {
     const make = (options: Partial<ClientOptions>) => () =>
       connect({ endpoints: ["a:1"], ...options }).close();
     expect(make({ tls: { certificate: pem(alice.cert) } })).toThrow(/both certificate and private/);
-    expect(make({ tls: { ca: pem("no PEM") } })).toThrow(/^tls.ca cannot be used: it is not PEM/);
+    expect(make({ tls: { ca: pem("no PEM") } })).toThrow(
+      /^tls.ca cannot be used: it holds no valid cert/,
+    );
     const der = Buffer.from(ca.cert.replaceAll(/-----.*-----/g, ""), "base64");
-    expect(make({ tls: { ca: der } })).toThrow(/^tls.ca cannot be used: it is DER, not PEM/);
+    expect(make({ tls: { ca: der } })).toThrow(/^tls.ca cannot be used: it is neither UTF-8/);
     expect(make({ tls: { certificate: alice.cert, privateKey: "x" } })).toThrow(/^tls.privateKey/);
     const other = ca.leaf("other").key;
     expect(make({ tls: { certificate: alice.cert, privateKey: other } })).toThrow(

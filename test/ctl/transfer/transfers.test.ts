@@ -87,7 +87,10 @@ describe("make-mirror", () => {
     for (const [words, text] of [
       [[""], 'not an endpoint: ""'],
       [[`ftp://${endpoint}`], 'not an endpoint: "ftp://'],
-      [[`--dest-cacert=${file}`, endpoint], "--dest-cacert cannot be used: it is not PEM"],
+      [
+        [`--dest-cacert=${file}`, endpoint],
+        "--dest-cacert cannot be used: it holds no valid certificate",
+      ],
       [[`--dest-cacert=${file}.absent`, endpoint], "--dest-cacert: ENOENT"],
       [[`--dest-cert=${file}`, endpoint], "give both --dest-cert and --dest-key"],
       [[`--dest-cert=${file}`, `--dest-key=${file}`, endpoint], "--dest-cert cannot be used"],
