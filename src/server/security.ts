@@ -49,8 +49,9 @@ export async function openSecurity(
   if (config.dataDir !== "") {
     makeParent(config.dataDir);
   }
-  const client = given[0] ?? selfSigned(config, config.clientTls, clientHosts(config), logger);
-  const peer = given[1] ?? selfSigned(config, config.peerTls, peerHosts(config), logger);
+  const client =
+    given[0] ?? (await selfSigned(config, config.clientTls, clientHosts(config), logger));
+  const peer = given[1] ?? (await selfSigned(config, config.peerTls, peerHosts(config), logger));
   return {
     clientTls: client && toClientTls(client, logger),
     peerTransport:
@@ -94,17 +95,17 @@ function makeParent(dataDir: string): void {
   }
 }
 
-function selfSigned(
+async function selfSigned(
   { dataDir, selfSignedValidityYears }: ServerConfig,
   settings: TlsSettings | undefined,
   hosts: readonly string[],
   logger: Logger,
-): TlsCredentials | undefined {
+): Promise<TlsCredentials | undefined> {
   if (settings === undefined) {
     return undefined;
   }
   const options = { dataDir, hosts, validityYears: selfSignedValidityYears };
-  return new TlsCredentials(withSelfSigned(settings, options, logger), logger);
+  return new TlsCredentials(await withSelfSigned(settings, options, logger), logger);
 }
 
 function clientHosts(config: ServerConfig): string[] {

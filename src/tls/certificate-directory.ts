@@ -11,7 +11,6 @@
 // does without the keys of members and clients, which may have been moved to their machines.
 
 import {
-  createHash,
   createPrivateKey,
   createPublicKey,
   generateKeyPairSync,
@@ -22,10 +21,9 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { ConfigError, quoted } from "../base/index.ts";
-import { toPem } from "./der.ts";
 import { endOf } from "./material.ts";
 import { replaceFile } from "./self-signed.ts";
-import { type CertificateSpec, makeCertificate, type SubjectName } from "./x509.ts";
+import { type CertificateSpec, keyIdentifier, makeCertificate, type SubjectName } from "./x509.ts";
 
 const dayMs = 24 * 3_600_000;
 /** Certificates begin in the past, for machines whose clocks are behind. */
@@ -58,7 +56,7 @@ export class CertificateDirectory {
   }
 
   /** Makes both authorities. */
-  createAuthorities(): CertificateFile[] {
+  async createAuthorities(): Promise<CertificateFile[]> {
     const existing = authorityNames
       .flatMap((name) => [this.#pathOf(name, "key"), this.#pathOf(name, "crt")])
       .find((path) => existsSync(path));
@@ -66,18 +64,22 @@ export class CertificateDirectory {
       throw new ConfigError(`${existing} exists; choose another directory for a new authority`);
     }
     mkdirSync(this.#path, { recursive: true, mode: 0o700 });
-    return authorityNames.map((name) => this.#issueAuthority(name, this.#keyOf(name)));
+    return Array.fromAsync(authorityNames, (name) => this.#issueAuthority(name, this.#keyOf(name)));
   }
 
   /** A certificate for both ports of the member `name`, which is reached at `hosts`. */
-  issueMember(name: string, hosts: readonly string[], days: number): CertificateFile {
+  async issueMember(
+    name: string,
+    hosts: readonly string[],
+    days: number,
+  ): Promise<CertificateFile> {
     hosts.forEach(checkHost);
     const all = [...new Set([...hosts.map(shortHost), ...localHosts])];
     return this.#issue(`member-${fileNameOf(name)}`, name, all, days);
   }
 
   /** A certificate that logs in as `user`. */
-  issueClient(user: string, days: number): CertificateFile {
+  async issueClient(user: string, days: number): Promise<CertificateFile> {
     return this.#issue(`client-${fileNameOf(user)}`, user, [], days);
   }
 
@@ -85,15 +87,16 @@ export class CertificateDirectory {
    * New certificates of members and clients, for the same keys, names and addresses. An authority
    * that would end before them gets a new certificate first; those that it signed stay valid.
    */
-  renew(days: number): CertificateFile[] {
+  async renew(days: number): Promise<CertificateFile[]> {
     const endMs = Date.now() + days * dayMs;
-    const renewed = authorityNames
-      .filter((name) => this.#read(name).notAfter.getTime() < endMs)
-      .map((name) => this.#issueAuthority(name, this.#readKey(name)));
+    const renewed = await Array.fromAsync(
+      authorityNames.filter((name) => this.#read(name).notAfter.getTime() < endMs),
+      (name) => this.#issueAuthority(name, this.#readKey(name)),
+    );
     for (const name of this.#issuedNames()) {
       const { path, subject, hosts } = this.#read(name);
       const { publicKey } = readOrRefuse(path, (file) => new X509Certificate(file));
-      renewed.push(this.#issue(name, subject, hosts, days, publicKey));
+      renewed.push(await this.#issue(name, subject, hosts, days, publicKey));
     }
     return renewed;
   }
@@ -111,12 +114,10 @@ export class CertificateDirectory {
       .sort();
   }
 
-  #issueAuthority(name: AuthorityName, signingKey: KeyObject): CertificateFile {
+  #issueAuthority(name: AuthorityName, signingKey: KeyObject): Promise<CertificateFile> {
     const publicKey = createPublicKey(signingKey);
-    const spki = publicKey.export({ type: "spki", format: "der" });
-    // Part of the key is in the name, which tells authorities of several clusters apart.
-    const id = createHash("sha256").update(spki).digest("hex").slice(0, 8);
-    const subject = authoritySubject(`${name} ${id}`);
+    // The key's identifier in the name distinguishes the authorities of several clusters.
+    const subject = authoritySubject(`${name} ${keyIdentifier(publicKey).slice(0, 8)}`);
     return this.#write(name, {
       subject,
       issuer: subject,
@@ -136,7 +137,7 @@ export class CertificateDirectory {
     hosts: readonly string[],
     days: number,
     publicKey?: KeyObject,
-  ): CertificateFile {
+  ): Promise<CertificateFile> {
     const isMember = name.startsWith("member-");
     const authority: AuthorityName = isMember ? "members-ca" : "clients-ca";
     const issuer = this.#read(authority);
@@ -153,9 +154,8 @@ export class CertificateDirectory {
     });
   }
 
-  #write(name: string, spec: CertificateSpec): CertificateFile {
-    const pem = toPem(makeCertificate(spec), "CERTIFICATE");
-    replaceFile(this.#pathOf(name, "crt"), pem, 0o644);
+  async #write(name: string, spec: CertificateSpec): Promise<CertificateFile> {
+    replaceFile(this.#pathOf(name, "crt"), await makeCertificate(spec), 0o644);
     return this.#read(name);
   }
 

@@ -7,7 +7,7 @@
 //   revocation.ts              reads revocation lists
 //   self-signed.ts             certificates of --auto-tls
 //   certificate-directory.ts   the certificate authority of `quoratectl certs`
-//   x509.ts, der.ts            make certificates, which Node.js cannot
+//   x509.ts                    issues certificates, which Node.js cannot
 //
 // Rules:
 // - All files are read and checked before the server listens or writes anything.

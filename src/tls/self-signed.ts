@@ -6,7 +6,6 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { ConfigError, type Logger } from "../base/index.ts";
-import { toPem } from "./der.ts";
 import { endOf } from "./material.ts";
 import type { TlsSettings } from "./settings.ts";
 import { makeCertificate } from "./x509.ts";
@@ -23,11 +22,11 @@ export interface SelfSignedOptions {
 }
 
 /** `settings` with the files of a self-signed certificate, made if need be. Throws ConfigError. */
-export function withSelfSigned(
+export async function withSelfSigned(
   settings: TlsSettings,
   { dataDir, hosts, validityYears }: SelfSignedOptions,
   logger: Logger,
-): TlsSettings {
+): Promise<TlsSettings> {
   const directory = join(dataDir, "fixtures", settings.role);
   const certFile = join(directory, "cert.pem");
   const keyFile = join(directory, "key.pem");
@@ -36,7 +35,7 @@ export function withSelfSigned(
     logger.warn({ path: certFile, "not-after": notAfter }, "automatically generate certificates");
     try {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
-      writePair(certFile, keyFile, hosts, notAfter);
+      await writePair(certFile, keyFile, hosts, notAfter);
     } catch (error) {
       throw new ConfigError(`cannot keep a certificate of our own: ${(error as Error).message}`);
     }
@@ -58,10 +57,15 @@ function isUsable(certFile: string, keyFile: string, hosts: readonly string[]): 
   }
 }
 
-function writePair(certFile: string, keyFile: string, hosts: readonly string[], end: Date): void {
+async function writePair(
+  certFile: string,
+  keyFile: string,
+  hosts: readonly string[],
+  end: Date,
+): Promise<void> {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const subject = { organization: "etcd" };
-  const certificate = makeCertificate({
+  const certificate = await makeCertificate({
     subject,
     issuer: subject,
     publicKey,
@@ -73,7 +77,7 @@ function writePair(certFile: string, keyFile: string, hosts: readonly string[], 
     usages: ["server", "client"],
   });
   replaceFile(keyFile, privateKey.export({ type: "sec1", format: "pem" }).toString(), 0o600);
-  replaceFile(certFile, toPem(certificate, "CERTIFICATE"), 0o644);
+  replaceFile(certFile, certificate, 0o644);
 }
 
 /** The new file takes the old one's place at once, so that no reader sees a part of it. */

@@ -16,7 +16,8 @@ import { parseInitialCluster } from "../../src/server/initial-cluster.ts";
 import { BboltReader } from "../../src/storage/etcd-snapshot/bbolt-reader.ts";
 import { BboltWriter } from "../../src/storage/etcd-snapshot/bbolt-writer.ts";
 import { EtcdSnapshot } from "../../src/storage/etcd-snapshot/index.ts";
-import { derTag, der, derTime, sequence, toPem, unsignedInteger } from "../../src/tls/der.ts";
+import { TextError } from "../../src/base/text/text-file.ts";
+import { CertificateFolder, revocationListPem } from "../support/certificates.ts";
 import { readRevocationLists } from "../../src/tls/revocation.ts";
 import { MemoryFile } from "../storage/etcd-snapshot/memory-file.ts";
 import { expect } from "./expect.ts";
@@ -162,22 +163,10 @@ const transactions: Target = {
 };
 
 const serials = [1, 0x1f, 0x80, 0xffff];
-const time = derTime(new Date(0));
-const revocations = sequence(
-  sequence(
-    sequence(),
-    sequence(),
-    time,
-    time,
-    sequence(
-      ...serials.map((serial) =>
-        sequence(unsignedInteger(Uint8Array.of(serial >> 8, serial & 255)), time),
-      ),
-    ),
-  ),
-  sequence(),
-  der(derTag.bitString, Uint8Array.of(0, 1)),
-);
+const revocations = ((): Buffer => {
+  using folder = new CertificateFolder();
+  return folder.authority("ca").revocationList(serials);
+})();
 
 const revocationLists: Target = {
   name: "revocation lists",
@@ -185,10 +174,12 @@ const revocationLists: Target = {
   property: fc.property(edits, fc.boolean(), (list, asPem) => {
     expect(readRevocationLists(revocations).size === serials.length, "a list is not understood");
     const changed = mutate(revocations, list);
-    const pem = utf8(toPem(revocations, "X509 CRL"));
+    const pem = utf8(revocationListPem(revocations));
     const file = asPem ? mutate(pem, list) : changed;
-    bounded([RangeError], () => readRevocationLists(Buffer.from(file)));
-    bounded([RangeError], () => readRevocationLists(Buffer.from(toPem(changed, "X509 CRL"))));
+    bounded([RangeError, TextError], () => readRevocationLists(Buffer.from(file)));
+    bounded([RangeError, TextError], () =>
+      readRevocationLists(Buffer.from(revocationListPem(changed))),
+    );
   }),
 };
 

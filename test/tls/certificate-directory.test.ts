@@ -12,25 +12,25 @@ const dayMs = 24 * 3_600_000;
 let folder = "";
 let path = "";
 let directory: CertificateDirectory;
-beforeEach(() => {
+beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), "quorate-certs-"));
   path = join(folder, "certs");
   directory = new CertificateDirectory(path);
-  directory.createAuthorities();
+  await directory.createAuthorities();
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const read = (name: string): Buffer => readFileSync(join(path, name));
 const certificate = (name: string): X509Certificate => new X509Certificate(read(`${name}.crt`));
 
-it("signs members and clients with an authority each", () => {
+it("signs members and clients with an authority each", async () => {
   const hosts = ["10.0.0.1", "FD00::1", "a.example", "*.b.example"];
-  const made = directory.issueMember("a", hosts, 30);
+  const made = await directory.issueMember("a", hosts, 30);
   expect(made.hosts).toEqual(
     [...hosts, "localhost", "127.0.0.1", "::1"].map((host) => host.replace("FD", "fd")),
   );
   expect(made.notAfter.getTime() - Date.now()).toBeGreaterThan(29 * dayMs);
-  directory.issueClient("jörg/admin", 30);
+  await directory.issueClient("jörg/admin", 30);
   const [members, clients] = [certificate("members-ca"), certificate("clients-ca")];
   const [member, client] = [certificate("member-a"), certificate("client-j%C3%B6rg%2Fadmin")];
   expect([members.ca, clients.ca, member.ca, client.ca]).toEqual([true, true, false, false]);
@@ -45,20 +45,20 @@ it("signs members and clients with an authority each", () => {
   expect(member.toLegacyObject().ext_key_usage).toHaveLength(2);
 });
 
-it("keeps each key, and lets nobody else read it", () => {
-  directory.issueMember("a", ["a.example"], 30);
-  directory.issueClient("root", 30);
+it("keeps each key, and lets nobody else read it", async () => {
+  await directory.issueMember("a", ["a.example"], 30);
+  await directory.issueClient("root", 30);
   const keys = ["members-ca", "clients-ca", "member-a", "client-root"].map((name) => `${name}.key`);
   const before = keys.map(read);
   expect(keys.map((name) => statSync(join(path, name)).mode & 0o777)).toEqual(
     keys.map(() => 0o600),
   );
-  expect(() => directory.createAuthorities()).toThrow("members-ca.key exists");
-  directory.issueMember("a", ["other.example"], 30);
+  await expect(directory.createAuthorities()).rejects.toThrow("members-ca.key exists");
+  await directory.issueMember("a", ["other.example"], 30);
   const serials = directory
     .list()
     .map((file) => new X509Certificate(readFileSync(file.path)).serialNumber);
-  const renewed = directory.renew(60);
+  const renewed = await directory.renew(60);
   expect(renewed.map(({ subject }) => subject)).toEqual(["root", "a"]);
   expect(renewed[1]?.hosts).toContain("other.example");
   expect(renewed[1]?.hosts).not.toContain("a.example");
@@ -66,30 +66,30 @@ it("keeps each key, and lets nobody else read it", () => {
   expect(keys.map(read)).toEqual(before);
 });
 
-it("renews for keys that were moved away, and never replaces an authority", () => {
-  directory.issueMember("a", ["a.example"], 30);
+it("renews for keys that were moved away, and never replaces an authority", async () => {
+  await directory.issueMember("a", ["a.example"], 30);
   const [member, authority] = [certificate("member-a"), read("members-ca.crt")];
   rmSync(join(path, "member-a.key"));
-  directory.renew(60);
+  await directory.renew(60);
   expect(certificate("member-a").serialNumber).not.toBe(member.serialNumber);
   expect(certificate("member-a").publicKey.equals(member.publicKey)).toBe(true);
   // For a key that is lost.
-  directory.issueMember("a", ["a.example"], 30);
+  await directory.issueMember("a", ["a.example"], 30);
   expect(certificate("member-a").checkPrivateKey(createPrivateKey(read("member-a.key")))).toBe(
     true,
   );
   ["members-ca.key", "clients-ca.key"].forEach((name) => rmSync(join(path, name)));
-  expect(() => directory.renew(4_000)).toThrow(/members-ca.key is missing$/);
-  expect(() => directory.createAuthorities()).toThrow("members-ca.crt exists");
+  await expect(directory.renew(4_000)).rejects.toThrow(/members-ca.key is missing$/);
+  await expect(directory.createAuthorities()).rejects.toThrow("members-ca.crt exists");
   expect(read("members-ca.crt")).toEqual(authority);
 });
 
-it("renews an authority that would end too early, for the same key", () => {
+it("renews an authority that would end too early, for the same key", async () => {
   const old = certificate("members-ca");
-  directory.issueMember("a", ["a.example"], 5_000);
+  await directory.issueMember("a", ["a.example"], 5_000);
   // No certificate outlives the authority that signed it.
   expect(certificate("member-a").validTo).toBe(old.validTo);
-  const [authority] = directory.renew(3_650);
+  const [authority] = await directory.renew(3_650);
   expect(authority?.path).toBe(join(path, "members-ca.crt"));
   expect(certificate("members-ca").serialNumber).not.toBe(old.serialNumber);
   expect(certificate("member-a").checkIssued(old)).toBe(true);

@@ -6,10 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { SeededRng, silentLogger } from "../../src/base/index.ts";
-import { derTime, objectId, readDer, toPem, unsignedInteger } from "../../src/tls/der.ts";
+import { TextError } from "../../src/base/text/text-file.ts";
 import { addressRefusal, readTlsShape, withSelfSigned } from "../../src/tls/index.ts";
 import { readRevocationLists } from "../../src/tls/revocation.ts";
-import { CertificateFolder } from "../support/certificates.ts";
+import { CertificateFolder, revocationListPem } from "../support/certificates.ts";
 import { tlsSettings } from "./settings.ts";
 import { chosenSeed } from "../support/seed.ts";
 
@@ -19,66 +19,35 @@ beforeEach(() => {
 });
 afterEach(() => folder[Symbol.dispose]());
 
-describe("DER", () => {
-  it("writes numbers, identifiers and times as the standard has them", () => {
-    const hex = (bytes: Buffer): string => bytes.toString("hex");
-    expect(hex(unsignedInteger(Uint8Array.of(0)))).toBe("020100");
-    expect(hex(unsignedInteger(Uint8Array.of(0, 0, 0x80)))).toBe("02020080");
-    expect(hex(objectId("1.2.840.10045.4.3.2"))).toBe("06082a8648ce3d040302");
-    expect(derTime(new Date("2049-12-31T23:59:59.9Z")).subarray(2).toString()).toBe(
-      "491231235959Z",
-    );
-    expect(derTime(new Date("2050-01-01T00:00:00Z")).subarray(2).toString()).toBe(
-      "20500101000000Z",
-    );
-  });
-
-  it("refuses to read what breaks off", () => {
-    for (const hex of ["30", "3005", "300501", "30800000", "3085000000000100"]) {
-      expect(() => readDer(Buffer.from(hex, "hex")), hex).toThrow(RangeError);
-    }
-  });
-});
-
 describe("certificates", () => {
-  it("have the names, the uses and the signature that were asked for", () => {
-    const authority = folder.authority("ca");
-    const { cert } = authority.leaf("a", { hosts: ["a.example", "10.0.0.1", "fd00::1:0:2"] });
-    const [issuer, leaf] = [new X509Certificate(authority.cert), new X509Certificate(cert)];
-    expect(leaf.checkIssued(issuer)).toBe(true);
-    expect(leaf.verify(issuer.publicKey)).toBe(true);
-    expect([issuer.ca, leaf.ca]).toEqual([true, false]);
-    expect(leaf.subjectAltName).toBe(
-      "DNS:a.example, IP Address:10.0.0.1, IP Address:FD00:0:0:0:0:1:0:2",
-    );
-    expect(leaf.checkIP("fd00::1:0:2")).toBe("fd00::1:0:2");
-  });
-
-  it("self-signed are kept, and made anew when they ended or have another name", () => {
+  it("self-signed are kept, and made anew when they ended or have another name", async () => {
     const dataDir = mkdtempSync(join(tmpdir(), "quorate-auto-"));
-    const make = (hosts: string[], validityYears = 2): string => {
+    const make = async (hosts: string[], validityYears = 2): Promise<string> => {
       const options = { dataDir, hosts, validityYears };
-      const { certFile } = withSelfSigned(tlsSettings({ auto: true }), options, silentLogger);
+      const { certFile } = await withSelfSigned(tlsSettings({ auto: true }), options, silentLogger);
       return readFileSync(certFile, "utf8");
     };
-    const first = make(["127.0.0.1"]);
-    expect(make(["127.0.0.1"])).toBe(first);
+    const first = await make(["127.0.0.1"]);
+    expect(await make(["127.0.0.1"])).toBe(first);
     expect(Date.parse(new X509Certificate(first).validTo)).toBeGreaterThan(
       Date.now() + 729 * 86_400_000,
     );
     const keyFile = join(dataDir, "fixtures/client/key.pem");
     expect(statSync(keyFile).mode & 0o777).toBe(0o600);
-    const second = make(["127.0.0.1", "db.example"]);
+    const second = await make(["127.0.0.1", "db.example"]);
     expect(second).not.toBe(first);
     // As a power cut may leave it.
     writeFileSync(keyFile, "");
-    expect(make(["127.0.0.1"])).not.toBe(second);
+    expect(await make(["127.0.0.1"])).not.toBe(second);
     writeFileSync(
       join(dataDir, "fixtures/client/cert.pem"),
       folder.authority("ca").leaf("old", { days: -1, hosts: ["127.0.0.1"] }).cert,
     );
-    expect(new X509Certificate(make(["127.0.0.1"])).subject).toBe("O=etcd");
-    expect(new X509Certificate(make(["lasting.example"], 9_000)).validTo).toContain("9999");
+    expect(new X509Certificate(await make(["127.0.0.1"])).subject).toBe("O=etcd");
+    expect(new X509Certificate(await make(["lasting.example"], 9_000)).validTo).toContain("9999");
+    const addresses = ["::", "fd00::1:0:2", "::ffff:10.0.0.1", "0.0.0.0"];
+    const named = new X509Certificate(await make(addresses));
+    expect(addresses.map((address) => named.checkIP(address))).toEqual(addresses);
     rmSync(dataDir, { recursive: true });
   });
 });
@@ -88,7 +57,7 @@ describe("revocation lists", () => {
     const ca = folder.authority("ca");
     const list = ca.revocationList([7, 200]);
     expect([...readRevocationLists(list)]).toEqual(["7", "c8"]);
-    const both = toPem(list, "X509 CRL") + toPem(ca.revocationList([9]), "X509 CRL");
+    const both = revocationListPem(list) + revocationListPem(ca.revocationList([9]));
     expect([...readRevocationLists(Buffer.from(both))]).toEqual(["7", "c8", "9"]);
     expect([...readRevocationLists(ca.revocationList([]))]).toEqual([]);
   });
@@ -105,7 +74,9 @@ describe("revocation lists", () => {
       try {
         readRevocationLists(damaged);
       } catch (error) {
-        expect(error, `seed ${seed}`).toBeInstanceOf(RangeError);
+        expect(error instanceof RangeError || error instanceof TextError, `seed ${seed}`).toBe(
+          true,
+        );
       }
     }
   });

@@ -68,7 +68,7 @@ function checkNoArguments(argv: Arguments, verb: string): void {
 
 async function createAuthorities(context: Context, argv: Arguments): Promise<void> {
   checkNoArguments(argv, "ca");
-  print(context, (await open(argv)).createAuthorities());
+  print(context, await (await open(argv)).createAuthorities());
 }
 
 async function issueMember(context: Context, argv: Arguments): Promise<void> {
@@ -80,7 +80,7 @@ async function issueMember(context: Context, argv: Arguments): Promise<void> {
       "quoratectl certs member node1 10.0.0.1 node1.example",
     );
   }
-  print(context, [(await open(argv)).issueMember(name, hosts, daysOf(argv))]);
+  print(context, [await (await open(argv)).issueMember(name, hosts, daysOf(argv))]);
 }
 
 async function issueClient(context: Context, argv: Arguments): Promise<void> {
@@ -88,12 +88,12 @@ async function issueClient(context: Context, argv: Arguments): Promise<void> {
   if (user === undefined || rest.length > 0) {
     throw new CommandError(exitCodes.badArguments, "certs client needs one argument, the user");
   }
-  print(context, [(await open(argv)).issueClient(user, daysOf(argv))]);
+  print(context, [await (await open(argv)).issueClient(user, daysOf(argv))]);
 }
 
 async function renew(context: Context, argv: Arguments): Promise<void> {
   checkNoArguments(argv, "renew");
-  print(context, (await open(argv)).renew(daysOf(argv)));
+  print(context, await (await open(argv)).renew(daysOf(argv)));
 }
 
 async function list(context: Context, argv: Arguments): Promise<void> {
