@@ -137,7 +137,6 @@ export const directImports: readonly string[] = [
   "server/snapshot-files.ts",
   "base/bytes.ts",
   "base/metrics-text.ts",
-  "base/text/text-diff.ts",
   "base/text/text-file.ts",
 ];
 

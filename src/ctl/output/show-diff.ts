@@ -1,9 +1,11 @@
-// Prints the difference between two values.
+// Prints the difference between two values, as `diff -u` does.
 
-import { diffLines } from "../../base/index.ts";
+import type { StructuredPatchHunk } from "diff";
 import type { Io } from "../terminal/io.ts";
-import { hunksOf, linesOf } from "./text-diff.ts";
 import { isText, visible, visibleLine } from "./visible.ts";
+
+/** The time of a diff grows with the square of its changed lines. */
+const changedLinesMax = 2_000;
 
 export interface Side {
   /** What the side is called: "/app/a at revision 12". */
@@ -13,7 +15,7 @@ export interface Side {
 }
 
 /** Prints nothing when the values are the same. */
-export function showDiff(io: Io, before: Side, after: Side): void {
+export async function showDiff(io: Io, before: Side, after: Side): Promise<void> {
   if (sameValue(before.value, after.value)) {
     return;
   }
@@ -25,24 +27,30 @@ export function showDiff(io: Io, before: Side, after: Side): void {
     showBytes(io, before, after);
     return;
   }
-  const [old = [], young = []] = values.map((value) => linesOf(Buffer.from(value).toString()));
-  for (const { head, lines } of hunksOf(diffLines(old, young))) {
-    io.line(paint("cyan", head));
-    for (const { kind, text } of lines) {
-      const line = visibleLine(text);
-      switch (kind) {
-        case "same":
-          io.line(` ${line}`);
-          break;
-        case "old":
-          io.line(paint("red", `-${line}`));
-          break;
-        case "new":
-          io.line(paint("green", `+${line}`));
-          break;
-      }
+  const [old = "", young = ""] = values.map((value) => Buffer.from(value).toString());
+  for (const { oldStart, oldLines, newStart, newLines, lines } of await hunksOf(old, young)) {
+    io.line(paint("cyan", `@@ -${spanOf(oldStart, oldLines)} +${spanOf(newStart, newLines)} @@`));
+    for (const line of lines.map(visibleLine)) {
+      const colour = line.startsWith("-") ? "red" : line.startsWith("+") ? "green" : undefined;
+      io.line(colour === undefined ? line : paint(colour, line));
     }
   }
+}
+
+/** Texts that differ too much are shown as one deletion and one insertion. */
+async function hunksOf(old: string, young: string): Promise<StructuredPatchHunk[]> {
+  const { structuredPatch } = await import("diff");
+  const diff = (from: string, to: string, maxEditLength = Infinity) =>
+    structuredPatch("", "", from, to, "", "", { context: 3, maxEditLength })?.hunks;
+  return (
+    diff(old, young, changedLinesMax) ??
+    [diff(old, ""), diff("", young)].flatMap((all) => all ?? [])
+  );
+}
+
+/** An empty span is named by the line before it. */
+function spanOf(start: number, lines: number): string {
+  return `${lines === 0 ? start - 1 : start},${lines}`;
 }
 
 function nameOf({ name, value }: Side): string {

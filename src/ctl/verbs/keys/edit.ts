@@ -124,7 +124,7 @@ class EditSession {
       }
       io.errorLine(`${visible(this.#key)} was changed meanwhile, and was not overwritten:`);
       const name = visible(this.#key);
-      showDiff(
+      await showDiff(
         io,
         { name: `${name} as you opened it`, value: seen?.value },
         { name: `${name} now`, value: now?.value },

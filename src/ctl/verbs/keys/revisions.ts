@@ -110,7 +110,7 @@ async function diff(context: Context, argv: Arguments): Promise<void> {
     if (isSet(argv, "keys-only")) {
       context.io.line(summaryOf(context, change));
     } else {
-      showDiff(
+      await showDiff(
         context.io,
         { name: `${name} at revision ${before}`, value: change.before?.value },
         { name: `${name} at revision ${after}`, value: change.after?.value },

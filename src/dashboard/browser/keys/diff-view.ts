@@ -1,17 +1,20 @@
 // Shows what differs between two values, with a few lines around each difference.
 
-import { type DiffLine, diffLines } from "../../../base/text/text-diff.ts";
+import { diffArrays } from "diff";
 import { hexDump, textOf } from "../bytes.ts";
 import { element } from "../dom.ts";
 import { countOf } from "../format.ts";
 import { formattedJson } from "./json-text.ts";
 
 const linesAround = 3;
-const looks = {
-  same: { name: "same", sign: " " },
-  old: { name: "removed", sign: "−" },
-  new: { name: "added", sign: "+" },
-} as const;
+/** The time of a diff grows with the square of its changed lines. */
+const changedLinesMax = 2_000;
+const signs = { same: " ", removed: "−", added: "+" } as const;
+
+interface DiffLine {
+  readonly kind: keyof typeof signs;
+  readonly text: string;
+}
 
 export function diffView(before: Uint8Array, after: Uint8Array): HTMLElement {
   const [earlier, later] = comparable(before, after);
@@ -30,14 +33,24 @@ export function diffView(before: Uint8Array, after: Uint8Array): HTMLElement {
   lines.forEach(({ kind, text }, at) => {
     if (isNear[at] === true) {
       tellSkipped();
-      const { name, sign } = looks[kind];
-      box.append(element("span", { class: name }, `${sign} ${text}\n`));
+      box.append(element("span", { class: kind }, `${signs[kind]} ${text}\n`));
     } else {
       skipped++;
     }
   });
   tellSkipped();
   return box;
+}
+
+/** Texts that differ too much are shown as one deletion and one insertion. */
+function diffLines(before: string[], after: string[]): DiffLine[] {
+  const changes = diffArrays(before, after, { maxEditLength: changedLinesMax }) ?? [
+    { removed: true, added: false, value: before },
+    { removed: false, added: true, value: after },
+  ];
+  return changes.flatMap(({ removed, added, value }) =>
+    value.map((text) => ({ kind: removed ? "removed" : added ? "added" : "same", text }) as const),
+  );
 }
 
 function isChanged({ kind }: DiffLine): boolean {
