@@ -1,4 +1,4 @@
-// What strangers send before anybody knows who they are: header blocks, tokens, WebSocket frames.
+// What strangers send before anybody knows who they are: header blocks and tokens.
 // Whole HTTP/2 conversations have theirs in test/net/http2.
 
 import { generateKeyPairSync } from "node:crypto";
@@ -8,10 +8,6 @@ import { JwtTokens } from "../../src/admission/jwt.ts";
 import { HpackDecoder, HpackError } from "../../src/net/http2/hpack/decoder.ts";
 import { speaksHttp2 } from "../../src/net/http2/http2-preface.ts";
 import { Http1Door } from "../../src/net/http/index.ts";
-import {
-  WebSocketError,
-  WebSocketReader,
-} from "../../src/protocols/etcd/gateway/websocket-frames.ts";
 import { recipientOf } from "../../src/net/listener/first-bytes.ts";
 import { headerBlock, requestFields } from "../net/http2/raw-h2.ts";
 import { expect } from "./expect.ts";
@@ -132,45 +128,4 @@ const tokens: Target = {
   ),
 };
 
-function webSocketFrame(first: number, body: Uint8Array, masked: boolean): Buffer {
-  const head = Buffer.of(first, (masked ? 0x80 : 0) | body.length);
-  return Buffer.concat([head, ...(masked ? [Buffer.alloc(4)] : []), body]);
-}
-
-const webSocketFrames: Target = {
-  name: "WebSocket frames",
-  runs: 1_000,
-  property: fc.property(
-    fc.array(
-      fc.tuple(
-        fc.constantFrom(0x81, 0x01, 0x00, 0x80, 0x88, 0x89, 0x8a, 0x82, 0xc1, 0x8f),
-        fc.uint8Array({ maxLength: 100 }),
-        fc.integer({ min: 0, max: 9 }).map((chance) => chance > 0),
-      ),
-      { maxLength: 8 },
-    ),
-    fc.tuple(fc.boolean(), edits),
-    fc.nat(),
-    (frames, [altered, list], cut) => {
-      const whole = Buffer.concat(frames.map((frame) => webSocketFrame(...frame)));
-      const bytes = Buffer.from(altered ? mutate(whole, list) : whole);
-      const at = cut % (bytes.length + 1);
-      const once = bounded([WebSocketError], () => new WebSocketReader(200).push(bytes));
-      const twice = bounded([WebSocketError], () => {
-        const reader = new WebSocketReader(200);
-        return [...reader.push(bytes.subarray(0, at)), ...reader.push(bytes.subarray(at))];
-      });
-      expect(JSON.stringify(once) === JSON.stringify(twice), "how it was cut changes the messages");
-      for (const event of once ?? []) {
-        expect(event.kind !== "message" || event.text.length <= 200, "a message beyond its bound");
-      }
-    },
-  ),
-};
-
-export const requestTargets: readonly Target[] = [
-  headerBlocks,
-  firstBytes,
-  tokens,
-  webSocketFrames,
-];
+export const requestTargets: readonly Target[] = [headerBlocks, firstBytes, tokens];

@@ -16,7 +16,7 @@ import {
   UnreadWatch,
   type WatchedSocket,
 } from "../listener/index.ts";
-import { pieceBytes, PiecewiseWriter } from "./piecewise-writer.ts";
+import { pieceBytes, PiecewiseWriter, type SendPiece } from "./piecewise-writer.ts";
 import { errorReply, flatHeaders } from "./reply.ts";
 
 /** While so many requests of a connection wait for their answers, no more is read from it. */
@@ -105,8 +105,8 @@ export class HttpConnections {
   }
 
   /** For a response on a socket, or for the socket itself once it has left HTTP. */
-  writer(socket: Socket, target: Writable = socket): PiecewiseWriter {
-    return new PiecewiseWriter(target, this.#connections.get(socket)?.watched);
+  writer(socket: Socket, target: Writable, send?: SendPiece): PiecewiseWriter {
+    return new PiecewiseWriter(target, this.#connections.get(socket)?.watched, send);
   }
 
   #of({ req }: ServerResponse): HttpConnection | undefined {

@@ -6,6 +6,6 @@
 
 export { type AccessLists, AccessRules, isBrowser } from "./access.ts";
 export { Http1Door } from "./http1-door.ts";
-export type { PiecewiseWriter } from "./piecewise-writer.ts";
 export * from "./reply.ts";
-export { createHttpServer, type DoorHandlers, type RawConnection } from "./server.ts";
+export { createHttpServer, type DoorHandlers } from "./server.ts";
+export { acceptWebSocket, closeCode, type WebSocket } from "./websocket.ts";

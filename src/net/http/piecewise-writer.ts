@@ -7,16 +7,21 @@ import type { WatchedSocket } from "../listener/index.ts";
 
 export const pieceBytes: number = 64 * 1024;
 
+/** Writes a piece to the target synchronously, in whatever framing it needs. */
+export type SendPiece = (piece: Uint8Array) => void;
+
 export class PiecewiseWriter {
   readonly #target: Writable;
   readonly #watched: WatchedSocket | undefined;
+  readonly #send: SendPiece;
   #queue = new Fifo<Uint8Array>();
   #queuedBytes = 0;
   #onDrain: (() => void) | undefined;
   readonly #onWritten: (() => void)[] = [];
 
   /** `watched` is undefined for a connection that has closed already. */
-  constructor(target: Writable, watched: WatchedSocket | undefined) {
+  constructor(target: Writable, watched: WatchedSocket | undefined, send?: SendPiece) {
+    this.#send = send ?? ((piece) => target.write(piece));
     this.#target = target;
     this.#watched = watched;
     target.on("drain", () => {
@@ -81,7 +86,7 @@ export class PiecewiseWriter {
         piece = piece.subarray(0, pieceBytes);
       }
       this.#count(-piece.length);
-      target.write(piece);
+      this.#send(piece);
     }
     while (this.#queuedBytes === 0 && this.#onWritten.length > 0) {
       this.#onWritten.shift()?.();

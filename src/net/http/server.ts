@@ -9,7 +9,7 @@ import type { Logger } from "../../base/index.ts";
 import type { HttpReply } from "../http2/contract.ts";
 import { ReceiveBudget } from "../listener/index.ts";
 import { type ConnectionBounds, HttpConnections } from "./connections.ts";
-import type { PiecewiseWriter } from "./piecewise-writer.ts";
+import type { PiecewiseWriter, SendPiece } from "./piecewise-writer.ts";
 import { type DoorReply, type DoorRequest, errorReply } from "./reply.ts";
 import { RequestBodies } from "./request-bodies.ts";
 import { ResponseSink } from "./response-sink.ts";
@@ -24,16 +24,21 @@ const limits = {
   headersMax: 100,
 } as const;
 
-/** A socket that has left HTTP, what it had received beyond the request's head, and its writer. */
-export type RawConnection = readonly [Duplex, Buffer, PiecewiseWriter];
+/** A request for a WebSocket, whose socket node:http has released. */
+export interface Upgrade {
+  readonly request: IncomingMessage;
+  /** What was received after the request's headers. */
+  readonly head: Buffer;
+  readonly writerOf: (send: SendPiece) => PiecewiseWriter;
+}
 
 export interface DoorHandlers {
   readonly handle: (request: DoorRequest) => DoorReply | Promise<DoorReply>;
   /** Takes the connection of a request for a WebSocket, or gives the reply to it. */
   readonly openWebSocket?: (
     request: DoorRequest,
-    connection: RawConnection,
-  ) => HttpReply | undefined;
+    upgrade: Upgrade,
+  ) => Promise<HttpReply | undefined>;
 }
 
 export function createHttpServer(
@@ -80,17 +85,19 @@ export function createHttpServer(
   }
   server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     const response = lastResponse(request, socket);
-    try {
-      const asked = doorRequest(request, Buffer.alloc(0), response);
-      const reply = openWebSocket(asked, [socket, head, connections.writer(request.socket)]);
-      if (reply !== undefined) {
-        response.assignSocket(request.socket);
-        connections.send(response, reply);
-      }
-    } catch (error) {
-      logger.error({ err: error, path: request.url }, "a WebSocket failed unexpectedly");
-      socket.destroy();
-    }
+    const writerOf = (send: SendPiece): PiecewiseWriter =>
+      connections.writer(request.socket, socket, send);
+    openWebSocket(doorRequest(request, Buffer.alloc(0), response), { request, head, writerOf })
+      .then((reply) => {
+        if (reply !== undefined) {
+          response.assignSocket(request.socket);
+          connections.send(response, reply);
+        }
+      })
+      .catch((error: unknown) => {
+        logger.error({ err: error, path: request.url }, "a WebSocket failed unexpectedly");
+        socket.destroy();
+      });
   });
   return server;
 }

@@ -42,7 +42,7 @@ import { type Rpc, type RpcKind, rpcTable } from "./call/rpc-table.ts";
 import { watchService } from "./watch/watch.ts";
 
 export { Gateway, type GatewayOptions } from "./gateway/gateway.ts";
-export { openGatewaySocket } from "./gateway/gateway-socket.ts";
+export { serveWebSocket } from "./gateway/gateway-socket.ts";
 export type { ApiOptions } from "./call/context.ts";
 export { type Rpc, type RpcAccess, type RpcKind, rpcPath, rpcTable } from "./call/rpc-table.ts";
 

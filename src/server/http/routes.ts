@@ -18,6 +18,7 @@ import type { HttpReply, HttpRequest } from "../../net/http2/contract.ts";
 import type { NodeHandle } from "../../node/handle.ts";
 import { BufferedTotal, type UnreadLimits } from "../../net/listener/index.ts";
 import {
+  acceptWebSocket,
   type AccessLists,
   AccessRules,
   createHttpServer,
@@ -33,7 +34,7 @@ import {
   type StreamSink,
 } from "../../net/http/index.ts";
 import { DashboardData, type DashboardOptions, dashboardReply } from "../../dashboard/index.ts";
-import { Gateway, type GatewayOptions, openGatewaySocket } from "../../protocols/etcd/index.ts";
+import { Gateway, type GatewayOptions, serveWebSocket } from "../../protocols/etcd/index.ts";
 import { HealthChecks } from "./health.ts";
 import { registerProcessMetrics } from "./process-metrics.ts";
 import { variablesReply } from "./variables.ts";
@@ -165,7 +166,7 @@ function clientHandlers(
         (dashboard && (dashboard.reply(path, request) ?? dashboardReply(path, request)));
       return withHeaders(cors, await (answer ?? notFound()));
     },
-    openWebSocket: (request, connection) => {
+    openWebSocket: async (request, upgrade) => {
       const refusal = access.hostRefusal(request) ?? access.pageRefusal(request);
       if (refusal !== undefined) {
         return refusal;
@@ -174,11 +175,11 @@ function clientHandlers(
       if (gateway === undefined || target === undefined) {
         return notFound();
       }
-      openGatewaySocket(gateway, target, request, connection, {
-        messageBytesMax: options.bodyBytesMax,
-        onUnexpected: (error) =>
+      await acceptWebSocket(upgrade, options.bodyBytesMax, (websocket) =>
+        serveWebSocket(gateway, target, request, websocket, (error) =>
           options.logger.error({ err: error }, "a call over a WebSocket failed unexpectedly"),
-      });
+        ),
+      );
       return undefined;
     },
   };

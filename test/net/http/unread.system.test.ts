@@ -3,7 +3,7 @@
 
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { expect, test } from "vitest";
-import { WebSocket } from "../../../src/protocols/etcd/gateway/websocket.ts";
+import { acceptWebSocket } from "../../../src/net/http/websocket.ts";
 import type { StreamSink } from "../../../src/net/http/reply.ts";
 import { createHttpServer, type DoorHandlers } from "../../../src/net/http/server.ts";
 import { BufferedTotal, type UnreadLimits } from "../../../src/net/listener/index.ts";
@@ -29,14 +29,11 @@ function stream(sink: StreamSink): void {
   sink.end();
 }
 
-const openWebSocket: NonNullable<DoorHandlers["openWebSocket"]> = (
-  _request,
-  [socket, head, writer],
-) => {
-  const websocket = new WebSocket(socket, 1_000, writer);
-  websocket.start(head, { onMessage: () => {}, onClosed: () => {} });
-  websocket.send("x".repeat(large.length));
-  websocket.close();
+const openWebSocket: NonNullable<DoorHandlers["openWebSocket"]> = async (_request, upgrade) => {
+  await acceptWebSocket(upgrade, 1_000, (websocket) => {
+    websocket.send("x".repeat(large.length));
+    websocket.close();
+  });
   return undefined;
 };
 
@@ -132,7 +129,7 @@ test("while all is full, large answers are refused and small ones are not", asyn
 
 const upgrade =
   "GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\n" +
-  "sec-websocket-version: 13\r\nsec-websocket-key: a\r\n\r\n";
+  "sec-websocket-version: 13\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
 
 test.concurrent.for([
   ["an answer", ["/large", "/small"], "", "\r\n\r\nxxxxxxxxxx"],

@@ -6,7 +6,6 @@ import { setTimeout } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { SeededRng, utf8 } from "../../../src/base/index.ts";
 import { settingId } from "../../../src/net/http2/frame.ts";
-import { opcode } from "../../../src/protocols/etcd/gateway/websocket-frames.ts";
 import { budgets, BufferedTotal } from "../../../src/net/listener/index.ts";
 import { startNode } from "../../../src/server/start-node.ts";
 import { RangeRequest } from "../../../src/wire/index.ts";
@@ -18,7 +17,7 @@ import {
   settings,
   windowUpdate,
 } from "../http2/raw-h2.ts";
-import { clientFrame } from "../../protocols/etcd/gateway/websocket-client.ts";
+import { clientFrame, opcode } from "../../protocols/etcd/gateway/websocket-client.ts";
 import { chosenSeed } from "../../support/seed.ts";
 
 const value = "x".repeat(900_000);
@@ -47,7 +46,7 @@ const conversations: Record<string, readonly (string | Buffer)[]> = {
   "HTTP watches": [post("/v3/watch", watch)],
   WebSockets: [
     "GET /v3/watch HTTP/1.1\r\nhost: 127.0.0.1\r\nconnection: upgrade\r\nupgrade: websocket\r\n",
-    "sec-websocket-version: 13\r\nsec-websocket-key: a\r\n\r\n",
+    "sec-websocket-version: 13\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n",
     clientFrame(opcode.text, Buffer.from(JSON.stringify(watch))),
   ],
   gRPC: [

@@ -9,54 +9,40 @@ import { fromUtf8 } from "../../../base/index.ts";
 import type { HttpText } from "../../../net/http2/contract.ts";
 import { failureOf, GatewayCall, messageFrom, messagesFrom } from "./gateway-call.ts";
 import type { Gateway, GatewayTarget } from "./gateway.ts";
-import type { DoorRequest, RawConnection, StreamSink } from "../../../net/http/index.ts";
-import { acceptHead, WebSocket } from "./websocket.ts";
-import { closeCode } from "./websocket-frames.ts";
+import {
+  closeCode,
+  type DoorRequest,
+  type StreamSink,
+  type WebSocket,
+} from "../../../net/http/index.ts";
 
-export interface GatewaySocketOptions {
-  readonly messageBytesMax: number;
-  /** Told of errors that are no answers. */
-  readonly onUnexpected: (error: unknown) => void;
-}
-
-/** Answers the request with a WebSocket on `socket` and carries the calls of `target` on it. */
-export function openGatewaySocket(
+/** Serves the method `target` on a WebSocket that `request` has opened. */
+export function serveWebSocket(
   gateway: Gateway,
   target: GatewayTarget,
   request: DoorRequest,
-  [socket, head, writer]: RawConnection,
-  { messageBytesMax, onUnexpected }: GatewaySocketOptions,
+  websocket: WebSocket,
+  onUnexpected: (error: unknown) => void,
 ): void {
   const [scheme = "", token] = (request.header("sec-websocket-protocol") ?? "")
     .split(",")
     .map((part) => part.trim());
   const hasToken = scheme === "Bearer" && token !== undefined;
-  const key = request.header("sec-websocket-key") ?? "";
-  socket.write(acceptHead(key, scheme === "" ? undefined : scheme));
-  const websocket = new WebSocket(socket, messageBytesMax, writer);
-  const closed: (() => void)[] = [];
   const call = new GatewayCall(target.path, {
     ...request,
     header: (name) =>
       name === "authorization" && hasToken ? `Bearer ${token}` : request.header(name),
-    onClosed: (callback) => closed.push(callback),
+    onClosed: (callback) => websocket.onClosed(callback),
   });
   const onMessage =
     target.handler.kind === "stream"
       ? streamOn(websocket, gateway, target, call)
       : unaryOn(websocket, gateway, target, call);
-  websocket.start(head, {
-    onMessage: (text) => {
-      onMessage(text).catch((error: unknown) => {
-        onUnexpected(error);
-        websocket.close(closeCode.internalError, "Internal Server Error");
-      });
-    },
-    onClosed: () => {
-      for (const callback of closed) {
-        callback();
-      }
-    },
+  websocket.onMessage((text) => {
+    onMessage(text).catch((error: unknown) => {
+      onUnexpected(error);
+      websocket.close(closeCode.internalError, "Internal Server Error");
+    });
   });
 }
 

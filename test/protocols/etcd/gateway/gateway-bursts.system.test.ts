@@ -293,7 +293,7 @@ describe("over a WebSocket", () => {
     return client;
   }
 
-  test.for(["/v3/watch", "/v3/kv/range"])("a long reply of %s is one frame", async (path) => {
+  test.for(["/v3/watch", "/v3/kv/range"])("a long reply of %s is one message", async (path) => {
     answerWith(1);
     watch.mockImplementation(sendEvents);
     const client = await open(path, "{}");

@@ -1,10 +1,13 @@
 // A WebSocket client for tests, by hand: what it sends can be as wrong as a test wants.
 
+import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";
 import { connect, type Socket } from "node:net";
-import { opcode } from "../../../../src/protocols/etcd/gateway/websocket-frames.ts";
 import { until } from "../../../net/http2/harness.ts";
 
+export const opcode = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const;
+
+/** A control frame, or a whole message. */
 export interface ServerFrame {
   readonly code: number;
   readonly body: Buffer;
@@ -41,6 +44,7 @@ export class WebSocketClient {
   readonly #socket: Socket;
   readonly #key = randomBytes(16).toString("base64");
   #received = Buffer.alloc(0);
+  readonly #fragments: Buffer[] = [];
 
   private constructor(socket: Socket) {
     this.#socket = socket;
@@ -137,7 +141,16 @@ export class WebSocketClient {
       }
       const body = this.#received.subarray(head, head + length);
       const code = this.#received.readUInt8(0) & 0x0f;
-      this.frames.push({ code, body });
+      if (code >= opcode.close) {
+        this.frames.push({ code, body });
+      } else {
+        const expected = this.#fragments.length === 0 ? opcode.text : opcode.continuation;
+        assert.equal(code, expected);
+        this.#fragments.push(body);
+        if (this.#received.readUInt8(0) >= 0x80) {
+          this.frames.push({ code: opcode.text, body: Buffer.concat(this.#fragments.splice(0)) });
+        }
+      }
       if (code === opcode.close) {
         this.write(clientFrame(opcode.close, body));
       }

@@ -3,24 +3,11 @@
 
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import {
-  type GrpcStatus,
-  QuorateError,
-  SeededRng,
-  silentLogger,
-  utf8,
-} from "../../../../src/base/index.ts";
+import { type GrpcStatus, QuorateError, silentLogger, utf8 } from "../../../../src/base/index.ts";
 import { createHttpDoor, type HttpDoor } from "../../../../src/server/http/routes.ts";
-import {
-  encodeFrame,
-  opcode,
-  WebSocketError,
-  WebSocketReader,
-} from "../../../../src/protocols/etcd/gateway/websocket-frames.ts";
 import { makeWorld, type World } from "../harness.ts";
 import { until } from "../../../net/http2/harness.ts";
-import { clientFrame, WebSocketClient } from "./websocket-client.ts";
-import { chosenSeed } from "../../../support/seed.ts";
+import { clientFrame, opcode, WebSocketClient } from "./websocket-client.ts";
 import { replyMemory } from "./gateway-support.ts";
 
 const bodyBytesMax = 100_000;
@@ -277,7 +264,8 @@ describe("the protocol", () => {
     ["of an unknown kind", clientFrame(0x3, Buffer.from("{}")), 1002],
     ["that continues nothing", clientFrame(opcode.continuation, Buffer.from("{}")), 1002],
     ["of control in parts", clientFrame(opcode.ping, Buffer.from("x"), { isFinal: false }), 1002],
-    ["of control too long", clientFrame(opcode.ping, Buffer.alloc(200)), 1009],
+    ["of control too long", clientFrame(opcode.ping, Buffer.alloc(200)), 1002],
+    ["of bytes that are not text", clientFrame(opcode.binary, Buffer.from([0xff])), 1007],
     ["with reserved bits", Buffer.from([0xc1, 0x80, 0, 0, 0, 0]), 1002],
     ["that is not text", clientFrame(opcode.text, Buffer.from([0xff, 0xfe])), 1007],
     [
@@ -288,7 +276,7 @@ describe("the protocol", () => {
           clientFrame(opcode.continuation, Buffer.alloc(0), { isFinal: false }),
         ),
       ]),
-      1009,
+      1008,
     ],
     ["beyond the limit", clientFrame(opcode.text, Buffer.alloc(bodyBytesMax + 1)), 1009],
   ])("closes on a frame %s", async (_what, frame, code) => {
@@ -297,51 +285,5 @@ describe("the protocol", () => {
     await until(() => client.closed);
     expect(client.closeCode).toBe(code);
     await until(() => ended.length === 1);
-  });
-
-  it("reads the same messages however its bytes are cut", () => {
-    const texts = ["", "a", "x".repeat(125), "y".repeat(126), "z".repeat(70_000)];
-    const bytes = Buffer.concat(texts.map((text) => clientFrame(opcode.text, Buffer.from(text))));
-    for (const size of [1, 3, 64, 8_191, bytes.length]) {
-      const reader = new WebSocketReader(100_000);
-      const events = [];
-      // One byte at a time over the short ones is enough.
-      const end = size === 1 ? 600 : bytes.length;
-      for (let at = 0; at < end; at += size) {
-        events.push(...reader.push(bytes.subarray(at, at + size)));
-      }
-      const whole = size === 1 ? texts.slice(0, 4) : texts;
-      expect(events).toEqual(whole.map((text) => ({ kind: "message", text })));
-    }
-  });
-
-  it("fails in one way only, whatever comes", () => {
-    const seed = chosenSeed();
-    const rng = new SeededRng(seed);
-    const good = clientFrame(opcode.text, Buffer.from("hello"));
-    for (let i = 0; i < 5_000; i++) {
-      const reader = new WebSocketReader(1_000);
-      const bytes = Buffer.concat([good, Buffer.from(good), clientFrame(opcode.ping, good)]);
-      for (let damage = rng.below(6); damage > 0; damage--) {
-        bytes[rng.below(bytes.length)] = rng.below(256);
-      }
-      try {
-        for (let at = 0; at < bytes.length; at += 7) {
-          reader.push(bytes.subarray(at, at + 7));
-        }
-      } catch (error) {
-        expect(error, `seed ${seed}`).toBeInstanceOf(WebSocketError);
-      }
-    }
-  });
-
-  it("writes lengths in the shortest form", () => {
-    expect(encodeFrame(opcode.text, Buffer.alloc(125)).subarray(0, 2).toString("hex")).toBe("817d");
-    expect(encodeFrame(opcode.text, Buffer.alloc(126)).subarray(0, 4).toString("hex")).toBe(
-      "817e007e",
-    );
-    expect(encodeFrame(opcode.text, Buffer.alloc(65_536)).subarray(0, 10).toString("hex")).toBe(
-      "817f0000000000010000",
-    );
   });
 });
