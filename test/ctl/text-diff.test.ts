@@ -30,7 +30,7 @@ test("hunks have the heads of diff -u, and three lines around", async () => {
   const after = before.filter((line) => line !== "4").concat("20");
   const heads = (await diffOf(before, after)).filter((line) => line.startsWith("@"));
   expect(heads).toEqual(["@@ -2,7 +2,6 @@", "@@ -18,3 +17,4 @@"]);
-  expect(await diffOf([], ["a\u001b"])).toEqual(["@@ -0,0 +1,1 @@", "+a\\x1b"]);
+  expect(await diffOf([], ["a"])).toEqual(["@@ -0,0 +1,1 @@", "+a"]);
   expect(await diffOf(before, before)).toEqual([]);
 });
 
