@@ -82,7 +82,9 @@ export class Authority {
     const { hosts = ["127.0.0.1", "localhost"], usages = ["server", "client"] } = options;
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     const endMs = Date.now() + (options.days ?? 1) * dayMs;
-    const purposes = usages.map((usage) => asn[`id_kp_${usage}Auth`]);
+    const purposes = usages.map((usage) =>
+      usage === "server" ? asn.id_kp_serverAuth : asn.id_kp_clientAuth,
+    );
     const names = hosts.map(
       (host) => new asn.GeneralName(isIP(host) === 0 ? { dNSName: host } : { iPAddress: host }),
     );

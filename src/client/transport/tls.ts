@@ -38,7 +38,11 @@ function pemOf(
   try {
     const pem = typeof value === "string" ? value : decodeTextFile(value);
     // Parsed for its errors: OpenSSL would take a list without any certificate for an empty one.
-    void (isKey ? createPrivateKey(pem) : new X509Certificate(pem));
+    if (isKey) {
+      createPrivateKey(pem);
+    } else {
+      new X509Certificate(pem);
+    }
     return Buffer.from(pem);
   } catch (error) {
     // OpenSSL's own message names no option, and may quote a key.
