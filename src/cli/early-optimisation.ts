@@ -1,4 +1,4 @@
-// Has V8's middle compiler, Maglev, take a function after fewer calls, so that the first requests
+// Lowers the tier-up thresholds of V8's Maglev compiler, so that the first requests
 // run on optimised code sooner (docs/decisions/memory.md).
 
 import { setFlagsFromString } from "node:v8";

@@ -15,7 +15,7 @@ const headroomBytesMax = 64 * mebibyte;
 const heapBytesMax = 112 * mebibyte;
 /** Of a large heap more may come: to collect it costs in proportion to what is live. */
 const percentMin = 25;
-/** From this budget on there is room for a tenth more buffers (apply/replicated-state.ts). */
+/** From this budget on there is memory for a tenth more buffers (apply/replicated-state.ts). */
 const largeBudgetBytesMin = 2_048 * mebibyte;
 /** And from this one on for a larger young generation. */
 const mediumBudgetBytesMin = 1_024 * mebibyte;

@@ -4,8 +4,8 @@
 //
 //   bin/quorate, quorate.cts   set what must be set before any code runs
 //   quorate.ts                 decides what the arguments ask for
-//   cli/config/settings.ts                gathers flags, variables and the configuration file
-//   config/build-config.ts            checks them and makes a ServerConfig
+//   config/settings.ts         collects flags, variables and the configuration file
+//   config/build-config.ts     checks them and makes a ServerConfig
 //   serve.ts                   starts the server of src/server
 //   lifecycle.ts               handles signals, failures and the exit
 //

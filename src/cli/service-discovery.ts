@@ -69,7 +69,7 @@ class Registry {
 
   async join(): Promise<InitialMember[]> {
     const size = await this.#trying("read the cluster's size", () => this.#size());
-    this.#checkPlace(await this.#trying("read the members", () => this.#members()), size);
+    this.#checkIsAmongFirst(await this.#trying("read the members", () => this.#members()), size);
     const value = this.#self.peerUrls.map((url) => `${this.#self.name}=${url}`).join(",");
     await this.#trying("register this member", () =>
       this.#client.put({ key: utf8(this.#ownKey), value: utf8(value) }),
@@ -83,7 +83,7 @@ class Registry {
     let known = -1;
     for (;;) {
       const members = await this.#trying("read the members", () => this.#members());
-      this.#checkPlace(members, size);
+      this.#checkIsAmongFirst(members, size);
       if (members.length >= size) {
         return members.slice(0, size).map(({ value }) => value);
       }
@@ -117,9 +117,9 @@ class Registry {
       .filter(({ value }) => value.includes("="));
   }
 
-  #checkPlace(members: readonly Registered[], size: number): void {
-    const place = members.findIndex(({ key }) => key === this.#ownKey);
-    if (place >= size || (place < 0 && members.length >= size)) {
+  #checkIsAmongFirst(members: readonly Registered[], size: number): void {
+    const position = members.findIndex(({ key }) => key === this.#ownKey);
+    if (position >= size || (position < 0 && members.length >= size)) {
       throw new ConfigError("discovery: cluster is full");
     }
   }

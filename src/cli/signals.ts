@@ -1,4 +1,4 @@
-// Which signals stop a server.
+// The signals that stop a server.
 //
 // Tools that rotate logs or reload services send SIGHUP, SIGUSR1 and SIGUSR2. Left to itself,
 // Node.js ends on the first and the last, even under nohup. On SIGUSR1 it opens a debugger, through

@@ -1,6 +1,6 @@
-// `quorate gateway start` forwards TCP connections to the members in turn, as etcd's gateway does.
-// It does not look at their contents, which may be TLS. A member that refuses a connection gets no
-// more of them until it accepts one again, which is tried every --retry-delay.
+// `quorate gateway start` forwards TCP connections to the members round-robin, as etcd's gateway
+// does. It does not look at their contents, which may be TLS. A member that refuses a connection
+// gets no more of them until it accepts one again, which is tried every --retry-delay.
 
 import { connect, createServer } from "node:net";
 import type { Server, Socket } from "node:net";
@@ -14,19 +14,19 @@ import { parseDurationMs, parseList, withOrigin } from "./config/values.ts";
 
 const dialTimeoutMs = 5_000;
 
-export interface Place {
+export interface Endpoint {
   readonly host: string;
   readonly port: number;
 }
 
 export interface GatewayConfig {
-  readonly listen: Place;
-  readonly endpoints: readonly Place[];
+  readonly listen: Endpoint;
+  readonly endpoints: readonly Endpoint[];
   readonly retryDelayMs: number;
 }
 
 interface Remote {
-  readonly place: Place;
+  readonly endpoint: Endpoint;
   active: boolean;
 }
 
@@ -75,8 +75,8 @@ export async function readGateway(
     throw new ConfigError("--retry-delay must be >0");
   }
   return {
-    listen: placeOf(values["listen-addr"], "--listen-addr"),
-    endpoints: endpoints.map((endpoint) => placeOf(endpoint, "--endpoints")),
+    listen: parseEndpoint(values["listen-addr"], "--listen-addr"),
+    endpoints: endpoints.map((endpoint) => parseEndpoint(endpoint, "--endpoints")),
     retryDelayMs,
   };
 }
@@ -105,7 +105,7 @@ function parseFlags(args: readonly string[]) {
   }
 }
 
-function placeOf(text: string, origin: string): Place {
+function parseEndpoint(text: string, origin: string): Endpoint {
   const match = /^(?:https?:\/\/)?(?:\[([^\]]*)\]|([^:/[\]]*)):(\d{1,5})\/?$/.exec(text);
   const port = Number(match?.[3]);
   if (match === null || port > 65_535) {
@@ -154,7 +154,7 @@ export class TcpGateway {
   constructor(config: GatewayConfig, logger: Logger) {
     this.#config = config;
     this.#logger = logger;
-    this.#remotes = config.endpoints.map((place) => ({ place, active: true }));
+    this.#remotes = config.endpoints.map((endpoint) => ({ endpoint, active: true }));
     this.#server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
       this.#accept(socket);
     });
@@ -192,7 +192,7 @@ export class TcpGateway {
       client.destroy();
       return;
     }
-    const upstream = this.#dial(remote.place, (connected) => {
+    const upstream = this.#dial(remote.endpoint, (connected) => {
       if (client.destroyed) {
         upstream.destroy();
       } else if (connected) {
@@ -216,8 +216,8 @@ export class TcpGateway {
     return undefined;
   }
 
-  #dial(place: Place, done: (connected: boolean) => void): Socket {
-    const socket = connect({ ...place, noDelay: true, allowHalfOpen: true });
+  #dial(endpoint: Endpoint, done: (connected: boolean) => void): Socket {
+    const socket = connect({ ...endpoint, noDelay: true, allowHalfOpen: true });
     this.#hold(socket);
     let isDone = false;
     const end = (connected: boolean): void => {
@@ -247,7 +247,7 @@ export class TcpGateway {
       remote.active = false;
       const retryMs = this.#config.retryDelayMs;
       this.#logger.warn(
-        { address: addressOf(remote.place), retryMs },
+        { address: addressOf(remote.endpoint), retryMs },
         "deactivated endpoint: no connection",
       );
     }
@@ -256,13 +256,13 @@ export class TcpGateway {
   #activate(remote: Remote): void {
     if (!remote.active) {
       remote.active = true;
-      this.#logger.info({ address: addressOf(remote.place) }, "activated");
+      this.#logger.info({ address: addressOf(remote.endpoint) }, "activated");
     }
   }
 
   #retry(): void {
     for (const remote of this.#remotes.filter(({ active }) => !active)) {
-      const socket = this.#dial(remote.place, (connected) => {
+      const socket = this.#dial(remote.endpoint, (connected) => {
         socket.destroy();
         if (connected) {
           this.#activate(remote);
@@ -278,7 +278,7 @@ function pass(from: Socket, to: Socket): void {
   from.once("close", () => (from.readableEnded ? to.destroySoon() : to.destroy()));
 }
 
-function addressOf({ host, port }: Place): string {
+function addressOf({ host, port }: Endpoint): string {
   return `${host}:${port}`;
 }
 

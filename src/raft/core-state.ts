@@ -21,7 +21,7 @@ const graceTimeoutsMax = 4;
 /** Changes of role; each replaces the role object, so a caller must return right after. */
 export interface Transitions {
   becomeFollower(term: Term, leader: MemberId): void;
-  /** Stands for election unless the member may not; `transfer` skips the pre-vote. */
+  /** Campaigns unless the member may not; `transfer` skips the pre-vote. */
   campaign(transfer: boolean): void;
   becomeCandidate(transfer: boolean): void;
   becomeLeader(): void;
@@ -124,7 +124,7 @@ export class CoreState {
     this.forwards.reads.dropSent(this.readsDropped);
   }
 
-  /** A leader was heard within the least election timeout: votes are not for the asking. */
+  /** A leader was heard within the least election timeout: vote requests are ignored. */
   get keepsLeader(): boolean {
     const hearsLeader =
       this.leader !== noMember && this.electionElapsed < this.limits.electionTicks;

@@ -51,14 +51,14 @@ export class Forwards {
     return proposals;
   }
 
-  /** Gives up what found no leader for `patienceTicks`; returns how many proposals that loses. */
-  tick(patienceTicks: number, readsDropped: number[]): number {
-    this.reads.tick(patienceTicks, readsDropped);
+  /** Gives up what found no leader for `timeoutTicks`; returns how many proposals that loses. */
+  tick(timeoutTicks: number, readsDropped: number[]): number {
+    this.reads.tick(timeoutTicks, readsDropped);
     if (this.#proposals.length === 0) {
       return 0;
     }
     this.#proposalTicks++;
-    return this.#proposalTicks < patienceTicks ? 0 : this.takeProposals().length;
+    return this.#proposalTicks < timeoutTicks ? 0 : this.takeProposals().length;
   }
 
   flush(target: ForwardTarget): void {

@@ -239,7 +239,7 @@ export class LeaderRole {
     // Members on their way out learn here that the change is committed; afterwards nobody tells.
     this.#replication.flush();
     this.tracker.reconfigure(core.conf, (core.log.lastIndex + 1) as LogIndex);
-    this.#lease.beginAnew();
+    this.#lease.reset();
     if (!isVoter(core.conf, core.self)) {
       this.#stepDownForSuccessor();
       return;
@@ -361,7 +361,7 @@ export class LeaderRole {
     }
   }
 
-  /** Proposes what others wanted to, as far as the bounds allow. */
+  /** Appends forwarded proposals, as far as the limits allow. */
   takeOver(proposals: readonly Uint8Array[]): void {
     const { forwards, limits, counters } = this.#core;
     for (const data of proposals) {
@@ -483,7 +483,7 @@ export class LeaderRole {
     this.takeHeld(this.#core.forwards.takeProposals());
   }
 
-  /** Leaves office after the change that removed this member: the best of the rest may start. */
+  /** Steps down after its own removal, and tells the most up-to-date voter to campaign. */
   #stepDownForSuccessor(): void {
     const core = this.#core;
     this.#replication.flush();

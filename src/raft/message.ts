@@ -19,7 +19,7 @@ export interface AppendRequest extends Envelope {
   readonly entries: readonly Entry[];
   readonly commit: LogIndex;
   /**
-   * Only the commit index is news, and the member answers for what it was sent before: this append
+   * Only the commit index is new, and the member answers for what it was sent before: this append
    * wants an answer only if it does not fit.
    */
   readonly quiet: boolean;

@@ -32,7 +32,7 @@ export class RaftNode implements RaftCore {
   readonly #core: CoreState;
   readonly #transitions: Transitions;
   #role: RoleState;
-  /** The term whose leader has told this member to stand, before it could. */
+  /** The term whose leader has told this member to campaign, before it could. */
   #postponedTransferTerm: Term | undefined;
 
   constructor(config: RaftConfig) {
@@ -72,7 +72,7 @@ export class RaftNode implements RaftCore {
     }
   }
 
-  /** Stands for election now, unless this member leads already or may not stand. */
+  /** Campaigns now, unless this member leads already or may not campaign. */
   campaign(): void {
     const core = this.#core;
     core.promise.release(core);
@@ -382,7 +382,7 @@ export class RaftNode implements RaftCore {
       }
       return;
     }
-    // It would vote for itself: whoever keeps a leader stands only when that leader says so.
+    // It would vote for itself: whoever keeps a leader campaigns only when that leader says so.
     if (core.promise.isBinding && !transfer) {
       return;
     }
@@ -434,7 +434,7 @@ export class RaftNode implements RaftCore {
   #installHeldSnapshot(): void {
     const { log, heldSnapshot } = this.#core;
     if (heldSnapshot !== undefined && log.applied === log.handedOut) {
-      // A member that holds a snapshot does not stand for election.
+      // A member that holds a snapshot does not campaign.
       assert(this.#role.kind === "follower", "only a follower holds a snapshot");
       this.#role.installHeldSnapshot();
     }

@@ -25,8 +25,7 @@ export class Persistence {
   /** What the newest write carries, and what is known durable. */
   #written: HardState;
   #durable: HardState;
-  /** A write is out. */
-  #isOut = false;
+  #isInFlight = false;
 
   constructor(hardState: HardState) {
     this.#written = hardState;
@@ -81,7 +80,7 @@ export class Persistence {
 
   /** The next write; undefined when everything is durable, and then nothing needs to wait. */
   take(core: VolatileState): Persist | undefined {
-    assert(!this.#isOut, "a write is already out");
+    assert(!this.#isInFlight, "a write is already in flight");
     const thenSend = this.#waiting.length === 0 ? noMessages : this.#waiting;
     if (thenSend.length > 0) {
       this.#waiting = [];
@@ -100,14 +99,14 @@ export class Persistence {
       hardState = { term, vote, commit: log.commit };
       this.#written = hardState;
     }
-    this.#isOut = true;
+    this.#isInFlight = true;
     return { hardState, entries, snapshot, thenSend };
   }
 
-  /** The write that was out is durable. */
+  /** The write in flight is durable. */
   saved(core: VolatileState): void {
-    assert(this.#isOut, "no write is out");
-    this.#isOut = false;
+    assert(this.#isInFlight, "no write is in flight");
+    this.#isInFlight = false;
     this.#durable = this.#written;
     core.log.saved();
   }

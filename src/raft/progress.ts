@@ -1,4 +1,4 @@
-// What a leader knows about the log of one member, and how it may send to it.
+// A leader's replication progress and flow control for one follower.
 //
 //   probe      finding the point where the logs agree: one append, then the leader waits for its
 //              answer or for that to a heartbeat
@@ -32,7 +32,7 @@ export class Progress {
   supplied: LogSlice | undefined;
   /** Ticks since it was last heard; a new one gets the benefit of the doubt. */
   silentTicks = 0;
-  /** In probe state: an append is out, wait. */
+  /** In probe state: an append is in flight, wait. */
   probeSent = false;
   /** Send an append even with nothing in it: its answer tells where the member stands. */
   emptyDue = false;
@@ -104,7 +104,7 @@ export class Progress {
     }
   }
 
-  /** A heartbeat leaves on the clock's account, not a read round's. */
+  /** A heartbeat is sent by the timer, not for a read round. */
   noteHeartbeat(): void {
     this.#isStalled = this.state !== "replicate" || this.match === this.#matchAtHeartbeat;
     this.#matchAtHeartbeat = this.match;

@@ -110,7 +110,7 @@ interface SentReads {
 /** Requests sent by one start of a member before its numbers could meet those of another. */
 const requestsPerStart = 2 ** 21;
 /** An answer may queue behind seconds of entries. Its caller is free to ask again sooner. */
-const answerPatienceFactor = 8;
+const responseTimeoutFactor = 8;
 
 export class ReadForwarder {
   #waiting: number[] = [];
@@ -165,11 +165,11 @@ export class ReadForwarder {
     return waiting;
   }
 
-  /** Gives up reads that found no leader for `patienceTicks`, and requests that got no answer. */
-  tick(patienceTicks: number, into: number[]): void {
+  /** Gives up reads that found no leader for `timeoutTicks`, and requests that got no answer. */
+  tick(timeoutTicks: number, into: number[]): void {
     for (const [request, sent] of this.#sent) {
       sent.ageTicks++;
-      if (sent.ageTicks >= answerPatienceFactor * patienceTicks) {
+      if (sent.ageTicks >= responseTimeoutFactor * timeoutTicks) {
         pushAll(into, sent.contexts);
         this.#sent.delete(request);
       }
@@ -178,7 +178,7 @@ export class ReadForwarder {
       return;
     }
     this.#waitingTicks++;
-    if (this.#waitingTicks >= patienceTicks) {
+    if (this.#waitingTicks >= timeoutTicks) {
       pushAll(into, this.#waiting);
       this.#waiting = [];
       this.#waitingTicks = 0;

@@ -99,7 +99,7 @@ export class ReadLease {
   }
 
   /** The members have changed: only answers to what is sent from now on count. */
-  beginAnew(): void {
+  reset(): void {
     this.#sent = [];
     this.#unsent = undefined;
     for (const progress of this.#tracker.others) {

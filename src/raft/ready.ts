@@ -19,7 +19,7 @@ export interface ClockReading {
   readonly wallMs: number;
 }
 
-/** One durable write. At most one is out at a time; `RaftNode.persisted()` ends it. */
+/** One durable write. At most one is in flight; `RaftNode.persisted()` ends it. */
 export interface Persist {
   /** Present when term, vote or commit changed since the last write. */
   readonly hardState: HardState | undefined;
@@ -72,7 +72,7 @@ export interface RaftStatus {
   readonly applied: LogIndex;
   /** The last entry on this member's disk. */
   readonly durable: LogIndex;
-  /** The log in memory, and what its entries weigh. */
+  /** The log in memory, and the size of its entries. */
   readonly firstIndex: LogIndex;
   readonly lastIndex: LogIndex;
   readonly logSizeBytes: number;
@@ -113,7 +113,7 @@ export type ProposeOutcome =
         | "invalidChange";
     };
 
-/** What the core put aside without failing; for metrics and logs. Each only rises. */
+/** Counters of what the core dropped without failing, for metrics and logs. */
 export interface RaftCounters {
   /** Messages that break the protocol's rules: a faulty or foreign peer. */
   readonly messagesInvalid: number;
@@ -121,12 +121,12 @@ export interface RaftCounters {
   readonly messagesIgnored: number;
   /** Forwarded proposals that found no leader to take them, or found too many before them. */
   readonly proposalsDropped: number;
-  /** Other members' reads turned away because too many waited. */
+  /** Other members' reads rejected because too many waited. */
   readonly readsRefused: number;
 }
 
 /**
- * The core's door; `RaftNode` implements it.
+ * The interface of the core; `RaftNode` implements it.
  *
  * The caller's loop: feed `tick`, `step`, `propose`, `readIndex`; then, while `hasReady()`, take
  * `ready()`, send `sendNow`, start the write, apply `committed` and tell `appliedTo`. When the
@@ -171,8 +171,8 @@ export interface RaftCore {
   /** Best effort: watch `status()` for the outcome. Given up after one election timeout. */
   transferLeadership(to: MemberId): void;
   /**
-   * `canPersist`: no write is out. `tellCommit` (true unless said): a commit index that rose is
-   * told at once; false lets it wait for entries to go along with, for a moment that the caller
+   * `canPersist`: no write is in flight. `tellCommit` (true unless said): a commit index that rose
+   * is told at once; false lets it wait for entries to go along with, for a moment that the caller
    * bounds. `now`: the time just before the call, once all members know how to keep a leader's
    * lease; without it there is none.
    */
@@ -189,9 +189,9 @@ export interface RaftCore {
   compactTo(keepFrom: LogIndex): void;
   /** False for a leader that would drop some of so many bytes of forwarded proposals. */
   hasRoomFor(bytes: number): boolean;
-  /** What the entries in memory weigh. */
+  /** Size of the entries in memory. */
   readonly logSizeBytes: number;
-  /** The least index from which on the entries in memory weigh at most `bytesMax`. */
+  /** The least index from which on the entries in memory take at most `bytesMax`. */
   firstWithin(bytesMax: number): LogIndex;
   /**
    * Whether a snapshot at `index` that was stepped in is still to come in a `persist`. Once false

@@ -1,4 +1,4 @@
-// How a leader sends its log to the other members. Proposals only collect; at the next `Ready`
+// Log replication from the leader to the other members. Proposals accumulate; at the next `Ready`
 // each member gets one append with all of them, so batches form without a delay.
 
 import { assert, must } from "../base/index.ts";
@@ -35,7 +35,7 @@ export class Replication {
     this.#lastBatch = undefined;
   }
 
-  /** Sends one member its entries, or an empty append when only the commit index is news. */
+  /** Sends one member its entries, or an empty append when only the commit index is new. */
   sendTo(progress: Progress): void {
     // With a full window the commit index can wait for the next entries.
     const commitDue = this.#core.log.commit > progress.commitSent && !progress.paused;

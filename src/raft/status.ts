@@ -1,4 +1,4 @@
-// The state of the core for observers.
+// A read-only view of the state of the core.
 
 import { noMember } from "../base/index.ts";
 import { isLearner } from "./confchange.ts";

@@ -1,4 +1,4 @@
-// What a message from a peer tells by itself: whether it is valid, and whether its sender leads.
+// Stateless checks of a peer's message: whether it is valid, and whether its sender is a leader.
 // Invalid messages are counted and ignored.
 
 import { noMember, unreachable } from "../base/index.ts";

@@ -1,11 +1,11 @@
-// How a member answers those who ask for its vote, whatever its role.
+// Handles vote and pre-vote requests, in every role.
 
 import { must, noMember } from "../base/index.ts";
 import type { Term } from "../base/index.ts";
 import type { CoreState, Transitions } from "./core-state.ts";
 import type { Message, VoteRequest } from "./message.ts";
 
-/** Judges both kinds of vote request. */
+/** Decides on a vote or pre-vote request. */
 export function onVoteRequest(
   core: CoreState,
   transitions: Transitions,
@@ -23,7 +23,7 @@ export function onVoteRequest(
   if (message.preVote) {
     const granted = message.term > core.term && upToDate;
     if (message.term > core.term && !upToDate && core.leader !== noMember) {
-      // Both miss the leader, and of the two only this one can win: it stands at its next tick.
+      // Both miss the leader, and of the two only this one can win: it campaigns at its next tick.
       core.electionTimeout = core.limits.electionTicks;
     }
     answerVote(core, message, granted, granted ? message.term : core.term);

@@ -5,8 +5,8 @@
 //   CURRENT       see state-pointer.ts
 //   incarnations  the id of this directory, and those of the other members (incarnations.ts)
 //   holder        the process that has the directory open; left behind if it dies
-//   (engine/crash-check.ts) unchecked     exists while a damaged table may have ended the last
-//   process (engine/crash-check.ts) restore.tmp   exists while a backup is being restored
+//   unchecked     exists until engine/crash-check.ts has verified the tables after a crash
+//   restore.tmp   exists while a backup is being restored
 //
 // The owner of the directory is the process that holds LevelDB's lock on the state named by
 // CURRENT. The kernel releases this lock when the process ends in any way, and it also works

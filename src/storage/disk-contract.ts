@@ -1,4 +1,4 @@
-// The contract of a member's disk, for the node, the disk in memory and the simulator's.
+// The interface of a member's disk, implemented on files, in memory and by the simulator.
 
 import type { HardState, SnapshotMeta } from "../base/index.ts";
 import type { ScratchFile } from "./byte-files.ts";

@@ -1,4 +1,4 @@
-// Records a received state in the log, if the process died after it had put the state in place.
+// Completes a snapshot installation that a crash interrupted, by recording it in the log.
 
 import type { HardState, SnapshotMeta } from "../base/index.ts";
 import type { Wal, WalRecovered } from "./wal/wal-contract.ts";

@@ -193,13 +193,13 @@ interface RecordFields {
 /** The next start of the data directory at `path`, whose log is in `logDirectory`. */
 export async function beginIncarnation(path: string, logDirectory: string): Promise<Incarnations> {
   const place = join(path, incarnationsName);
-  const logPlace = join(logDirectory, logStartName);
-  const logFields = (await readCheckedJson(logPlace)) as LogStartFields | undefined;
+  const logStartPath = join(logDirectory, logStartName);
+  const logFields = (await readCheckedJson(logStartPath)) as LogStartFields | undefined;
   const store: IncarnationStore = {
     record: recordFrom((await readCheckedJson(place)) as RecordFields | undefined),
     write: (record) => writeCheckedJson(place, fieldsOfRecord(record)),
     logStart: logFields?.start,
-    writeLogStart: (start) => writeCheckedJson(logPlace, { start } satisfies LogStartFields),
+    writeLogStart: (start) => writeCheckedJson(logStartPath, { start } satisfies LogStartFields),
   };
   return Incarnations.begin(store, () => randomBytes(8).readBigUInt64BE());
 }

@@ -2,10 +2,8 @@
 //
 // - The write-ahead log (wal/wal-contract.ts) makes entries and votes durable. An entry may be
 //   acknowledged only after its `append` has resolved. Codec: wal/wal-codec.ts, wal/wal-scan.ts;
-//   files:
-//   wal/wal-segments.ts, wal/file-wal.ts; recovery:
-//   wal/wal-reader.ts, wal/open-wal.ts, wal/log-image.ts; reading for members that lag:
-//   wal/wal-archive.ts.
+//   files: wal/wal-segments.ts, wal/file-wal.ts; recovery: wal/wal-reader.ts, wal/open-wal.ts,
+//   wal/log-image.ts; reading for lagging members: wal/wal-archive.ts.
 // - The engine (engine/engine.ts) holds the state. It lags behind the log and catches up at a
 //   start. It runs on LevelDB (engine/level-engine.ts) or in memory (engine/memory-engine.ts), and
 //   one test suite covers both. Large values that rarely change are in files beside LevelDB

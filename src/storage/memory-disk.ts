@@ -36,7 +36,7 @@ interface Contents {
 export class MemoryDisk implements MemberDisk {
   readonly name = "the member in memory";
   #contents: Contents | undefined;
-  #life: Life | undefined;
+  #session: DiskSession | undefined;
 
   hasData(): Promise<boolean> {
     return Promise.resolve(this.#contents !== undefined);
@@ -70,36 +70,36 @@ export class MemoryDisk implements MemberDisk {
     if (contents === undefined) {
       throw new StorageError(`${this.name} has no data`);
     }
-    if (this.#life?.isOpen === true) {
+    if (this.#session?.isOpen === true) {
       throw new StorageError(`${this.name} is in use`);
     }
-    const life = new Life();
-    this.#life = life;
-    const wal = new MemoryWal(contents, life);
+    const session = new DiskSession();
+    this.#session = session;
+    const wal = new MemoryWal(contents, session);
     const { identity, log, installed } = contents;
     const recovered = await finishInstall(wal, { identity, ...log.finish() }, installed);
     const random64 = (): bigint => randomBytes(8).readBigUInt64BE();
     const store: IncarnationStore = {
       record: contents.incarnations,
       write: (record) =>
-        life.use(() => {
+        session.use(() => {
           contents.incarnations = record;
         }),
       logStart: contents.incarnations?.own.start,
       writeLogStart: () => Promise.resolve(),
     };
     const incarnations = await Incarnations.begin(store, random64);
-    return new MemoryDirectory(contents, life, wal, recovered, incarnations);
+    return new MemoryDirectory(contents, session, wal, recovered, incarnations);
   }
 
   /** As if the process had died: nothing that is under way, or comes after it, ever ends. */
   sever(): void {
-    this.#life?.sever();
+    this.#session?.sever();
   }
 }
 
 /** One use of the disk, from open to close. */
-class Life {
+class DiskSession {
   #state: "open" | "closed" | "severed" = "open";
 
   get isOpen(): boolean {
@@ -134,16 +134,16 @@ class Life {
 
 class MemoryWal implements Wal {
   readonly #contents: Contents;
-  readonly #life: Life;
+  readonly #session: DiskSession;
   #writtenBytes = 0;
 
-  constructor(contents: Contents, life: Life) {
+  constructor(contents: Contents, session: DiskSession) {
     this.#contents = contents;
-    this.#life = life;
+    this.#session = session;
   }
 
   append({ hardState, entries, snapshot }: WalBatch): Promise<void> {
-    return this.#life.use(() => {
+    return this.#session.use(() => {
       const { log } = this.#contents;
       if (snapshot !== undefined) {
         log.apply({ kind: "snapshot", meta: snapshot });
@@ -161,7 +161,7 @@ class MemoryWal implements Wal {
   }
 
   markSnapshot(meta: SnapshotMeta, keepFrom: LogIndex): Promise<void> {
-    return this.#life.use(() => {
+    return this.#session.use(() => {
       assert(keepFrom <= meta.index + 1, "a log may be cut only below its snapshot mark");
       this.#contents.log.apply({ kind: "mark", meta });
       this.#measure();
@@ -190,15 +190,15 @@ function sizeOf(entry: Entry): number {
   return entry.data.length + entryOverheadBytes;
 }
 
-/** The engine for one life: the rows stay when it is closed. */
-class LivingEngine implements Engine {
+/** The engine for one session: the rows stay when it is closed. */
+class SessionEngine implements Engine {
   readonly #engine: Engine;
-  readonly #life: Life;
+  readonly #session: DiskSession;
   #isClosed = false;
 
-  constructor(engine: Engine, life: Life) {
+  constructor(engine: Engine, session: DiskSession) {
     this.#engine = engine;
-    this.#life = life;
+    this.#session = session;
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
@@ -233,7 +233,7 @@ class LivingEngine implements Engine {
     if (this.#isClosed) {
       return Promise.reject(new StorageError("the store is closed"));
     }
-    return this.#life.use(work);
+    return this.#session.use(work);
   }
 }
 
@@ -242,22 +242,22 @@ class MemoryDirectory implements DataDirectory {
   readonly recovered: WalRecovered;
   readonly incarnations: Incarnations;
   readonly #contents: Contents;
-  readonly #life: Life;
-  #engine: LivingEngine;
+  readonly #session: DiskSession;
+  #engine: SessionEngine;
 
   constructor(
     contents: Contents,
-    life: Life,
+    session: DiskSession,
     wal: Wal,
     recovered: WalRecovered,
     incarnations: Incarnations,
   ) {
     this.#contents = contents;
-    this.#life = life;
+    this.#session = session;
     this.wal = wal;
     this.recovered = recovered;
     this.incarnations = incarnations;
-    this.#engine = new LivingEngine(contents.engine, life);
+    this.#engine = new SessionEngine(contents.engine, session);
   }
 
   get engine(): Engine {
@@ -269,21 +269,21 @@ class MemoryDirectory implements DataDirectory {
     await fillFromSnapshot(engine, chunks, { clusterId: this.recovered.identity.clusterId, meta });
     return {
       meta,
-      install: () => this.#life.use(() => this.#install(engine, meta)),
+      install: () => this.#session.use(() => this.#install(engine, meta)),
       discard: () => Promise.resolve(),
     };
   }
 
   async close(): Promise<void> {
     await this.#engine.close();
-    this.#life.close();
+    this.#session.close();
   }
 
   async #install(engine: Engine, meta: SnapshotMeta): Promise<Engine> {
     await this.#engine.close();
     this.#contents.engine = engine;
     this.#contents.installed = meta;
-    this.#engine = new LivingEngine(engine, this.#life);
+    this.#engine = new SessionEngine(engine, this.#session);
     return this.#engine;
   }
 }

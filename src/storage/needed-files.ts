@@ -1,5 +1,5 @@
-// Finds files that were removed from a running member. It would go on with those that it has open,
-// and acknowledge writes, but never start again.
+// Detects files that were deleted under a running member. It would go on with those that it has
+// open, and acknowledge writes, but never start again.
 
 import { access } from "node:fs/promises";
 import { dirname, join } from "node:path";

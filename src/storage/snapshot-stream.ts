@@ -32,7 +32,7 @@ const chunkBytesTarget = 256 * 1024;
  * earlier versions do not know them.
  */
 const chunkBytesMax = 64 * 1024 * 1024 - 5;
-/** Each read takes a turn of the event loop, and those of a busy leader are long. */
+/** Each read takes an event loop tick, and those of a busy leader are long. */
 const readBytesMax = 2 * 1024 * 1024;
 const batchBytesTarget = 1024 * 1024;
 const rowHeadBytes = 8;
@@ -267,7 +267,7 @@ class SnapshotFiller {
       }
       const valueAt = keyAt + readU32(body, offset);
       const key = body.subarray(keyAt, valueAt);
-      // Of some of them that is not so; but all are written at once, and cheaper so.
+      // Not all of them are large, but they are written in one batch, where this is cheaper.
       this.#batch.push({ kind: "put", key, value: body.subarray(valueAt, end), isApart: true });
       this.#rowCount++;
       offset = end;

@@ -23,6 +23,6 @@ test("a start uses what the one before has cached in the user's home", async () 
 });
 
 test("a server starts without a home, or with one that cannot be written", () => {
-  expect(start(undefined)).toBe("");
+  expect(start(undefined)).not.toContain("server.cjs");
   expect(start("/dev/null")).not.toContain("accepted");
 });

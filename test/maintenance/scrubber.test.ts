@@ -6,7 +6,7 @@ import type { Clock } from "../../src/base/index.ts";
 import { Scrubber } from "../../src/node/integrity/scrubber.ts";
 import { createLevelEngine, createMemoryEngine } from "../../src/storage/index.ts";
 import type { Engine, Row, ScanRange } from "../../src/storage/index.ts";
-import { sealPlace } from "../../src/storage/engine/engine-records.ts";
+import { sealPointer } from "../../src/storage/engine/engine-records.ts";
 import { openLevel } from "../../src/storage/engine/level-engine.ts";
 import { temporaryDirectory } from "../storage/wal/wal-fixtures.ts";
 
@@ -165,7 +165,7 @@ test("removes a row whose value is gone only if nothing refers to it", async () 
   onTestFinished(() => engine.close());
   const keys = [Uint8Array.of(1), Uint8Array.of(2)];
   for (const key of keys) {
-    await database.put(key, sealPlace(key, { file: 9, offset: 0, length: 300, sum: 0 }));
+    await database.put(key, sealPointer(key, { file: 9, offset: 0, length: 300, sum: 0 }));
   }
   const clock = new HandClock();
   const failures: unknown[] = [];

@@ -1,4 +1,4 @@
-// Gathers the server's settings from their sources. The first source that has a setting wins:
+// Collects the server's settings from their sources. The first source that has a setting wins:
 //
 //   1. a flag:                      --name=a, --name a, -name=a, -name a (the last one counts)
 //   2. an environment variable:     QUORATE_NAME or ETCD_NAME

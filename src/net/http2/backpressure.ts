@@ -1,4 +1,4 @@
-// What the calls of a connection do while much waits for its client
+// Backpressure on the calls of a connection whose client reads slowly
 // (docs/decisions/http2.md). Unary calls are not begun, streams are asked to wait, and
 // replies are made again later. Only what can do none of that is refused.
 
@@ -23,7 +23,7 @@ export class Backpressure {
   readonly #streamsWaitBytes: number;
   readonly #held = new Map<number, HeldCall>();
   readonly #waitingStreams = new Set<OutgoingStream>();
-  /** Calls whose reply had no room, with its size. */
+  /** Calls whose reply had no capacity, with its size. */
   readonly #postponed = new Map<number, readonly [HeldCall, number]>();
   /** The sizes of those that are being made again. */
   readonly #reserved = new Map<number, number>();
@@ -40,7 +40,7 @@ export class Backpressure {
 
   /**
    * So much waits for this client, or for all, that a reply may not join it. One that has waited
-   * for `promisedBytes` of the room of all keeps its turn, unless it has grown much.
+   * for `promisedBytes` of the capacity of all keeps its position, unless it has grown much.
    */
   refuses(stream: OutgoingStream, reply: ReplyBytes, promisedBytes = 0): boolean {
     if (this.#isOverfull) {
@@ -79,7 +79,7 @@ export class Backpressure {
   hasRoom(stream: OutgoingStream, sizeBytes: number): boolean {
     const { queuedBytes, streamedBytes } = this.#sender;
     if (stream.partsBytes > 0 && streamedBytes > this.#limits.queuedBytesHold) {
-      // A few streams that are not read must not take the room of all.
+      // A few streams that are not read must not take the capacity of all.
       stream.drainDue = true;
       return false;
     }
@@ -103,7 +103,7 @@ export class Backpressure {
     }
   }
 
-  /** The socket has taken everything: goes on with what has room now. */
+  /** The socket has taken everything: goes on with what has capacity now. */
   release(): void {
     if (!this.#isUsed) {
       return;
@@ -131,7 +131,9 @@ export class Backpressure {
     }
   }
 
-  /** Also to be called now and then, for the room that is left beside streams that nobody reads. */
+  /**
+   * Also to be called now and then, for the capacity that is left beside streams that nobody reads.
+   */
   wakeStreams(): void {
     if (this.#waitingStreams.size > 0) {
       const streams = [...this.#waitingStreams];

@@ -61,7 +61,7 @@ export abstract class Call extends OutgoingStream implements CallContext, Receiv
   readonly head: RequestHead;
   readonly startedMs: number;
   readonly deadlineMs: number | undefined;
-  /** Place in the deadline wheel: a slot, -1 for none, and the neighbours in it. */
+  /** Position in the deadline wheel: a slot, -1 for none, and the neighbours in it. */
   deadlineSlot = -1;
   deadlineNext: Call | undefined = undefined;
   deadlinePrevious: Call | undefined = undefined;

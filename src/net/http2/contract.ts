@@ -24,7 +24,9 @@ export class RpcError extends Error {
   }
 }
 
-/** With RESOURCE_EXHAUSTED, in place of a reply that has no room. A write may have been done. */
+/**
+ * With RESOURCE_EXHAUSTED, in place of a reply that has no capacity. A write may have been done.
+ */
 export const unreadRepliesText = "grpc: too many bytes of replies wait for the client to read them";
 
 /** What every call knows. */
@@ -44,7 +46,7 @@ export interface CallContext {
   /** Runs once when the call is cancelled; at once if it already was. */
   onCancel(callback: () => void): void;
   /**
-   * If the server has no room for the next reply, it may drop it, and later call `handle` with
+   * If the server has no capacity for the next reply, it may drop it, and later call `handle` with
    * `request` for another. For unary calls of the direct server and the JSON gateway.
    */
   allowRepeat?(handle: UnaryHandler, request: Uint8Array): void;
@@ -78,7 +80,7 @@ export interface StreamCall extends CallContext {
   onDrain(callback: () => void): void;
   /**
    * False asks to wait for `onDrain` before the next `write`: its connection holds too much, or all
-   * clients together leave no room for a message of `sizeBytes`.
+   * clients together leave no capacity for a message of `sizeBytes`.
    */
   hasRoom?(sizeBytes?: number): boolean;
   /** Bytes queued and not yet taken by the connection. */
@@ -195,7 +197,7 @@ export interface GrpcServerOptions {
   readonly onHttpRequest?: ((request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>) | undefined;
 }
 
-/** A door for connections of HTTP/2. Its `close` sends GOAWAY before it waits for calls to end. */
+/** The front end for HTTP/2. Its `close` sends GOAWAY before it waits for calls to end. */
 export interface GrpcServer extends ProtocolDoor {
   register(service: Service): void;
 }

@@ -278,7 +278,7 @@ export class FrameHandler implements FrameSink {
     this.#blockStream = streamId;
     this.#blockLength = 0;
     this.#continuations = 0;
-    this.#gather(bytes, from, to);
+    this.#appendFragment(bytes, from, to);
   }
 
   #onContinuation(
@@ -295,7 +295,7 @@ export class FrameHandler implements FrameSink {
     if (++this.#continuations > limits.continuationFramesMax) {
       throw new ConnectionError(errorCode.enhanceYourCalm, "too many CONTINUATION frames");
     }
-    this.#gather(bytes, start, end);
+    this.#appendFragment(bytes, start, end);
     if ((flags & frameFlag.endHeaders) !== 0) {
       this.#blockStream = 0;
       this.#onBlock(streamId, this.#block, 0, this.#blockLength);
@@ -303,7 +303,7 @@ export class FrameHandler implements FrameSink {
     }
   }
 
-  #gather(bytes: Uint8Array, start: number, end: number): void {
+  #appendFragment(bytes: Uint8Array, start: number, end: number): void {
     const length = this.#blockLength + end - start;
     if (length > this.#connection.shared.limits.headerBlockBytesMax) {
       throw new ConnectionError(errorCode.enhanceYourCalm, "header block too large");

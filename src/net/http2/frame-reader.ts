@@ -169,7 +169,7 @@ export class FrameReader {
     return position + skipped;
   }
 
-  /** Gathers a frame that the chunk holds only a part of. */
+  /** Buffers a frame that the chunk holds only a part of. */
   #readScratch(chunk: Uint8Array, from: number): number {
     let position = from;
     if (this.#scratchLength === 0) {

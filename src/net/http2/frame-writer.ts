@@ -1,4 +1,4 @@
-// Turns frames into bytes. The frames of all streams of a connection gather here and leave in one
+// Serializes frames. The frames of all streams of a connection are batched here and leave in one
 // write when the socket takes them.
 //
 // Small pieces are copied into a slab. Large ones are passed on without a copy, so they must not
@@ -101,7 +101,7 @@ export class FrameWriter {
     this.#offset = at + 4;
   }
 
-  /** Copies; the room must have been reserved. */
+  /** Copies; the space must have been reserved. */
   #copy(bytes: Uint8Array): void {
     const length = bytes.length;
     if (length <= loopBytesMax) {

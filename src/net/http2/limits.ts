@@ -1,4 +1,4 @@
-// The bounds of the direct HTTP/2 server, with the attack or accident that each one answers. They
+// The limits of the HTTP/2 server, each with the attack or accident that it guards against. They
 // hold for one connection unless the name says otherwise. Those that an ordinary client can meet
 // stand in docs/reference/limits.md.
 

@@ -2,7 +2,7 @@
 //
 // The connection's window is returned as data arrives, so no stream can block another. A stream's
 // window is returned as its messages reach their handler. A message larger than the window gets
-// the missing window at once if its connection and the server have room for it (ReceiveBudget);
+// the missing window at once if its connection and the server have capacity for it (ReceiveBudget);
 // otherwise it waits in a queue. If the queue stands because clients do not send, those in it get
 // a little more window as a probe. A message gets back into the queue when that has been used.
 

@@ -98,7 +98,7 @@ export function headerValue(head: RequestHead, name: string): string | undefined
   return undefined;
 }
 
-interface Draft {
+interface HeadFields {
   method: string | undefined;
   scheme: string | undefined;
   path: string | undefined;
@@ -118,57 +118,57 @@ export function readHead(
   router: Router,
   servesHttp: boolean,
 ): RequestHead | undefined {
-  const draft = readDraft(fields);
-  if (draft === undefined) {
+  const head = collectHeadFields(fields);
+  if (head === undefined) {
     return undefined;
   }
-  const { method, path, scheme, contentLength } = draft;
+  const { method, path, scheme, contentLength } = head;
   if (method === undefined || scheme === undefined || path === undefined || path === "") {
     return undefined;
   }
   if (contentLength !== undefined && !/^\d{1,15}$/.test(contentLength)) {
     return undefined;
   }
-  const timeoutMs = draft.timeout === undefined ? -1 : parseTimeout(draft.timeout);
+  const timeoutMs = head.timeout === undefined ? -1 : parseTimeout(head.timeout);
   return {
     fields,
     method,
     path,
-    authority: draft.authority ?? "",
+    authority: head.authority ?? "",
     timeoutMs: timeoutMs ?? -1,
-    encoding: draft.encoding ?? "identity",
+    encoding: head.encoding ?? "identity",
     contentLength: contentLength === undefined ? -1 : Number(contentLength),
-    target: targetOf(draft, path, timeoutMs, router, servesHttp),
+    target: targetOf(head, path, timeoutMs, router, servesHttp),
   };
 }
 
 /** The order of these checks, and their words, are grpc-go's. */
 function targetOf(
-  draft: Draft,
+  head: HeadFields,
   path: string,
   timeoutMs: number | undefined,
   router: Router,
   servesHttp: boolean,
 ): Target {
-  const contentType = draft.contentType ?? "";
+  const contentType = head.contentType ?? "";
   if (!isGrpcContentType(contentType)) {
     return servesHttp
       ? { kind: "http" }
       : refused(415, `invalid gRPC request content-type ${JSON.stringify(contentType)}`);
   }
-  if (draft.method !== "POST") {
-    const method = JSON.stringify(draft.method);
+  if (head.method !== "POST") {
+    const method = JSON.stringify(head.method);
     return refused(405, `Received a HEADERS frame with :method ${method} which should be POST`);
   }
   if (timeoutMs === undefined) {
-    return refused(400, `malformed grpc-timeout: ${timeoutFault(draft.timeout ?? "")}`);
+    return refused(400, `malformed grpc-timeout: ${timeoutFault(head.timeout ?? "")}`);
   }
   if (timeoutMs >= 0 && timeoutMs < shortestTimeoutMs) {
     const status = grpcStatus.deadlineExceeded;
     return { kind: "refused", httpStatus: 200, status, message: "context deadline exceeded" };
   }
   const target = router.resolve(path);
-  const { encoding = "identity" } = draft;
+  const { encoding = "identity" } = head;
   if (target.kind === "refused" || isEncodingKnown(encoding)) {
     return target;
   }
@@ -178,8 +178,8 @@ function targetOf(
 }
 
 /** Undefined when a field is malformed, doubled where it must not be, or out of order. */
-function readDraft(fields: readonly HeaderField[]): Draft | undefined {
-  const draft: Draft = {
+function collectHeadFields(fields: readonly HeaderField[]): HeadFields | undefined {
+  const head: HeadFields = {
     method: undefined,
     scheme: undefined,
     path: undefined,
@@ -191,7 +191,7 @@ function readDraft(fields: readonly HeaderField[]): Draft | undefined {
   };
   let regular = false;
   for (const field of fields) {
-    const slot = draftSlot[field.kind];
+    const slot = slotOfKind[field.kind];
     if (slot === undefined) {
       if (field.kind === fieldKind.malformed) {
         return undefined;
@@ -200,16 +200,16 @@ function readDraft(fields: readonly HeaderField[]): Draft | undefined {
       continue;
     }
     const pseudo = field.kind <= fieldKind.authority;
-    if (draft[slot] !== undefined || (pseudo && regular)) {
+    if (head[slot] !== undefined || (pseudo && regular)) {
       return undefined;
     }
     regular ||= !pseudo;
-    draft[slot] = field.value;
+    head[slot] = field.value;
   }
-  return draft;
+  return head;
 }
 
-const draftSlot: readonly (keyof Draft | undefined)[] = [
+const slotOfKind: readonly (keyof HeadFields | undefined)[] = [
   undefined,
   "method",
   "scheme",

@@ -2,7 +2,7 @@
 // 9113 section 5.2) and no faster than the socket takes them.
 //
 // An answer that fits is framed at once. Any other waits in its stream, and the streams that may
-// send take turns, one frame each. Header blocks are encoded only as they are written, because
+// send go round-robin, one frame each. Header blocks are encoded only as they are written, because
 // each one changes the HPACK table for the next.
 
 import { must } from "../../base/index.ts";
@@ -88,7 +88,7 @@ export class Sender {
   #dataFrames = 0;
   /** HEADERS and DATA frames written. */
   #answers = 0;
-  /** Streams with something to send and a window for it, in turn. */
+  /** Streams with something to send and a window for it, round-robin. */
   #ready: OutgoingStream[] = [];
   #pumping = false;
   readonly #wake: () => void;

@@ -1,8 +1,8 @@
 // The sockets and timers of the direct server. Each accepted socket drives one Connection.
 //
 // Frames that a received chunk causes leave at the end of that chunk, in one write. Frames that
-// handlers cause later leave after the microtasks of the current turn, again in one write. While a
-// write is under way, further frames gather for the next one.
+// handlers cause later leave after the microtasks of the current tick, again in one write. While a
+// write is under way, further frames are batched for the next one.
 
 import type { Socket } from "node:net";
 import { silentLogger } from "../../base/index.ts";
@@ -75,7 +75,7 @@ class SocketConnection implements ConnectionHost, Holder {
     const nowMs = performance.now();
     this.stall.heard(nowMs);
     this.#frames.receive(chunk, nowMs);
-    // Whatever the chunk caused leaves now, without waiting for the turn to end.
+    // Whatever the chunk caused leaves now, without waiting for the tick to end.
     this.#flush();
     // Flow control does not hold back answers without data: stop reading a client that leaves them.
     if (this.#writing && this.connection.sender.writer.length > this.#framedBytesMax) {
@@ -213,7 +213,7 @@ class SocketConnection implements ConnectionHost, Holder {
     this.#server.warnings.warn(message, this.peer.address);
   }
 
-  /** Closes without a word to the client. */
+  /** Closes without GOAWAY. */
   drop(cause?: string): void {
     if (cause !== undefined) {
       this.warn(closedMessage(cause));

@@ -1,4 +1,4 @@
-// Buffers for FrameWriter, used again. New ones for each large answer would be most of the garbage
+// A pool of buffers for FrameWriter. New ones for each large answer would be most of the garbage
 // of a busy server.
 
 /** All slabs of the pool have this size. */

@@ -1,5 +1,5 @@
-// Ends connections whose clients take too long: for the preface, for the rest of a frame, to read
-// their answers, or to answer a keep-alive ping. Each is checked about once a second.
+// Times out connections whose clients take too long: for the preface, for the rest of a frame, to
+// read their answers, or to answer a keep-alive ping. Each is checked about once a second.
 
 import { closedMessage, isStalled } from "../listener/index.ts";
 import type { Call } from "./call.ts";
@@ -11,7 +11,7 @@ const keepAlivePing = Uint8Array.of(0x6b, 0x65, 0x65, 0x70, 0, 0, 0, 0);
 /** How long all streams of a connection may be taken before the operator is told. */
 const fullWarningMs = 3_000;
 
-/** "drop" closes without a word, to a client that would not read it. */
+/** "drop" closes without GOAWAY, for a client that would not read it. */
 export type Verdict = ConnectionError | "drop" | undefined;
 
 function late(code: ErrorCode, message: string): ConnectionError {

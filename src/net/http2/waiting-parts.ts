@@ -1,5 +1,5 @@
-// The parts of an answer that waits in its stream. Many small ones become few, for each may keep
-// something larger in memory. No byte is copied twice, however often a long answer has to wait.
+// The send queue of a stream. Small parts are coalesced, since each may keep a larger buffer
+// alive. No byte is copied twice, however often a long answer has to wait.
 
 import { emptyBytes, totalLength } from "../../base/index.ts";
 

@@ -1,17 +1,17 @@
-// Tells when requests should wait, so that waiting connections are accepted
+// Defers requests while the accept queue is long, so that connections are accepted
 // (docs/architecture/protocols.md).
 //
-// Node.js accepts one connection in each turn of the event loop (github.com/libuv/libuv/pull/3696),
-// and a busy member makes few turns. Without requests they are short. The length of the system's
-// queue cannot be asked for, but a turn without a connection shows that it is empty.
+// Node.js accepts one connection in each event loop tick (github.com/libuv/libuv/pull/3696),
+// and a busy member makes few ticks. Without requests they are short. The length of the system's
+// queue cannot be asked for, but a tick without a connection shows that it is empty.
 
 import type { LoopClock } from "../../base/index.ts";
 
-/** Connections are taken to be waiting when each of so many turns had one, for so long. */
-const servedTurnsMin = 3;
+/** Connections are taken to be waiting when each of so many ticks had one, for so long. */
+const servedTicksMin = 3;
 const servedMsMin = 20;
 /** Requests wait for so many connections, or so long: a backlog of writes may come first. */
-const heldTurnsMax = 512;
+const heldTicksMax = 512;
 const heldMsMax = 500;
 
 export class AcceptQueue {
@@ -20,7 +20,7 @@ export class AcceptQueue {
   #hasAccepted = false;
   #holdsRequests = false;
   /** Of the present phase, in which requests are served or held. */
-  #turns = 0;
+  #ticks = 0;
   #sinceMs = 0;
   /** While connections keep waiting, requests are served for as long as they were held. */
   #heldMs = 0;
@@ -33,38 +33,38 @@ export class AcceptQueue {
     return this.#holdsRequests;
   }
 
-  /** A connection was accepted in this turn. */
+  /** A connection was accepted in this tick. */
   accepted(): void {
     this.#hasAccepted = true;
     if (!this.#isWatching) {
       this.#isWatching = true;
       this.#heldMs = 0;
       this.#beginPhase(false);
-      this.#clock.soon(this.#endTurn);
+      this.#clock.soon(this.#endTick);
     }
   }
 
   #beginPhase(holdsRequests: boolean): void {
     this.#holdsRequests = holdsRequests;
-    this.#turns = 0;
+    this.#ticks = 0;
     this.#sinceMs = this.#clock.monotonicMs();
   }
 
-  readonly #endTurn = (): void => {
+  readonly #endTick = (): void => {
     this.#isWatching = this.#hasAccepted;
     this.#hasAccepted = false;
     if (this.#isWatching) {
-      this.#clock.soon(this.#endTurn);
+      this.#clock.soon(this.#endTick);
     }
     const phaseMs = this.#clock.monotonicMs() - this.#sinceMs;
-    this.#turns++;
+    this.#ticks++;
     if (!this.#holdsRequests) {
       const areWaiting =
-        this.#isWatching && this.#turns >= servedTurnsMin && phaseMs >= servedMsMin;
+        this.#isWatching && this.#ticks >= servedTicksMin && phaseMs >= servedMsMin;
       if (areWaiting && phaseMs >= this.#heldMs) {
         this.#beginPhase(true);
       }
-    } else if (!this.#isWatching || this.#turns >= heldTurnsMax || phaseMs >= heldMsMax) {
+    } else if (!this.#isWatching || this.#ticks >= heldTicksMax || phaseMs >= heldMsMax) {
       this.#heldMs = phaseMs;
       this.#beginPhase(false);
     }

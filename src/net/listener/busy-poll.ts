@@ -30,7 +30,7 @@ export class BusyPoll {
   #streak = 0;
   #budgetMs = 0;
   #refilledMs = Number.NEGATIVE_INFINITY;
-  /** Whether `#endTurn` is due. */
+  /** Whether `#endTick` is due. */
   #isAwake = false;
   #hasHeard = false;
   /** Of the present poll. */
@@ -76,7 +76,7 @@ export class BusyPoll {
     }
     if (!this.#isAwake && this.#budgetMs >= windowMs) {
       this.#isAwake = true;
-      this.#clock.soon(this.#endTurn);
+      this.#clock.soon(this.#endTick);
     }
   }
 
@@ -92,13 +92,13 @@ export class BusyPoll {
     return this.#countPreemptions() - this.#preemptionsBefore >= sampleSize / 2;
   }
 
-  readonly #endTurn = (): void => {
+  readonly #endTick = (): void => {
     const nowMs = this.#clock.monotonicMs();
     if (this.#hasHeard) {
       this.#hasHeard = false;
       this.#leftMs = this.#budgetMs >= windowMs ? windowMs : 0;
     } else {
-      // A longer turn had other work.
+      // A longer tick had other work.
       const spentMs = Math.min(this.#leftMs, nowMs - this.#turnStartMs);
       this.#leftMs -= spentMs;
       this.#budgetMs -= spentMs;
@@ -107,7 +107,7 @@ export class BusyPoll {
     this.#turnStartMs = nowMs;
     this.#isAwake = this.#leftMs > 0 && this.#streak >= streakMin;
     if (this.#isAwake) {
-      this.#clock.soon(this.#endTurn);
+      this.#clock.soon(this.#endTick);
     }
   };
 }

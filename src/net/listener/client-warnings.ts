@@ -1,4 +1,4 @@
-// Logs what clients meet again and again: each message once a minute at most, with its count.
+// Rate-limited warnings about clients: each message once a minute at most, with its count.
 
 import type { Logger } from "../../base/index.ts";
 

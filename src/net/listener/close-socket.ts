@@ -1,4 +1,4 @@
-// The end of a connection from this side.
+// Closes a connection gracefully, with a lingering read.
 
 import type { Socket } from "node:net";
 

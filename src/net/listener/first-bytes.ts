@@ -1,4 +1,4 @@
-// Reads the first bytes of a connection until they tell whose it is.
+// Detects the protocol of a connection from its first bytes.
 
 import type { Socket } from "node:net";
 import type { ProtocolDoor } from "./door.ts";
@@ -31,8 +31,8 @@ export function recipientOf(head: Uint8Array, doors: readonly ProtocolDoor[]): R
 
 /**
  * Calls back once the recipient is known, with the socket paused and its bytes put back. A client
- * that ends before, or says too little within `timeoutMs`, is closed. If it `mayBeSilent`, that time
- * begins with its first byte.
+ * that ends before, or says too little within `timeoutMs`, is closed. If it `mayBeSilent`, that
+ * time begins with its first byte.
  */
 export function readFirstBytes(
   socket: Socket,

@@ -1,4 +1,4 @@
-// Listening on an address, with errors in words for the operator.
+// Opens a listening socket, and explains its errors to the operator.
 
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { clearStaleSocket } from "./stale-socket.ts";
@@ -20,7 +20,7 @@ export interface Place {
 
 /**
  * After so long a silence the system asks whether the client is still there. One whose machine is
- * gone would keep its connection and its place among waiting clients for ever, and gateways drop
+ * gone would keep its connection and its position in wait queues for ever, and gateways drop
  * connections that are silent for some minutes.
  */
 const keepAliveMs = 60_000;

@@ -15,7 +15,7 @@ import { devNull } from "node:os";
  * read in passing.
  */
 const ownFilesMax = 300;
-/** Connections from and to other members, beyond which clients leave room. */
+/** Connections from and to other members, beyond which clients leave descriptors free. */
 const peerSocketsMax = 64;
 
 /** Descriptors that a new connection must leave free. */

@@ -1,6 +1,6 @@
-// Collects answers of a text or binary protocol and hands them to a socket.
+// The output buffer of a text or binary protocol.
 //
-// Most answers are small and go into a slab, which one write hands over. Large values are not
+// Most replies are small and go into a slab, which one write hands over. Large values are not
 // copied: they follow as chunks of their own.
 
 import type { Socket } from "node:net";
@@ -86,7 +86,7 @@ export class Output {
 
   /** Characters up to U+007F. */
   ascii(text: string): void {
-    const slab = this.#room(text.length);
+    const slab = this.#reserve(text.length);
     for (let i = 0; i < text.length; i++) {
       slab[this.#at++] = text.charCodeAt(i);
     }
@@ -94,8 +94,8 @@ export class Output {
 
   /** Any characters, as UTF-8. */
   text(text: string): void {
-    // Room for the longest form that UTF-8 gives it.
-    const slab = this.#room(text.length * 3);
+    // Space for the longest form that UTF-8 gives it.
+    const slab = this.#reserve(text.length * 3);
     this.#at += slab.write(text, this.#at);
   }
 
@@ -108,7 +108,7 @@ export class Output {
       this.#chunksBytes += length;
       return;
     }
-    this.#room(length).set(bytes, this.#at);
+    this.#reserve(length).set(bytes, this.#at);
     this.#at += length;
   }
 
@@ -120,7 +120,7 @@ export class Output {
       this.ascii(lineEnd);
       return;
     }
-    const slab = this.#room(length + 2);
+    const slab = this.#reserve(length + 2);
     slab.set(bytes, this.#at);
     this.#at += length;
     this.#endLine(slab);
@@ -131,7 +131,7 @@ export class Output {
     if (typeof value === "bigint" || value < 0 || value > 0x7fff_ffff) {
       this.ascii(String(value));
     } else {
-      this.#digits(this.#room(digitsMax), value);
+      this.#digits(this.#reserve(digitsMax), value);
     }
   }
 
@@ -141,7 +141,7 @@ export class Output {
       this.ascii(String.fromCharCode(marker) + value + lineEnd);
       return;
     }
-    const slab = this.#room(digitsMax + 3);
+    const slab = this.#reserve(digitsMax + 3);
     slab[this.#at++] = marker;
     this.#digits(slab, value);
     this.#endLine(slab);
@@ -177,8 +177,8 @@ export class Output {
     this.#from = this.#at;
   }
 
-  /** The slab, with room for so many bytes more. */
-  #room(bytes: number): Buffer {
+  /** The slab, with space for so many bytes more. */
+  #reserve(bytes: number): Buffer {
     if (this.#slab === undefined) {
       this.#slab = bytes > slabBytes ? undefined : freeSlabs.pop();
       this.#slab ??= Buffer.allocUnsafeSlow(Math.max(bytes, slabBytes));

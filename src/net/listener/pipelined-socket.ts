@@ -29,20 +29,20 @@ const retryMs = 100;
 export class PipelinedSocket {
   readonly #socket: Socket;
   readonly #watched: WatchedSocket;
-  readonly #onRoom: () => void;
+  readonly #onCapacity: () => void;
   #queue = new Fifo<Uint8Array>();
   #queuedBytes = 0;
   #isClosing = false;
   #retry: ReturnType<typeof setTimeout> | undefined;
 
-  /** `onRoom` is called when requests that had to wait may be executed. */
-  constructor(socket: Socket, watched: WatchedSocket, input: InputQueue, onRoom: () => void) {
+  /** `onCapacity` is called when requests that had to wait may be executed. */
+  constructor(socket: Socket, watched: WatchedSocket, input: InputQueue, onCapacity: () => void) {
     this.#socket = socket;
     this.#watched = watched;
-    this.#onRoom = onRoom;
+    this.#onCapacity = onCapacity;
     const goOn = (): void => {
       this.#pump();
-      onRoom();
+      onCapacity();
     };
     socket.on("drain", () => input.run(goOn));
     socket.once("close", () => {
@@ -89,7 +89,7 @@ export class PipelinedSocket {
     if (!this.#hasMemory && !socket.destroyed) {
       this.#retry ??= setTimeout(() => {
         this.#retry = undefined;
-        this.#onRoom();
+        this.#onCapacity();
       }, retryMs).unref();
     }
   }

@@ -1,4 +1,4 @@
-// How applied entries stay in memory: many of them in one buffer, without an object for each.
+// Packs applied entries into shared buffers, without an object for each.
 //
 //   data of the entries, from the front | free | a row for each entry, from the back
 //   row: where its data ends u32 | term f64 | kind u8
@@ -53,7 +53,7 @@ export class SharedPack implements EntryPack {
     return this.#buffer.length === packBytes ? this.#buffer : undefined;
   }
 
-  /** Adds the entry after the last, if there is room. */
+  /** Adds the entry after the last, if it fits. */
   add({ term, kind, data }: Entry): boolean {
     const row = this.#rowOf(this.firstIndex + this.#count);
     if (this.#end + data.length > row) {

@@ -171,7 +171,7 @@ export class LogEntries {
     }
   }
 
-  /** The least index from which on the entries here weigh at most `bytesMax`. */
+  /** The least index from which on the entries here take at most `bytesMax`. */
   firstWithin(bytesMax: number): number {
     let left = bytesMax;
     let from = this.last + 1;

@@ -15,10 +15,10 @@ import { LogEntries } from "./log-entries.ts";
 const noEntries: readonly Entry[] = [];
 
 /**
- * Of two changes of members the first is committed, as a leader appends none before it has applied
- * the one before. The stored commit index may lag behind that: a torn write keeps entries and loses
- * it. A member that then counted votes by a configuration two changes old could win them beside the
- * leader of the newest one. 0 when there are no two.
+ * Of two configuration changes the first is committed, as a leader appends none before it has
+ * applied the one before. The stored commit index may lag behind that: a torn write keeps entries
+ * and loses it. A member that then counted votes by a configuration two changes old could win them
+ * beside the leader of the newest one. 0 when there are no two.
  */
 function indexOfChangeBeforeLast(entries: readonly Entry[]): number {
   const last = entries.findLastIndex(({ kind }) => kind === "confChange");
@@ -33,9 +33,9 @@ export class RaftLog {
   #handedOut: LogIndex;
   #applied: LogIndex;
   #durable: LogIndex;
-  /** The last entry of the write that is out, lowered when the log is cut below it. */
+  /** The last entry of the write in flight, lowered when the log is cut below it. */
   #writing: LogIndex;
-  /** A received snapshot that no write carries yet, and the one in the write that is out. */
+  /** A received snapshot that no write carries yet, and the one in the write in flight. */
   #snapshotUnsaved: SnapshotMeta | undefined;
   #snapshotWriting: SnapshotMeta | undefined;
 
@@ -88,7 +88,7 @@ export class RaftLog {
   get lastTerm(): Term {
     return this.#entries.termAt(this.lastIndex) ?? this.#baseTerm;
   }
-  /** What the entries here weigh, with their overhead. */
+  /** Size of the entries in memory, with their overhead. */
   get sizeBytes(): number {
     return this.#entries.sizeBytes;
   }
@@ -118,7 +118,7 @@ export class RaftLog {
     return this.#entries.entryAt(index);
   }
 
-  /** Appends one entry at the end; the leader's way. */
+  /** Appends one entry, as the leader. */
   append(term: Term, kind: EntryKind, data: Uint8Array): Entry {
     const entry: Entry = { index: (this.lastIndex + 1) as LogIndex, term, kind, data };
     this.#push(entry);
@@ -249,7 +249,7 @@ export class RaftLog {
     }
   }
 
-  /** The least index from which on the entries here weigh at most `bytesMax`. */
+  /** The least index from which on the entries here take at most `bytesMax`. */
   firstWithin(bytesMax: number): LogIndex {
     return this.#entries.firstWithin(bytesMax) as LogIndex;
   }
@@ -266,7 +266,7 @@ export class RaftLog {
 
   /** Replaces everything by a snapshot beyond the commit index. */
   restore(snapshot: SnapshotMeta): void {
-    assert(snapshot.index > this.#commit, "a snapshot must bring news");
+    assert(snapshot.index > this.#commit, "a snapshot must be ahead of the commit index");
     assert(this.#applied === this.#handedOut, "a snapshot must not overtake applying");
     this.#entries = new LogEntries(snapshot.index);
     this.#baseTerm = snapshot.term;

@@ -1,4 +1,4 @@
-// Checks whether a damaged table of LevelDB has ended the last process.
+// Checks whether a damaged table of LevelDB has crashed the last process.
 //
 // LevelDB maps its tables into memory. If the disk cannot deliver a page, the kernel ends the
 // process with SIGBUS. A damaged table can also end it by an assertion. Neither names the file. So

@@ -1,11 +1,11 @@
-// What the engine adds to the rows it stores: a checksum for each value, and links between batches.
+// The record format of the engine: a checksum for each value, and links between batches.
 // LevelDB as bundled verifies neither tables nor its own log when it reads them. Without these, a
 // flipped bit would read as data, or hide a series of batches.
 //
 //   stored value := crc32(key then value) u32 | value
 //                or, for a value in the value log (value-log.ts),
-//                   crc32(key then place), begun at 1, u32 | place
-//   place        := file u32 | offset u64 | length u32 | crc32(key then value) u32
+//                   crc32(key then pointer), begun at 1, u32 | pointer
+//   pointer      := file u32 | offset u64 | length u32 | crc32(key then value) u32
 //   link row     := prefix, "L", batch number u64 -> hash u32 | hash of the link before u32
 //                   | oldest link kept u64 | bytes written so far u64
 //   file row     := prefix, "V", file of the value log u64 -> its end u64
@@ -25,7 +25,7 @@ import {
   writeU64,
 } from "../../base/index.ts";
 import { checksum } from "../checksum.ts";
-import type { ValuePlace } from "./value-places.ts";
+import type { ValuePointer } from "./value-pointers.ts";
 
 export const checksumBytes = 4;
 
@@ -38,8 +38,8 @@ const fileTag = 0x56;
 const ownKeyBytes = 13;
 const linkValueBytes = 24;
 const fileValueBytes = 8;
-const placeBytes = 20;
-const placeSeed = 1;
+const pointerBytes = 20;
+const pointerSeed = 1;
 
 /** Where the engine's own rows of each kind are. */
 export const linkRange = { from: ownKey(linkTag, 0), to: ownKey(linkTag + 1, 0) } as const;
@@ -73,28 +73,28 @@ export function sealValue(key: Uint8Array, value: Uint8Array, into: Uint8Array):
 }
 
 /** A value that lies in the value log. */
-export interface PlacedValue extends ValuePlace {
+export interface CheckedPointer extends ValuePointer {
   /** Of key and value. */
   readonly sum: number;
 }
 
-/** What is stored for a value at a place. */
-export function sealPlace(key: Uint8Array, place: PlacedValue): Uint8Array {
-  const stored = newOffHeapBytes(checksumBytes + placeBytes);
-  writeU32(stored, 4, place.file);
-  writeU64(stored, 8, place.offset);
-  writeU32(stored, 16, place.length);
-  writeU32(stored, 20, place.sum);
-  writeU32(stored, 0, checksum(stored.subarray(checksumBytes), checksum(key, placeSeed)));
+/** The row for a value that lies in the value log. */
+export function sealPointer(key: Uint8Array, pointer: CheckedPointer): Uint8Array {
+  const stored = newOffHeapBytes(checksumBytes + pointerBytes);
+  writeU32(stored, 4, pointer.file);
+  writeU64(stored, 8, pointer.offset);
+  writeU32(stored, 16, pointer.length);
+  writeU32(stored, 20, pointer.sum);
+  writeU32(stored, 0, checksum(stored.subarray(checksumBytes), checksum(key, pointerSeed)));
   return stored;
 }
 
-/** The value within a stored one, as a view, or its place. Throws CorruptionError. */
-export function openStored(key: Uint8Array, stored: Uint8Array): Uint8Array | PlacedValue {
+/** The value within a stored one, as a view, or its pointer. Throws CorruptionError. */
+export function openStored(key: Uint8Array, stored: Uint8Array): Uint8Array | CheckedPointer {
   if (stored.length >= checksumBytes) {
     const value = stored.subarray(checksumBytes);
     const sum = readU32(stored, 0);
-    if (value.length === placeBytes && checksum(value, checksum(key, placeSeed)) === sum) {
+    if (value.length === pointerBytes && checksum(value, checksum(key, pointerSeed)) === sum) {
       return {
         file: readU32(value, 0),
         offset: readU64(value, 4),
@@ -119,11 +119,15 @@ export function openValue(key: Uint8Array, stored: Uint8Array): Uint8Array {
 }
 
 /** Throws CorruptionError when a value from the value log is not the one that was put there. */
-export function checkPlaced(key: Uint8Array, place: PlacedValue, value: Uint8Array): void {
-  if (checksum(value, checksum(key)) !== place.sum) {
+export function checkLoggedValue(
+  key: Uint8Array,
+  pointer: CheckedPointer,
+  value: Uint8Array,
+): void {
+  if (checksum(value, checksum(key)) !== pointer.sum) {
     throw new CorruptionError(
-      `the value of key ${bytesToHex(key)}, ${place.length} bytes at offset ${place.offset} of ` +
-        `value file ${place.file}, does not match its checksum`,
+      `the value of key ${bytesToHex(key)}, ${pointer.length} bytes at offset ` +
+        `${pointer.offset} of value file ${pointer.file}, does not match its checksum`,
     );
   }
 }

@@ -1,4 +1,4 @@
-// Checksums and numbers as LevelDB's files have them.
+// Checksums and varints in the encoding of LevelDB's files.
 
 import { crc32c } from "../../base/index.ts";
 

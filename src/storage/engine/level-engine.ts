@@ -2,14 +2,14 @@
 //
 // Write buffer: most rows are small, but the pages of a store that fits into memory are among them.
 // With random puts to a million keys, a put takes 7% more CPU time with LevelDB's default of 4 MiB
-// than with 16 MiB, and 3% more with 8 (means of eight rounds in turns). Snappy costs nothing for
-// incompressible data, and saves CPU time and two thirds of the size for JSON.
+// than with 16 MiB, and 3% more with 8 (means of eight alternating rounds). Snappy costs nothing
+// for incompressible data, and saves CPU time and two thirds of the size for JSON.
 //
 // Batches use LevelDB's chained form, which takes 0.5 us of the main thread for a small operation;
 // the array form takes 2.5 us.
 //
-// History blocks and pages go to the value log (value-log.ts), and LevelDB stores their places. It
-// would write the values themselves to its log, to a table, and again for each level that it
+// History blocks and pages go to the value log (value-log.ts), and LevelDB stores their pointers.
+// It would write the values themselves to its log, to a table, and again for each level that it
 // merges. It also merges a table after every hundred reads that looked into it in vain, however
 // full its level is. With pages in its tables, random reads made it write all of them again and
 // again.
@@ -41,7 +41,7 @@ import {
   readFileEnd,
   readLink,
   reservedFrom,
-  sealPlace,
+  sealPointer,
   sealValue,
 } from "./engine-records.ts";
 import { GuardedDeletions } from "./level-deletions.ts";
@@ -49,7 +49,7 @@ import { LevelLogs } from "./level-logs.ts";
 import {
   LevelReader,
   inPieces,
-  isPlaced,
+  isPointer,
   loadValues,
   readFailure,
   readNewest,
@@ -75,11 +75,11 @@ export const engineMemoryBytes: number = 2 * writeBufferBytes + 64 * 1024 * 1024
 /** LevelDB keeps up to two write buffers in log files; twice that, for batches that overshoot. */
 const linkedBytes = 4 * writeBufferBytes;
 const sizeAgeMsMax = 2000;
-/** Smaller values stay in LevelDB, whose row for a place has 24 bytes. */
+/** Smaller values stay in LevelDB, whose row for a pointer has 24 bytes. */
 const placedBytesMin = 256;
 /** Values that are copied with one sync. In smaller pieces a busy member frees too slowly. */
 const rewrittenBytesMax = 2 * 1024 * 1024;
-/** Rows that a pass looks at in one turn of the event loop, of which a busy member has few. */
+/** Rows that a pass looks at in one event loop tick, of which a busy member has few. */
 const countedBytesMax = 2 * 1024 * 1024;
 const allRows: ScanRange = { from: new Uint8Array(0), to: reservedFrom };
 
@@ -382,9 +382,9 @@ class LevelEngine implements Engine {
   }
 
   async #write(operations: readonly BatchOperation[], sync: boolean): Promise<void> {
-    const placed = operations.filter(isPlacedApart).map(({ value }) => value);
-    const place = placed.length === 0 ? undefined : await this.#values.append(placed);
-    let offset = place?.offset ?? 0;
+    const logged = operations.filter(goesToValueLog).map(({ value }) => value);
+    const pointer = logged.length === 0 ? undefined : await this.#values.append(logged);
+    let offset = pointer?.offset ?? 0;
     const batch = this.#database.batch();
     const checksums = new Uint32Array(operations.length);
     let sizeBytes = 0;
@@ -395,10 +395,10 @@ class LevelEngine implements Engine {
       if (operation.kind === "delete") {
         checksums[i] = hashDeletion(key);
         this.#deletions.delete(batch, key);
-      } else if (place !== undefined && isPlacedApart(operation)) {
+      } else if (pointer !== undefined && goesToValueLog(operation)) {
         const { value } = operation;
         const sum = checksum(value, checksum(key));
-        const stored = sealPlace(key, { file: place.file, offset, length: value.length, sum });
+        const stored = sealPointer(key, { file: pointer.file, offset, length: value.length, sum });
         this.#deletions.put(batch, key, stored);
         checksums[i] = sum;
         offset += value.length;
@@ -408,8 +408,8 @@ class LevelEngine implements Engine {
         sizeBytes += checksumBytes + operation.value.length;
       }
     }
-    if (place !== undefined) {
-      this.#put(batch, fileKey(place.file), fileEndValue(offset));
+    if (pointer !== undefined) {
+      this.#put(batch, fileKey(pointer.file), fileEndValue(offset));
     }
     const hash = hashBatch(checksums, this.#links.lastHash);
     const { link, drop } = this.#links.next(hash, sizeBytes);
@@ -427,7 +427,7 @@ class LevelEngine implements Engine {
     const same = keys.flatMap((key, i): StoredRow[] => {
       const stored = now[i];
       const found = stored && openStored(key, stored);
-      return stored && isPlaced(found) && found.file === file ? [[key, stored]] : [];
+      return stored && isPointer(found) && found.file === file ? [[key, stored]] : [];
     });
     for (const { keys, found } of inPieces(same, rewrittenBytesMax)) {
       const values = await loadValues(this.#values, keys, found);
@@ -481,7 +481,7 @@ class LevelEngine implements Engine {
 }
 
 /** Whether a value goes to the value log. */
-function isPlacedApart(
+function goesToValueLog(
   operation: BatchOperation,
 ): operation is Extract<BatchOperation, { kind: "put" }> {
   return (

@@ -12,8 +12,8 @@ import {
 } from "../../base/index.ts";
 import { errorCode } from "../durable-files.ts";
 import type { EngineReader, ReadOptions, Row, ScanRange } from "./engine.ts";
-import { checkPlaced, openStored, reservedFrom } from "./engine-records.ts";
-import type { PlacedValue } from "./engine-records.ts";
+import { checkLoggedValue, openStored, reservedFrom } from "./engine-records.ts";
+import type { CheckedPointer } from "./engine-records.ts";
 import type { ValueLog } from "./value-log.ts";
 
 /** Keys that are worth a task of the pool, and tasks for one caller: the log needs some, too. */
@@ -28,7 +28,7 @@ const scanChunkBytes = 256 * 1024;
 export type Database = Level<Uint8Array, Uint8Array>;
 export type Snapshot = ReturnType<Database["snapshot"]>;
 export type StoredRow = readonly [key: Uint8Array, stored: Uint8Array];
-type Found = Uint8Array | PlacedValue;
+type Found = Uint8Array | CheckedPointer;
 
 /** What a view reads. */
 export interface ViewPoint {
@@ -104,7 +104,7 @@ export class LevelReader implements EngineReader {
       });
       return found.some(this.#isGone)
         ? undefined
-        : withValues(keys, found, this.#values.readSync(found.filter(isPlaced)));
+        : withValues(keys, found, this.#values.readSync(found.filter(isPointer)));
     } catch (error) {
       throw readFailure(`reading the store in ${this.#database.location}`, error);
     }
@@ -112,7 +112,7 @@ export class LevelReader implements EngineReader {
 
   /** Whether LevelDB has found an earlier version of a row, whose value is gone. */
   readonly #isGone = (found: Found | undefined): boolean =>
-    isPlaced(found) && !this.#values.has(found.file);
+    isPointer(found) && !this.#values.has(found.file);
 
   /** One task of the thread pool looks up its keys one after the other, so many are shared out. */
   async #getStored(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
@@ -178,7 +178,7 @@ export async function readNewest(
 type Wanted = readonly [index: number, key: Uint8Array];
 
 /**
- * Looks for sorted keys with one iterator, since each takes two turns of the event loop. False if
+ * Looks for sorted keys with one iterator, since each takes two event loop ticks. False if
  * too many other rows lie between them. No key is known to be absent then: LevelDB skips what is
  * damaged, and tells of it only at the end of the range.
  */
@@ -268,15 +268,15 @@ export async function loadValues<None extends undefined>(
   keys: readonly Uint8Array[],
   found: readonly (Found | None)[],
 ): Promise<(Uint8Array | None)[]> {
-  const places = found.filter(isPlaced);
-  const dangling = places.find(({ file }) => !log.has(file));
+  const pointers = found.filter(isPointer);
+  const dangling = pointers.find(({ file }) => !log.has(file));
   if (dangling !== undefined) {
     throw new DanglingRowError(keys[found.indexOf(dangling)] as Uint8Array, dangling.file);
   }
-  return withValues(keys, found, places.length === 0 ? [] : await log.read(places));
+  return withValues(keys, found, pointers.length === 0 ? [] : await log.read(pointers));
 }
 
-/** `loaded` has a value for each place among `found`. Throws CorruptionError. */
+/** `loaded` has a value for each pointer among `found`. Throws CorruptionError. */
 function withValues<None extends undefined>(
   keys: readonly Uint8Array[],
   found: readonly (Found | None)[],
@@ -284,16 +284,16 @@ function withValues<None extends undefined>(
 ): (Uint8Array | None)[] {
   let next = 0;
   return found.map((one, i) => {
-    if (!isPlaced(one)) {
+    if (!isPointer(one)) {
       return one;
     }
     const value = loaded[next++] as Uint8Array;
-    checkPlaced(keys[i] as Uint8Array, one, value);
+    checkLoggedValue(keys[i] as Uint8Array, one, value);
     return value;
   });
 }
 
-export function isPlaced(found: Found | undefined): found is PlacedValue {
+export function isPointer(found: Found | undefined): found is CheckedPointer {
   return found !== undefined && !(found instanceof Uint8Array);
 }
 

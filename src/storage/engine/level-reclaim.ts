@@ -1,4 +1,4 @@
-// Frees the disk space of deleted and replaced rows.
+// Runs manual LevelDB compactions that free the space of deleted and replaced rows.
 //
 // LevelDB drops such a row when it merges the row's table with a newer one, which may never happen
 // to old tables. So it is told to merge everything, one slice of the keys at a time. After each
@@ -117,7 +117,7 @@ export function flushWriteBuffer(database: object): Promise<void> {
   return database.compactRange(keyAt(0n), keyAt(0n));
 }
 
-/** Rests as long as the work took that began at `startedMs`. */
+/** Pauses as long as the work took that began at `startedMs`. */
 export function restSince(startedMs: number): Promise<void> {
   const restMs = Math.max(restMsMin, performance.now() - startedMs);
   return new Promise((resolve) => setTimeout(resolve, restMs));

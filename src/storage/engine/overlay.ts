@@ -4,11 +4,11 @@
 import { compareBytes, concatBytes, StorageError } from "../../base/index.ts";
 import type { ScratchFile } from "../byte-files.ts";
 import { checksum } from "../checksum.ts";
-import type { PlacedValue } from "./engine-records.ts";
+import type { CheckedPointer } from "./engine-records.ts";
 import type { BatchOperation, EngineReader, ReadOptions, Row, ScanRange } from "./engine.ts";
 import { keyOf, nameOf } from "./key-names.ts";
-import { isPlaced } from "./level-reader.ts";
-import { joinReads } from "./value-places.ts";
+import { isPointer } from "./level-reader.ts";
+import { joinReads } from "./value-pointers.ts";
 
 /** Returns undefined where there are no files. */
 export type CreateScratchFile = () => Promise<ScratchFile> | undefined;
@@ -18,7 +18,7 @@ export class Overlay implements EngineReader {
   readonly #createFile: CreateScratchFile;
   #file: ScratchFile | undefined;
   /** By `nameOf` their keys; undefined for a deletion. */
-  readonly #changes = new Map<string, Uint8Array | PlacedValue | undefined>();
+  readonly #changes = new Map<string, Uint8Array | CheckedPointer | undefined>();
 
   /** Without a file all values stay in memory. */
   constructor(base: EngineReader, createFile: CreateScratchFile) {
@@ -55,10 +55,10 @@ export class Overlay implements EngineReader {
     const names = keys.map(nameOf);
     const unchanged = keys.filter((_, at) => !changes.has(names[at] as string));
     const ofBase = unchanged.length === 0 ? [] : await this.#base.getMany(unchanged, options);
-    const ofFile = await this.#read(names.map((name) => changes.get(name)).filter(isPlaced));
+    const ofFile = await this.#read(names.map((name) => changes.get(name)).filter(isPointer));
     return names.map((name) => {
       const change = changes.get(name);
-      if (isPlaced(change)) {
+      if (isPointer(change)) {
         return ofFile.shift();
       }
       return changes.has(name) ? change?.slice() : ofBase.shift();
@@ -95,9 +95,9 @@ export class Overlay implements EngineReader {
       .map((name) => new Uint8Array(keyOf(name)));
   }
 
-  async #read(places: readonly PlacedValue[]): Promise<Uint8Array[]> {
-    const values = places.map(({ length }) => new Uint8Array(length));
-    for (const { offset, length, buffers } of joinReads(places, values)) {
+  async #read(pointers: readonly CheckedPointer[]): Promise<Uint8Array[]> {
+    const values = pointers.map(({ length }) => new Uint8Array(length));
+    for (const { offset, length, buffers } of joinReads(pointers, values)) {
       const bytes = await (this.#file as ScratchFile).read(offset, length);
       let at = 0;
       for (const buffer of buffers) {
@@ -105,7 +105,7 @@ export class Overlay implements EngineReader {
         at += buffer.length;
       }
     }
-    places.forEach(({ offset, sum }, at) => {
+    pointers.forEach(({ offset, sum }, at) => {
       if (checksum(values[at] as Uint8Array) !== sum) {
         throw new StorageError(`a scratch file does not match its checksum at offset ${offset}`);
       }

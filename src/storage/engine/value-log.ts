@@ -1,15 +1,15 @@
 // The value log: files in which an engine stores large values apart from its rows, each written
-// once (WiscKey: Lu et al., FAST 2016, section 3.2). LevelDB stores only their places, so it
+// once (WiscKey: Lu et al., FAST 2016, section 3.2). LevelDB stores only their pointers, so it
 // neither logs these values nor merges them from level to level.
 //
-//   00000001.values   values one after the other, with nothing between them; a place is file,
+//   00000001.values   values one after the other, with nothing between them; a pointer is file,
 //                     offset and length, and its checksum is stored with it
 //
 // Rules:
-// - A value is durable before its place is given out. So no stored row can refer to a value that a
-//   power failure takes.
+// - A value is durable before its pointer is given out. So no stored row can refer to a value that
+//   a power failure takes.
 // - Bytes are never changed. A file is deleted as a whole, when no row refers to it any more
-//   (value-reclaim.ts) and all readers that may know one of its places have finished.
+//   (value-reclaim.ts) and all readers that may know one of its pointers have finished.
 // - After a crash there may be unused bytes after the last known end of a file. They are deleted
 //   with it.
 
@@ -26,7 +26,7 @@ import {
   syncDirectory,
   writeFully,
 } from "../durable-files.ts";
-import { type JoinedRead, joinReads, type ValuePlace } from "./value-places.ts";
+import { type JoinedRead, joinReads, type ValuePointer } from "./value-pointers.ts";
 
 /** A file holds this much, or the given share of all: so there are some hundred, not thousands. */
 const fileBytesUsual = 32 * 1024 * 1024;
@@ -46,13 +46,13 @@ interface ValueFile {
 }
 
 interface Holder {
-  /** It knows no place in a later file. */
+  /** It knows no pointer in a later file. */
   readonly lastFile: number;
 }
 
 interface Leaving {
   readonly file: ValueFile;
-  /** Readers that may know places in it. */
+  /** Readers that may know pointers in it. */
   readonly holders: Set<Holder>;
 }
 
@@ -138,8 +138,8 @@ export class ValueLog {
   }
 
   /**
-   * Writes values one behind the other. Resolves with the place of the first once all are durable;
-   * one call at a time.
+   * Writes values one behind the other. Resolves with the pointer of the first once all are
+   * durable; one call at a time.
    */
   async append(values: readonly Uint8Array[]): Promise<{ file: number; offset: number }> {
     const file = await this.#writable();
@@ -167,10 +167,10 @@ export class ValueLog {
     this.#current = undefined;
   }
 
-  /** The bytes at `places`, in their order, unchecked. Those that lie close are read together. */
-  async read(places: readonly ValuePlace[]): Promise<Uint8Array[]> {
-    const values = places.map(({ length }) => new Uint8Array(length));
-    const reads = joinReads(places, values);
+  /** The bytes at `pointers`, in their order, unchecked. Those that lie close are read together. */
+  async read(pointers: readonly ValuePointer[]): Promise<Uint8Array[]> {
+    const values = pointers.map(({ length }) => new Uint8Array(length));
+    const reads = joinReads(pointers, values);
     let next = 0;
     const readOn = async (): Promise<void> => {
       while (next < reads.length) {
@@ -182,8 +182,8 @@ export class ValueLog {
   }
 
   /** The same while the thread waits. The files must be there (`has`). */
-  readSync(places: readonly ValuePlace[]): Uint8Array[] {
-    return places.map(({ file: number, offset, length }) => {
+  readSync(pointers: readonly ValuePointer[]): Uint8Array[] {
+    return pointers.map(({ file: number, offset, length }) => {
       const value = new Uint8Array(length);
       try {
         // Those that are kept open may be on their way to be opened or closed.

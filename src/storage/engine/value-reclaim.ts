@@ -1,4 +1,4 @@
-// Frees the space of values that nothing refers to any more. The value log can only delete whole
+// Garbage collection of the value log. The value log can only delete whole
 // files. So the remaining values of a mostly dead file are written again, sorted by key, in small
 // portions with pauses that leave the disk to others.
 //
@@ -7,8 +7,8 @@
 // dead bytes: to free the last of them it would have to write nearly everything again, and files
 // that are left alone for a while die by themselves.
 //
-// Files with nothing alive go first, and together. Each step takes turns with checkpoints, and one
-// of those may write more than a file has.
+// Files with nothing alive go first, and together. Each step is serialized with checkpoints, and
+// one of those may write more than a file has.
 //
 // Reading all rows takes a busy member seconds, in which garbage piles up. So the scan that counts
 // also lists the keys of files that may be chosen. A second one is needed only where a list is
@@ -22,7 +22,7 @@ import { assert, greatestOf } from "../../base/index.ts";
 import { openStored } from "./engine-records.ts";
 import { keyOf, nameOf } from "./key-names.ts";
 import { restSince } from "./level-reclaim.ts";
-import { isPlaced } from "./level-reader.ts";
+import { isPointer } from "./level-reader.ts";
 import type { StoredRow } from "./level-reader.ts";
 
 /** Of all files together, what may stay dead. */
@@ -55,7 +55,7 @@ export interface ReclaimedStore {
   /** Whether a view may read the file, which then stays on the disk when it is removed. */
   isHeld(file: number): boolean;
   isStopped(): boolean;
-  /** Whether more is dead than should be: then the pass does not rest. */
+  /** Whether more is dead than should be: then the pass does not pause. */
   isPressing(): boolean;
 }
 
@@ -118,8 +118,8 @@ async function countFiles(
     for (const [key, stored] of rows) {
       rowBytes += key.length + stored.length;
       const found = openStored(key, stored);
-      const file = isPlaced(found) ? files.get(found.file) : undefined;
-      if (file !== undefined && isPlaced(found)) {
+      const file = isPointer(found) ? files.get(found.file) : undefined;
+      if (file !== undefined && isPointer(found)) {
         file.aliveBytes += found.length;
         file.aliveValues++;
         keptKeys += keepKey(file, key, keptKeys < keysMax);
@@ -145,12 +145,12 @@ async function* pacedRows(store: ReclaimedStore): AsyncGenerator<readonly Stored
 }
 
 /** Adds to the list of a file, or gives the list up. Returns how many more keys are kept now. */
-function keepKey(file: CountedFile, key: Uint8Array, hasRoom: boolean): number {
+function keepKey(file: CountedFile, key: Uint8Array, hasCapacity: boolean): number {
   const { keys } = file;
   if (keys === undefined) {
     return 0;
   }
-  if (hasRoom && deadBytesOf(file) > file.sizeBytes * deadShareMax) {
+  if (hasCapacity && deadBytesOf(file) > file.sizeBytes * deadShareMax) {
     keys.push(nameOf(key));
     return 1;
   }
@@ -252,7 +252,7 @@ async function listMissingKeys(
   for await (const rows of pacedRows(store)) {
     for (const [key, stored] of rows) {
       const found = openStored(key, stored);
-      if (isPlaced(found)) {
+      if (isPointer(found)) {
         lists.get(found.file)?.push(nameOf(key));
       }
     }

@@ -1,4 +1,4 @@
-// What etcd keeps where (server/storage/schema): the buckets, their keys, and their values as far
+// etcd's backend schema (server/storage/schema): the buckets, their keys, and their values as far
 // as they are not messages of the API. Numbers are big-endian.
 //
 //   key              revision (8) "_" sub revision (8), and "t" for a tombstone -> KeyValue; that

@@ -1,4 +1,4 @@
-// The contract of the write-ahead log, for the node, the simulator's disk and the tests.
+// The interface of the write-ahead log, implemented on files, in memory and by the simulator.
 
 import type {
   ClusterId,
@@ -35,8 +35,8 @@ export interface WalRecovered {
 /** Entries for members that need older ones than the leader has in memory. */
 export interface LogArchive {
   /**
-   * Entries after `index` stay when the log is cut, as long as the disk has room. Those that were
-   * kept before it go; all of them for undefined.
+   * Entries after `index` stay when the log is cut, as long as the disk has free space. Those that
+   * were kept before it go; all of them for undefined.
    */
   keepAfter(index: LogIndex | undefined): void;
   /** About what the entries after `index` take; undefined when they are not all here. */

@@ -1,4 +1,4 @@
-// Reads the records of a segment (wal-codec.ts), and tells an interrupted write from damage.
+// Reads the records of a segment (wal-codec.ts), and tells a torn write from corruption.
 
 import { CorruptionError, DecodeError } from "../../base/index.ts";
 import { checksum } from "../checksum.ts";
@@ -44,8 +44,8 @@ export function readSegmentStart(
 /**
  * How the records of a segment end. The last batch that left whole records begins at `batchAt`: no
  * later record proves it durable. `torn`: bytes from `position` to `to` are the rest of a write
- * that was cut short. `damaged`: the record at `at` was whole once, as the later record at `provenBy`
- * shows.
+ * that was cut short. `damaged`: the record at `at` was whole once, as the later record at
+ * `provenBy` shows.
  */
 export type SegmentEnd =
   | { readonly kind: "clean"; readonly position: WritePosition; readonly batchAt: number }

@@ -8,7 +8,7 @@
 //
 // Linux may cache a file in folios as large as the writes that made it, and a later write of a few
 // bytes then looks at every block of its folio. So a log of small batches gets its zeros in small
-// pieces. Each takes a turn of the event loop, as a batch does, so they grow with the batches.
+// pieces. Each takes an event loop tick, as a batch does, so they grow with the batches.
 //
 // A log of large batches is limited by the disk's throughput instead, and zeros would double its
 // bytes. It gets sparse segments. O_DSYNC also makes the blocks durable that a write allocates.
@@ -37,7 +37,7 @@ const statFile = promisify(fstat);
 /**
  * A log begins with a small segment, and each is twice as large as the one before, up to the most:
  * filling 32 MiB would take long in a new member's start, and a store that is hardly written to
- * needs no such room. Two or three segments are there at a time.
+ * needs no such space. Two or three segments are there at a time.
  */
 const firstSegmentSizeBytes = 8 * 1024 * 1024;
 export const segmentSizeBytesMaxDefault = 32 * 1024 * 1024;

@@ -8,7 +8,7 @@ import { Level } from "level";
 import { expect, onTestFinished, test } from "vitest";
 import { SeededRng, utf8 } from "../../../src/base/index.ts";
 import { checksum } from "../../../src/storage/checksum.ts";
-import { sealPlace } from "../../../src/storage/engine/engine-records.ts";
+import { sealPointer } from "../../../src/storage/engine/engine-records.ts";
 import {
   type Database,
   LevelReader,
@@ -83,7 +83,7 @@ test("an earlier version of a row whose value has been removed is not taken for 
     const place = await values.append([value]);
     values.endFile();
     const sum = checksum(value, checksum(key));
-    return sealPlace(key, { ...place, length: value.length, sum });
+    return sealPointer(key, { ...place, length: value.length, sum });
   };
   const earlier = await store(utf8("earlier"));
   await database.put(key, await store(utf8("newest")));

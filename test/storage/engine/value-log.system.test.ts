@@ -17,7 +17,7 @@ import type { BatchOperation, Engine, EngineReader } from "../../../src/storage/
 import { createLevelEngine, openLevelEngine } from "../../../src/storage/index.ts";
 import { ValueLog } from "../../../src/storage/engine/value-log.ts";
 import type { ValueLogOptions } from "../../../src/storage/engine/value-log.ts";
-import type { ValuePlace } from "../../../src/storage/engine/value-places.ts";
+import type { ValuePointer } from "../../../src/storage/engine/value-pointers.ts";
 import { chosenSeed } from "../../support/seed.ts";
 import { testPowerCut } from "../power-cuts.ts";
 import { lastingRow, lastingValue, syncEvery, writtenKey } from "./values.ts";
@@ -323,7 +323,7 @@ test("a log of many files keeps few of them open, and reads them all", async () 
   const directory = await temporaryDirectory();
   const log = new ValueLog(directory);
   onTestFinished(() => log.close());
-  const places: ValuePlace[] = [];
+  const places: ValuePointer[] = [];
   for (let n = 0; n < 100; n++) {
     const { file, offset } = await log.append([lastingValue(n)]);
     places.push({ file, offset, length: lastingValue(n).length });

@@ -3,8 +3,8 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { SeededRng, fromUtf8, utf8 } from "../../../src/base/index.ts";
-import { sealPlace } from "../../../src/storage/engine/engine-records.ts";
-import type { PlacedValue } from "../../../src/storage/engine/engine-records.ts";
+import { sealPointer } from "../../../src/storage/engine/engine-records.ts";
+import type { CheckedPointer } from "../../../src/storage/engine/engine-records.ts";
 import type { StoredRow } from "../../../src/storage/engine/level-reader.ts";
 import { reclaimValues } from "../../../src/storage/engine/value-reclaim.ts";
 import type { ReclaimedStore } from "../../../src/storage/engine/value-reclaim.ts";
@@ -19,7 +19,7 @@ class ModelStore implements ReclaimedStore {
   readonly #sizes = new Map<number, number>();
   #last = 0;
   #isEnded = true;
-  places = new Map<string, PlacedValue>();
+  places = new Map<string, CheckedPointer>();
   lastHeldFile = 0;
   isPressed = false;
   writes = 0;
@@ -68,7 +68,7 @@ class ModelStore implements ReclaimedStore {
 
   async *rows(): AsyncGenerator<readonly StoredRow[]> {
     const rows = [...this.places].map(([key, place]): StoredRow => {
-      return [utf8(key), sealPlace(utf8(key), place)];
+      return [utf8(key), sealPointer(utf8(key), place)];
     });
     for (let from = 0; from < rows.length; from += 100) {
       this.step();

@@ -1,6 +1,6 @@
 // Finds the calls whose deadline has passed. Adding and removing a call costs one list operation.
 //
-// This is a hashed timing wheel: a slot holds the calls that are due in its turn of
+// This is a hashed timing wheel: a slot holds the calls that are due in its tick of
 // `granularityMs` or a whole round later. One timer runs while any call waits. Calls that are
 // answered at once are never added.
 
@@ -12,8 +12,8 @@ const slotCount = 1_024;
 export class DeadlineWheel {
   readonly #slots = new Array<Call | undefined>(slotCount).fill(undefined);
   #count = 0;
-  /** The turn up to which slots have been looked at. */
-  #turn = 0;
+  /** The tick up to which slots have been looked at. */
+  #tick = 0;
   #timer: ReturnType<typeof setInterval> | undefined;
 
   add(call: Call): void {
@@ -22,7 +22,7 @@ export class DeadlineWheel {
     }
     this.#start();
     const due = Math.floor(call.deadlineMs / granularityMs) + 1;
-    const slot = Math.max(due, this.#turn + 1) % slotCount;
+    const slot = Math.max(due, this.#tick + 1) % slotCount;
     const first = this.#slots[slot];
     call.deadlineSlot = slot;
     call.deadlinePrevious = undefined;
@@ -57,7 +57,7 @@ export class DeadlineWheel {
 
   #start(): void {
     if (this.#timer === undefined) {
-      this.#turn = Math.floor(performance.now() / granularityMs);
+      this.#tick = Math.floor(performance.now() / granularityMs);
       this.#timer = setInterval(() => this.#advance(), granularityMs);
       this.#timer.unref();
     }
@@ -65,12 +65,12 @@ export class DeadlineWheel {
 
   #advance(): void {
     const nowMs = performance.now();
-    const turn = Math.floor(nowMs / granularityMs);
-    const from = Math.max(this.#turn + 1, turn - slotCount + 1);
-    for (let at = from; at <= turn; at++) {
+    const tick = Math.floor(nowMs / granularityMs);
+    const from = Math.max(this.#tick + 1, tick - slotCount + 1);
+    for (let at = from; at <= tick; at++) {
       this.#expire(at % slotCount, nowMs);
     }
-    this.#turn = turn;
+    this.#tick = tick;
     if (this.#count === 0) {
       this.stop();
     }

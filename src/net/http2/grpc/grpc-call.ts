@@ -129,7 +129,7 @@ export class UnaryCall extends MessageCall implements HeldCall {
     }
   }
 
-  /** The handler's turn. */
+  /** Runs the handler. */
   run(): void {
     try {
       const result = this.#handle();
@@ -196,7 +196,7 @@ export class UnaryCall extends MessageCall implements HeldCall {
     );
   }
 
-  /** Runs it again when its connection has room, or the member; false if it cannot wait. */
+  /** Runs it again when its connection has capacity, or the member; false if it cannot wait. */
   #postpone(sizeBytes: number): boolean {
     const { backpressure, largeReplies } = this.owner;
     if (backpressure.postpone(this, sizeBytes)) {

@@ -29,7 +29,7 @@ const level = constants.Z_BEST_SPEED;
 let running = 0;
 const waiting: (() => void)[] = [];
 
-async function inTurn<T>(job: () => Promise<T>): Promise<T> {
+async function withConcurrencyLimit<T>(job: () => Promise<T>): Promise<T> {
   if (running === jobsMax) {
     await new Promise<void>((resolve) => waiting.push(resolve));
   } else {
@@ -59,7 +59,7 @@ export function unpack(message: Uint8Array, bytesMax: number): Promise<Uint8Arra
         }
       });
     });
-  return inTurn(job);
+  return withConcurrencyLimit(job);
 }
 
 function unpackError(error: NodeJS.ErrnoException, bytesMax: number): RpcError {
@@ -83,5 +83,5 @@ export function pack(reply: ReplyBytes): Promise<Uint8Array> {
         }
       });
     });
-  return inTurn(job);
+  return withConcurrencyLimit(job);
 }

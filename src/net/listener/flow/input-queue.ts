@@ -1,9 +1,9 @@
-// Gives the clients of one protocol a time slice in each turn of the event loop
+// Gives the clients of one protocol a time slice in each event loop tick
 // (docs/architecture/protocols.md).
 //
 // Node.js reads all connections that have something before it runs a timer. With thousands of busy
 // clients that takes a second, for which heartbeats and each step of a write would wait. So what is
-// read after the slice waits here for later turns, in the order in which it came.
+// read after the slice waits here for later ticks, in the order in which it came.
 
 import type { Socket } from "node:net";
 import { cooldownMsAfter, TimeSlices } from "../../../base/index.ts";
@@ -58,7 +58,7 @@ export class InputQueue {
     });
   }
 
-  /** Does other work for a client, now or when it is its turn. */
+  /** Does other work for a client, now or in a later time slice. */
   run(work: () => void): void {
     if (this.#slices.admits()) {
       work();

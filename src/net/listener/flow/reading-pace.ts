@@ -1,4 +1,4 @@
-// Decides about once a second whether a client reads what waits for it.
+// Detects slow readers, by a check about once a second.
 
 import type { UnreadLimits } from "./unread-limits.ts";
 

@@ -1,7 +1,7 @@
-// Places in the value log, and how several of them are read with one call of the system.
+// Pointers into the value log, and coalescing of nearby reads into one system call.
 //
 // A call costs the main thread more than another thread needs to copy some ten KiB, and on a busy
-// member its result waits for a whole turn of the event loop. So small gaps are read along.
+// member its result waits for a whole event loop tick. So small gaps are read along.
 
 /** Between two values that are read together, bytes. */
 const gapBytesMax = 32 * 1024;
@@ -10,28 +10,28 @@ const buffersMax = 256;
 /** All gaps are read into this; nobody looks at it. */
 const gap = new Uint8Array(gapBytesMax);
 
-export interface ValuePlace {
+export interface ValuePointer {
   readonly file: number;
   readonly offset: number;
   readonly length: number;
 }
 
-export interface JoinedRead extends ValuePlace {
+export interface JoinedRead extends ValuePointer {
   length: number;
   readonly buffers: Uint8Array[];
 }
 
-/** The reads that fill each of `values` from the place with the same index. */
+/** The reads that fill each of `values` from the pointer with the same index. */
 export function joinReads(
-  places: readonly ValuePlace[],
+  pointers: readonly ValuePointer[],
   values: readonly Uint8Array[],
 ): readonly JoinedRead[] {
-  const inOrder = places
-    .map((place, index) => ({ place, value: values[index] as Uint8Array }))
-    .sort((a, b) => a.place.file - b.place.file || a.place.offset - b.place.offset);
+  const inOrder = pointers
+    .map((pointer, index) => ({ pointer, value: values[index] as Uint8Array }))
+    .sort((a, b) => a.pointer.file - b.pointer.file || a.pointer.offset - b.pointer.offset);
   const reads: JoinedRead[] = [];
-  for (const { place, value } of inOrder) {
-    const { file, offset, length } = place;
+  for (const { pointer, value } of inOrder) {
+    const { file, offset, length } = pointer;
     const last = reads.at(-1);
     const gapBytes = last?.file === file ? offset - last.offset - last.length : -1;
     const isClose = gapBytes >= 0 && gapBytes <= gapBytesMax;

@@ -1,10 +1,10 @@
 // Which values of the value log are read together.
 
 import { expect, it } from "vitest";
-import { joinReads, type ValuePlace } from "../../../src/storage/engine/value-places.ts";
+import { joinReads, type ValuePointer } from "../../../src/storage/engine/value-pointers.ts";
 
 /** For each read its file, its offset, and the lengths of its buffers; below 0 those of gaps. */
-function readsOf(places: readonly ValuePlace[]): number[][] {
+function readsOf(places: readonly ValuePointer[]): number[][] {
   const values: Uint8Array[] = places.map(({ length }) => new Uint8Array(length));
   return joinReads(places, values).map(({ file, offset, length, buffers }) => {
     expect(buffers.reduce((sum, buffer) => sum + buffer.length, 0)).toBe(length);
