@@ -69,6 +69,7 @@ export function createHttpServer(
   const server = createServer(
     {
       IncomingMessage: Request,
+      ServerResponse: CountedResponse,
       headersTimeout: limits.headersTimeoutMs,
       requestTimeout: limits.requestTimeoutMs,
       keepAliveTimeout: limits.keepAliveTimeoutMs,
@@ -126,13 +127,23 @@ class Request extends IncomingMessage {
   }
 
   set upgrade(isOffered: boolean) {
-    this.isUpgradeOffered = isOffered && !isAnswering(this.socket);
+    this.isUpgradeOffered = isOffered && !unfinishedResponses.get(this.socket);
   }
 }
 
-/** Not documented. It alone also tells of the refusals that node:http makes by itself. */
-function isAnswering(socket: object): boolean {
-  return (socket as { readonly _httpMessage?: unknown })._httpMessage instanceof ServerResponse;
+const unfinishedResponses = new WeakMap<object, number>();
+
+/** Unlike a listener of "request", it also counts the refusals that node:http makes by itself. */
+class CountedResponse<Incoming extends IncomingMessage> extends ServerResponse<Incoming> {
+  constructor(...args: [Incoming]) {
+    super(...args);
+    const { socket } = this.req;
+    const count = (added: number): void => {
+      unfinishedResponses.set(socket, (unfinishedResponses.get(socket) ?? 0) + added);
+    };
+    count(1);
+    this.once("finish", () => count(-1));
+  }
 }
 
 function asksForWebSocket({ headers, method }: IncomingMessage): boolean {
