@@ -1,6 +1,5 @@
-// What a node gets from outside: a clock, random numbers, a disk and a network.
-// src/server/member-server.ts makes the real ones. The simulator has virtual ones and runs the same
-// node.
+// The dependencies and settings of a node: clock, random numbers, disk and network. src/server
+// makes the real ones. The simulator has virtual ones and runs the same node.
 
 import type { Clock, ClusterId, Logger, MemberId, Rng } from "../base/index.ts";
 import type { StoreConfig } from "../state/mvcc/index.ts";

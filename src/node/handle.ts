@@ -1,8 +1,9 @@
-// NodeHandle: the interface of a node for the front doors (api, http, embedders, the simulator's
-// clients). It hides raft, the log and the disk. Operations fail with QuorateError.
+// NodeHandle: the interface of a node for the protocols, the dashboard, embedders and the
+// simulator's clients. It hides Raft, the log and the disk. Its parts are separate interfaces, so
+// each user takes only those that it needs. Calls fail with QuorateError.
 //
-// Every call that reads keys names the `Caller` for whom it reads. A front door passes the caller
-// that `requests` has determined for its client. `system` is the member itself, which may read
+// Every call that reads keys names the `Caller` for whom it reads. A front end passes the caller
+// that admission has determined for its client. `system` is the member itself, which may read
 // everything; it is never derived from anything that a client sent.
 
 import type {
@@ -131,13 +132,15 @@ export type CallerWatchNotice =
 
 /** As WatchStreamSink. */
 export interface CallerWatchSink {
-  /** Whose the watches are by now, asked when access has changed. Throws for a void login. */
+  /**
+   * The current owner of the watches, asked when access has changed. Throws for an invalid login.
+   */
   callerNow(): Caller;
   notify(notice: CallerWatchNotice): void;
   readonly writable: boolean;
 }
 
-/** As WatchStream, but each watch is somebody's. */
+/** As WatchStream, but each watch is checked against its caller's permissions. */
 export interface CallerWatchStream extends Omit<WatchStream, "create"> {
   /** Throws for keys that the caller may not read. */
   create(caller: Caller, options: WatchOptions): void;
@@ -162,15 +165,15 @@ export interface Backup {
   close(): Promise<void>;
 }
 
-/** This member took over the state of another one, with changes that nobody told here. */
+/** A snapshot has replaced the state, with changes that were not published here. */
 export interface DataReplaced {
   readonly kind: "dataReplaced";
 }
 
-/** What an operation or the maintenance has done with the data of the other protocols. */
+/** The result of a command on the data store. */
 export type DataResult = DataStoreResult | DataReplaced;
 
-/** A read on a pinned revision whose steps are taken one by one. */
+/** A read of a pinned revision whose caller asks for one chunk at a time. */
 export interface OpenRead {
   /** "lost" if a snapshot has replaced the data, or it was closed. Only "taken" has a next one. */
   step(): Promise<"taken" | "done" | "lost">;
@@ -302,16 +305,16 @@ export interface FeatureLevels {
 /** Messages between the protocols of members, about client state that is not replicated. */
 export interface PeerMessaging {
   readonly own: MemberId;
-  /** Hears what the others tell, and returns whether it could take that. */
-  listener: ((news: Uint8Array) => boolean) | undefined;
-  answerer: ((question: Uint8Array) => Promise<Uint8Array>) | undefined;
+  /** Handles a notification, and returns whether it was accepted. */
+  listener: ((notification: Uint8Array) => boolean) | undefined;
+  answerer: ((request: Uint8Array) => Promise<Uint8Array>) | undefined;
   connected(): readonly MemberId[];
   /** The highest index that is known to be durable on a member; undefined but on the leader. */
   matchIndexOf(id: MemberId): LogIndex | undefined;
   /** Resolves with what the answerer there says. Rejects without one, or without an answer. */
-  ask(to: MemberId, question: Uint8Array): Promise<Uint8Array>;
+  ask(to: MemberId, request: Uint8Array): Promise<Uint8Array>;
   /** Resolves with what the listener there returns. Rejects without one, or without an answer. */
-  tell(to: MemberId, news: Uint8Array): Promise<boolean>;
+  tell(to: MemberId, notification: Uint8Array): Promise<boolean>;
 }
 
 /** How much clients may store, and what happens when that is reached. */
@@ -359,7 +362,7 @@ export interface Maintenance {
    * `signal` soon after that is aborted, and leaves nothing behind. Only root may have one.
    */
   backup(caller: Caller, storageVersion: string, signal: AbortSignal): Promise<Backup>;
-  /** Begins to give this member's disk the space back that nothing uses; never blocks. */
+  /** Begins to reclaim unused disk space on this member; never blocks. */
   reclaimSpace(): void;
 }
 
@@ -377,11 +380,11 @@ export interface NodeHandle {
   /** Users, roles and permissions as applied here now; cheap. */
   readonly auth: AuthReader;
   readonly accessChanges: AccessListeners;
-  /** Whose a simple token is, which lives on as it is used; undefined for none that is known. */
+  /** The user of a simple token, whose life this extends; undefined for an unknown token. */
   userOfToken(token: string): string | undefined;
   /** As of now; made when asked for. */
   status(): NodeStatus;
-  /** As after this member's last turn; costs nothing. */
+  /** As of the last Raft round; costs nothing. */
   readonly standing: Standing;
   /** The others commit entries that this member cannot apply, because its disk hangs. */
   readonly isStalled: boolean;

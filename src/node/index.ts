@@ -1,9 +1,9 @@
 // node: one member of a cluster, from its disk to the handle that protocols use.
 //
 // A write takes this way:
-// 1. A front door calls `NodeHandle.propose`. The command gets an envelope and goes into the raft
+// 1. A front end calls `NodeHandle.propose`. The command gets an envelope and goes into the raft
 //    core (proposals/proposal-queue.ts).
-// 2. Once per turn of the event loop, loop/raft-driver.ts sends the new entries to the other
+// 2. Once per tick of the event loop, loop/raft-driver.ts sends the new entries to the other
 //    members and writes them to the log, in parallel.
 // 3. Committed commands are applied in one synchronous run (apply/state-machine.ts). Their callers
 //    get the results (proposals/pending-proposals.ts), and watchers get the events.
@@ -25,7 +25,8 @@
 // wait at most five seconds and two election timeouts, or less if they were sent to a former leader
 // (proposals/former-leadership.ts). After that their outcome is unknown.
 //
-// Read next: node.ts, then replica.ts and loop/raft-driver.ts.
+// Read next: node.ts (the services), handle.ts (what protocols see), then replica.ts and
+// loop/raft-driver.ts.
 
 export { AutoCompaction } from "./compaction/auto-compaction.ts";
 export type { AutoCompactionPolicy } from "./compaction/auto-compaction.ts";

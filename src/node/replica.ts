@@ -95,7 +95,7 @@ export class Replica implements ReplicaParts {
     this.driver.schedule();
   }
 
-  /** Retries or fails requests that have waited too long; called some times a second. */
+  /** Retries or fails requests that have waited too long; called several times a second. */
   expireRequests(nowMs: number): void {
     this.proposer.queue.tick(nowMs);
     this.readIndex.retryStale(nowMs);

@@ -2,7 +2,6 @@ import type { Socket } from "node:net";
 import { describe, expect, test } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/index.ts";
 import type { MemberId } from "../../src/base/index.ts";
-import { makeLatch } from "../../src/node/loop/latch.ts";
 import type { PeerHandlers, PeerTransport } from "../../src/peer/index.ts";
 import { PeerError } from "../../src/peer/index.ts";
 import { tcpTransport } from "../../src/peer/transport.ts";
@@ -280,12 +279,12 @@ describe("a state transfer that stands still", () => {
   });
 
   test("goes on if only the receiver's disk is slow, which sends signs of life", async () => {
-    const disk = makeLatch();
+    const disk = Promise.withResolvers<void>();
     let count = 0;
     const mebibyte = 1024 * 1024;
     const { senderClock, receiverClock, sockets, outcome } = await begin(
       async (_from, _head, chunks) => {
-        await disk.opened;
+        await disk.promise;
         for await (const _ of chunks) {
           count++;
         }
@@ -300,7 +299,7 @@ describe("a state transfer that stands still", () => {
       receiverClock.advance(5_000);
       await until(() => sending.bytesRead > bytesRead);
     }
-    disk.open();
+    disk.resolve();
     expect([await outcome, count]).toEqual(["delivered", 100]);
   });
 });

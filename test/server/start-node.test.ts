@@ -16,7 +16,6 @@ import {
   startNode,
   startServer,
 } from "../../src/server/index.ts";
-import { makeLatch } from "../../src/node/loop/latch.ts";
 import { MemoryDisk } from "../../src/storage/index.ts";
 import type {
   DataDirectory,
@@ -216,13 +215,13 @@ describe("startNode", () => {
     const server = await startServer(config, silentLogger, { disk });
     await using node = new EmbeddedNode("default", server);
     const client = new KvClient(node.clientUrl.replace("http://", ""));
-    const written = makeLatch();
+    const written = Promise.withResolvers<void>();
     let closed: Promise<void> | undefined;
     disk.beforeWrite = async (text) => {
       if (text.includes("under way")) {
         closed = node.close();
-        setTimeout(written.open, 2_500);
-        await written.opened;
+        setTimeout(written.resolve, 2_500);
+        await written.promise;
       }
     };
     const { header } = await client.put("a", "under way", 20_000);

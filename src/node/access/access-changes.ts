@@ -1,5 +1,5 @@
-// Tells whatever outlasts a request (watches, streams, subscriptions) that it must check its
-// client's rights again.
+// Notifies watches, streams and subscriptions that they must check their client's permissions
+// again.
 
 import type { AuthReader } from "../../state/auth/index.ts";
 import type { AccessListeners } from "../handle.ts";

@@ -1,6 +1,6 @@
 // A client's stream of watches. A watch on keys that the caller may not read is refused. If the
-// caller loses that right or its login later, the watch ends before it delivers any newer event.
-// (etcd checks only when a watch is created.)
+// caller loses that permission or its login later, the watch ends before it delivers any newer
+// event. (etcd checks only when a watch is created.)
 
 import { type Caller, type ErrorCode, isSystem, permit, QuorateError } from "../../base/index.ts";
 import type { WatchHub } from "../../state/watch/index.ts";
@@ -25,12 +25,12 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
   /** Why the watch that is being cancelled may not go on. */
   #denial: ErrorCode | undefined;
 
-  /** `node` is asked for its users anew each time: a received state brings others. */
+  /** `node` is asked for its users anew each time: a received snapshot brings others. */
   constructor(node: Node, hub: Pick<WatchHub, "openStream">, sink: CallerWatchSink) {
     this.#node = node;
     this.#sink = sink;
     this.#stream = hub.openStream(this);
-    this.#stopFollowing = node.accessChanges.follow(() => this.#checkRights());
+    this.#stopFollowing = node.accessChanges.follow(() => this.#checkPermissions());
   }
 
   get writable(): boolean {
@@ -75,7 +75,7 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
     }
   }
 
-  #checkRights(): void {
+  #checkPermissions(): void {
     const { auth } = this.#node;
     if (!auth.enabled || this.#watches.size === 0) {
       return;

@@ -1,4 +1,4 @@
-// For how long committed entries have waited to be applied.
+// Measures how long committed entries have waited to be applied.
 
 import { type Clock, Fifo, type LogIndex } from "../../base/index.ts";
 

@@ -1,6 +1,5 @@
-// The replicated state as a whole: opens all its parts from the engine, writes them back at one
-// consistent point, and gives the protocols read access. It also stores the applied index that
-// belongs to that point.
+// Opens all parts of the replicated state from the engine, and collects their changes, with the
+// applied index, for a checkpoint.
 
 import { CorruptionError, readU64, toLogIndex, toTerm, writeU64 } from "../../base/index.ts";
 import type { ConfState, LogIndex, Rng, SnapshotMeta, Term } from "../../base/index.ts";
@@ -67,7 +66,7 @@ export interface StateOptions {
   readonly rng: Rng;
   /** Sizes of the store's records, where they are not to be the usual ones. */
   readonly store?: Partial<StoreConfig> | undefined;
-  /** Commands that front doors add to those of apply; the same on every member. */
+  /** Commands that front ends add to those of apply; the same on every member. */
   readonly operations?: readonly AnyOperation[] | undefined;
 }
 

@@ -5,7 +5,7 @@
 // where it stopped. Usually everything is in memory and a whole batch is applied in one
 // synchronous run.
 //
-// A command that deletes many keys yields and continues in the next turn of the event loop, so
+// A command that deletes many keys yields and continues in the next tick of the event loop, so
 // heartbeats are not delayed. Reads, lease renewals, loading and checkpoints wait until it has
 // ended. Those of a pipeline that take long are applied in parts, each with a transaction of its
 // own, so nobody need wait between them.
@@ -15,8 +15,6 @@ import type { Clock, Entry, LogIndex, Term } from "../../base/index.ts";
 import type { ApplyOutcome } from "../../state/apply/index.ts";
 import type { EngineReader } from "../../storage/engine/engine.ts";
 import { MissingRecords } from "../../state/mvcc/index.ts";
-import { makeLatch } from "../loop/latch.ts";
-import type { Latch } from "../loop/latch.ts";
 import { BacklogAge } from "./backlog-age.ts";
 import { BlockingLoads } from "../loading/blocking-loads.ts";
 import { CompactionWait } from "../compaction/compaction-wait.ts";
@@ -73,9 +71,9 @@ export class StateMachine {
   readonly #workingSets = new WorkingSets();
   /** Of the entry that is applied next, once it has missed something. */
   #entrySet: WorkingSet | undefined;
-  #replacing: Latch | undefined;
+  #replacing: PromiseWithResolvers<void> | undefined;
   /** A command has paused: since when it runs, and who waits for its end. */
-  #paused: { readonly startedMs: number; readonly over: Latch } | undefined;
+  #paused: { readonly startedMs: number; readonly over: PromiseWithResolvers<void> } | undefined;
 
   constructor(
     state: ReplicatedState,
@@ -142,7 +140,7 @@ export class StateMachine {
 
   /** Resolves when the command that has paused is applied; undefined when none has. */
   get paused(): Promise<void> | undefined {
-    return this.#paused?.over.opened;
+    return this.#paused?.over.promise;
   }
 
   /** Takes committed entries and applies what can be applied at once. */
@@ -175,7 +173,7 @@ export class StateMachine {
     this.#next = 0;
   }
 
-  /** Puts a received state in place of this one. Entries still queued are part of it already. */
+  /** Replaces the state by a received snapshot. Entries still queued are part of it already. */
   replace(
     state: ReplicatedState,
     reader: EngineReader,
@@ -193,7 +191,7 @@ export class StateMachine {
     this.#next = 0;
     this.#loading = false;
     this.#endEntrySet();
-    this.#replacing?.open();
+    this.#replacing?.resolve();
     this.#replacing = undefined;
     this.#endPause();
   }
@@ -214,7 +212,7 @@ export class StateMachine {
     }
   }
 
-  /** Runs a piece of background work, which must not outgrow the budget either. */
+  /** Runs a chunk of background work, which must not outgrow the budget either. */
   step(work: () => boolean): boolean {
     let isMoreLeft: boolean;
     try {
@@ -236,7 +234,7 @@ export class StateMachine {
 
   #load(missing: MissingRecords, mayShare: boolean, workingSet?: WorkingSet): Promise<void> {
     if (this.#replacing !== undefined) {
-      return this.#replacing.opened;
+      return this.#replacing.promise;
     }
     return missing.keys.length === 0
       ? (this.paused ?? Promise.resolve())
@@ -271,7 +269,7 @@ export class StateMachine {
   /** No more reads of the engine until `replace`; resolves when none is under way. */
   async quiesce(): Promise<void> {
     this.#blocking = undefined;
-    this.#replacing = makeLatch();
+    this.#replacing = Promise.withResolvers<void>();
     await this.#loader.drain();
   }
 
@@ -297,13 +295,13 @@ export class StateMachine {
     let missing = first;
     try {
       for (;;) {
-        let turn: Promise<void> | undefined;
+        let queued: Promise<void> | undefined;
         if (!isWide && isWideLoad(missing)) {
           isWide = true;
-          turn = this.#workingSets.beginWideRead();
+          queued = this.#workingSets.beginWideRead();
         }
         // After a wait it may miss other records.
-        await (turn ?? this.#load(missing, !isWide, workingSet).catch(this.#loadFailed));
+        await (queued ?? this.#load(missing, !isWide, workingSet).catch(this.#loadFailed));
         try {
           return this.#again(workingSet, () => read(this.#state));
         } catch (error) {
@@ -374,7 +372,7 @@ export class StateMachine {
         nowMs = endedMs;
         this.#next++;
         ran++;
-        // Who waited for a long command has its turn before the next one.
+        // Requests that waited for a long command run before the next one.
         if (hadPaused || nowMs > untilMs || this.#isFull) {
           this.#runLater();
           break;
@@ -412,7 +410,7 @@ export class StateMachine {
   }
 
   #endPause(): void {
-    this.#paused?.over.open();
+    this.#paused?.over.resolve();
     this.#paused = undefined;
   }
 
@@ -431,7 +429,7 @@ export class StateMachine {
           ? this.#state.applier.apply(entry)
           : this.#applyAgain(entry, this.#entrySet);
       if (outcome === undefined) {
-        this.#paused ??= { startedMs, over: makeLatch() };
+        this.#paused ??= { startedMs, over: Promise.withResolvers<void>() };
         return undefined;
       }
       const endedMs = this.#clock.monotonicMs();

@@ -1,4 +1,4 @@
-// The two stores of a member as one: etcd's keys, and the data of the other protocols. They share
+// Combines the two stores of a member: etcd's keys, and the data of the other protocols. They share
 // the engine, each checkpoint, and the memory for caches.
 
 import type { BatchOperation } from "../../storage/engine/engine.ts";

@@ -23,8 +23,8 @@ import { keysInPiece } from "../loading/batch-size.ts";
 import { sortedValues, type ValueSort } from "./sorted-values.ts";
 import { copyMemoryBytes, openCopy } from "./store-copy.ts";
 
-/** Others get their turn after this long. Shorter turns would starve it on a busy member. */
-const turnMs = 4;
+/** It yields to the event loop after this long. Shorter slices would starve it on a busy member. */
+const sliceMs = 4;
 const dataRowsAtOnce = 200;
 /** Values that are larger on average fill much of their blocks, and are read key by key. */
 const sortedRecordBytesMax = 4 * 1024;
@@ -92,7 +92,7 @@ async function contentsOf(
   const { clock } = source;
   let resumedMs = clock.monotonicMs();
   const pause = async (): Promise<void> => {
-    if (clock.monotonicMs() - resumedMs >= turnMs) {
+    if (clock.monotonicMs() - resumedMs >= sliceMs) {
       await new Promise<void>((resolve) => clock.soon(resolve));
       resumedMs = clock.monotonicMs();
     }

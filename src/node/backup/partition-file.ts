@@ -1,5 +1,5 @@
 // A scratch file to which records of many partitions are appended in any order, and from which each
-// partition is then read by itself. Records are gathered into chunks, one partition's each.
+// partition is then read by itself. Records are buffered in chunks, each of one partition.
 
 import { concatBytes, emptyBytes, partOf, StorageError } from "../../base/index.ts";
 import { checksum, type ScratchFile } from "../../storage/index.ts";
@@ -44,7 +44,7 @@ export class PartitionFile {
     this.#chunkBytes = Math.max(chunkBytesMin, Math.min(chunkBytesMax, shareBytes));
   }
 
-  /** Room for a record, to be filled before the next call. */
+  /** Space for a record, to be filled before the next call. */
   append(index: number, sizeBytes: number): Uint8Array {
     const partition = this.#partitions[index] as Partition;
     if (partition.length + sizeBytes > partition.filling.length) {

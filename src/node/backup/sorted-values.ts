@@ -1,5 +1,5 @@
-// All values of the data store in the order of their keys, for a backup
-// (docs/architecture/storage.md).
+// Reads all values of the data store in key order, by an external sort, for a backup
+// (docs/decisions/backups.md).
 //
 // Keys are ordered by a hash, and values by the time of their writing. Reading small values key by
 // key would read a whole block for each. So they are sorted through a file instead:
@@ -28,7 +28,7 @@ import { PartitionFile } from "./partition-file.ts";
 
 const partitionKeysMax = 16_384;
 const partitionBytesMax = 4 * 1024 * 1024;
-/** Others have their turn after so many values. */
+/** It yields after so many values. */
 const valuesAtOnce = 1_024;
 /** A record of the file: revision 8, sub 4, length of the key 4 and of the value 4, key, value. */
 const headBytes = 20;
@@ -39,7 +39,7 @@ export interface ValueSort {
   readonly store: ValueStore;
   /** Empty. */
   readonly file: ScratchFile;
-  /** Lets others have their turn if it is due; rejects when the values are no longer wanted. */
+  /** Yields to the event loop if that is due; rejects when the values are no longer wanted. */
   pause(): Promise<void>;
 }
 

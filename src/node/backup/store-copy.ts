@@ -1,5 +1,5 @@
-// A second store on a view of the engine, for work that needs one which stands still: backups and
-// hashes. It has little memory, however many unwritten pages the member's own store has.
+// Opens a second store on a view of the engine, for backups and hashes, which need one that does
+// not change. It has little memory, however many unwritten pages the member's own store has.
 
 import type { ValueStore } from "../../state/mvcc/contract.ts";
 import type { StoreConfig } from "../../state/mvcc/index.ts";

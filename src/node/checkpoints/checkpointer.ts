@@ -1,14 +1,12 @@
-// Writes the state to the engine in the background. Each batch is one consistent point of the
-// whole state: history, pages, leases, members, alarms and the applied index. A restart continues
-// from the latest batch. From time to time a batch is synced; the log may be cut only below such a
+// Writes the state to the engine in the background. Each batch is one consistent point of the whole
+// state: history, pages, leases, members, alarms and the applied index. A restart continues from
+// the latest batch. From time to time a batch is synced; the log may be truncated only below such a
 // point.
 
 import { must, QuorateError } from "../../base/index.ts";
 import type { Clock, LogIndex, SnapshotMeta, Timer } from "../../base/index.ts";
 import type { BatchOperation, Engine, EngineView } from "../../storage/engine/engine.ts";
 import type { Wal } from "../../storage/wal/wal-contract.ts";
-import { makeLatch } from "../loop/latch.ts";
-import type { Latch } from "../loop/latch.ts";
 
 /** Changes that start a checkpoint at once, bytes. */
 const pendingBytesLimit = 1024 * 1024;
@@ -47,7 +45,7 @@ export interface CheckpointerHooks {
   onFatal(error: unknown): void;
 }
 
-/** Somebody waits for the next checkpoint. */
+/** A request that waits for the next checkpoint. */
 interface PointRequest {
   readonly sync: boolean;
   readonly use: (meta: SnapshotMeta) => void;
@@ -72,8 +70,8 @@ export class Checkpointer {
   #walSizeAtSync: number;
   #logBytesAtSync = 0;
   #stopped = false;
-  /** Open while another state is put in place: the engine is closed and the next not in use. */
-  #suspension: Latch | undefined;
+  /** Pending while another state is installed: the engine is closed and the next not in use. */
+  #suspension: PromiseWithResolvers<void> | undefined;
 
   constructor(
     engine: Engine,
@@ -189,26 +187,26 @@ export class Checkpointer {
     await this.#begin(options.sync);
   }
 
-  /** No checkpoints until `resume`, while another state is put in place. */
+  /** No checkpoints until `resume`, while another state is installed. */
   async suspend(): Promise<void> {
-    this.#suspension = makeLatch();
+    this.#suspension = Promise.withResolvers<void>();
     while (this.#running !== undefined) {
       await this.#running;
     }
   }
 
-  /** Goes on with the engine of a received state, which is durable up to `meta`. */
+  /** Goes on with the engine of a received snapshot, which is durable up to `meta`. */
   resume(engine: Engine, meta: SnapshotMeta): void {
     this.#engine = engine;
     this.#written = meta.index;
     this.#synced = meta.index;
-    this.#suspension?.open();
+    this.#suspension?.resolve();
     this.#suspension = undefined;
   }
 
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#suspension?.open();
+    this.#suspension?.resolve();
     this.#timer?.cancel();
     while (this.#running !== undefined) {
       await this.#running;
@@ -217,7 +215,7 @@ export class Checkpointer {
 
   /** Resolves when what keeps a checkpoint from beginning may be over. */
   get #busy(): Promise<void> | undefined {
-    return this.#suspension?.opened ?? this.#running ?? this.#source.paused();
+    return this.#suspension?.promise ?? this.#running ?? this.#source.paused();
   }
 
   #cutDue(): boolean {

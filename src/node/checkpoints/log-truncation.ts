@@ -1,4 +1,4 @@
-// Decides how much of the log stays after a checkpoint. Some entries are kept for followers that
+// Decides where the log is truncated after a checkpoint. Some entries are kept for followers that
 // lag. The core holds them in memory, so their number and their size are both limited.
 
 import type { LogIndex } from "../../base/index.ts";

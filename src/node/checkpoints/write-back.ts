@@ -1,5 +1,5 @@
-// The last checkpoint of a member that stops. The dirty pages are written back before, so that the
-// next start has nothing to redo; for a bounded time, as whoever stops the member waits.
+// Writes the last checkpoint of a member that stops. Dirty pages are written back first, so that
+// the next start has nothing to redo; but only for a bounded time, since the shutdown waits.
 
 import type { Clock } from "../../base/index.ts";
 import type { Checkpointer } from "./checkpointer.ts";

@@ -17,9 +17,9 @@ export type AutoCompactionPolicy =
 
 const hourMs = 3_600_000;
 const revisionCheckMs = 300_000;
-const notesPerInterval = 10;
+const samplesPerInterval = 10;
 
-interface Note {
+interface Sample {
   readonly atMs: number;
   readonly revision: number;
 }
@@ -32,7 +32,7 @@ export class AutoCompaction {
   readonly #clock: Clock;
   readonly #logger: Logger;
   #timer: Timer | undefined;
-  #notes: Note[] = [];
+  #samples: Sample[] = [];
   #compactedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(policy: AutoCompactionPolicy, handle: CompactedNode, clock: Clock, logger: Logger) {
@@ -45,7 +45,7 @@ export class AutoCompaction {
   start(): void {
     const policy = this.#policy;
     const everyMs =
-      policy.kind === "revision" ? revisionCheckMs : intervalMs(policy) / notesPerInterval;
+      policy.kind === "revision" ? revisionCheckMs : intervalMs(policy) / samplesPerInterval;
     this.#timer = this.#clock.after(everyMs, () => {
       this.start();
       this.#check();
@@ -63,13 +63,13 @@ export class AutoCompaction {
       return;
     }
     const nowMs = this.#clock.monotonicMs();
-    this.#notes.push({ atMs: nowMs, revision });
+    this.#samples.push({ atMs: nowMs, revision });
     const retainedFromMs = nowMs - this.#policy.retentionMs;
-    const old = this.#notes.filter((note) => note.atMs <= retainedFromMs);
+    const old = this.#samples.filter((sample) => sample.atMs <= retainedFromMs);
     const newest = old.at(-1);
     if (newest !== undefined && nowMs - this.#compactedAtMs >= intervalMs(this.#policy)) {
       this.#compactedAtMs = nowMs;
-      this.#notes = this.#notes.slice(old.length);
+      this.#samples = this.#samples.slice(old.length);
       this.#compact(isLeader, newest.revision);
     }
   }

@@ -1,5 +1,5 @@
-// Makes committed entries wait while compaction is behind
-// (src/state/mvcc/history/compaction-pace.ts). Otherwise a member that is written to at its full
+// Stalls the applying of entries while compaction is behind
+// (src/state/mvcc/compaction/compaction-pace.ts). Otherwise a member that is written to at its full
 // rate would fill its disk.
 //
 // A wait mostly ends after some milliseconds, when compaction has made up for the last writes. It
@@ -23,7 +23,7 @@ export class CompactionWait {
   #wait: { readonly sinceMs: number; readonly timer: Timer } | undefined;
   #endedMs = Number.NEGATIVE_INFINITY;
   /** A wait has ended, and nothing was applied since. */
-  #isTurnOfWrites = false;
+  #isResuming = false;
 
   constructor(clock: Clock, hooks: CompactionWaitHooks) {
     this.#clock = clock;
@@ -35,7 +35,7 @@ export class CompactionWait {
     if (this.#wait !== undefined) {
       return true;
     }
-    if (this.#isTurnOfWrites || !this.#hooks.isBehind()) {
+    if (this.#isResuming || !this.#hooks.isBehind()) {
       return false;
     }
     const sinceMs = this.#clock.monotonicMs();
@@ -45,9 +45,9 @@ export class CompactionWait {
     return true;
   }
 
-  /** Until then the writes keep their turn: an entry may need several rounds of loading. */
+  /** Until then writes are not stalled again: an entry may need several rounds of loading. */
   noteApplied(): void {
-    this.#isTurnOfWrites = false;
+    this.#isResuming = false;
   }
 
   /** Compaction has made a step. */
@@ -66,7 +66,7 @@ export class CompactionWait {
     this.#endedMs = this.#clock.monotonicMs();
     const waitedMs = this.#endedMs - (this.#wait?.sinceMs ?? this.#endedMs);
     this.stop();
-    this.#isTurnOfWrites = true;
+    this.#isResuming = true;
     this.#hooks.onEnd(waitedMs);
   }
 }

@@ -1,16 +1,16 @@
 // Compacts old revisions when the store nears its quota, so that writes go on
 // (--quota-compaction-retention).
 //
-// - The leader compacts, by the usual command. Below the upper mark it removes only half of the
-//   history that may go, and looks again after a pause. So as much history stays as there is room
-//   for. Above it, everything goes that may.
+// - The leader compacts, by the usual command. Below the high watermark it removes only half of the
+//   history that may go, and looks again after a pause. So as much history stays as fits. Above it,
+//   everything goes that may.
 // - What was current less than the retention ago stays readable, and watches can begin there. The
 //   kube-apiserver relies on as much: it compacts by itself what is older than five minutes, and
 //   its paginated lists and watches begin again when they are older.
 // - Each member notes how far the store had come when, so that a new leader knows it too. After a
 //   restart nothing is compacted until the retention has passed once.
 // - What is left when that is not enough is data, or too recent. Then the quota stops the writes,
-//   and they go on when compaction has made room.
+//   and they go on when compaction has freed space.
 
 import { isUnavailable } from "../../base/index.ts";
 import type { Logger } from "../../base/index.ts";
@@ -18,11 +18,11 @@ import { CompactionRequest } from "../../wire/index.ts";
 import type { CommandKind, CommandResult } from "../handle.ts";
 
 /** Shares of the quota. Both are at or below the first one that is warned of. */
-const lowerMark = 0.75;
-const upperMark = 0.8;
-/** Compaction has freed space on the way to the upper mark after this, milliseconds. */
+const lowWatermark = 0.75;
+const highWatermark = 0.8;
+/** Compaction has freed space on the way to the high watermark after this, milliseconds. */
 const stepPauseMs = 2_000;
-const notesPerRetention = 10;
+const samplesPerRetention = 10;
 
 export interface QuotaCompactionNode {
   isLeader(): boolean;
@@ -33,7 +33,7 @@ export interface QuotaCompactionNode {
   propose(kind: CommandKind, encoded: Uint8Array): Promise<CommandResult>;
 }
 
-interface Note {
+interface Sample {
   readonly atMs: number;
   readonly revision: number;
 }
@@ -44,7 +44,7 @@ export class QuotaCompaction {
   readonly #retentionMs: number;
   readonly #logger: Logger;
   /** The first one is the newest that is older than the retention, once there is one. */
-  #notes: Note[] = [];
+  #notes: Sample[] = [];
   #notBeforeMs = 0;
   #isProposed = false;
 
@@ -55,18 +55,18 @@ export class QuotaCompaction {
     this.#logger = logger;
   }
 
-  /** Called some times a second. */
+  /** Called several times a second. */
   tick(nowMs: number): void {
     const { revision, compactedRevision } = this.#node.history();
     const removable = this.#removableRevision(nowMs, revision);
     const share = this.#node.sizeInUseBytes() / this.#quotaBytes;
-    if (share < lowerMark || removable <= Math.max(compactedRevision, 1) || this.#isProposed) {
+    if (share < lowWatermark || removable <= Math.max(compactedRevision, 1) || this.#isProposed) {
       return;
     }
     if (!this.#node.isLeader()) {
       return;
     }
-    if (share >= upperMark) {
+    if (share >= highWatermark) {
       this.#compact(removable);
     } else if (nowMs >= this.#notBeforeMs) {
       this.#notBeforeMs = nowMs + stepPauseMs;
@@ -78,7 +78,7 @@ export class QuotaCompaction {
   #removableRevision(nowMs: number, revision: number): number {
     const notes = this.#notes;
     const newest = notes.at(-1);
-    if (newest === undefined || nowMs - newest.atMs >= this.#retentionMs / notesPerRetention) {
+    if (newest === undefined || nowMs - newest.atMs >= this.#retentionMs / samplesPerRetention) {
       notes.push({ atMs: nowMs, revision });
     }
     const oldEnough = notes.filter(({ atMs }) => nowMs - atMs >= this.#retentionMs).length;

@@ -1,11 +1,11 @@
-// Watches the space of the store. It warns when the store nears its quota, ends the NOSPACE alarm
-// when there is room again, and returns freed space to the disk. Old revisions are removed in time
+// Monitors the size of the store. It warns when the store nears its quota, ends the NOSPACE alarm
+// when there is space again, and returns freed space to the disk. Old revisions are removed in time
 // by quota-compaction.ts.
 //
 // Rules:
 // - The leader disarms NOSPACE, whichever member raised it, once its own store has been below 90%
-//   of the quota for some seconds. All stores hold the same data, so there is room on every member.
-//   The limit is well below the quota, or the next write would raise the alarm again.
+//   of the quota for some seconds. All stores hold the same data, so there is space on every
+//   member. The limit is well below the quota, or the next write would raise the alarm again.
 // - Each member frees the space of its own files. They are always somewhat larger than what they
 //   hold: compaction leaves blocks alone that are less than half dead, and a pass leaves files that
 //   are mostly alive. So a pass begins when the files are a third larger than their data and have
@@ -37,12 +37,12 @@ const excessBytesMin = 16 * 1024 * 1024;
 /** And when the freeable part has grown since the last pass: by this share, and by this, bytes. */
 const growthShareMin = 1 / 16;
 const growthBytesMin = 8 * 1024 * 1024;
-/** So many times that growth ends the rest after a pass that won little. */
-const restingGrowthMax = 3;
+/** So many times that growth ends the pause after a pass that won little. */
+const pausedGrowthMax = 3;
 const reclaimPauseMs = 30_000;
 /** The pause after a pass that won little, and after many such passes, milliseconds. */
-const vainPauseMs = 600_000;
-const vainPauseMsMax = 12 * 3_600_000;
+const backoffMs = 600_000;
+const backoffMsMax = 12 * 3_600_000;
 const littleWon = 1 / 32;
 /** So many times what is worth a pass does not wait for the end of a compaction. */
 const urgentShare = 2;
@@ -131,7 +131,7 @@ export class SpaceMonitor {
   readonly #compaction: QuotaCompaction | undefined;
   #level = 0;
   /** Since when the alarm has been up and the store below the mark. */
-  #roomSinceMs: number | undefined;
+  #belowWatermarkSinceMs: number | undefined;
   #disarming = false;
   #reclaiming: Promise<void> | undefined;
   #reclaimNotBeforeMs = 0;
@@ -139,7 +139,7 @@ export class SpaceMonitor {
   #urgentNotBeforeMs = 0;
   /** What the last pass left of the freeable bytes. */
   #leftBytes = 0;
-  #vainPauseMs = vainPauseMs;
+  #backoffMs = backoffMs;
   /** The compacted revision when the last pass began; undefined if compaction was under way. */
   #reclaimedTo: number | undefined;
   #compactedAtMs = 0;
@@ -162,19 +162,19 @@ export class SpaceMonitor {
     return this.#node.sizeInUseBytes() + sizeBytes < this.#quotaBytes;
   }
 
-  /** Called some times a second. */
+  /** Called several times a second. */
   tick(nowMs: number): void {
     this.#compaction?.tick(nowMs);
     const inUse = this.#node.sizeInUseBytes();
     this.#warn(inUse);
-    this.#disarmWhenRoom(inUse, nowMs);
+    this.#disarmWhenFreed(inUse, nowMs);
     const { excess, worthBytes, freeable, growthBytes } = this.#garbage();
     this.#leftBytes = Math.min(this.#leftBytes, freeable);
     const growth = (freeable - this.#leftBytes) / growthBytes;
     const hasGrown = growth > 1;
     const isDue = this.#isReclaimDue(hasGrown, nowMs);
-    const hasRested = nowMs >= this.#urgentNotBeforeMs || growth > restingGrowthMax;
-    const isUrgent = hasGrown && hasRested && this.#isPressing();
+    const hasPaused = nowMs >= this.#urgentNotBeforeMs || growth > pausedGrowthMax;
+    const isUrgent = hasGrown && hasPaused && this.#isPressing();
     if (excess > worthBytes && (isDue || isUrgent)) {
       this.reclaim();
     }
@@ -212,7 +212,7 @@ export class SpaceMonitor {
     };
   }
 
-  /** Whether garbage comes faster than passes with rests give space back. */
+  /** Whether garbage comes faster than passes with pauses give space back. */
   #isPressing(): boolean {
     const { excess, worthBytes } = this.#garbage();
     return excess > urgentShare * worthBytes;
@@ -258,12 +258,12 @@ export class SpaceMonitor {
     this.#node.onReclaim(nowMs - startedMs);
     const isLittle = wonBytes < before * littleWon;
     // What compaction frees after the beginning is for the next pass.
-    const isVain = isLittle && !isEarly;
+    const isFutile = isLittle && !isEarly;
     this.#leftBytes = this.#garbage().freeable;
-    const restMs = isLittle ? Math.min(3 * (nowMs - startedMs), vainPauseMs) : 0;
-    this.#urgentNotBeforeMs = nowMs + Math.max(settleMs, restMs);
-    this.#reclaimNotBeforeMs = nowMs + (isVain ? this.#vainPauseMs : reclaimPauseMs);
-    this.#vainPauseMs = isVain ? Math.min(2 * this.#vainPauseMs, vainPauseMsMax) : vainPauseMs;
+    const pauseMs = isLittle ? Math.min(3 * (nowMs - startedMs), backoffMs) : 0;
+    this.#urgentNotBeforeMs = nowMs + Math.max(settleMs, pauseMs);
+    this.#reclaimNotBeforeMs = nowMs + (isFutile ? this.#backoffMs : reclaimPauseMs);
+    this.#backoffMs = isFutile ? Math.min(2 * this.#backoffMs, backoffMsMax) : backoffMs;
     // Under writes the files may have grown all the same.
     const sizes = { freed: wonBytes, before, after: engine.sizeBytes() };
     this.#logger.info(
@@ -284,14 +284,14 @@ export class SpaceMonitor {
     this.#level = level;
   }
 
-  #disarmWhenRoom(inUse: number, nowMs: number): void {
+  #disarmWhenFreed(inUse: number, nowMs: number): void {
     const raised = this.#node.alarms().filter((alarm) => alarm.kind === "noSpace");
     if (raised.length === 0 || inUse >= this.#quotaBytes * lowWater || !this.#node.isLeader()) {
-      this.#roomSinceMs = undefined;
+      this.#belowWatermarkSinceMs = undefined;
       return;
     }
-    this.#roomSinceMs ??= nowMs;
-    if (nowMs - this.#roomSinceMs < disarmAfterMs || this.#disarming) {
+    this.#belowWatermarkSinceMs ??= nowMs;
+    if (nowMs - this.#belowWatermarkSinceMs < disarmAfterMs || this.#disarming) {
       return;
     }
     this.#disarming = true;

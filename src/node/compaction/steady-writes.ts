@@ -8,7 +8,7 @@
 const windowMs = 100;
 const steadyRevisionsPerSecondMin = 200;
 /** Of the quota: with more in use, space matters more than latency. */
-const roomyShareMax = 1 / 2;
+const yieldingShareMax = 1 / 2;
 
 interface WrittenStore {
   readonly revision: number;
@@ -16,13 +16,14 @@ interface WrittenStore {
 }
 
 export class SteadyWrites {
-  readonly #roomyBytesMax: number;
+  readonly #yieldingBytesMax: number;
   #sinceMs = Number.NEGATIVE_INFINITY;
   #revision = 0;
   #areSteady = false;
 
   constructor(quotaBytes: number) {
-    this.#roomyBytesMax = quotaBytes > 0 ? quotaBytes * roomyShareMax : Number.POSITIVE_INFINITY;
+    this.#yieldingBytesMax =
+      quotaBytes > 0 ? quotaBytes * yieldingShareMax : Number.POSITIVE_INFINITY;
   }
 
   /** Whether they have priority over compaction, judged by the last whole window. */
@@ -34,6 +35,6 @@ export class SteadyWrites {
       this.#sinceMs = nowMs;
       this.#revision = revision;
     }
-    return this.#areSteady && sizeInUseBytes <= this.#roomyBytesMax;
+    return this.#areSteady && sizeInUseBytes <= this.#yieldingBytesMax;
   }
 }

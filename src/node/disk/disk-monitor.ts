@@ -1,4 +1,4 @@
-// Looks at each tick for a disk that is slow or hangs. One that fails stops the member instead.
+// Checks at each tick for a disk that is slow or hangs. One that fails stops the member instead.
 
 import type { MetricsRegistry } from "../../base/index.ts";
 import { electionTicksOf } from "../loop/election-promise.ts";

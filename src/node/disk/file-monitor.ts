@@ -1,4 +1,4 @@
-// Looks now and then whether the member's files are still there, and how much space is left.
+// Checks periodically that the member's files still exist, and how much disk space is left.
 
 import {
   CorruptionError,

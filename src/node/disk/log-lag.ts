@@ -1,4 +1,4 @@
-// Tells whether a leader writes its log much more slowly than its followers. They then commit
+// Detects that a leader writes its log much more slowly than its followers. They then commit
 // entries without it, and it can apply none of them before it has them on its own disk.
 
 import { Fifo, type LogIndex } from "../../base/index.ts";

@@ -1,5 +1,5 @@
 // Times one kind of operation on the disk while it is under way, and logs one that hangs. It counts
-// ticks, so the disk is not blamed for the time in which the process stood still.
+// ticks, so the disk is not blamed for the time in which the process was paused.
 
 import type { Logger } from "../../base/index.ts";
 import type { NodeConfig } from "../devices.ts";

@@ -26,7 +26,10 @@ export class SlowLeader {
   readonly #logger: Logger;
   #log: LogLag | undefined;
   #apply: ApplyLag | undefined;
-  /** Each one doubles the patience, lest members that are slow in turns pass leadership around. */
+  /**
+   * Each one doubles the threshold, so that members that are slow alternately do not pass
+   * leadership around.
+   */
   #handOvers = 0;
   #calmTicks = 0;
 
@@ -48,9 +51,9 @@ export class SlowLeader {
     }
     this.#log ??= new LogLag();
     this.#apply = node.isApplyHeld() ? (this.#apply ?? new ApplyLag(node.askApplied)) : undefined;
-    const patienceTicks = node.electionTicks * 2 ** this.#handOvers;
-    const ahead = this.#apply?.tick(status, patienceTicks, node.slowestMs()) ?? noMember;
-    if (this.#log.tick(status) >= patienceTicks) {
+    const thresholdTicks = node.electionTicks * 2 ** this.#handOvers;
+    const ahead = this.#apply?.tick(status, thresholdTicks, node.slowestMs()) ?? noMember;
+    if (this.#log.tick(status) >= thresholdTicks) {
       this.#handOver("the log cannot be written in time", ahead);
     } else if (ahead !== noMember) {
       this.#handOver("entries wait for the disk and cannot be applied in time", ahead);

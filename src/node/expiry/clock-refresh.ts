@@ -11,7 +11,7 @@ export class ClockRefresh {
   /** Not proposed yet, so further reads may share it. */
   #next: Promise<void> | undefined;
 
-  /** `probeLog` sends a command that changes nothing. */
+  /** `probeLog` proposes a no-op. */
   constructor(probeLog: () => Promise<CommandResult>) {
     this.#probeLog = probeLog;
   }

@@ -1,4 +1,4 @@
-// What time it is for the data store, as far as this member knows.
+// This member's estimate of the data store's current time.
 //
 // Only the log moves the clock of the state (data-maintainer.ts). Each member counts on from there
 // with its monotonic clock, so setting a wall clock changes no time to live.
@@ -8,9 +8,9 @@
 // was down, the median of their wall clocks is taken. Of two wall clocks the earlier one counts: a
 // key may be gone late, but never early.
 //
-// While a machine is suspended its monotonic clock stands still. If such a member became the
-// leader, keys would get their deadlines from its time, and expire too early once the next leader
-// has the right one. So it lets the others tell it the time again.
+// While a machine is suspended its monotonic clock stops. If such a member became the leader, keys
+// would get their deadlines from its time, and expire too early once the next leader has the right
+// one. So it lets the others tell it the time again.
 
 import type { Clock, MemberId, Term } from "../../base/index.ts";
 import { resumedClockMs, type StateClock } from "../../state/keyspace/index.ts";

@@ -1,5 +1,5 @@
-// How much the clients of other protocols may store, and what happens when that is reached: flags
-// of this member, and what clients have set for the whole cluster.
+// The size limit and eviction policy of the data store, from this member's flags and the cluster's
+// settings.
 
 import type { DataStoreSettings } from "../../state/apply/index.ts";
 import type { EvictionPolicy } from "../../state/keyspace/index.ts";

@@ -1,5 +1,5 @@
-// Time in the data store, and what is due there. Only the log moves its clock, so that all members
-// agree on which keys have expired.
+// Runs the leader's background tasks on the data store: its clock, expiry, eviction and compaction.
+// Only the log moves that clock, so all members agree on which keys have expired.
 //
 // - The leader puts the time into the log when the next key expires. Then expired keys are removed
 //   as well, and what deleted keys have left behind.
@@ -43,9 +43,9 @@ import { TimeExchange, type TimeExchangeNode } from "./time-exchange.ts";
  * Before a command the time is put into the log again after this, milliseconds; at most
  * `clockAgeMsMax`. So the clocks of the members do not drift apart.
  */
-const tellAgainMs = 100;
+const appendIntervalMs = 100;
 /** Deadlines that commands have set are looked at after this, milliseconds. */
-const lookAfterMs = 5;
+const checkDelayMs = 5;
 /** Removed by one command: some tenths of a millisecond. */
 const expiredMax = 100;
 const sweptMax = 500;
@@ -63,13 +63,13 @@ const compactAfterMs = 30_000;
  * What has failed by a fault in the program, or was refused because of an alarm, is tried again
  * after this, milliseconds.
  */
-const againMs = 1_000;
+const retryMs = 1_000;
 /** In this time members begin to hash a revision that must still be there, milliseconds. */
 const holdMs = 5_000;
 /** How often members compare their clocks, milliseconds. */
 const compareEveryMs = 1_000;
 /** With a negative offset a restart loses the time since the last entry: so much at most. */
-const untoldMsMax = 60_000;
+const unloggedMsMax = 60_000;
 
 export interface DataMaintainerNode extends TimeExchangeNode {
   readonly logger: Logger;
@@ -85,7 +85,7 @@ export interface DataMaintainerNode extends TimeExchangeNode {
    * Appends a command to the leader's log; false when it is refused. Nobody waits for its result.
    */
   append(kind: "dataMaintenance", encoded: Uint8Array): boolean;
-  /** To be told of an error that nobody expected. */
+  /** To be told of an unexpected error. */
   fault(error: unknown): void;
 }
 
@@ -93,7 +93,9 @@ interface Due {
   /** When the first key expires. */
   readonly expiryMs: number;
   readonly hasLeftovers: boolean;
-  /** Records of keys that are to make room, as of a revision; undefined when that is not needed. */
+  /**
+   * Records of keys that are to be evicted, as of a revision; undefined when that is not needed.
+   */
   readonly evicted: readonly Uint8Array[] | undefined;
   readonly evictedRevision: number;
 }
@@ -110,11 +112,11 @@ export class DataMaintainer {
   #comparedAtMs = Number.NEGATIVE_INFINITY;
   /** The same by the clock that goes on while a machine is suspended. */
   #comparedWallMs = Number.POSITIVE_INFINITY;
-  /** The time in an entry is that of its arrival, not of an entry that this member had missed. */
-  #isInTouch = false;
-  #isGettingInTouch = false;
-  #touchLosses = 0;
-  #toldTerm: Term | undefined;
+  /** Entries arrive without delay, so their time is current. */
+  #isInSync = false;
+  #isSyncing = false;
+  #syncLosses = 0;
+  #appendedTerm: Term | undefined;
   /** The last `entryMs` in the log. */
   #toldMs = 0;
   /** The latest time at which a command was executed. */
@@ -123,7 +125,7 @@ export class DataMaintainer {
   #timerMs = Number.POSITIVE_INFINITY;
   #isStopped = false;
   /** Nothing is looked for until then. */
-  #restsUntilMs = 0;
+  #pausedUntilMs = 0;
   /** Keys were chosen that may still be there until then: what they free is not counted yet. */
   #evictsUntilMs = 0;
   /** The last compaction that this member has seen, and how things were then. */
@@ -169,11 +171,15 @@ export class DataMaintainer {
     if (term === undefined) {
       return;
     }
-    const untoldMs = this.#untoldMs;
-    if (term !== this.#toldTerm || untoldMs >= tellAgainMs || (untoldMs > 0 && this.#mayBeDue)) {
-      this.#tell(term, {});
+    const unloggedMs = this.#unloggedMs;
+    if (
+      term !== this.#appendedTerm ||
+      unloggedMs >= appendIntervalMs ||
+      (unloggedMs > 0 && this.#mayBeDue)
+    ) {
+      this.#appendTime(term, {});
     }
-    const clockAgeMs = Math.max(0, Math.min(clockAgeMsMax, this.#untoldMs));
+    const clockAgeMs = Math.max(0, Math.min(clockAgeMsMax, this.#unloggedMs));
     operations.forEach((operation) => setClockAge(operation, clockAgeMs));
   }
 
@@ -188,16 +194,16 @@ export class DataMaintainer {
     }
   }
 
-  get #untoldMs(): number {
+  get #unloggedMs(): number {
     return Math.floor(this.time.entryMs) - this.#toldMs;
   }
 
-  /** Some times a second. */
+  /** Called several times a second. */
   tick(atMs: number): void {
     if (atMs < this.#comparedAtMs + compareEveryMs || !this.#comparesClocks) {
       return;
     }
-    this.#noteStandstill();
+    this.#detectProcessPause();
     this.#comparedAtMs = atMs;
     this.#comparedWallMs = this.#clock.wallMs();
     this.exchange.ask();
@@ -210,10 +216,10 @@ export class DataMaintainer {
     const unixMs = toUnixMs(stored, this.nowMs);
     const bounds = this.exchange.boundsSince(atMs);
     const isDateWrong = bounds !== undefined && correctedDateMs(unixMs, bounds) !== unixMs;
-    const mayLoseTime = stored.clockOffsetMs < 0 && this.nowMs > stored.clockMs + untoldMsMax;
+    const mayLoseTime = stored.clockOffsetMs < 0 && this.nowMs > stored.clockMs + unloggedMsMax;
     // Until a guess is in the log, each member has its own.
     if (isDateWrong || mayLoseTime || !this.time.isKnown) {
-      this.#tell(term, {});
+      this.#appendTime(term, {});
     }
   }
 
@@ -229,7 +235,7 @@ export class DataMaintainer {
       this.#executedMs = Math.max(this.#executedMs, executedMs);
     }
     if (result.kind !== "dataMaintenance") {
-      this.#lookAfter(lookAfterMs);
+      this.#checkAfter(checkDelayMs);
       return;
     }
     const { clockMs, expired, chosen, swept, isComplete } = result;
@@ -242,15 +248,15 @@ export class DataMaintainer {
       this.#evictsUntilMs = 0;
     }
     if (!isComplete) {
-      this.#rest();
+      this.#backOff();
     }
     const isMoreLikely = expired.length > 0 || swept > 0 || chosen > 0;
-    this.#lookAfter(isMoreLikely ? 0 : lookAfterMs);
+    this.#checkAfter(isMoreLikely ? 0 : checkDelayMs);
   }
 
   #followDate({ clockMs, clockOffsetMs, term }: DataMaintenanceResult): void {
     const stepMs = clockOffsetMs - this.time.stored.clockOffsetMs;
-    if (stepMs !== 0 && term === this.#toldTerm) {
+    if (stepMs !== 0 && term === this.#appendedTerm) {
       this.#node.logger.info(
         { "step-ms": stepMs },
         "set the date of Redis and Memcached data to that of the members; times to live stay",
@@ -262,8 +268,8 @@ export class DataMaintainer {
   #followTime(result: DataMaintenanceResult): void {
     const { clockMs, toldMs, term } = result;
     const { time } = this;
-    this.#noteStandstill();
-    if (!time.isKnown && term === this.#toldTerm) {
+    this.#detectProcessPause();
+    if (!time.isKnown && term === this.#appendedTerm) {
       // The state has made a time of this member's guess.
       time.follow(time.entryMs + clockMs - toldMs, result);
       if (clockMs !== toldMs) {
@@ -275,33 +281,33 @@ export class DataMaintainer {
       if (time.isKnown) {
         time.follow(clockMs, result);
       }
-    } else if (this.#isInTouch) {
+    } else if (this.#isInSync) {
       time.follow(clockMs, result);
-    } else if (!this.#isGettingInTouch) {
-      this.#getInTouch();
+    } else if (!this.#isSyncing) {
+      this.#sync();
     }
   }
 
   /** Entries that have waited for this process may be of any age. */
-  #noteStandstill(): void {
+  #detectProcessPause(): void {
     const isOverdue = this.#clock.wallMs() > this.#comparedWallMs + 2 * compareEveryMs;
     if (isOverdue && this.#comparesClocks) {
-      this.#loseTouch();
+      this.#loseSync();
     }
   }
 
-  #loseTouch(): void {
-    this.#touchLosses++;
-    this.#isInTouch = false;
+  #loseSync(): void {
+    this.#syncLosses++;
+    this.#isInSync = false;
   }
 
   /** Waits until this member has all that was in the log when it began to follow its leader. */
-  #getInTouch(): void {
-    const losses = this.#touchLosses;
-    this.#isGettingInTouch = true;
-    const end = (isInTouch: boolean): void => {
-      this.#isGettingInTouch = false;
-      this.#isInTouch = isInTouch && losses === this.#touchLosses;
+  #sync(): void {
+    const losses = this.#syncLosses;
+    this.#isSyncing = true;
+    const end = (isInSync: boolean): void => {
+      this.#isSyncing = false;
+      this.#isInSync = isInSync && losses === this.#syncLosses;
     };
     this.#node.linearize().then(
       () => end(true),
@@ -311,10 +317,10 @@ export class DataMaintainer {
 
   /** This member follows another leader, or none, or has become the leader. */
   followRole(): void {
-    this.#loseTouch();
+    this.#loseSync();
     this.#steps = new RemovalSteps();
     this.#evictsUntilMs = 0;
-    this.#lookAfter(lookAfterMs);
+    this.#checkAfter(checkDelayMs);
     const term = this.#node.leadingTerm();
     if (term !== undefined) {
       this.time.lead(term);
@@ -336,13 +342,13 @@ export class DataMaintainer {
     this.#timer?.cancel();
   }
 
-  #rest(): void {
-    this.#restsUntilMs = this.#clock.monotonicMs() + againMs;
+  #backOff(): void {
+    this.#pausedUntilMs = this.#clock.monotonicMs() + retryMs;
   }
 
-  #lookAfter(delayMs: number): void {
+  #checkAfter(delayMs: number): void {
     const nowMs = this.#clock.monotonicMs();
-    const atMs = Math.max(nowMs + delayMs, this.#restsUntilMs);
+    const atMs = Math.max(nowMs + delayMs, this.#pausedUntilMs);
     if (atMs >= this.#timerMs || this.#isStopped || this.#node.leadingTerm() === undefined) {
       return;
     }
@@ -364,8 +370,8 @@ export class DataMaintainer {
       // A failure to read stops the member by itself.
       if (!(error instanceof StorageError)) {
         this.#node.fault(error);
-        this.#rest();
-        this.#lookAfter(lookAfterMs);
+        this.#backOff();
+        this.#checkAfter(checkDelayMs);
       }
     }
   }
@@ -384,10 +390,10 @@ export class DataMaintainer {
     if (expiryMs <= nowMs || isSweepDue || compact || isEvictionDue) {
       const isAppended = this.#remove(term, { compact, evicted: evicted ?? [], evictedRevision });
       if (isAppended && isEvictionDue) {
-        this.#evictsUntilMs = this.#clock.monotonicMs() + againMs;
+        this.#evictsUntilMs = this.#clock.monotonicMs() + retryMs;
       }
       // Nobody tells here of a command that is refused when it is applied.
-      this.#lookAfter(isAppended ? againMs : lookAfterMs);
+      this.#checkAfter(isAppended ? retryMs : checkDelayMs);
       return;
     }
     const { data } = this.#node.state();
@@ -395,7 +401,7 @@ export class DataMaintainer {
     const compactAtMs = Math.max(this.#compactedAtMs + compactAfterMs, this.#heldUntilMs);
     const waitMs = isAllCompacted ? timerMsMax : compactAtMs - this.#clock.monotonicMs();
     if (expiryMs < Number.POSITIVE_INFINITY || !isAllCompacted) {
-      this.#lookAfter(Math.max(1, Math.ceil(Math.min(waitMs, expiryMs - this.time.nowMs))));
+      this.#checkAfter(Math.max(1, Math.ceil(Math.min(waitMs, expiryMs - this.time.nowMs))));
     }
   }
 
@@ -403,7 +409,7 @@ export class DataMaintainer {
   #remove(term: Term, work: Partial<DataMaintenance>): boolean {
     const count = this.#steps.countFor(this.#debt.records);
     if (count === 0) {
-      return this.#tell(term, work);
+      return this.#appendTime(term, work);
     }
     const { data } = this.#node.state();
     const step = {
@@ -411,15 +417,18 @@ export class DataMaintainer {
       sweptMax: removedAtOnce(data, sweptMax),
     };
     let appended = 0;
-    while (appended < count && this.#tell(term, appended === 0 ? { ...work, ...step } : step)) {
+    while (
+      appended < count &&
+      this.#appendTime(term, appended === 0 ? { ...work, ...step } : step)
+    ) {
       this.#steps.appended(this.#toldMs);
       appended++;
     }
     return appended > 0;
   }
 
-  #tell(term: Term, work: Partial<DataMaintenance>): boolean {
-    if (term !== this.#toldTerm) {
+  #appendTime(term: Term, work: Partial<DataMaintenance>): boolean {
+    if (term !== this.#appendedTerm) {
       this.time.keep();
     }
     const sinceMs = this.#clock.monotonicMs();
@@ -428,7 +437,7 @@ export class DataMaintainer {
     const command = DataMaintenance.encode(DataMaintenance.create({ ...work, ...time, term }));
     const isAppended = this.#node.append("dataMaintenance", command);
     if (isAppended) {
-      this.#toldTerm = term;
+      this.#appendedTerm = term;
       this.#toldMs = clockMs;
     }
     return isAppended;
@@ -453,7 +462,7 @@ export class DataMaintainer {
   }
 }
 
-/** What deleted keys have left behind goes first: it may make room enough. */
+/** What deleted keys have left behind goes first: it may free enough space. */
 function dueIn({ data }: ReplicatedState, search: EvictionSearch | undefined): Due {
   const isSweepDue = hasLeftovers(data);
   return {

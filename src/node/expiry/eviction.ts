@@ -1,8 +1,8 @@
 // Evicts keys of the data store before it is full, if it is to be a cache: then the leader chooses
 // keys that all members remove (keyspace/expiry/eviction.ts).
 //
-// It begins while there is room left, so that few writes must wait for it (space-queue.ts).
-// It stops where nothing may be evicted, and writes fail at the limit.
+// It begins while space is left, so that few writes must wait for it (space-queue.ts). It stops
+// where nothing may be evicted, and writes fail at the limit.
 
 import type { Clock, Logger, Rng } from "../../base/index.ts";
 import type { ValueStore } from "../../state/mvcc/contract.ts";
@@ -18,10 +18,10 @@ const reserveBytesMax = 128 * 1024 * 1024;
 const aheadShare = 0.125;
 /** In one command: about a millisecond. */
 const keysMax = 200;
-/** Places from which keys are sampled. */
+/** Positions at which keys are sampled. */
 const placesMax = 100;
-/** What goes on all the time is told again after this, milliseconds. */
-const tellAgainMs = 3_600_000;
+/** A lasting condition is logged again after this, milliseconds. */
+const logIntervalMs = 3_600_000;
 
 type Event = "evicting" | "nothingLeft";
 
@@ -36,7 +36,7 @@ export class Eviction {
   readonly #rng: Rng;
   readonly #logger: Logger;
   readonly #onNothingLeft: () => void;
-  readonly #toldAtMs = new Map<Event, number>();
+  readonly #loggedAtMs = new Map<Event, number>();
 
   constructor(
     limits: DataLimits,
@@ -52,7 +52,7 @@ export class Eviction {
     this.#logger = logger;
   }
 
-  /** What to look for; undefined while there is room enough, or nothing is to be evicted. */
+  /** What to look for; undefined while there is enough space, or nothing is to be evicted. */
   search(data: Pick<ValueStore, "liveBytes" | "keyCount">): EvictionSearch | undefined {
     const { liveBytes } = data;
     const { bytesMax, evictionPolicy: policy } = this.#limits;
@@ -72,18 +72,18 @@ export class Eviction {
     };
   }
 
-  /** What a search has come to. */
+  /** Takes the result of a search. */
   found(count: number): void {
     const event = count === 0 ? "nothingLeft" : "evicting";
     if (event === "nothingLeft") {
       this.#onNothingLeft();
     }
     const nowMs = this.#clock.monotonicMs();
-    const toldAtMs = this.#toldAtMs.get(event) ?? Number.NEGATIVE_INFINITY;
-    if (nowMs - toldAtMs < tellAgainMs) {
+    const loggedAtMs = this.#loggedAtMs.get(event) ?? Number.NEGATIVE_INFINITY;
+    if (nowMs - loggedAtMs < logIntervalMs) {
       return;
     }
-    this.#toldAtMs.set(event, nowMs);
+    this.#loggedAtMs.set(event, nowMs);
     const { bytesMax, evictionPolicy } = this.#limits;
     const fields = { "limit-bytes": bytesMax, policy: evictionPolicy };
     if (event === "evicting") {

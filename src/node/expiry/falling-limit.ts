@@ -1,4 +1,4 @@
-// The limit for writes while the data is being evicted down to a limit that was lowered.
+// A temporary limit for writes while the data is evicted down to a lowered limit.
 //
 // That may take minutes, and Redis takes writes meanwhile. So the limit falls from the size of the
 // data by half of what is evicted, and writes get the other half.

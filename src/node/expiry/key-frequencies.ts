@@ -1,8 +1,8 @@
-// How often keys were used lately, for the choice of those that are evicted.
+// Estimates how often keys were used lately, for LFU eviction.
 //
 // Nothing is kept for each key: a use raises two cells that the key's hash names, and the lower of
 // the two counts (a count-min sketch). As in Redis, a high count rises rarely, and each falls by
-// one a minute. A hand goes round the cells for that. Each rise moves it on, too, or a stream of
+// one a minute. A clock hand sweeps the cells for that. Each rise moves it on, too, or a stream of
 // keys that are used once would fill all cells.
 
 import type { Rng } from "../../base/index.ts";
@@ -28,7 +28,7 @@ export class KeyFrequencies {
   /** Of a key, by its hash of 48 bits. After n uses it is about the root of 2n. */
   countOf(hash: number): number {
     const cells = this.#cells;
-    return Math.min(cells[firstPlaceOf(hash)] as number, cells[secondPlaceOf(hash)] as number);
+    return Math.min(cells[firstIndexOf(hash)] as number, cells[secondIndexOf(hash)] as number);
   }
 
   /** The key was used. True if its count has risen. */
@@ -45,8 +45,8 @@ export class KeyFrequencies {
     this.#age(agedForRise);
     const cells = this.#cells;
     const count = Math.min(countMax, this.countOf(hash) + 1);
-    const first = firstPlaceOf(hash);
-    const second = secondPlaceOf(hash);
+    const first = firstIndexOf(hash);
+    const second = secondIndexOf(hash);
     cells[first] = Math.max(count, cells[first] as number);
     cells[second] = Math.max(count, cells[second] as number);
   }
@@ -69,11 +69,11 @@ export class KeyFrequencies {
   }
 }
 
-function firstPlaceOf(hash: number): number {
+function firstIndexOf(hash: number): number {
   return hash & (tableCells - 1);
 }
 
 /** From bits of the hash that have nothing in common with those of the first. */
-function secondPlaceOf(hash: number): number {
+function secondIndexOf(hash: number): number {
   return tableCells + Math.floor(hash / 2 ** (48 - cellBits));
 }

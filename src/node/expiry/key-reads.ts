@@ -1,12 +1,12 @@
-// When keys were last read, for the choice of those that are evicted. Reads write nothing, so each
-// member notes its own, and the members tell each other.
+// Estimates when keys were last read, for LRU eviction. Reads write nothing, so each member records
+// its own and reports them to the others.
 //
 // The time is the revision of the data store, which is also known of every write. Nothing is kept
 // for each key: a read marks two cells that the key's hash names, and the older of the two counts.
 // A key may so look as if it had been read later than it was, but never earlier.
 //
-// Where keys are evicted by how often they are used, that is counted as well, and members tell each
-// other of the counts that have risen.
+// Where keys are evicted by how often they are used, that is counted as well, and members report
+// the counts that have risen.
 
 import { DecodeError, readU32, writeU32 } from "../../base/index.ts";
 import type { KeyFrequencies } from "./key-frequencies.ts";
@@ -14,8 +14,8 @@ import type { KeyFrequencies } from "./key-frequencies.ts";
 /** Two tables of so many cells, 4 bytes each. */
 const cellBits = 20;
 const cellMask = 2 ** cellBits - 1;
-/** Keys told to the others at a time. */
-const toldMax = 4096;
+/** Keys in one report. */
+const reportedMax = 4096;
 const hashBytes = 6;
 
 export class KeyReads {
@@ -26,9 +26,9 @@ export class KeyReads {
   #second: Uint32Array | undefined;
   /** What is in the cells is counted from here. */
   #since = 0;
-  /** Keys that were read since `#toldAt`. */
-  #untold: number[] = [];
-  #toldAt = 1;
+  /** Keys that were read since `#reportedAt`. */
+  #unreported: number[] = [];
+  #reportedAt = 1;
 
   constructor(revision: () => number) {
     this.#revision = revision;
@@ -46,8 +46,8 @@ export class KeyReads {
     this.#first = isOn ? new Uint32Array(cellMask + 1) : undefined;
     this.#second = isOn ? new Uint32Array(cellMask + 1) : undefined;
     this.#since = this.#revision() - 1;
-    this.#toldAt = 1;
-    this.#untold = [];
+    this.#reportedAt = 1;
+    this.#unreported = [];
   }
 
   /** Of a key, by its hash of 48 bits. */
@@ -55,10 +55,10 @@ export class KeyReads {
     if (this.#first === undefined) {
       return;
     }
-    const isFirstRead = this.#mark(hash) < this.#toldAt;
+    const isFirstRead = this.#mark(hash) < this.#reportedAt;
     const isReported = this.frequencies?.note(hash) ?? isFirstRead;
-    if (isReported && this.#untold.length < toldMax) {
-      this.#untold.push(hash);
+    if (isReported && this.#unreported.length < reportedMax) {
+      this.#unreported.push(hash);
     }
   }
 
@@ -70,10 +70,10 @@ export class KeyReads {
       first.fill(0);
       second.fill(0);
       this.#since += at - 1;
-      this.#toldAt = 1;
+      this.#reportedAt = 1;
       at = 1;
     }
-    const [one, other] = placesOf(hash);
+    const [one, other] = indexesOf(hash);
     const before = Math.min(first[one] as number, second[other] as number);
     first[one] = at;
     second[other] = at;
@@ -90,16 +90,16 @@ export class KeyReads {
       return 0;
     }
     const { first, second } = this.#cells;
-    const [one, other] = placesOf(hash);
+    const [one, other] = indexesOf(hash);
     const at = Math.min(first[one] as number, second[other] as number);
     return at === 0 ? 0 : this.#since + at;
   }
 
   /** Keys that were read here since the last call, for `merge` on other members. */
   takeReport(): Uint8Array | undefined {
-    const hashes = this.#untold;
-    this.#untold = [];
-    this.#toldAt = this.#revision() - this.#since;
+    const hashes = this.#unreported;
+    this.#unreported = [];
+    this.#reportedAt = this.#revision() - this.#since;
     if (hashes.length === 0) {
       return undefined;
     }
@@ -128,6 +128,6 @@ export class KeyReads {
 }
 
 /** From bits of the hash that have nothing in common. */
-function placesOf(hash: number): readonly [number, number] {
+function indexesOf(hash: number): readonly [number, number] {
   return [hash & cellMask, Math.floor(hash / 2 ** (48 - cellBits))];
 }

@@ -104,11 +104,11 @@ export class QuotaEnforcer implements DataQuota {
     const { bytesMax, evictionPolicy } = this.limits;
     // Under a tiny limit nothing fits, whatever is evicted.
     const canFit = reserveBytesOf(bytesMax) >= 1;
-    return canFit && evictionPolicy !== "noeviction" && !this.#awaitingEviction.isInVain;
+    return canFit && evictionPolicy !== "noeviction" && !this.#awaitingEviction.failsFast;
   }
 
   get #isRemoving(): boolean {
-    if (this.#awaitingRemoval.isInVain) {
+    if (this.#awaitingRemoval.failsFast) {
       return false;
     }
     try {

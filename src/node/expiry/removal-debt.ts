@@ -1,4 +1,5 @@
-// How far writes have outrun the removal of expired keys and of what deleted keys left behind.
+// Applies back-pressure to writes that outrun the removal of expired keys and of the elements of
+// deleted ones.
 //
 // While something waits to be removed, what clients add is a debt, and what is removed pays it. The
 // leader removes more at a time for it (removal-steps.ts). If that is not enough, each
@@ -7,7 +8,6 @@
 import type { DataStoreResult } from "../../state/apply/index.ts";
 import type { Clock } from "../../base/index.ts";
 import type { ValueStore } from "../../state/mvcc/contract.ts";
-import { makeLatch } from "../loop/latch.ts";
 
 /** So many bytes count as one more record. */
 const recordBytes = 8 * 1024;
@@ -64,13 +64,13 @@ export class RemovalDebt {
   #pause(): void {
     const sinceMs = this.#clock.monotonicMs();
     const timer = this.#clock.after(pauseMsMax, () => this.clear());
-    const { opened, open } = makeLatch();
+    const { promise, resolve } = Promise.withResolvers<void>();
     this.#endPause = () => {
       this.#endPause = undefined;
       timer.cancel();
-      open();
+      resolve();
       this.#hooks.onPaused(this.#clock.monotonicMs() - sinceMs);
     };
-    this.#hooks.pauseWrites(opened);
+    this.#hooks.pauseWrites(promise);
   }
 }

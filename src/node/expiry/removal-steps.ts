@@ -1,4 +1,4 @@
-// How many steps of removal the leader has in its log at a time. With one, each commit would
+// Decides how many removal commands the leader has in flight. With only one, each commit would
 // remove a fixed amount, whatever clients add in it.
 
 /** Other entries wait for so many at most. */

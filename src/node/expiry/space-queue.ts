@@ -1,21 +1,21 @@
-// Where writes wait for the room that evicted, expired or deleted keys leave.
+// The wait queue of writes that need the space which evicted, expired or deleted keys leave.
 //
-// The leader evicts before the limit is reached (eviction.ts), but many clients together
-// write faster than that. Their writes wait here instead of failing, in the order of their arrival,
-// as long as keys go. They fail once that is in vain: the leader knows it when it finds no key to
+// The leader evicts before the limit is reached (eviction.ts), but many clients together write
+// faster than that. Their writes wait here instead of failing, in the order of their arrival, as
+// long as keys go. They fail once waiting is futile: the leader knows it when it finds no key to
 // evict, and other members when none has gone for a while. Nor does any go during an election or an
 // outage, so that time counts only once an entry has made its way through the log.
 
 import type { Clock, Timer } from "../../base/index.ts";
 
 /** No key has gone for so long before that entry, and after it: nobody waits any more. */
-const patienceMs = 1_000;
+const idleTimeoutMs = 1_000;
 /** Nobody begins to wait for so long after that. */
-const vainMs = 5_000;
+const failFastMs = 5_000;
 
 interface WaitingWrite {
   readonly sizeBytes: number;
-  readonly goOn: () => void;
+  readonly resume: () => void;
   readonly fail: (error: unknown) => void;
 }
 
@@ -25,7 +25,7 @@ export class SpaceQueue {
   #waiting: WaitingWrite[] = [];
   /** Stays while the probe that it has sent is of interest. */
   #timer: Timer | undefined;
-  #vainUntilMs = Number.NEGATIVE_INFINITY;
+  #failFastUntilMs = Number.NEGATIVE_INFINITY;
 
   /** `probeLog` resolves when a new entry has been applied here, and rejects as a write does. */
   constructor(clock: Pick<Clock, "monotonicMs" | "after">, probeLog: () => Promise<unknown>) {
@@ -34,36 +34,36 @@ export class SpaceQueue {
   }
 
   /** Nobody should wait now. */
-  get isInVain(): boolean {
-    return this.#clock.monotonicMs() < this.#vainUntilMs;
+  get failsFast(): boolean {
+    return this.#clock.monotonicMs() < this.#failFastUntilMs;
   }
 
-  /** Resolves when the write should be tried again. Rejects if the log stands still. */
+  /** Resolves when the write should be tried again. Rejects if the log makes no progress. */
   wait(sizeBytes: number): Promise<void> {
     if (this.#waiting.length === 0) {
-      this.#lookForward();
+      this.#restartTimer();
     }
-    return new Promise((goOn, fail) => {
-      this.#waiting.push({ sizeBytes, goOn, fail });
+    return new Promise((resume, fail) => {
+      this.#waiting.push({ sizeBytes, resume, fail });
     });
   }
 
-  /** Lets go on who fits in together, after the data has changed. */
-  changed(hasEvicted: boolean, hasRoomFor: (sizeBytes: number) => boolean): void {
+  /** Releases the writes that fit in together, after the data has changed. */
+  changed(hasEvicted: boolean, hasSpaceFor: (sizeBytes: number) => boolean): void {
     if (this.#waiting.length === 0) {
       return;
     }
     let bytes = 0;
-    const tooMany = this.#waiting.findIndex(({ sizeBytes }) => !hasRoomFor((bytes += sizeBytes)));
+    const tooMany = this.#waiting.findIndex(({ sizeBytes }) => !hasSpaceFor((bytes += sizeBytes)));
     this.#release(tooMany < 0 ? this.#waiting.length : tooMany);
     if ((hasEvicted || tooMany > 0) && this.#waiting.length > 0) {
-      this.#lookForward();
+      this.#restartTimer();
     }
   }
 
-  /** No room will come. */
+  /** No space will come. */
   giveUp(): void {
-    this.#vainUntilMs = this.#clock.monotonicMs() + vainMs;
+    this.#failFastUntilMs = this.#clock.monotonicMs() + failFastMs;
     this.releaseAll();
   }
 
@@ -71,9 +71,9 @@ export class SpaceQueue {
     this.#release(this.#waiting.length);
   }
 
-  #lookForward(): void {
+  #restartTimer(): void {
     this.#timer?.cancel();
-    this.#timer = this.#clock.after(patienceMs, () => void this.#probe());
+    this.#timer = this.#clock.after(idleTimeoutMs, () => void this.#probe());
   }
 
   async #probe(): Promise<void> {
@@ -82,14 +82,14 @@ export class SpaceQueue {
     try {
       await this.#probeLog();
       if (this.#timer === timer) {
-        this.#timer = this.#clock.after(patienceMs, () => this.giveUp());
+        this.#timer = this.#clock.after(idleTimeoutMs, () => this.giveUp());
       }
     } catch (error) {
       if (this.#timer === timer) {
         // Those that came later have not had their time yet.
         this.#waiting.splice(0, count).forEach(({ fail }) => fail(error));
         if (this.#waiting.length > 0) {
-          this.#lookForward();
+          this.#restartTimer();
         }
       }
     }
@@ -101,8 +101,8 @@ export class SpaceQueue {
       this.#timer?.cancel();
       this.#timer = undefined;
     }
-    for (const { goOn } of released) {
-      goOn();
+    for (const { resume } of released) {
+      resume();
     }
   }
 }

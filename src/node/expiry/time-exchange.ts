@@ -1,6 +1,6 @@
-// Members ask each other what time it is, each second and when the leader changes.
+// Synchronizes the data store's clock between members, each second and when the leader changes.
 //
-// - The time in the log arrives late, by seconds on a member that stood still. If it led next, all
+// - The time in the log arrives late, by seconds on a member that was paused. If it led next, all
 //   keys would live longer by as much. An answer is late by one way through the network only.
 // - While nothing is written, or a member is cut off, a fast clock gains on the leader's. If that
 //   member led next, new keys would expire early by as much. So followers take the leader's answer.
@@ -75,7 +75,7 @@ export class TimeExchange {
     const askedMs = this.#clock.monotonicMs();
     const askedWallMs = this.#clock.wallMs();
     const body = await this.#node.network.request(id, forwardedCall.time, emptyBytes, validMs);
-    // This process may have stood still, and its timer with it.
+    // This process may have been paused, and its timer with it.
     if (this.#clock.wallMs() - askedWallMs > validMs) {
       return;
     }

@@ -24,7 +24,7 @@ export interface CheckOptions {
   readonly onFinding: Report;
   /** What is being done, and how far it has come, as text. */
   readonly onProgress: (text: string) => void;
-  /** What front doors add to the commands of the log. */
+  /** What front ends add to the commands of the log. */
   readonly operations: readonly AnyOperation[];
 }
 

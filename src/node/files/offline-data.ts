@@ -1,5 +1,5 @@
-// The commands of etcdutl that work on files: hashing a data directory or a snapshot, and freeing
-// space.
+// Implements the commands of etcdutl that work on files: hashing a data directory or a snapshot,
+// and freeing space.
 
 import { mkdtemp, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -20,7 +20,7 @@ export interface OfflineHashOptions {
   /** 0 for the newest. */
   readonly revision: number;
   readonly onProgress: (text: string) => void;
-  /** What front doors add to the commands of the log. */
+  /** What front ends add to the commands of the log. */
   readonly operations: readonly AnyOperation[];
 }
 

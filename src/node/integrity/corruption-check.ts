@@ -63,7 +63,7 @@ export class CorruptionCheck {
     this.#logger = logger;
   }
 
-  /** Called some times a second. */
+  /** Called several times a second. */
   tick(nowMs: number): void {
     if (this.#running) {
       this.#elapsedMs = nowMs - this.#startedAtMs;

@@ -1,5 +1,4 @@
-// The hash of the data store, by which members compare what Redis and Memcached clients have
-// stored.
+// Hashes the data store, so that members can compare the data of Redis and Memcached clients.
 //
 // It is HashKV of the store as if it were compacted at the revision that is asked for: of the
 // newest of each key, and of nothing else. So it does not depend on how far each member has
@@ -16,16 +15,16 @@ import { loading } from "../loading/loading.ts";
 import { openCopy } from "../backup/store-copy.ts";
 
 /**
- * `rest` is called after each step. Throws QuorateError for a revision that `reader` does not
+ * `pause` is called after each step. Throws QuorateError for a revision that `reader` does not
  * have, or has no more.
  */
 export async function hashData(
   reader: Overlay,
   revision: Revision,
-  rest: () => Promise<void>,
+  pause: () => Promise<void>,
 ): Promise<HashResult> {
   const store = await openCopy(reader, dataRecords);
-  const { hash, compactedRevision } = await hashCopy(reader, store, revision, rest);
+  const { hash, compactedRevision } = await hashCopy(reader, store, revision, pause);
   return { hash, compactedRevision, hashRevision: revision };
 }
 
@@ -34,7 +33,7 @@ export async function hashCopy(
   reader: EngineReader,
   store: Store,
   revision: Revision,
-  rest: () => Promise<void>,
+  pause: () => Promise<void>,
 ): Promise<Omit<HashWalk, "step">> {
   if (revision > store.revision) {
     throw new QuorateError("futureRevision");
@@ -48,7 +47,7 @@ export async function hashCopy(
   const walk = store.beginCopyHash(revision);
   while (await loading(reader, store, () => walk.step())) {
     store.trim();
-    await rest();
+    await pause();
   }
   return walk;
 }

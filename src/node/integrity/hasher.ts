@@ -1,5 +1,4 @@
-// Computes HashKV and Hash over the whole store, and the hash of the data store, in steps between
-// requests.
+// Computes HashKV, Hash and the hash of the data store, in chunks between requests.
 
 import type { Revision } from "../../base/index.ts";
 import { crc32c, emptyBytes, equalBytes, QuorateError } from "../../base/index.ts";
@@ -43,10 +42,10 @@ export class Hasher {
   }
 
   /**
-   * Of the pairs up to `revision` (0 = current), equal on all members. It rests between steps, each
-   * a block, for `restMs`.
+   * Of the pairs up to `revision` (0 = current), equal on all members. It pauses for `pauseMs`
+   * after each block.
    */
-  async hashKv(revision: Revision | 0, restMs = 0): Promise<HashResult> {
+  async hashKv(revision: Revision | 0, pauseMs = 0): Promise<HashResult> {
     const startedMs = this.#parts.clock.monotonicMs();
     const { state } = this.#parts.machine;
     const { store } = state;
@@ -59,7 +58,7 @@ export class Hasher {
     }
     const walk = store.beginHash(at);
     let refusal: QuorateError | undefined;
-    const work = taskOnState(this.#parts, restMs, () => {
+    const work = taskOnState(this.#parts, pauseMs, () => {
       try {
         return this.#parts.machine.state === state && walk.step();
       } catch (error) {
@@ -89,16 +88,16 @@ export class Hasher {
     };
   }
 
-  /** Of the data store at `revision`, equal on all members. It rests after each block. */
-  async hashData(revision: Revision, restMs: number): Promise<HashResult> {
+  /** Of the data store at `revision`, equal on all members. It pauses after each block. */
+  async hashData(revision: Revision, pauseMs: number): Promise<HashResult> {
     const { view } = await this.#parts.checkpointer.view();
-    const rest = (): Promise<void> =>
+    const pause = (): Promise<void> =>
       new Promise((resolve) => {
-        this.#parts.clock.after(restMs, resolve);
+        this.#parts.clock.after(pauseMs, resolve);
       });
     const overlay = new Overlay(view, () => this.#parts.disk.createScratchFile?.());
     try {
-      return await hashData(overlay, revision, rest);
+      return await hashData(overlay, revision, pause);
     } finally {
       await Promise.all([overlay.close(), view.close()]);
     }

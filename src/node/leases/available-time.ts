@@ -1,15 +1,18 @@
-// The time by which leases run out: it passes only while their renewals can get through.
+// The clock by which leases expire. It advances only while renewals can get through.
 //
-// It stands still with this member, whatever holds that up: a long command, the collector, or a
+// It stops while this member is paused, whatever the cause: a long command, the collector, or a
 // machine that has no time for it. While another member says that it is busy, it passes slowly,
 // since renewals of that one's clients wait there.
 //
-// It never stops for good, so a lease that nobody renews ends under any load: where stalls
-// follow each other, each turn of the event loop between them is a chance to renew, and counts.
+// It never stops for good, so a lease that nobody renews ends under any load: where stalls follow
+// each other, each tick of the event loop between them is a chance to renew, and counts.
 
 import type { Clock } from "../../base/index.ts";
 
-/** A tick that is later than this has waited for a stall. Turns under load are shorter. */
+/**
+ * A tick that is later than this has waited for a stall. Ticks of the event loop under load are
+ * shorter.
+ */
 const lateMsMax = 100;
 /** One member may be busy all the time. */
 const rateWhileOtherIsBusy = 0.1;

@@ -90,7 +90,7 @@ export class LeaseService {
     this.#metrics = metrics;
   }
 
-  /** Takes up or lays down the leader's duties; called whenever role or term may have changed. */
+  /** Starts or stops the leader's tasks; called whenever role or term may have changed. */
   followRole(): void {
     this.#leader.followLeader();
     const term = this.#node.isLeader() ? this.#node.term() : undefined;
@@ -130,13 +130,13 @@ export class LeaseService {
     );
   }
 
-  /** Another state was put in place: duties start anew on it. */
+  /** Another state was installed: the leader's tasks restart on it. */
   stateReplaced(): void {
     this.#leadingTerm = undefined;
     this.followRole();
   }
 
-  /** Expires and checkpoints; called some times a second. */
+  /** Expires and checkpoints; called several times a second. */
   tick(): void {
     if (this.#leadingTerm === undefined) {
       return;

@@ -1,10 +1,10 @@
-// How many keys background work takes at a time. Values may have megabytes, and those of one step
-// are in memory together.
+// Chooses how many keys background work takes in one batch. Values may have megabytes, and those of
+// one batch are in memory together.
 
 import type { KeyRange, Store, ValueStore } from "../../state/mvcc/contract.ts";
 import { removedBytesMax } from "../../state/keyspace/index.ts";
 
-const pieceBytesMax = 4 * 1024 * 1024;
+const batchBytesMax = 4 * 1024 * 1024;
 
 /** Of the first `keysMax` keys of `range` so many as fit, or one. Throws MissingRecords. */
 export function keysInPiece(
@@ -13,7 +13,7 @@ export function keysInPiece(
   keysMax: number,
 ): number {
   let keys = keysMax;
-  while (keys > 1 && store.rangeSizeBytes(range, keys, pieceBytesMax) > pieceBytesMax) {
+  while (keys > 1 && store.rangeSizeBytes(range, keys, batchBytesMax) > batchBytesMax) {
     keys >>= 1;
   }
   return keys;

@@ -1,9 +1,9 @@
-// Loads records in the middle of an execution, while the thread waits for the disk
-// (docs/architecture/storage.md).
+// Loads records synchronously in the middle of an execution (docs/decisions/blocking-loads.md).
 //
-// A trial run cannot tell what depends on a record that is missing, or on the command's own writes.
-// Such a command would begin anew for each record, at a cost that grows with the square of their
-// number. So one that has begun anew several times gets what it misses at once, for a limited time.
+// A dry run cannot tell what depends on a record that is missing, or on the command's own writes.
+// Such a command would start again for each record, at a cost that grows with the square of their
+// number. So one that has started again several times gets what it misses at once, for a limited
+// time.
 
 import type { Clock } from "../../base/index.ts";
 import type { LoadedRecord, RecordSource, ValueStore } from "../../state/mvcc/contract.ts";
@@ -14,10 +14,10 @@ import type { WorkingSet } from "./working-sets.ts";
 /** Enough for most: a group and its page, a page of the block tree and its block. */
 const plainRoundsMax = 4;
 /**
- * For all of them in one turn of the event loop. An execution may block for as long again as its
+ * For all of them in one tick of the event loop. An execution may block for as long again as its
  * last one took: then no more time goes into repeating it than into loading.
  */
-const turnMs = 100;
+const tickBudgetMs = 100;
 /** Read without a look at the clock. */
 const recordsAtOnce = 32;
 
@@ -32,7 +32,7 @@ export class BlockingLoads {
   readonly #reader: Pick<EngineReader, "getManySync">;
   readonly #clock: Pick<Clock, "monotonicMs" | "soon">;
   readonly #hooks: BlockingLoadHooks;
-  /** Undefined until something is loaded in this turn. */
+  /** Undefined until something is loaded in this tick. */
   #spentMs: number | undefined;
   #failure: { readonly error: unknown } | undefined;
 
@@ -56,7 +56,9 @@ export class BlockingLoads {
     const busyMs = (): number => this.#clock.monotonicMs() - (this.#spentMs ?? 0);
     const beganMs = busyMs();
     const source: RecordSource = ({ keys, isRepeated }) => {
-      const records = isRepeated ? [] : this.#load(keys, turnMs + workingSet.executionMs, onWork);
+      const records = isRepeated
+        ? []
+        : this.#load(keys, tickBudgetMs + workingSet.executionMs, onWork);
       workingSet.note(new Map(records.map((record) => [nameOfRecord(record.key), record])));
       return records.length === 0 ? undefined : records;
     };

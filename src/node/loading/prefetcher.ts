@@ -1,8 +1,8 @@
-// Finds what the entries behind one that misses records will miss too, so that all is loaded
+// Dry-runs the entries behind one that misses records, so that all their records are loaded
 // together.
 //
-// A trial costs about as much as executing the entry, and cannot foresee every miss. So trials get
-// a share of the time, and more for what they find. Else each such miss would have the whole
+// A dry run costs about as much as executing the entry, and cannot foresee every miss. So dry runs
+// get a share of the time, and more for what they find. Else each such miss would have the whole
 // backlog tried again, and a member would never catch up.
 
 import type { Applier } from "../../state/apply/index.ts";
@@ -13,7 +13,7 @@ import { MissingRecords, nameOfRecord } from "../../state/mvcc/index.ts";
 const entriesMax = 512;
 const recordsMax = 2_048;
 const sizeBytesMax = 16 * 1024 * 1024;
-/** Of the time between two rounds of trials. */
+/** Of the time between two rounds of dry runs. */
 const timeShare = 1 / 4;
 /** About what it would take to load a record by itself. */
 const msPerRecord = 0.25;
@@ -23,7 +23,7 @@ export class Prefetcher {
   /** Entries that missed nothing when they were last looked at. */
   #settled = new Set<LogIndex>();
   readonly #clock: Pick<Clock, "monotonicMs">;
-  /** For further trials; negative after a long one. */
+  /** For further dry runs; negative after a long one. */
   #leftMs = 0;
   #endedMs = Number.NEGATIVE_INFINITY;
 

@@ -1,7 +1,7 @@
 // Loads records from the engine into the stores of one state.
 //
-// A trip to the engine costs several times as much as a record on it. So while some trips are under
-// way, small loads share the next one, as writes share a write to the log. A record that several of
+// A call to the engine costs several times as much as one record in it. So while some calls are in
+// flight, small loads are batched into the next one, as in group commit. A record that several of
 // them miss is read once. That also leaves threads of the pool to the log, however many read.
 
 import { Fifo } from "../../base/index.ts";
@@ -11,9 +11,9 @@ import type { EngineReader } from "../../storage/engine/engine.ts";
 import type { Stores } from "../apply/stores.ts";
 import type { WorkingSet } from "./working-sets.ts";
 
-/** Shared trips at a time: the results of one are used while the other is under way. */
-const sharedTripsMax = 2;
-/** A trip with so many records takes no further loads: all of them wait for the last record. */
+/** Shared batches in flight: the results of one are used while the other is read. */
+const sharedBatchesMax = 2;
+/** A batch with so many records takes no further loads: all of them wait for the last record. */
 const sharedRecordsMax = 128;
 
 interface LoadedRecord {
@@ -21,7 +21,7 @@ interface LoadedRecord {
   value: Uint8Array | undefined;
 }
 
-class Trip {
+class Batch {
   /** By their names. */
   readonly records = new Map<string, LoadedRecord>();
   /** Begun when the first record was missed: what is rewritten from then on may come as it was. */
@@ -50,10 +50,10 @@ export class RecordLoader {
   readonly #stores: Pick<Stores, "beginLoad">;
   readonly #reader: Pick<EngineReader, "getMany">;
   readonly #hooks: LoaderHooks;
-  readonly #waiting = new Fifo<Trip>();
+  readonly #waiting = new Fifo<Batch>();
   /** The last of those that wait. */
-  #open: Trip | undefined;
-  #sharedTrips = 0;
+  #open: Batch | undefined;
+  #sharedBatches = 0;
   readonly #reads = new Set<Promise<unknown>>();
   #isRetired = false;
 
@@ -72,23 +72,23 @@ export class RecordLoader {
     return this.#reads.values().next().value;
   }
 
-  /** To be called in the turn in which the records were missed. */
+  /** To be called in the tick in which the records were missed. */
   async load(missing: MissingRecords, mayShare: boolean, workingSet?: WorkingSet): Promise<void> {
     const isShared = mayShare && !missing.isRepeated;
-    const trip = isShared ? this.#openTrip() : this.#newTrip(missing.isRepeated);
+    const batch = isShared ? this.#openBatch() : this.#newBatch(missing.isRepeated);
     const own = new Map<string, LoadedRecord>();
     for (const key of missing.keys) {
       const name = nameOfRecord(key);
-      const record = trip.records.get(name) ?? { key, value: undefined };
-      trip.records.set(name, record);
+      const record = batch.records.get(name) ?? { key, value: undefined };
+      batch.records.set(name, record);
       own.set(name, record);
     }
     if (isShared) {
       this.#startWaiting();
     } else {
-      trip.settle(this.#travel(trip, false));
+      batch.settle(this.#fetch(batch, false));
     }
-    await trip.installed;
+    await batch.installed;
     if (!this.#isRetired) {
       workingSet?.note(own);
     }
@@ -106,40 +106,40 @@ export class RecordLoader {
     this.#isRetired = true;
   }
 
-  #newTrip(isExact: boolean): Trip {
-    return new Trip(this.#stores.beginLoad(), isExact);
+  #newBatch(isExact: boolean): Batch {
+    return new Batch(this.#stores.beginLoad(), isExact);
   }
 
-  #openTrip(): Trip {
+  #openBatch(): Batch {
     if (this.#open === undefined || this.#open.records.size >= sharedRecordsMax) {
-      this.#open = this.#newTrip(false);
+      this.#open = this.#newBatch(false);
       this.#waiting.push(this.#open);
     }
     return this.#open;
   }
 
   #startWaiting(): void {
-    while (this.#sharedTrips < sharedTripsMax && this.#waiting.length > 0) {
-      const trip = this.#waiting.shift() as Trip;
-      this.#open = trip === this.#open ? undefined : this.#open;
-      trip.settle(this.#travel(trip, true));
+    while (this.#sharedBatches < sharedBatchesMax && this.#waiting.length > 0) {
+      const batch = this.#waiting.shift() as Batch;
+      this.#open = batch === this.#open ? undefined : this.#open;
+      batch.settle(this.#fetch(batch, true));
     }
   }
 
-  async #travel(trip: Trip, isShared: boolean): Promise<void> {
-    const records = [...trip.records.values()];
+  async #fetch(batch: Batch, isShared: boolean): Promise<void> {
+    const records = [...batch.records.values()];
     try {
       if (!this.#isRetired) {
-        await this.#read(records, trip.isExact, isShared);
+        await this.#read(records, batch.isExact, isShared);
       }
       for (let paused = this.#hooks.paused(); paused; paused = this.#hooks.paused()) {
         await paused;
       }
       if (!this.#isRetired) {
-        trip.pending.install(records);
+        batch.pending.install(records);
       }
     } finally {
-      trip.pending.end();
+      batch.pending.end();
     }
   }
 
@@ -148,7 +148,7 @@ export class RecordLoader {
     const keys = records.map(({ key }) => key);
     const reading = this.#reader.getMany(keys, { isExact });
     this.#reads.add(reading);
-    this.#sharedTrips += isShared ? 1 : 0;
+    this.#sharedBatches += isShared ? 1 : 0;
     try {
       const values = await reading;
       records.forEach((record, at) => {
@@ -156,7 +156,7 @@ export class RecordLoader {
       });
     } finally {
       this.#reads.delete(reading);
-      this.#sharedTrips -= isShared ? 1 : 0;
+      this.#sharedBatches -= isShared ? 1 : 0;
       this.#startWaiting();
     }
   }

@@ -1,7 +1,7 @@
-// The memory of reads and commands that wait for records.
+// Accounts for the memory of reads and commands that wait for records.
 //
 // One that misses a record runs again from its beginning, so it needs all of its records at once.
-// If the caches have no room for them, the first ones are evicted while the last ones are loaded,
+// If the caches cannot hold them, the first ones are evicted while the last ones are loaded,
 // without end. So the caches grow by what had to be loaded again, until that work is done.
 
 import type { MissingRecords } from "../../state/mvcc/index.ts";
@@ -13,7 +13,7 @@ const narrowBytesMax = 512 * 1024;
 const wideReadsMax = 4;
 /** Growing by more than was missed saves rounds. */
 const growthFactor = 2;
-/** More than one round of loading ahead brings. */
+/** More than one round of prefetching brings. */
 const smallBytesMax = 32 * 1024 * 1024;
 
 export function isWideLoad({ keys, sizeBytes }: MissingRecords): boolean {

@@ -1,5 +1,5 @@
-// Background work in small steps between requests: compaction, watchers that catch up, hashing. If
-// a step needs records that are not in memory, they are loaded and the step runs again.
+// Runs background work in small steps between requests: compaction, watchers that catch up,
+// hashing. If a step needs records that are not in memory, they are loaded and the step runs again.
 
 import type { Clock } from "../../base/index.ts";
 import { MissingRecords } from "../../state/mvcc/index.ts";
@@ -8,23 +8,23 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { Environment } from "../environment.ts";
 
 /**
- * Rest between steps, milliseconds; 0 lets other events run and goes on. With an object the work
- * takes the time that others leave (idle-scheduler.ts). While its `mustYield` is true, the member
- * counts as busy even if it looks idle.
+ * The pause between steps, milliseconds; 0 lets other events run and goes on. With an object the
+ * work takes the time that others leave (idle-scheduler.ts). While its `mustYield` is true, the
+ * member counts as busy even if it looks idle.
  */
-export type Rest = number | { mustYield(): boolean };
+export type Pacing = number | { mustYield(): boolean };
 
 /** What seems to have been a long step may have been a pause of the whole process. */
-const restMsMax = 200;
+const pauseMsMax = 200;
 /** The same while somebody waits for the end of the work. */
-const awaitedRestMsMax = 2;
+const awaitedPauseMsMax = 2;
 
 export interface BackgroundTaskOptions {
-  /** One bounded piece of work; true while more is left. */
+  /** One bounded chunk of work; true while more is left. */
   readonly step: () => boolean;
   readonly load: (missing: MissingRecords) => Promise<void>;
   readonly clock: Clock;
-  readonly rest: Rest;
+  readonly pacing: Pacing;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -35,7 +35,7 @@ interface Waiter {
 
 export class BackgroundTask {
   readonly #options: BackgroundTaskOptions;
-  readonly #spare: IdleScheduler;
+  readonly #idle: IdleScheduler;
   /** Time that the step has taken so far, milliseconds, with attempts that missed something. */
   #workMs = 0;
   #active = false;
@@ -45,7 +45,7 @@ export class BackgroundTask {
 
   constructor(options: BackgroundTaskOptions) {
     this.#options = options;
-    this.#spare = new IdleScheduler(options.clock);
+    this.#idle = new IdleScheduler(options.clock);
   }
 
   /** There may be work: begins unless it is under way. */
@@ -56,11 +56,11 @@ export class BackgroundTask {
     }
   }
 
-  /** While others wait for the work, it does not rest. */
+  /** While others wait for the work, it does not pause. */
   hurry(isHurried: boolean): void {
     this.#isHurried = isHurried;
     if (isHurried) {
-      this.#spare.endRest();
+      this.#idle.endPause();
       this.wake();
     }
   }
@@ -82,22 +82,22 @@ export class BackgroundTask {
   }
 
   #next(): void {
-    const { clock, rest } = this.#options;
+    const { clock, pacing } = this.#options;
     const run = (): void => this.#step();
-    if (typeof rest !== "number") {
+    if (typeof pacing !== "number") {
       const workMs = this.#workMs;
       this.#workMs = 0;
-      const mustYield = this.#waiters.size === 0 && rest.mustYield();
-      this.#spare.wait(workMs, mustYield, () => this.#restMsMax, run);
-    } else if (rest > 0) {
-      clock.after(rest, run);
+      const mustYield = this.#waiters.size === 0 && pacing.mustYield();
+      this.#idle.wait(workMs, mustYield, () => this.#pauseMsMax, run);
+    } else if (pacing > 0) {
+      clock.after(pacing, run);
     } else {
       clock.soon(run);
     }
   }
 
-  get #restMsMax(): number {
-    return this.#isHurried ? 0 : this.#waiters.size > 0 ? awaitedRestMsMax : restMsMax;
+  get #pauseMsMax(): number {
+    return this.#isHurried ? 0 : this.#waiters.size > 0 ? awaitedPauseMsMax : pauseMsMax;
   }
 
   #step(): void {
@@ -153,14 +153,14 @@ export interface TaskParts extends Pick<Environment, "clock" | "lifecycle"> {
 /** A task whose steps read or change the replicated state. */
 export function taskOnState(
   { clock, lifecycle, machine }: TaskParts,
-  rest: Rest,
+  pacing: Pacing,
   step: () => boolean,
 ): BackgroundTask {
   return new BackgroundTask({
     step: () => machine.step(step),
     load: (missing) => machine.load(missing),
     clock,
-    rest,
+    pacing,
     onFatal: lifecycle.fail,
   });
 }

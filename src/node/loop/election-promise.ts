@@ -1,7 +1,8 @@
-// How long this member elects nobody else once it has heard a leader. Leaders rely on it when they
-// answer reads by a lease (raft/read-lease.ts), so it holds over a restart, even one with a shorter
-// --election-timeout or without --lease-reads. Therefore it is on the disk before it is told. A
-// member without that flag promises nothing, and neither writes nor waits for this.
+// Persists this member's promise not to vote for a while after it has heard a leader. Leaders rely
+// on it when they answer reads by a lease (raft/read-lease.ts), so it holds over a restart, even
+// one with a shorter --election-timeout or without --lease-reads. Therefore it is on the disk
+// before it is told. A member without that flag promises nothing, and neither writes nor waits for
+// this.
 
 import type { Incarnations } from "../../storage/index.ts";
 import type { NodeConfig } from "../devices.ts";

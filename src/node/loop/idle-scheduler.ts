@@ -1,9 +1,9 @@
-// When background work goes on that may take all the time that nobody else wants.
+// Schedules low-priority background work in the idle time of the event loop.
 //
-// After each step other events get their turn. If that took no time, the next step follows at once.
-// If it did, others are busy, and the work rests until it has had only a small share of the time.
-// The longer the work goes on, the more of it has gathered, and the larger the share becomes: so it
-// is done in the end, however busy the member stays.
+// After each step other events run. If that took no time, the next step follows at once. If it did,
+// others are busy, and the work pauses until it has had only a small share of the time. The longer
+// the work goes on, the more of it has accumulated, and the larger the share becomes: so it is done
+// in the end, however busy the member stays.
 
 import type { Clock, Timer } from "../../base/index.ts";
 
@@ -25,14 +25,14 @@ export class IdleScheduler {
   #sinceMs = Number.NEGATIVE_INFINITY;
   #lastMs = Number.NEGATIVE_INFINITY;
   #wasBusy = false;
-  #rest: { readonly timer: Timer; readonly next: () => void } | undefined;
+  #pause: { readonly timer: Timer; readonly next: () => void } | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   /** Runs `next` when it is time for it, after a step that took `workMs`. */
-  wait(workMs: number, mustYield: boolean, restMsMax: () => number, next: () => void): void {
+  wait(workMs: number, mustYield: boolean, pauseMsMax: () => number, next: () => void): void {
     const clock = this.#clock;
     const endedMs = clock.monotonicMs();
     if (endedMs - this.#lastMs > forgetMs) {
@@ -45,25 +45,25 @@ export class IdleScheduler {
       // Once may be chance: the system, too, lets a process wait.
       const yields = mustYield || (isBusy && this.#wasBusy);
       const dueMs = yields ? workMs / this.#share - workMs - othersMs : 0;
-      const restMs = Math.min(dueMs, restMsMax());
+      const pauseMs = Math.min(dueMs, pauseMsMax());
       this.#wasBusy = isBusy;
-      if (restMs > 0) {
-        const timer = clock.after(restMs, () => {
-          this.#rest = undefined;
+      if (pauseMs > 0) {
+        const timer = clock.after(pauseMs, () => {
+          this.#pause = undefined;
           next();
         });
-        this.#rest = { timer, next };
+        this.#pause = { timer, next };
       } else {
         next();
       }
     });
   }
 
-  endRest(): void {
-    if (this.#rest !== undefined) {
-      this.#rest.timer.cancel();
-      this.#clock.soon(this.#rest.next);
-      this.#rest = undefined;
+  endPause(): void {
+    if (this.#pause !== undefined) {
+      this.#pause.timer.cancel();
+      this.#clock.soon(this.#pause.next);
+      this.#pause = undefined;
     }
   }
 

@@ -19,7 +19,7 @@ export type KeptStatus = Pick<
 
 export interface KeptMember {
   status(): KeptStatus;
-  /** Without waiting for the end of the turn. */
+  /** Without waiting for the end of the event loop's tick. */
   sendAtOnce(messages: readonly Message[]): void;
   /** As if it had come. */
   step(message: Message): void;

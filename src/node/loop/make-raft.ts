@@ -1,4 +1,5 @@
-// Makes the raft core of a member from its configuration and what its disk holds, and starts it.
+// Creates the Raft core of a member from its configuration and its disk, and shortens its first
+// election.
 
 import type { ConfState } from "../../base/index.ts";
 import { RaftNode } from "../../raft/index.ts";

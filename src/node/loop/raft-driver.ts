@@ -1,9 +1,9 @@
 // The loop that owns the raft core and the write-ahead log.
 //
-// `tick`, `step`, `propose` and `readIndex` only feed the core and schedule one run per turn of
-// the event loop. Each run sends messages, starts the log write in parallel, and passes committed
-// entries to the state machine. Whatever arrives during a write becomes the next batch; there is
-// no delay timer. A busy member puts a run off for a few turns while input keeps coming
+// `tick`, `step`, `propose` and `readIndex` only feed the core and schedule one run per tick of the
+// event loop. Each run sends messages, starts the log write in parallel, and passes committed
+// entries to the state machine. Whatever arrives during a write becomes the next batch; there is no
+// delay timer. A busy member puts a run off for a few ticks while input keeps coming
 // (docs/architecture/README.md).
 //
 // Messages in `Ready.persist.thenSend` are sent only when the write is durable. A failed write is
@@ -31,14 +31,14 @@ import type { Wal } from "../../storage/wal/wal-contract.ts";
 import { AvailableTime } from "../leases/available-time.ts";
 import { KeepAlive, listenersOf } from "./keep-alive.ts";
 
-/** More turns gain nothing. */
-export const gatherTurnsMax = 3;
-/** Long turns bring enough by themselves, and must not hold up heartbeats several times. */
-export const gatherMsMax = 2;
+/** More ticks of the event loop gain nothing. */
+export const batchTicksMax = 3;
+/** Long ticks bring enough by themselves, and must not hold up heartbeats several times. */
+export const batchMsMax = 2;
 
 export interface RaftDriverHooks {
   send(message: Message): void;
-  /** What was sent leaves now, and not at the end of the turn. */
+  /** What was sent leaves now, and not at the end of the event loop's tick. */
   flush(): void;
   /** The loop runs. These members are to be told when it is busy. */
   onAlive(listeners: readonly MemberId[]): void;
@@ -50,7 +50,7 @@ export interface RaftDriverHooks {
   installSnapshot(meta: SnapshotMeta): Promise<void>;
   /** The time, if the leader may use leases. */
   leaseNow(): ClockReading | undefined;
-  /** Before each pump: the place to ask for gathered reads and to retry parked proposals. */
+  /** Before each pump: the place to ask for batched reads and to retry parked proposals. */
   beforePump(): void;
   /** After each pump: roles and terms may have changed. */
   afterPump(before: RaftStatus): void;
@@ -70,8 +70,8 @@ export class RaftDriver {
   /** Whether the last write had several entries, and there are other voters to send them to. */
   #isBusy = false;
   #hasNewInput = false;
-  #gatherTurnsLeft = 0;
-  #gatherUntilMs = 0;
+  #batchTicksLeft = 0;
+  #batchUntilMs = 0;
   #isHandingOut = false;
   #commitHeld = false;
   #isWriting = false;
@@ -212,8 +212,8 @@ export class RaftDriver {
     if (!this.#pumpScheduled && !this.#stopped) {
       this.#pumpScheduled = true;
       if (this.#isBusy) {
-        this.#gatherTurnsLeft = gatherTurnsMax;
-        this.#gatherUntilMs = this.#clock.monotonicMs() + gatherMsMax;
+        this.#batchTicksLeft = batchTicksMax;
+        this.#batchUntilMs = this.#clock.monotonicMs() + batchMsMax;
       }
       this.#clock.soon(this.#pumpSoon);
     }
@@ -221,14 +221,14 @@ export class RaftDriver {
 
   /** Made once: `schedule` is called several times for each command. */
   readonly #pumpSoon = (): void => {
-    const mayGetMore = this.#hasNewInput && this.#gatherTurnsLeft > 0;
-    if (mayGetMore && this.#clock.monotonicMs() < this.#gatherUntilMs) {
+    const mayGetMore = this.#hasNewInput && this.#batchTicksLeft > 0;
+    if (mayGetMore && this.#clock.monotonicMs() < this.#batchUntilMs) {
       this.#hasNewInput = false;
-      this.#gatherTurnsLeft--;
+      this.#batchTicksLeft--;
       this.#clock.soon(this.#pumpSoon);
       return;
     }
-    this.#gatherTurnsLeft = 0;
+    this.#batchTicksLeft = 0;
     this.#pumpScheduled = false;
     if (!this.#stopped) {
       const tellCommit = this.#commitHeld;
@@ -283,7 +283,7 @@ export class RaftDriver {
 
   /**
    * Appends and their answers leave at once, so the others work while this member applies. Other
-   * messages wait for the end of the turn: TLS takes one write in it, which keep-alive.ts may need
+   * messages wait for the end of the tick: TLS takes one write in it, which keep-alive.ts may need
    * to tell the commit index.
    */
   #send(messages: readonly Message[]): void {
@@ -313,7 +313,8 @@ export class RaftDriver {
         if (this.#isBusy) {
           this.schedule();
         } else {
-          // The write's end is an event of its own: what it unblocks need not wait a turn.
+          // The write's end is an event of its own: what it unblocks need not wait for the next
+          // tick.
           this.#pump(false);
         }
       },

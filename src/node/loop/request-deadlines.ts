@@ -33,7 +33,7 @@ export class RequestDeadlines {
     this.#otherBusyAtMs = nowMs;
   }
 
-  /** Requests with this deadline or an earlier one have timed out. Call some times a second. */
+  /** Requests with this deadline or an earlier one have timed out. Call several times a second. */
   overdueMs(nowMs: number): number {
     if (this.#followsPause(nowMs)) {
       return Number.NEGATIVE_INFINITY;

@@ -1,4 +1,4 @@
-// The beat of a member: a tick of raft in each heartbeat interval, and housekeeping now and then.
+// Drives the timers of a member: a Raft tick in each heartbeat interval, and periodic housekeeping.
 
 import type { Clock, Timer } from "../../base/index.ts";
 

@@ -1,6 +1,6 @@
-// What a member without data asks the others before its first start, over HTTP on their peer ports,
-// as in etcd. A member that was added to a running cluster learns its id. A member that is known to
-// have had data is refused.
+// Queries the other members before the first start, over HTTP on their peer ports, as in etcd. A
+// member that was added to a running cluster learns its id. A member that is known to have had data
+// is refused.
 
 import { type IncomingMessage, request } from "node:http";
 import { DecodeError, idToHex, StorageError, toClusterId, toMemberId } from "../../base/index.ts";

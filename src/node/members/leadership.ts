@@ -28,7 +28,7 @@ export class Leadership {
   readonly #node: LeadershipNode;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  /** They hear of each leader and of each link that breaks; noMember where there is no news. */
+  /** Called for each new leader and each broken link; noMember stands for no change. */
   readonly #waiters = new Set<(leader: MemberId, unreachable: MemberId) => void>();
 
   constructor(node: LeadershipNode, clock: Clock, logger: Logger) {

@@ -65,7 +65,7 @@ export class LearnerPromotion {
     this.#onOutcome = onOutcome;
   }
 
-  /** Called some times a second. */
+  /** Called several times a second. */
   tick(nowMs: number): void {
     if (!this.#enabled) {
       return;

@@ -19,7 +19,6 @@ import { LeaderCalls, leaderCallsNode } from "../peers/leader-calls.ts";
 import type { LeaderCallsNode, LeaderCallsParts } from "../peers/leader-calls.ts";
 import type { Member } from "../handle.ts";
 import { deriveMemberId } from "./ids.ts";
-import { makeLatch } from "../loop/latch.ts";
 import type { PendingProposals } from "../proposals/pending-proposals.ts";
 import type { RaftDriver } from "../loop/raft-driver.ts";
 import { additionRefusal, promotionRefusal, removalRefusal } from "./strict-check.ts";
@@ -73,8 +72,8 @@ export class MembershipService {
   readonly #clock: Clock;
   /** The last change under way; the next waits for it. */
   #last: Promise<unknown> = Promise.resolve();
-  /** Opens with the next change that is applied here. */
-  #nextChange = makeLatch();
+  /** Resolves with the next change that is applied here. */
+  #nextChange = Promise.withResolvers<void>();
 
   constructor(node: MembershipServiceNode, network: PeerNetwork, clock: Clock) {
     this.#node = node;
@@ -89,9 +88,9 @@ export class MembershipService {
 
   /** Called when a change of the members has been applied here. */
   followMembership(): void {
-    const { open } = this.#nextChange;
-    this.#nextChange = makeLatch();
-    open();
+    const { resolve } = this.#nextChange;
+    this.#nextChange = Promise.withResolvers<void>();
+    resolve();
   }
 
   /** Adds a member that is to be started with these peer URLs, and returns it. */
@@ -148,7 +147,7 @@ export class MembershipService {
     // A member that sees its own removal need not, and may not, hear from the leader any more.
     current.catch(() => undefined);
     while (!isCurrent && !isApplied(step, this.#node.membership())) {
-      await Promise.race([current, this.#nextChange.opened]);
+      await Promise.race([current, this.#nextChange.promise]);
     }
     return isApplied(step, this.#node.membership());
   }

@@ -1,4 +1,4 @@
-// How long commands take to apply, by name, under etcd's names; and a warning for slow ones
+// Metrics of apply durations under etcd's names, and the warning for slow commands
 // (--warning-apply-duration), which never shows keys or values.
 
 import { exponentialBuckets, LineBudget } from "../../base/index.ts";
@@ -46,7 +46,7 @@ export class ApplyMetrics {
     );
     this.#slowMs = slowMs ?? slowApplyMsDefault;
     this.#logger = logger;
-    // The kinds of every day are there from the start, so that rates have a zero to rise from.
+    // The common kinds exist from the start, so that rates have a zero to rise from.
     for (const name of ["Put", "DeleteRange", "Txn"]) {
       this.#byName.set(name, { succeeded: this.#seriesOf(name, true), failed: undefined });
     }
@@ -72,8 +72,7 @@ export class ApplyMetrics {
   }
 
   /**
-   * Counts an error that nobody expected. Its message is not shown, which may repeat what a client
-   * has sent.
+   * Counts an unexpected error. Its message is not shown, which may repeat what a client has sent.
    */
   fault(name: string, error: unknown, nowMs: number): void {
     this.#faults.inc();

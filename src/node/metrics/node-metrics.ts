@@ -54,7 +54,7 @@ export class NodeMetrics {
   readonly leases: LeaseMetrics;
   readonly #registry: MetricsRegistry;
   readonly #apply: ApplyMetrics;
-  /** 1 while a received state is put in place. */
+  /** 1 while a received snapshot is installed. */
   readonly installing: Gauge;
   readonly #promotions: Counter;
   readonly #promotionFailures: MetricFamily<Counter>;

@@ -1,4 +1,4 @@
-// The status of a node, and the figures for its metrics.
+// Collects the status of a node and the values of its metrics.
 
 import type { MetricsRegistry } from "../../base/index.ts";
 import type { NodeConfig, NodeDevices } from "../devices.ts";

@@ -1,6 +1,6 @@
-// The format of small calls between members. A request about a lease is its id (8 bytes, big
-// endian) and a flag. An answer is fixed numbers and, for time-to-live, keys. Malformed bytes
-// throw DecodeError.
+// Encodes the small calls between members. A request about a lease is its id (8 bytes, big endian)
+// and a flag. An answer is fixed numbers and, for time-to-live, keys. Malformed bytes throw
+// DecodeError.
 
 import { DecodeError, toLeaseId } from "../../base/index.ts";
 import type { LeaseId, LogIndex } from "../../base/index.ts";

@@ -18,7 +18,7 @@
 // - The member list has its name, which a member publishes when its log has entries, but its log is
 //   empty.
 //
-// A member that founded its cluster alone calls nobody when it begins anew, so nobody can refuse
+// A member that founded its cluster alone calls nobody when it starts again, so nobody can refuse
 // it. It finds out by itself when a member calls that it would have had to add.
 //
 // A member that does not know the feature level in force is refused too.
@@ -97,7 +97,7 @@ export class Introductions {
     });
   }
 
-  /** Writes down what this member promises, now and then; `tell` is called when that is news. */
+  /** Persists this member's election promise when due; `tell` is called when there is a new one. */
   keepPromise(nowMs: number, tell: () => void): void {
     this.#promise.tick(nowMs).then(
       (isNews) => {
@@ -110,7 +110,7 @@ export class Introductions {
   }
 
   /** Whether this member's log has come further since this was last asked. */
-  takeNews(): boolean {
+  takeProgress(): boolean {
     const { applied } = this.#node.raft();
     const hasNews = applied > this.#toldIndex;
     this.#toldIndex = applied;

@@ -1,4 +1,4 @@
-// Keeps members apart that did not begin with the same data.
+// Refuses members that did not begin with the same data.
 //
 // Raft compares logs, and takes the state before the first entry to be the same everywhere. A
 // restore writes that state on each member separately, and the ids follow from the flags alone. So

@@ -3,7 +3,7 @@
 //
 //   message := kind u8 | from | to | term | fields of the kind, in the order of its type
 //   append  := previous index | previous term | commit | count u32 | entry*
-//   entry   := kind u8 | term | length u32 | data      (its index follows from its place)
+//   entry   := kind u8 | term | length u32 | data      (its index follows from its position)
 //
 // Everything that arrives is checked. What does not parse to the last byte throws DecodeError. The
 // data of decoded entries and proposals are views of the frame. Followers mostly get the same

@@ -1,4 +1,4 @@
-// Passes raft messages, forwarded calls and whole states between this node and its links to other
+// Passes raft messages, forwarded calls and snapshots between this node and its links to other
 // members.
 //
 // A forwarded proposal is decoded completely before the core sees it. Once in the log, a command
@@ -30,7 +30,7 @@ const ownEntryBytesMax = 1024;
 /** The part of Introductions that links need. */
 export type PeerIntroductions = Pick<
   Introductions,
-  "own" | "expect" | "isRefused" | "takeNews" | "keepPromise" | "features" | "origins"
+  "own" | "expect" | "isRefused" | "takeProgress" | "keepPromise" | "features" | "origins"
 >;
 
 export interface PeerExchangeNode {
@@ -102,7 +102,7 @@ export class PeerExchange implements PeerHandlers {
     this.#introductions.keepPromise(nowMs, () => this.#network.introduce());
     if (nowMs - this.#introducedMs >= this.#introductionIntervalMs) {
       this.#introducedMs = nowMs;
-      if (this.#introductions.takeNews()) {
+      if (this.#introductions.takeProgress()) {
         this.#network.introduce();
       }
     }
@@ -166,7 +166,7 @@ export class PeerExchange implements PeerHandlers {
   }
 
   onSnapshot(from: MemberId, header: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    // It comes on a link of its own, on which nobody introduces himself.
+    // It comes on a link of its own, which has no introduction.
     if (this.#introductions.isRefused(from)) {
       return Promise.reject(new Error("the sender is refused"));
     }

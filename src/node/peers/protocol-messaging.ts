@@ -8,7 +8,7 @@ import { forwardedCall } from "./forwarding.ts";
 
 const timeoutMs = 2_000;
 /** A client waits for the answers. */
-const questionTimeoutMs = 1_000;
+const requestTimeoutMs = 1_000;
 /** Of a question, and of an answer: a frame that is too large would end the link. */
 const bytesMax = 16 * 1024 * 1024;
 const taken = Uint8Array.of(1);
@@ -35,19 +35,19 @@ export class ProtocolMessaging implements PeerMessaging {
     return this.#network.links().flatMap(({ id, connected }) => (connected ? [id] : []));
   }
 
-  async tell(to: MemberId, news: Uint8Array): Promise<boolean> {
+  async tell(to: MemberId, notification: Uint8Array): Promise<boolean> {
     const [answer] = await this.#network.request(
       to,
       forwardedCall.protocolNotification,
-      news,
+      notification,
       timeoutMs,
     );
     return answer === taken[0];
   }
 
-  async ask(to: MemberId, question: Uint8Array): Promise<Uint8Array> {
+  async ask(to: MemberId, request: Uint8Array): Promise<Uint8Array> {
     const { protocolRequest } = forwardedCall;
-    return this.#network.request(to, protocolRequest, checked(question), questionTimeoutMs);
+    return this.#network.request(to, protocolRequest, checked(request), requestTimeoutMs);
   }
 
   /** `call` is one of the two above. */

@@ -1,6 +1,7 @@
-// After a long command, the commands of Redis and Memcached clients wait for a part of its time.
+// Delays the commands of Redis and Memcached clients after a long command, for a share of its
+// duration.
 //
-// Any other request takes several turns of the event loop: it is read, logged, committed and
+// Any other request takes several ticks of the event loop: it is read, logged, committed and
 // answered. With a long command in each of them it would time out.
 
 import { type Clock, cooldownMsAfter, TimeSlices } from "../../base/index.ts";
@@ -39,7 +40,7 @@ export class Cooldown {
   /** Runs a command that only reads, at once unless a long one was just before it. */
   run<T>(read: () => T | Promise<T>): T | Promise<T> {
     if (this.#over !== undefined) {
-      return this.#over.then(() => this.#runInTurn(read));
+      return this.#over.then(() => this.#runQueued(read));
     }
     const startedMs = this.#clock.monotonicMs();
     try {
@@ -49,7 +50,7 @@ export class Cooldown {
     }
   }
 
-  #runInTurn<T>(read: () => T | Promise<T>): Promise<T> {
+  #runQueued<T>(read: () => T | Promise<T>): Promise<T> {
     const run = async (): Promise<T> => this.run(read);
     return new Promise((resolve) => this.#slices.enqueue(() => resolve(run())));
   }

@@ -8,16 +8,16 @@
 import type { Term } from "../../base/index.ts";
 
 export class FormerLeadership {
-  readonly #patienceMs: number;
+  readonly #graceMs: number;
   #term: Term;
   /** The last proposal that was given to an earlier term. */
   #lastSequence = 0;
   #appliedLaterAtMs: number | undefined;
 
-  /** `patienceMs`: how long a proposal may still be on its way when a later term's entry is here. */
-  constructor(term: Term, patienceMs: number) {
+  /** `graceMs`: how long a proposal may still be on its way when a later term's entry is here. */
+  constructor(term: Term, graceMs: number) {
     this.#term = term;
-    this.#patienceMs = patienceMs;
+    this.#graceMs = graceMs;
   }
 
   /** The term may have changed; `lastSequence` is the last proposal that was given to the core. */
@@ -38,6 +38,6 @@ export class FormerLeadership {
       return 0;
     }
     this.#appliedLaterAtMs ??= nowMs;
-    return nowMs - this.#appliedLaterAtMs < this.#patienceMs ? 0 : this.#lastSequence;
+    return nowMs - this.#appliedLaterAtMs < this.#graceMs ? 0 : this.#lastSequence;
   }
 }

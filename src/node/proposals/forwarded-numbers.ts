@@ -1,5 +1,5 @@
-// Which forwarded commands a member has taken, so that each is taken once, however often it comes:
-// a member sends a command again when it has no answer (proposal-queue.ts).
+// Deduplicates forwarded commands, so that each is accepted once, however often it comes: a member
+// sends a command again when it has no answer (proposal-queue.ts).
 //
 // A command is named by the process that proposed it, its number there, and the last term in which
 // it is valid. In an entry of a later term it would be void, so only the newest term counts.

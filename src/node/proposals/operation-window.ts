@@ -1,4 +1,4 @@
-// Bounds what a member's Redis and Memcached clients have in the log at a time.
+// Flow control: bounds the operations that a member's Redis and Memcached clients have in flight.
 //
 // Entries are applied in order, so etcd's writes and all linearizable reads wait for whatever is
 // committed before them. Operations therefore wait here instead, where others can pass them.
@@ -8,14 +8,14 @@
 // when it is long: distant members need a large window, but on a saturated link everything else
 // queues behind it.
 //
-// Bytes say nothing of how long a script takes. So after a long operation the window begins anew
-// with one at a time, and has room for one more with each that ends and was short.
+// Bytes say nothing of how long a script takes. So after a long operation the window starts again
+// with one at a time, and admits one more with each that ends and was short.
 
 import { type Clock, type ErrorCode, Fifo, QuorateError } from "../../base/index.ts";
 
 /** Enough that the records of many commands are loaded together. */
 export const windowBytesMin: number = 128 * 1024;
-/** It leaves a leader room for the other members. */
+/** It leaves a leader capacity for the other members. */
 export const windowBytesMax: number = 8 * 1024 * 1024;
 /** What a committed entry should wait at most. */
 export const backlogMsMax = 50;
@@ -53,8 +53,8 @@ export class OperationWindow {
   }
 
   /**
-   * Calls `propose` when there is room, in the order of these calls. Its deadline is later by the
-   * time spent here: else the oldest of a long queue would be executed only to time out.
+   * Calls `propose` when the window allows, in the order of these calls. Its deadline is later by
+   * the time spent here: else the oldest of a long queue would be executed only to time out.
    */
   run<T>(
     bytes: number,

@@ -7,7 +7,7 @@ import type { ErrorCode } from "../../base/index.ts";
 import type { CommandResult } from "../../state/apply/command.ts";
 
 /** A command without an answer may be lost after this, milliseconds. */
-const patienceMs = 1_000;
+const retryAfterMs = 1_000;
 /** A large command may still be on its way, and a second copy would hold up all else. */
 const slowLinkBytesPerMs = 2_500;
 
@@ -20,8 +20,8 @@ export interface Waiter {
   readonly resolve: (result: CommandResult) => void;
   readonly reject: (error: Error) => void;
   readonly onPart: OnPart | undefined;
-  /** It waits while the member has too much to do, where others are refused. */
-  isPatient: boolean;
+  /** Under overload it is queued instead of refused. */
+  waitsInOverload: boolean;
   /** As it was proposed last; empty for a change of the members. */
   command: Uint8Array;
   /** The last term in which that is valid; 0 if it must not be proposed again. */
@@ -79,7 +79,7 @@ export class PendingProposals {
         resolve,
         reject,
         onPart,
-        isPatient: false,
+        waitsInOverload: false,
         command,
         lastTerm,
         overdueAtMs: 0,
@@ -105,7 +105,7 @@ export class PendingProposals {
     this.#answered = Math.max(this.#answered, sequence);
     const waiter = this.#waiters.get(sequence);
     if (isPart) {
-      // Not within the turn of the state machine.
+      // Not within the state machine's run.
       queueMicrotask(() => waiter?.onPart?.(result));
     } else if (waiter !== undefined) {
       this.#waiters.delete(sequence);
@@ -125,14 +125,14 @@ export class PendingProposals {
       this.#answeredBefore = this.#answered;
       this.#risenAtMs = nowMs;
     }
-    const isSilent = nowMs - this.#risenAtMs > patienceMs;
+    const isSilent = nowMs - this.#risenAtMs > retryAfterMs;
     return waiters.filter((waiter) => {
       const { sequence, overdueAtMs, deadlineMs } = waiter;
       if (overdueAtMs > nowMs) {
         return false;
       }
       const isOverdue = overdueAtMs > 0 && (isSilent || sequence < this.#answered);
-      const waitMs = patienceMs + Math.floor(waiter.command.length / slowLinkBytesPerMs);
+      const waitMs = retryAfterMs + Math.floor(waiter.command.length / slowLinkBytesPerMs);
       const backsOff = overdueAtMs > 0 && Number.isFinite(deadlineMs);
       waiter.overdueAtMs = nowMs + (backsOff ? Math.max(waitMs, (deadlineMs - nowMs) / 2) : waitMs);
       return isOverdue;

@@ -1,4 +1,5 @@
-// Gives this member's commands to the core, and again when they were lost.
+// Submits this member's commands to Raft, queues them while that is not possible, and retries those
+// that were lost.
 //
 // While there is no leader, or leadership is being transferred, they wait here, at most until their
 // deadline. What a leader was given may be lost with it, or on the way to it. A command
@@ -9,7 +10,7 @@
 // - unchanged, when it has had no answer for a while: a leader takes each number of a member once
 //   (forwarded-numbers.ts).
 //
-// After a received state was put in place nobody knows whether it includes a command. Those who
+// After a received snapshot was installed nobody knows whether it includes a command. Those who
 // wait are told then that the outcome is unknown.
 //
 // While too much is not committed or not applied, etcd's commands are refused, as by etcd.
@@ -153,10 +154,11 @@ export class ProposalQueue {
     deadlineMs: number,
     onPart: OnPart | undefined,
   ): Promise<CommandResult> {
-    const isPatient = kind === "operation" || kind === "dataSettings" || kind === "featureLevel";
+    const waitsInOverload =
+      kind === "operation" || kind === "dataSettings" || kind === "featureLevel";
     // One is under way at a time. Refused, it would keep locks held until the overload ends.
     const isExempt = kind === "leaseExpiry";
-    if (!isPatient && !isExempt && this.#core.isBehind()) {
+    if (!waitsInOverload && !isExempt && this.#core.isBehind()) {
       throw new QuorateError("tooManyRequests");
     }
     const { origin } = this.#proposals;
@@ -166,7 +168,7 @@ export class ProposalQueue {
     const command = encodeCommand(kind, encoded, envelope);
     const answer = this.#proposals.wait(sequence, deadlineMs, command, lastTerm, onPart);
     const waiter = must(this.#proposals.waiterOf(sequence), "it waits for its answer");
-    waiter.isPatient = isPatient;
+    waiter.waitsInOverload = waitsInOverload;
     this.#propose(waiter);
     return answer;
   }
@@ -180,7 +182,9 @@ export class ProposalQueue {
     // Behind others that wait, so that one client's requests keep their order.
     if (this.#parked.length > 0 || !this.#offer(waiter)) {
       const isTooMuch =
-        !waiter.isPatient && this.#parkedBytes >= backlogParkedBytesMax && this.#isBacklogShort;
+        !waiter.waitsInOverload &&
+        this.#parkedBytes >= backlogParkedBytesMax &&
+        this.#isBacklogShort;
       if ((isTooMuch || this.#parked.length >= parkedMax) && Number.isFinite(waiter.deadlineMs)) {
         this.#proposals.fail(waiter.sequence, "tooManyRequests");
       } else {
@@ -222,9 +226,9 @@ export class ProposalQueue {
     this.retry();
   }
 
-  /** Called some times a second. */
+  /** Called several times a second. */
   tick(nowMs: number): void {
-    // Without a leader nothing is tried again, and those who were given up would take the room.
+    // Without a leader nothing is tried again, and those who were given up would fill the queue.
     this.#setParked(this.#parked.filter((each) => this.#isWaiting(each)));
     this.#proposeLost();
     const { role, term } = this.#core.status();
@@ -240,7 +244,7 @@ export class ProposalQueue {
     this.#core.onRepeated(overdue.length);
   }
 
-  /** A received state may include what was offered. */
+  /** A received snapshot may include what was offered. */
   stateReplaced(): void {
     for (const waiter of this.#offered()) {
       waiter.lastTerm = 0;
@@ -274,7 +278,7 @@ export class ProposalQueue {
 
   /** False when it must wait. */
   #offer(waiter: Waiter): boolean {
-    if (waiter.isPatient && this.#core.isBehind()) {
+    if (waiter.waitsInOverload && this.#core.isBehind()) {
       return false;
     }
     const lastTerm = this.#core.status().term;
@@ -291,7 +295,7 @@ export class ProposalQueue {
       case "transferring":
         return false;
       case "backlog":
-        if (waiter.isPatient || this.#isBacklogShort) {
+        if (waiter.waitsInOverload || this.#isBacklogShort) {
           return false;
         }
         this.#proposals.fail(waiter.sequence, "tooManyRequests");

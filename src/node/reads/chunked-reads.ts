@@ -1,5 +1,5 @@
-// Reads of the data store that would keep the member from everything else for too long. Each pins
-// the revision at which it begins, and others have their turn between its steps.
+// Runs long reads of the data store in chunks. Each pins the revision at which it begins, and
+// yields to the event loop between chunks.
 
 import { readTogetherFrom } from "../../state/apply/index.ts";
 import { type Clock, QuorateError } from "../../base/index.ts";
@@ -35,8 +35,9 @@ export class ChunkedReads {
   }
 
   /**
-   * Reads of about the same size take turns: together they would be no faster, and each holds what
-   * it has found. So memory is bounded by the longest one, for which no short one waits.
+   * Reads of about the same size run one after the other: together they would be no faster, and
+   * each holds what it has found. So memory is bounded by the longest one, for which no short one
+   * waits.
    */
   run<T>(elementCount: number, begin: () => PinnedRead<T> | Promise<PinnedRead<T>>): Promise<T> {
     const magnitude = String(elementCount).length;
@@ -52,7 +53,7 @@ export class ChunkedReads {
     return done;
   }
 
-  /** For a read whose steps are taken when its client asks. It waits for no other one. */
+  /** For a read whose client asks for each chunk. It waits for no other one. */
   open(read: PinnedRead<void>): OpenRead {
     let isClosed = false;
     return {

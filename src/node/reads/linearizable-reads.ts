@@ -1,9 +1,9 @@
-// Linearizable reads. A member answers them at once if it leads and knows that nobody else does: it
-// has the only vote, or a lease (raft/read-lease.ts). All others wait for a round
+// Runs linearizable reads. A member answers them at once if it leads and knows that nobody else
+// does: it has the only vote, or a lease (raft/read-lease.ts). All others wait for a round
 // (pending-reads.ts).
 //
 // The clock is read after the read has arrived, and the state is used after that. So the answer is
-// right for the moment at which the clock was read, however long the process stands still before or
+// right for the moment at which the clock was read, however long the process is paused before or
 // after it: the state may be newer by then, but not older.
 
 import { type Clock, type LogIndex, QuorateError, TimeSlices } from "../../base/index.ts";
@@ -76,7 +76,7 @@ export class LinearizableReads {
     return new Promise((resolve) => slices.enqueue(() => resolve(readUnlessStopped())));
   }
 
-  /** Whether a read that is made now, in this turn, includes everything acknowledged before. */
+  /** Whether a read that is made now, in this tick, includes everything acknowledged before. */
   begin(): boolean {
     const index = this.#indexAtOnce();
     const isCurrent = index !== undefined && index <= this.#node.applied();

@@ -1,8 +1,8 @@
-// Linearizable reads (Raft dissertation 6.4). All reads that arrive in one turn of the event
-// loop share one context; the core folds contexts that wait into one ReadIndex round. A read is
-// released once its index is applied here. Rounds lost to a leader change are asked again until
-// their readers' deadline. A round that is only slow stays valid while it is asked again: an answer
-// serves all who came before its question.
+// Batches linearizable reads into ReadIndex rounds (Raft dissertation 6.4). All reads that arrive
+// in one tick of the event loop share one context; the core folds contexts that wait into one
+// ReadIndex round. A read is released once its index is applied here. Rounds lost to a leader
+// change are asked again until their readers' deadline. A round that is only slow stays valid while
+// it is asked again: an answer serves all who came before its request.
 
 import { QuorateError } from "../../base/index.ts";
 import type { ErrorCode, LogIndex } from "../../base/index.ts";
@@ -25,35 +25,35 @@ interface Confirmed {
 
 export class PendingReads {
   #nextContext: number;
-  #gathering: Reader[] = [];
-  /** Some of those who were asked for need a new question. */
+  #batch: Reader[] = [];
+  /** Some of those who were asked for need a new round. */
   #isRetryDue = false;
   /** By context, ascending. */
   readonly #asked = new Map<number, Round>();
   #confirmed: Confirmed[] = [];
 
-  /** Contexts start at a random point: an answer meant for an earlier life matches nothing. */
+  /** Contexts start at a random point: an answer meant for an earlier process matches nothing. */
   constructor(firstContext: number) {
     this.#nextContext = firstContext;
   }
 
   /** Whether new readers have come, or a round must be asked again. */
   get isQuestionDue(): boolean {
-    return this.#gathering.length > 0 || this.#isRetryDue;
+    return this.#batch.length > 0 || this.#isRetryDue;
   }
 
   /** Resolves when the state applied here includes everything acknowledged before this call. */
   wait(deadlineMs: number): Promise<void> {
     return new Promise((release, fail) => {
-      this.#gathering.push({ deadlineMs, release, fail });
+      this.#batch.push({ deadlineMs, release, fail });
     });
   }
 
-  /** Closes the group that gathered and returns the context to ask for. */
+  /** Closes the current batch and returns the context to ask for. */
   ask(nowMs: number): number {
     const context = this.#nextContext++;
-    this.#asked.set(context, { readers: this.#gathering, askedAtMs: nowMs });
-    this.#gathering = [];
+    this.#asked.set(context, { readers: this.#batch, askedAtMs: nowMs });
+    this.#batch = [];
     this.#isRetryDue = false;
     return context;
   }
@@ -97,11 +97,11 @@ export class PendingReads {
     this.#confirmed = late;
   }
 
-  /** Has all rounds asked again if one has no answer after `patienceMs`; returns whether so. */
-  retryStale(nowMs: number, patienceMs: number): boolean {
+  /** Has all rounds asked again if one has no answer after `timeoutMs`; returns whether so. */
+  retryStale(nowMs: number, timeoutMs: number): boolean {
     const rounds = [...this.#asked.values()];
     const isStale = rounds.some(
-      ({ readers, askedAtMs }) => readers.length > 0 && nowMs - askedAtMs > patienceMs,
+      ({ readers, askedAtMs }) => readers.length > 0 && nowMs - askedAtMs > timeoutMs,
     );
     if (isStale) {
       this.#isRetryDue = true;
@@ -126,7 +126,7 @@ export class PendingReads {
       reader.fail(new QuorateError(reason));
       return false;
     };
-    this.#gathering = this.#gathering.filter((reader) => keep(reader, code));
+    this.#batch = this.#batch.filter((reader) => keep(reader, code));
     for (const [context, round] of this.#asked) {
       const left = round.readers.filter((reader) => keep(reader, code));
       if (left.length === 0) {
@@ -146,14 +146,14 @@ export class PendingReads {
 
   failAll(code: ErrorCode): void {
     const fail = (reader: Reader): void => reader.fail(new QuorateError(code));
-    this.#gathering.forEach(fail);
+    this.#batch.forEach(fail);
     for (const round of this.#asked.values()) {
       round.readers.forEach(fail);
     }
     for (const group of this.#confirmed) {
       group.readers.forEach(fail);
     }
-    this.#gathering = [];
+    this.#batch = [];
     this.#asked.clear();
     this.#confirmed = [];
   }

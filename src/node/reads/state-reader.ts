@@ -1,5 +1,5 @@
 // Read access to the replicated state for one caller. Keys are reached only through a reader that
-// refuses what this caller may not read, so a front door cannot forget the check.
+// refuses what this caller may not read, so a front end cannot forget the check.
 
 import { emptyBytes, isSystem, nobody, permit, QuorateError, system } from "../../base/index.ts";
 import type { Caller, ErrorCode, LeaseId, Revision, Steps } from "../../base/index.ts";
@@ -23,7 +23,7 @@ export function permitKeys(auth: AuthReader, caller: Caller, keys: readonly Uint
   }
 }
 
-/** The keys for one caller. Rights are looked at in each call, as they are at that moment. */
+/** The keys for one caller. Permissions are looked at in each call, as they are at that moment. */
 export class CallerKeys implements KeyReader {
   readonly #store: StoreReader;
   readonly #auth: AuthReader;

@@ -43,7 +43,7 @@ export class LaggingMembers {
     this.#logger = logger;
   }
 
-  /** Called some times a second. */
+  /** Called several times a second. */
   tick(): void {
     const { progress, firstIndex, lastIndex } = this.#node.raft();
     // Who has this is less than a tick behind, and needs only what is in memory.

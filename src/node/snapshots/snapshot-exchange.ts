@@ -1,7 +1,7 @@
-// Sends and receives whole states. If the leader no longer has the log entries that a follower
-// needs, in memory or on disk, it streams a consistent view of its engine instead, while writes
-// continue. The receiver writes it beside its own state. Only when it is complete does the raft
-// core learn of it.
+// Sends and receives snapshots. If the leader no longer has the log entries that a follower needs,
+// in memory or on disk, it streams a consistent view of its engine instead, while writes continue.
+// The receiver writes it beside its own state. Only when it is complete does the raft core learn of
+// it.
 
 import { DecodeError, must } from "../../base/index.ts";
 import type { Clock, Logger, LogIndex, MemberId, SnapshotMeta } from "../../base/index.ts";
@@ -43,7 +43,7 @@ export class SnapshotExchange {
   /** Of transfers in a row. A member with a full disk would be sent one after another. */
   readonly #refusals = new Map<MemberId, Refusals>();
   readonly #sending = new Map<MemberId, AbortController>();
-  /** By index: whole states that the core was told of and has not asked for yet. */
+  /** By index: snapshots that the core was told of and has not asked for yet. */
   readonly #received = new Map<LogIndex, ReceivedState>();
 
   constructor(
@@ -61,7 +61,7 @@ export class SnapshotExchange {
     this.#clock = clock;
   }
 
-  /** Answers the core's wish to bring a follower up by state. One transfer a member at a time. */
+  /** Handles Raft's request to send a snapshot. One transfer a member at a time. */
   send(request: SnapshotRequest): void {
     if (this.#sending.has(request.to)) {
       return;
@@ -86,7 +86,7 @@ export class SnapshotExchange {
       .catch(this.#onFatal);
   }
 
-  /** Called some times a second. */
+  /** Called several times a second. */
   tick(): void {
     this.#lagging.tick();
   }
@@ -116,7 +116,7 @@ export class SnapshotExchange {
     await this.discardUnwanted();
   }
 
-  /** Whole states are here that nobody has taken. */
+  /** Snapshots are here that nobody has taken. */
   get hasReceived(): boolean {
     return this.#received.size > 0;
   }

@@ -1,4 +1,4 @@
-// The alarms that are raised, by member. They are replicated state, so every member refuses the
+// Holds the raised alarms of all members. They are replicated state, so every member refuses the
 // same commands because of them.
 
 import { compareIds, CorruptionError, toMemberId } from "../../base/index.ts";

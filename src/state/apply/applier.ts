@@ -1,5 +1,6 @@
-// Applier: decodes one committed command after the other, checks alarms and rights, and executes
-// it. Alarms and rights are replicated state, so every member refuses the same commands.
+// Applier: decodes one committed command after the other, checks alarms and permissions, and
+// executes it. Alarms and permissions are replicated state, so every member refuses the same
+// commands.
 
 import { checkReplayable } from "./release-0-2/unmigrated-log.ts";
 import { CorruptionError, DecodeError, isSystem, LaterVersionError } from "../../base/index.ts";
@@ -102,7 +103,7 @@ export class Applier {
   readonly operations: readonly AnyOperation[];
   readonly #parts: ReplicatedParts;
   readonly #table: CommandTable;
-  /** Commits of a command that was broken off to load records: it goes on where it stopped. */
+  /** Commits of a command that was aborted to load records: it goes on where it stopped. */
   readonly #commits = new Commits();
   #paused: Paused | undefined;
   #begun: BegunEntry | undefined;
@@ -120,7 +121,7 @@ export class Applier {
     this.#begun = begun;
   }
 
-  /** `listener` is called now and then while a command on the data store takes long. */
+  /** `listener` is called periodically while a command on the data store takes long. */
   onWork(listener: () => void): void {
     this.#commits.onWork = listener;
   }
@@ -157,7 +158,7 @@ export class Applier {
     }
   }
 
-  /** The same without pauses, where nobody else waits for a turn. Returns the last outcome. */
+  /** The same without pauses, for callers that need not yield. Returns the last outcome. */
   applyAtOnce(entry: CommandEntry): ApplyOutcome {
     for (;;) {
       const outcome = this.apply(entry);
@@ -220,7 +221,7 @@ export class Applier {
     return undefined;
   }
 
-  /** Why the command may not be executed: an alarm is raised, or the caller lacks a right. */
+  /** Why the command may not be executed: an alarm is raised, or the caller lacks a permission. */
   #refusal(
     definition: CommandDefinition<unknown>,
     request: unknown,
@@ -269,9 +270,9 @@ export class Applier {
   }
 
   /**
-   * The records that the command would miss now, as far as can be told; for loading ahead. Bytes
-   * that do not parse miss nothing: `apply` tells what is wrong with them. `index` is that of its
-   * entry, if some parts of it may be executed.
+   * The records that the command would miss now, as far as can be told; for prefetching. Bytes that
+   * do not parse miss nothing: `apply` tells what is wrong with them. `index` is that of its entry,
+   * if some parts of it may be executed.
    */
   missing(data: Uint8Array, index?: LogIndex): Pick<MissingRecords, "keys" | "sizeBytes"> {
     const { store, data: dataStore } = this.#parts;

@@ -1,10 +1,10 @@
-// What the caller of a command may do while authentication is on. This depends only on the
+// Checks the permissions of a command's caller while authentication is on. This depends only on the
 // command's envelope and on replicated state, so every member refuses the same commands.
 //
 // The rules are etcd's (server/etcdserver/apply/auth.go):
-// - A transaction needs the rights for both branches and for the transactions inside them.
-// - Comparisons and previous pairs need the right to read.
-// - Attaching a key to a lease, and revoking a lease, need the right to write every key of the
+// - A transaction needs the permissions for both branches and for the transactions inside them.
+// - Comparisons and previous pairs need permission to read.
+// - Attaching a key to a lease, and revoking a lease, need permission to write every key of the
 //   lease.
 
 import { emptyBytes, toLeaseId } from "../../base/index.ts";
@@ -42,7 +42,7 @@ export class CallerRights implements Rights {
     return this.#auth.checkRoot(this.#caller);
   }
 
-  /** Or a user of ACL SETUSER, whose present rules the Redis door has checked. */
+  /** Or a user of ACL SETUSER, whose present rules the Redis front end has checked. */
   rootOrAclUser(): Refusal {
     const caller = this.#caller;
     if (caller === undefined || this.#auth.user(caller.user)?.acl === undefined) {

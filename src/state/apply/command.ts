@@ -2,7 +2,7 @@
 //
 // Everything that changes the replicated state goes through the log as a command. It consists of
 // the request as the client sent it and an envelope (quoratepb.Command) that names the proposer.
-// Results belong to no protocol; each front door encodes them in its own way.
+// Results belong to no protocol; each front end encodes them in its own way.
 
 import type { ErrorCode, LeaseId, LogIndex, MemberId, Revision, Term } from "../../base/index.ts";
 import type { AclFault } from "../auth/index.ts";
@@ -13,7 +13,7 @@ import type { Command } from "../../wire/index.ts";
 /** Takes what a command wrote, by revision. */
 export interface CommitSink {
   push(commit: Commit): void;
-  /** An error that nobody expected. It has changed nothing, and all members have it. */
+  /** An unexpected error. It has changed nothing, and all members have it. */
   fault(error: unknown): void;
   /** As that of a `DataWriter`. */
   readonly onWork?: (() => void) | undefined;
@@ -78,13 +78,13 @@ export interface OperationResult<Value> {
   /** The store's revision after the operation. */
   readonly revision: Revision;
   readonly value: Value;
-  /** Where the operation goes on in the next turn; undefined at its end. */
+  /** Where the operation continues in the next tick of the event loop; undefined at its end. */
   readonly next?: number | undefined;
   /** On the data store: it was executed so much later than the clock of the store tells. */
   readonly clockAgeMs?: number | undefined;
 }
 
-/** A piece of maintenance of the data store; nothing was done when `clockMs` is 0. */
+/** One round of maintenance of the data store; nothing was done when `clockMs` is 0. */
 export interface DataMaintenanceResult {
   readonly kind: "dataMaintenance";
   readonly revision: Revision;
@@ -121,7 +121,7 @@ export interface DataSettingsResult {
   readonly settings: DataStoreSettings;
 }
 
-/** What tells of the data store. */
+/** The results of commands on the data store. */
 export type DataStoreResult = OperationResult<unknown> | DataMaintenanceResult | DataSettingsResult;
 
 export type CommandResult =

@@ -49,7 +49,7 @@ import { executePut, executeTxn, txnPuts } from "./txn.ts";
 
 const byNoAlarm = (): boolean => false;
 const byAnyAlarm = (): boolean => true;
-/** A member whose data is suspect must not spread it. What makes room stays allowed. */
+/** A member whose data is suspect must not spread it. What frees space stays allowed. */
 const byCorruption = (alarm: AlarmKind): boolean => alarm === "corrupt";
 
 const onlyRoot = (caller: CallerRights): Refusal => caller.root();

@@ -56,8 +56,8 @@ export function isOfDataStore(result: CommandResult): result is DataStoreResult 
 }
 
 /**
- * An error that nobody expected leaves out the part that has thrown it, as in a client's operation:
- * every member would meet with it.
+ * An unexpected error leaves out the part that has thrown it, as in a client's operation: every
+ * member would meet with it.
  */
 export function maintainData(
   { data, features }: ReplicatedParts,

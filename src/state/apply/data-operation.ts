@@ -1,14 +1,14 @@
 // Executes an operation on the data store so that a fault in its code does not take members down.
 //
-// Every member executes a committed entry, and again at each start. So an error that nobody
-// expected is a result like others: what threw it has changed nothing, and the client gets an
-// internal error. All members come to the same, since they execute the same code on the same state.
-// What may have befallen this member alone still stops it: damage, a lack of memory, or anything
-// that the store itself has thrown.
+// Every member executes a committed entry, and again at each start. So an unexpected error is a
+// result like others: what threw it has changed nothing, and the client gets an internal error. All
+// members come to the same, since they execute the same code on the same state. An error that may
+// be local to this member still stops it: damage, a lack of memory, or anything that the store
+// itself has thrown.
 //
-// An operation may have parts that do not concern each other. If one fails, the transaction is
-// taken back whole, and the operation is executed anew without this part. Where they take long, the
-// operation may leave the rest to further transactions, and others have their turn between.
+// An operation may have independent parts. If one fails, the transaction is rolled back whole, and
+// the operation is executed again without this part. Where they take long, the operation may leave
+// the rest to further transactions, and yield between them.
 
 import { newestFeatureLevel, ReadError, StacklessError, StorageError } from "../../base/index.ts";
 import type { ValueStore } from "../mvcc/contract.ts";
@@ -89,7 +89,7 @@ class Parts implements OperationParts {
   }
 }
 
-/** Whether other members may not have met with it. */
+/** Whether the error may be local to this member. */
 export function isOfThisMember(error: unknown): boolean {
   return (
     error instanceof MissingRecords ||
@@ -118,7 +118,7 @@ interface Transacted<Value> {
 
 /**
  * Executes `body` as one transaction, and returns what it does, or `failed` when nothing was done.
- * `sink` is told of each error that nobody expected. `first` is the part to begin with.
+ * `sink` is told of each unexpected error. `first` is the part to begin with.
  */
 export function transactInParts<Value>(
   data: ValueStore,

@@ -1,5 +1,5 @@
-// The settings of the data store that clients change while the cluster runs. They are a record of
-// it, so all members agree on them, and backups include them.
+// Stores the settings of the data store that clients change while the cluster runs. They are a
+// record of it, so all members agree on them, and backups include them.
 
 import { noLease } from "../../base/index.ts";
 import type { ValueReader } from "../mvcc/contract.ts";

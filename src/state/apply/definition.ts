@@ -40,7 +40,10 @@ export interface Position {
 /** The result of a command, or the steps to it where it may take long. */
 export type Execution = CommandResult | Steps<CommandResult>;
 
-/** What writes nothing, and notes which records are not in memory (recording-transaction.ts). */
+/**
+ * A transaction for dry runs: it writes nothing, and notes which records are not in memory
+ * (recording-transaction.ts).
+ */
 export type TrialTransaction = Omit<
   ValueTransaction,
   "deleteLeaseKeys" | "deleteRange" | "expectNewKeys"
@@ -56,13 +59,13 @@ export interface CommandDefinition<Request> {
   readonly message: { decode(body: Uint8Array): Request };
   /** Whether it is refused while any member has raised `alarm`. */
   stoppedBy(alarm: AlarmKind, request: Request): boolean;
-  /** The first right that the caller lacks; not asked while authentication is off. */
+  /** The first permission that the caller lacks; not asked while authentication is off. */
   rights(caller: CallerRights, request: Request): Refusal;
   /** Whether it uses the data store and not etcd's keys. */
   readonly isOnData?: boolean;
   /**
-   * Reads what the execution will need, in a trial run that notes which records are not in memory.
-   * Only a hint for loading ahead: the execution names what it still misses. `part` is as in
+   * Reads what the execution will need, in a dry run that notes which records are not in memory.
+   * Only a hint for prefetching: the execution names what it still misses. `part` is as in
    * `Position`.
    */
   touch(trial: TrialTransaction, request: Request, part: number | undefined): void;

@@ -19,9 +19,9 @@ import type { DataTransaction } from "./operation.ts";
  * @limit redis: Records that a write or script reads; a change counts twice. It is rolled back.
  */
 export const readRecordsMax = 600_000;
-/** And several parts together, before others have their turn: a millisecond or two. */
+/** And several parts together, before it yields: a millisecond or two. */
 const togetherRecordsMax = 2_000;
-/** And in one entry of the log, before other entries have their turn: some twenty milliseconds. */
+/** And in one entry of the log, before other entries are applied: some twenty milliseconds. */
 const entryRecordsMax = 24_000;
 /** A record that is written takes as long as so many that are read. */
 const readsPerWrite = 2;
@@ -70,12 +70,12 @@ export class GuardedTransaction implements DataTransaction {
     return this.#spent < readRecordsMax / 2;
   }
 
-  /** Whether others should have their turn before the next part. */
+  /** Whether it should yield before the next part. */
   get isLong(): boolean {
     return this.#spent + this.#allowed - this.#left >= togetherRecordsMax;
   }
 
-  /** Whether that should be other entries of the log. */
+  /** Whether other entries of the log should be applied first. */
   get isVeryLong(): boolean {
     return this.#spent + this.#allowed - this.#left >= entryRecordsMax;
   }
@@ -229,7 +229,7 @@ export class GuardedTransaction implements DataTransaction {
   }
 
   /**
-   * What it shows must not be written before it returns. A trial run has none: it lists rows, and
+   * What it shows must not be written before it returns. A dry run has none: it lists rows, and
    * notes what it misses.
    */
   get visit(): DataTransaction["visit"] {

@@ -52,7 +52,7 @@ function* endLease(
 /**
  * Void in another term than that of the leader who saw the leases expire: its successor may have
  * renewed them. A lease that is gone was revoked in the meantime, or by an execution of this very
- * command that was broken off to load records.
+ * command that was aborted to load records.
  */
 export function* expireLeases(
   parts: ReplicatedParts,

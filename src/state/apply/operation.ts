@@ -40,7 +40,7 @@ interface OperationBase<Request> {
   };
   /** Whether it is refused while any member has raised `alarm`. */
   stoppedBy(alarm: AlarmKind, request: Request): boolean;
-  /** The first right that the caller lacks; not asked while authentication is off. */
+  /** The first permission that the caller lacks; not asked while authentication is off. */
   rights(caller: Rights, request: Request): Refusal;
 }
 
@@ -52,15 +52,15 @@ export interface Operation<Request, Value> extends OperationBase<Request> {
    * So it makes all its checks before its first write; what it refuses then is part of `Value`.
    *
    * Reads may throw MissingRecords: let it pass, the operation is executed again when the records
-   * are loaded. To load them in one go, the operation first makes a trial run on a transaction
-   * that writes nothing, and in which keys that are not in memory do not exist.
+   * are loaded. To load them at once, the operation first makes a dry run on a transaction that
+   * writes nothing, and in which keys that are not in memory do not exist.
    */
   execute(transaction: OperationTransaction, request: Request): Value;
 }
 
 /** Why a part of an operation, or all of it, is not executed; the same on every member. */
 export type Failure =
-  /** Its code has thrown an error that nobody expected. */
+  /** Its code has thrown an unexpected error. */
   | "fault"
   /** It would read or write more records than a step may (guarded-transaction.ts). */
   | "tooLarge"
@@ -69,15 +69,18 @@ export type Failure =
   /** It has given up by itself. */
   | Abort;
 
-/** For operations of parts that do not concern each other: one that fails is left out. */
+/** For operations of independent parts: one that fails is left out. */
 export interface OperationParts {
   /** Where to begin: those before it were executed already, in transactions of their own. */
   readonly first: number;
-  /** Whether the parts of this transaction have done so much that others should have their turn. */
+  /** Whether the parts of this transaction have done so much that it should yield. */
   readonly isLong: boolean;
   /** Whether it is so much that other entries of the log should come before the next part. */
   readonly isVeryLong: boolean;
-  /** The parts from `next` on are executed in another transaction, in the next turn. */
+  /**
+   * The parts from `next` on are executed in another transaction, in the next tick of the event
+   * loop.
+   */
   leave(next: number): void;
   /**
    * Begins the next part; undefined unless it is to be left out. After one that is postponed all
@@ -111,8 +114,8 @@ export interface OperationContext {
 export interface DataOperation<Request, Value> extends OperationBase<Request> {
   readonly isOnData: true;
   /**
-   * As that of `Operation`. After an error that nobody expected, the operation is executed anew
-   * without the part that has thrown it, or has failed as a whole (data-operation.ts).
+   * As that of `Operation`. After an unexpected error, the operation is executed again without the
+   * part that has thrown it, or has failed as a whole (data-operation.ts).
    */
   execute(
     transaction: DataTransaction,

@@ -1,4 +1,4 @@
-// Which revisions a range inside a txn may read, whether the txn goes through the log or not.
+// Checks the revision of a range inside a txn, whether the txn goes through the log or not.
 
 import type { ErrorCode } from "../../base/index.ts";
 import type { StoreReader } from "../mvcc/contract.ts";

@@ -1,4 +1,4 @@
-// A transaction for trial runs. It writes nothing, continues where records are not in memory, and
+// A transaction for dry runs. It writes nothing, continues where records are not in memory, and
 // notes which ones. So everything that a command needs is found in one run and loaded together.
 
 import { assert } from "../../base/index.ts";
@@ -33,7 +33,7 @@ const noMatches: SearchResult = {
   pausedAt: undefined,
 };
 
-/** Beyond these a trial ends by an error, so it must run in `tryOut`. */
+/** Beyond these a dry run ends by an error, so it must run in `tryOut`. */
 export interface TrialLimits {
   readonly missesMax: number;
   readonly missingBytesMax: number;
@@ -48,19 +48,19 @@ const noLimits: TrialLimits = {
 };
 
 /**
- * For commands on the data store. Values that a trial misses do not count as work, so it would go
+ * For commands on the data store. Values that a dry run misses do not count as work, so it would go
  * on where the command itself is refused, and have all of them loaded.
  */
 export const dataTrialLimits: TrialLimits = { ...noLimits, missingBytesMax: 128 * 1024 * 1024 };
 
 /**
- * The trial of a read ends there, also where the read waits for a key to appear. What is loaded
- * then takes the next trial further. A collection whose size it has missed looks small, so it would
- * list at once what the read itself takes in steps.
+ * The dry run of a read ends there, also where the read waits for a key to appear. What is loaded
+ * then takes the next dry run further. A collection whose size it has missed looks small, so it
+ * would list at once what the read itself takes in steps.
  */
 const readTrialLimits: TrialLimits = { ...dataTrialLimits, missesMax: 4096, rowsMax: 8192 };
 
-/** Writes in one trial run. An operation that waits to see its own writes would never end. */
+/** Writes in one dry run. An operation that waits to see its own writes would never end. */
 const writesMax = 10_000;
 
 /** What is not in memory looks as if it did not exist. */
@@ -201,9 +201,9 @@ export class RecordingTransaction implements TrialTransaction {
   }
 
   /**
-   * Who walks through a long range asks for a piece after the other, and begins anew when one was
-   * missing. So as much as was listed before is loaded ahead: then the number of rounds grows with
-   * the logarithm of the length.
+   * Who walks through a long range asks for one chunk after the other, and starts again when one
+   * was missing. So as much as was listed before is prefetched: then the number of rounds grows
+   * with the logarithm of the length.
    */
   #list<T>(limit: number, list: (count: number) => readonly T[]): readonly T[] {
     const found = this.#try(() => list(this.#bounded(limit)), undefined);
@@ -282,7 +282,7 @@ export function readTogetherFrom<T, Values extends ValueReader>(
   }
 }
 
-/** The trial sees a state that never was. The execution fails too if the real one is wrong. */
+/** The dry run sees a state that never was. The execution fails too if the real one is wrong. */
 export function tryOut(run: () => unknown): void {
   try {
     run();

@@ -17,7 +17,9 @@ import type { FeatureLevel } from "./feature-level.ts";
 
 export const revisionBumpKey: Uint8Array = Uint8Array.of(0x62);
 
-/** No bump goes beyond it. The store has 48 bits for a revision, and later writes need room. */
+/**
+ * No bump goes beyond it. The store has 48 bits for a revision, and later writes need some of them.
+ */
 export const bumpedRevisionMax: number = 2 ** 48 - 2 ** 44;
 /** More than a cluster writes on average. With it the clock reaches the maximum in 2068. */
 const revisionsPerMs = 200;

@@ -101,7 +101,7 @@ function checkOperation(
     case "requestDeleteRange":
       return undefined;
     default:
-      // The front door refuses an empty operation with the same words.
+      // The front end refuses an empty operation with the same words.
       return "keyNotFound";
   }
 }

@@ -2,7 +2,7 @@
 
 import { DecodeError } from "../../base/index.ts";
 
-/** A command, whole as it is, of a version that knows more. */
+/** A well-formed command of a later version. */
 export class UnknownCommandError extends DecodeError {
   override name = "UnknownCommandError";
 }

@@ -1,4 +1,4 @@
-// What ACL SETUSER does to a user. Its words come checked and in one spelling
+// Applies ACL SETUSER to a user. Its modifiers arrive validated and normalized
 // (acl/acl-modifiers.ts); what the rules permit is known to commands/acl.ts.
 
 import type { AclChange, AclSelector, AclUser } from "../../wire/index.ts";
@@ -13,7 +13,7 @@ export type AclFaultReason = "hasAllChannels" | "hasAllKeys" | "noSuchPassword" 
 
 export interface AclFault {
   readonly reason: AclFaultReason;
-  /** The place of the modifier. */
+  /** The index of the modifier. */
   readonly at: number;
 }
 

@@ -1,4 +1,4 @@
-// What front doors see of users and roles.
+// The read-only interface to users and roles that front ends use.
 
 import type { Caller, ErrorCode } from "../../base/index.ts";
 import type { Role, User } from "./auth-records.ts";

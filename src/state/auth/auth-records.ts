@@ -1,5 +1,5 @@
-// How users and roles are stored in the engine. Each has a record of its own, so a change writes
-// one small record.
+// Encodes users and roles for the engine. Each has a record of its own, so a change writes one
+// small record.
 //
 //   "e"         whether authentication is on, the auth revision, sign-outs (quoratepb.AuthRecord)
 //   "r" name    a role (authpb.Role)

@@ -43,7 +43,7 @@ function sortedNames(names: Iterable<string>): string[] {
 }
 
 export class AuthStore implements AuthReader {
-  /** Not replicated as records: a member that starts anew knows none. */
+  /** Not replicated as records: a member that restarts knows none. */
   readonly tokens = new SimpleTokens();
   readonly signedOut = new Set<string>();
   readonly #users = new Map<string, User>();

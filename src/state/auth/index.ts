@@ -1,10 +1,10 @@
 // auth: users, roles, and what they may do.
 //
-// Users and roles are replicated state and change by commands only. The rights of a command are
-// checked when it is applied (apply/caller-rights.ts), so a grant or a revocation comes before or
-// after it in the log on every member alike. Rights to read are checked when the read is executed.
-// A front door only finds out who the caller is: by a simple token (simple-tokens.ts), a signed
-// token or a client certificate.
+// Users and roles are replicated state and change by commands only. The permissions of a command
+// are checked when it is applied (apply/caller-rights.ts), so a grant or a revocation comes before
+// or after it in the log on every member alike. Permissions to read are checked when the read is
+// executed. A front end only finds out who the caller is: by a simple token (simple-tokens.ts), a
+// signed token or a client certificate.
 //
 // The auth revision rises with each change. A caller that was identified at an older revision is
 // refused access to keys ("revision of auth store is old"), since its user may have changed.
@@ -17,8 +17,8 @@
 // - Password hashes leave this folder only for comparison and are never printed. Those of ACL
 //   users are shown by Redis' ACL LIST and GETUSER (docs/architecture/state.md).
 //
-// Limits: a put with a lease checks the rights to every key of that lease. A member that restarts
-// or receives a whole state has forgotten its simple tokens; clients log in again.
+// Limits: a put with a lease checks the permissions to every key of that lease. A member that
+// restarts or receives a snapshot has forgotten its simple tokens; clients log in again.
 
 export { authKey, roleRange, userRange } from "./auth-records.ts";
 export type { Role, User } from "./auth-records.ts";

@@ -16,7 +16,9 @@ export interface Permissions {
   readonly write: readonly Interval[];
 }
 
-/** All that Redis clients reach (redis/commands/rights.ts). Their door checks the user's rules. */
+/**
+ * All that Redis clients reach (redis/commands/rights.ts). Their front end checks the user's rules.
+ */
 const ofRedis = unionOf(
   ["redis", "redis-channel"].map((space) => intervalOf(utf8(`${space}/`), utf8(`${space}0`))),
 );

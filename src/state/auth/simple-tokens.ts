@@ -33,7 +33,7 @@ export class SimpleTokens {
     return known.user;
   }
 
-  /** Forgets what ran out; called now and then. */
+  /** Forgets what ran out; called periodically. */
   expire(nowMs: number, ttlMs: number): void {
     for (const [token, known] of this.#tokens) {
       if (known.deadlineMs === undefined) {

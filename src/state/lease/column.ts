@@ -1,5 +1,5 @@
-// A column of a table of numbers, by row. It grows and shrinks in pieces, so it is never copied as
-// a whole. A piece has one byte for each row until a number needs two, four or eight. Rows are
+// A column of a table of numbers, by row. It grows and shrinks in chunks, so it is never copied as
+// a whole. A chunk has one byte for each row until a number needs two, four or eight. Rows are
 // dense: the last one takes the place of one that is removed.
 
 type Numbers = Float64Array | Uint32Array | Uint16Array | Uint8Array;
@@ -50,13 +50,13 @@ export class Column {
   remove(row: number): void {
     const last = --this.#length;
     this.set(row, this.get(last));
-    // One piece more than needed stays, so that a row that comes and goes does not allocate.
+    // One chunk more than needed stays, so that a row that comes and goes does not allocate.
     if (this.#pieces.length > (last >>> pieceBits) + 2) {
       this.#pieces.pop();
     }
   }
 
-  /** Removes all rows. As in `remove`, two pieces stay. */
+  /** Removes all rows. As in `remove`, two chunks stay. */
   clear(): void {
     this.#length = 0;
     this.#pieces.length = Math.min(this.#pieces.length, 2);

@@ -2,8 +2,9 @@
 //
 // lessor.ts holds the replicated part, which changes only by commands: which leases exist, their
 // TTL and, for those that nobody renews, the remaining time, called a checkpoint. lease-clock.ts
-// holds the deadlines. Only the leader keeps them, in memory and on its monotonic clock, and builds
-// them anew when it is elected. The mvcc store knows which keys belong to a lease (`leaseKeys`).
+// holds the deadlines. Only the leader keeps them, in memory and on its monotonic clock, and
+// rebuilds them when it is elected. The mvcc store knows which keys belong to a lease
+// (`leaseKeys`).
 //
 // There may be half a million leases, so they are rows of numbers in typed arrays, not objects:
 // some 40 bytes each on the leader and 22 elsewhere.

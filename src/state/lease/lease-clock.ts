@@ -1,5 +1,5 @@
-// The deadlines of all leases. Only the leader keeps them, in memory, and builds them anew when it
-// is elected. Leases are named here by their row in the table, and so is all that is kept of them.
+// The deadlines of all leases. Only the leader keeps them, in memory, and rebuilds them when it is
+// elected. Leases are named here by their row in the table, and so is all that is kept of them.
 //
 // The replicated state has no clock. A new lease therefore gets its deadline at the next call that
 // brings the time. It lives slightly longer that way, which is allowed; it must never live
@@ -79,9 +79,9 @@ export class LeaseClock {
   readonly #heldUntilMs = new Map<LeaseId, number>();
 
   /**
-   * Takes up the leases of `table` a piece at a time: so many that one walk would hold up
-   * heartbeats are possible. A lease not taken up yet has its deadline all the same, counted from
-   * the promotion; it only is not looked at, which is late, never early.
+   * Takes up the leases of `table` in chunks: so many that one walk would hold up heartbeats are
+   * possible. A lease not taken up yet has its deadline all the same, counted from the promotion;
+   * it only is not looked at, which is late, never early.
    */
   constructor(
     table: LeaseTable,

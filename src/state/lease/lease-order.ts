@@ -9,8 +9,8 @@ const digits = 1 << digitBits;
 const stepLeasesMin = 16_384;
 
 /**
- * Sorts `ids` by `times`, whole numbers from 0 on that belong to them, and then by id. Both arrays
- * are the caller's gift.
+ * Sorts `ids` by `times`, whole numbers from 0 on that belong to them, and then by id. It takes
+ * ownership of both arrays.
  */
 export function* sortByTime(ids: BigUint64Array, times: Float64Array): Steps<BigUint64Array> {
   const halves = new Uint32Array(ids.buffer);

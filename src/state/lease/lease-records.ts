@@ -1,5 +1,5 @@
-// How leases are stored in the engine: one record each ("l" and the id), so a change writes one
-// small record.
+// Encodes leases for the engine: one record each ("l" and the id), so a change writes one small
+// record.
 
 import { CorruptionError, idToHex, readU32, toLeaseId, writeU32 } from "../../base/index.ts";
 import type { LeaseId } from "../../base/index.ts";

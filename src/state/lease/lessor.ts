@@ -40,9 +40,9 @@ export class Lessor {
   // Replicated: the same calls in the same order on every member.
 
   /**
-   * `ttlSeconds` is what the client asked for, raised by its front door to the least that the
-   * cluster can keep; that least depends on a setting, which members might not agree on, so it
-   * must not be looked at here.
+   * `ttlSeconds` is what the client asked for, raised by its front end to the least that the
+   * cluster can keep; that least depends on a setting, which members might not agree on, so it must
+   * not be looked at here.
    */
   grant(id: LeaseId, ttlSeconds: number): GrantOutcome {
     if (id === noLease) {
@@ -162,8 +162,8 @@ export class Lessor {
   // The leader's: volatile. Times are monotonic milliseconds of this member.
 
   /**
-   * This member leads from now on, and everything of earlier terms is applied here: only then is
-   * it known which renewals were acknowledged. Every lease gets its whole time anew, or what a
+   * This member leads from now on, and everything of earlier terms is applied here: only then is it
+   * known which renewals were acknowledged. Every lease gets its whole TTL again, or what a
    * checkpoint left of it, and `extensionMs` on top for the time without a leader. Its deadlines
    * are looked at bit by bit, in the calls of `expired`.
    */

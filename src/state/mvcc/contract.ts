@@ -256,15 +256,15 @@ export interface ValueReader {
 }
 
 /**
- * A read in steps, between which the store may change. Whoever takes a step calls it until it
- * throws no MissingRecords, and then asks for the next. A call may be a trial run, with a reader of
+ * A chunked read: between its steps the store may change. Whoever takes a step calls it until it
+ * throws no MissingRecords, and then asks for the next. A call may be a dry run, with a reader of
  * its own. Undefined is a pause.
  */
 export type ReadSteps<T> = Generator<((reader: DataReader) => void) | undefined, T, undefined>;
 
 export interface DataReader extends ValueReader {
   meta(key: Uint8Array): KeyMeta | undefined;
-  /** In a trial run: what it has found missing so far, and will have loaded. */
+  /** In a dry run: what it has found missing so far, and will have loaded. */
   readonly missingBytes?: number;
 }
 
@@ -360,8 +360,8 @@ export interface PendingLoad {
 export interface Store extends StoreReader {
   /**
    * Runs `body` as one transaction with one revision. Nothing changed = no revision consumed and
-   * `commit` undefined. If `body` throws (MissingRecords included) nothing has happened.
-   * `argument` is handed on to `body`, which then need not be made anew for each put.
+   * `commit` undefined. If `body` throws (MissingRecords included) nothing has happened. `argument`
+   * is handed on to `body`, which then need not be recreated for each put.
    */
   transact<T, A>(body: (txn: WriteTransaction, argument: A) => T, argument: A): Transacted<T>;
   transact<T>(body: (txn: WriteTransaction) => T): Transacted<T>;
@@ -378,8 +378,8 @@ export interface Store extends StoreReader {
   /** Goes on at a later revision, compacted there. May throw MissingRecords, changing nothing. */
   skipTo(revision: Revision): Commit;
   /**
-   * One bounded piece of background compaction; false when nothing can be done now: all is done,
-   * or (`compactionPending`) the next checkpoint must be written first. May throw MissingRecords.
+   * One bounded chunk of background compaction; false when nothing can be done now: all is done, or
+   * (`compactionPending`) the next checkpoint must be written first. May throw MissingRecords.
    */
   compactStep(): boolean;
   /** Whether space below the compacted revision remains to be freed. */
@@ -464,8 +464,9 @@ export interface ValueStore extends Store, ValueReader {
    */
   withSource<T>(source: RecordSource, work: () => T): T;
   /**
-   * Instead of `trim`, for who will read the same again: of blocks beyond half of the budget only
-   * the pairs stay that were read. Each small value would else hold a whole block in memory.
+   * Instead of `trim`, for a caller that will read the same again: of blocks beyond half of the
+   * budget only the pairs stay that were read. Each small value would else hold a whole block in
+   * memory.
    */
   condense(): void;
   pin(): PinnedReader;
@@ -480,11 +481,11 @@ export interface ValueStore extends Store, ValueReader {
 
 /**
  * A hash under way: etcd's HashKV, which is equal on all members that hold the same pairs. If
- * compaction moves meanwhile it begins anew at the new compacted revision; if that has passed the
+ * compaction moves meanwhile it starts again at the new compacted revision; if that has passed the
  * revision, `step` throws QuorateError "compacted".
  */
 export interface HashWalk {
-  /** One bounded piece; false when done. May throw MissingRecords. */
+  /** One bounded chunk; false when done. May throw MissingRecords. */
   step(): boolean;
   /** Right once `step` has returned false. */
   readonly hash: number;

@@ -3,13 +3,16 @@
 // Nothing is overwritten. Every change is an event at a position (revision, sub), and every
 // revision can be read until it is compacted. Most of the data stays on disk.
 //
-//   history   the events, encoded once, in blocks                 history/history-block.ts,
-//   history/history.ts keys      key -> its newest event, in pages                   tree/page.ts,
-//   tree/key-entry.ts leases    lease + key, in pages
-//   tree/attachments.ts blocks    first position of a block -> size, dead bytes
-//   tree/block-entry.ts trees     pages under a directory of counts, for the last 3
-//   tree/page-tree.ts, tree/directory.ts patches   changed entries of a page, in the data store
-//      tree/page-parts.ts
+//   history      the events, encoded once, in blocks
+//   tree         pages under a directory of counts. There are three trees: key -> its newest event,
+//                lease + key, and first position of a block -> its size and dead bytes
+//   cache        which blocks stay in memory
+//   transaction  writes, and their undo log
+//   range        etcd's ranges
+//   values       reads by key and rank, for the data store
+//   compaction   marks dead events, and sweeps their blocks
+//   recovery     checkpoints, and the redo at a start
+//   backup       export, import and hashes
 //
 // Rules:
 // - The store is synchronous and pure and never calls the engine. An operation that needs a record
@@ -29,32 +32,29 @@
 //   progress of compaction. So members can compare their stores by hash (backup/hash.ts).
 //
 // Costs:
-//   put            search of two directory levels and a page, one append, one entry overwritten; a
-//                  key that the transaction has looked at is not searched again
-//                  (transaction/located-keys.ts)
-//   new keys       of one collection: an append for each, then whole pages at once
-//   (transaction/new-keys.ts) long deletion  an event and a tombstone for each key, written page by
-//   page (tree/bulk-deletion.ts) point read     the same search, then a block; the newest pair of a
-//   key that was read before is
-//                  found without a search (cache/known-pairs.ts)
-//   count          sums of the directory, and the two pages at the borders; at an old revision also
-//                  the pages in which keys were created or deleted since
-//   range          pages up to the limit, and the blocks of the returned pairs (range/range.ts,
-//                  range/plain-range.ts), or joined copies where ranges read often
-//                  (range/joined-pairs.ts)
-//   search         for a value: the pages, and the blocks of those that have changed
-//   (range/search.ts) tombstones     skipped by a bitmap of the page and by sums of its group
-//   (tree/visible-slots.ts) old version    at most 8 events on each of 7 levels, however many
-//   versions (history/versions.ts) compaction     proportional to the compacted changes, in steps
-//   (history/compaction.ts) opening        the directory's records, and a bounded piece of history
-//   memory         about 65 bytes for a cached key of 20 bytes; in all up to the budget, but
-//                  not for old history in which all is replaced (cache/outdated-blocks.ts), and
-//                  only a share of it for history that nobody reads (cache/cache-share.ts)
+// - Put: a search of two directory levels and a page, one append, one entry overwritten. A key that
+//   the transaction has read is not searched again (transaction/located-keys.ts).
+// - New keys of one collection: an append for each, then whole pages (transaction/new-keys.ts).
+// - Long deletion: an event and a tombstone for each key, written page by page.
+// - Point read: the same search, then a block. The newest pair of a key that was read before is
+//   found without a search (cache/known-pairs.ts).
+// - Count: sums of the directory, and the two pages at the borders. At an old revision also the
+//   pages in which keys were created or deleted since.
+// - Range: pages up to the limit and the blocks of the returned pairs, or joined copies where
+//   ranges read often (range/joined-pairs.ts).
+// - Search for a value: the pages, and the blocks of those that have changed.
+// - Tombstones are skipped by a bitmap of the page and by sums of its group.
+// - Old version: at most 8 events on each of 7 levels, however many versions (history/versions.ts).
+// - Compaction: proportional to the compacted changes, in chunks.
+// - Opening: the directory's records, and a bounded part of history.
+// - Memory: about 65 bytes for a cached key of 20 bytes, in all up to the budget. Blocks whose
+//   pairs are all replaced are dropped (cache/outdated-blocks.ts), and history that nobody reads
+//   gets only a share (cache/cache-share.ts).
 //
 // Limits:
 // - An operation needs all records that it touches in memory at once, whatever the budget. Callers
 //   read long ranges in pieces, those of data types on a pinned revision
-//   (range/pinned-revision.ts).
+//   (values/pinned-revision.ts).
 // - Group headers stay in memory, one for some ten thousand keys. Opening reads all of them.
 //
 // Read next: contract.ts, tree/page.ts, tree/page-tree.ts, history/history-block.ts, store.ts. In

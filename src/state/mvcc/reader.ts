@@ -1,4 +1,4 @@
-// What can be read of a store, and what an open transaction adds to that.
+// Implements the read interface of a store, and the writes of an open transaction.
 //
 // The operations that data types use change nothing before they miss a record. So where the store
 // has a source of records, each is repeated by itself. Their loops are written out: they are the
@@ -27,13 +27,19 @@ import type {
 } from "./contract.ts";
 import { readEvent, toCommits } from "./history/event.ts";
 import { everyPair } from "./range/every-pair.ts";
-import { countKeys, isUnchangedSince, keyAtRank, readPresence, readValue } from "./range/latest.ts";
+import {
+  countKeys,
+  isUnchangedSince,
+  keyAtRank,
+  readPresence,
+  readValue,
+} from "./values/latest.ts";
 import { visitEntries } from "./tree/page-walk.ts";
 import { range, readAt, readMeta, readPair } from "./range/range.ts";
 import { rangeSizeBytes } from "./range/range-size.ts";
-import { latest } from "./range/row-walk.ts";
-import { readKeys, readRows, visitRows } from "./range/rows.ts";
-import { search } from "./range/search.ts";
+import { latest } from "./values/row-walk.ts";
+import { readKeys, readRows, visitRows } from "./values/rows.ts";
+import { search } from "./values/search.ts";
 import { attachedKeyAt, attachmentKey, attachmentsEnd } from "./tree/attachments.ts";
 import type { StoreState } from "./state.ts";
 import type { Writer } from "./transaction/transaction.ts";

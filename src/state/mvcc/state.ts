@@ -1,4 +1,4 @@
-// The data of a store. The other modules in this folder implement its operations.
+// The in-memory state of a store. The other modules of mvcc implement its operations.
 
 import { assert, CorruptionError } from "../../base/index.ts";
 import { blockLayout } from "./tree/block-entry.ts";
@@ -136,7 +136,7 @@ export class StoreState {
   walkNeedsTail = false;
   /** Groups dirty since before this revision are to be written: for compaction, or all. */
   flushBefore = 0;
-  /** Bounds as the last finished checkpoint left them; see history/compaction.ts. */
+  /** Bounds as the last finished checkpoint left them; see compaction/compaction.ts. */
   durable: { readonly redoRevision: number; readonly walked: number };
   /** The revisions of readers that are not released yet (`ValueStore.pin`). */
   readonly pinned: number[] = [];

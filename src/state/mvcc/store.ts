@@ -4,7 +4,7 @@ import { assert, must } from "../../base/index.ts";
 import type { Revision, Steps } from "../../base/index.ts";
 import { CacheShare, unreadBytesMax } from "./cache/cache-share.ts";
 import { CheckpointBuilder } from "./recovery/checkpoint.ts";
-import { Compactor } from "./history/compaction.ts";
+import { Compactor } from "./compaction/compaction.ts";
 import type {
   Checkpoint,
   Commit,
@@ -22,9 +22,9 @@ import type {
 } from "./contract.ts";
 import { Exporter } from "./backup/export.ts";
 import { KvHash } from "./backup/hash.ts";
-import { NewestPositions } from "./history/newest-positions.ts";
+import { NewestPositions } from "./backup/newest-positions.ts";
 import { isOrphan } from "./recovery/orphans.ts";
-import { PinnedRevision } from "./range/pinned-revision.ts";
+import { PinnedRevision } from "./values/pinned-revision.ts";
 import { OpenTransaction, Reader } from "./reader.ts";
 import type { StoreState } from "./state.ts";
 import { Writer } from "./transaction/transaction.ts";

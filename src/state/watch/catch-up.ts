@@ -44,7 +44,7 @@ interface ReadGroup {
  * It takes steps: the last revision may have very many events, and reaches its watchers whole.
  */
 export class CatchUpReading {
-  /** If compaction moves on, what is left to read is not what it was: then it must begin anew. */
+  /** If compaction moves on, what is left to read is not what it was: then it must start again. */
   readonly compactedRevision: Revision;
   readonly #covered: Revision;
   readonly #store: StoreReader;

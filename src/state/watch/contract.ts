@@ -36,7 +36,7 @@ export type WatchNotice =
   /** Nothing up to `revision` is outstanding; watch id -1 answers a manual request for all. */
   | { readonly kind: "progress"; readonly watchId: bigint; readonly revision: Revision }
   | { readonly kind: "canceled"; readonly watchId: bigint; readonly revision: Revision }
-  /** The start (or a slow watcher's place) has been compacted; the watcher is gone. */
+  /** The start (or a slow watcher's position) has been compacted; the watcher is gone. */
   | { readonly kind: "compacted"; readonly watchId: bigint; readonly compactedRevision: Revision };
 
 /**

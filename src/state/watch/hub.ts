@@ -155,7 +155,7 @@ export class WatchHub {
     const { compactedRevision } = this.#registry.store;
     const begun = this.#reading;
     const read = begun?.compactedRevision === compactedRevision ? begun : this.#read(eventsMax);
-    // One that misses records in its first step begins anew, with what is committed by then.
+    // One that misses records in its first step starts again, with what is committed by then.
     const isMoreLeft = read?.step(eventsMax) === true;
     if (read !== undefined && !isMoreLeft) {
       this.#deliver(read.finish(), eventsMax);
@@ -198,9 +198,9 @@ export class WatchHub {
 
   /**
    * Takes over the streams of the hub before, whose store was replaced by this hub's (a snapshot
-   * was installed). What came between is history to catch up with: every watcher goes on at its
-   * own next revision, so nothing comes twice, nothing earlier comes again, and one whose place
-   * has been compacted is told so. This hub must have no streams of its own yet.
+   * was installed). What came between is history to catch up with: every watcher goes on at its own
+   * next revision, so nothing comes twice, nothing earlier comes again, and one whose position has
+   * been compacted is told so. This hub must have no streams of its own yet.
    */
   adopt(before: WatchHub): void {
     const own = this.#registry;

@@ -13,7 +13,7 @@ export class WatchRegistry {
   /** Synced watchers, by range. */
   readonly index: RangeIndex<WatchGroup>;
   readonly streams = new Set<StreamState>();
-  /** Watchers behind, in the order in which they get their turn. */
+  /** Watchers behind, in the order in which they are served. */
   readonly behind = new Set<Watcher>();
   watcherCount = 0;
   stalledCount = 0;

@@ -43,7 +43,7 @@ export interface Watcher {
    * has everything up to the hub's revision, even where that is further.
    */
   next: Revision;
-  /** No event was delivered since the last turn of progress notices. */
+  /** No event was delivered since the last round of progress notices. */
   quiet: boolean;
 }
 
@@ -55,7 +55,7 @@ export interface StreamState {
   behindCount: number;
   /** Watchers that want progress notices. */
   progressCount: number;
-  /** When the next turn of progress notices is due; undefined until the first tick sees it. */
+  /** When the next round of progress notices is due; undefined until the first tick sees it. */
   progressDueMs: number | undefined;
   closed: boolean;
 }

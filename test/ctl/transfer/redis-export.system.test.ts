@@ -10,7 +10,7 @@ import { fromUtf8 } from "../../../src/base/index.ts";
 import { RedisConnection } from "../../../src/ctl/transfer/redis/redis-connection.ts";
 import { readDump } from "../../../src/ctl/transfer/redis/redis-large-values.ts";
 import { keysOfFile } from "../../../src/ctl/transfer/redis/redis-source.ts";
-import { PinnedRevision } from "../../../src/state/mvcc/range/pinned-revision.ts";
+import { PinnedRevision } from "../../../src/state/mvcc/values/pinned-revision.ts";
 import { startNode } from "../../../src/server/start-node.ts";
 import { isRedisInstalled, RedisServer } from "../../protocols/redis/compare/redis-server.ts";
 import { control, printed } from "../../support/control.ts";

@@ -3,7 +3,6 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
 import type { LogIndex, SnapshotMeta } from "../../../src/base/index.ts";
-import { type Latch, makeLatch } from "../../../src/node/loop/latch.ts";
 import { Checkpointer } from "../../../src/node/checkpoints/checkpointer.ts";
 import type { Engine } from "../../../src/storage/engine/engine.ts";
 import type { Wal } from "../../../src/storage/wal/wal-contract.ts";
@@ -14,17 +13,17 @@ class Member {
   applied = 0;
   /** Whether each batch was synced. */
   readonly batches: boolean[] = [];
-  pause: Latch | undefined;
+  pause: PromiseWithResolvers<void> | undefined;
   readonly checkpointer: Checkpointer;
   #taken = 0;
-  #write: Latch | undefined;
+  #write: PromiseWithResolvers<void> | undefined;
 
   constructor() {
     const engine: Pick<Engine, "write"> = {
       write: (_, { sync }) => {
         this.batches.push(sync);
-        this.#write = makeLatch();
-        return this.#write.opened;
+        this.#write = Promise.withResolvers<void>();
+        return this.#write.promise;
       },
     };
     const wal: Pick<Wal, "sizeBytes" | "markSnapshot"> = {
@@ -44,7 +43,7 @@ class Member {
       },
       done: () => {},
       guard: () => undefined,
-      paused: () => this.pause?.opened,
+      paused: () => this.pause?.promise,
       pendingBytes: () => (this.applied - this.#taken) * 2 * 1024 * 1024,
       applied: () => this.applied as LogIndex,
       logBytes: () => 0,
@@ -71,7 +70,7 @@ class Member {
   async endBatch(): Promise<void> {
     await setImmediate();
     this.apply();
-    this.#write?.open();
+    this.#write?.resolve();
     await setImmediate();
   }
 
@@ -95,14 +94,14 @@ test("while checkpoints follow each other without a gap, the next one serves all
 
 test("the point is taken between two commands that are applied in parts", async () => {
   const member = new Member();
-  const first = makeLatch();
+  const first = Promise.withResolvers<void>();
   member.pause = first;
   const onPoint = member.ask();
   await setImmediate();
   member.pause = undefined;
   member.checkpointer.nudge();
-  member.pause = makeLatch();
-  first.open();
+  member.pause = Promise.withResolvers<void>();
+  first.resolve();
   await setImmediate();
   expect(member.batches).toHaveLength(1);
   member.pause = undefined;
@@ -115,7 +114,7 @@ test.each(["another state", "a command"])(
   async (obstacle) => {
     const member = new Member();
     const { checkpointer, batches } = member;
-    const pause = makeLatch();
+    const pause = Promise.withResolvers<void>();
     if (obstacle === "a command") {
       member.pause = pause;
     } else {
@@ -123,7 +122,7 @@ test.each(["another state", "a command"])(
     }
     const flushed = checkpointer.flush({ sync: false });
     member.pause = undefined;
-    pause.open();
+    pause.resolve();
     await checkpointer.stop();
     const late = checkpointer.flush({ sync: false });
     const outcomes = Promise.allSettled([flushed, late]);

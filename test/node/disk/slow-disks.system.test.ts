@@ -3,7 +3,6 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { emptyBytes, must, toLeaseId, utf8 } from "../../../src/base/index.ts";
 import { DiskMonitor } from "../../../src/node/disk/disk-monitor.ts";
-import { makeLatch } from "../../../src/node/loop/latch.ts";
 import { LaggingMembers } from "../../../src/node/snapshots/lagging-members.ts";
 import { SnapshotExchange } from "../../../src/node/snapshots/snapshot-exchange.ts";
 import { PeerError } from "../../../src/peer/index.ts";
@@ -29,9 +28,9 @@ function delayCheckpoints(member: SimMember, wait: () => Promise<void>): void {
 
 /** Returns what ends it. */
 function hangCheckpoints(member: SimMember): () => void {
-  const over = makeLatch();
-  delayCheckpoints(member, () => over.opened);
-  return () => member.process?.run(() => over.open());
+  const over = Promise.withResolvers<void>();
+  delayCheckpoints(member, () => over.promise);
+  return () => member.process?.run(() => over.resolve());
 }
 
 function slowCheckpoints(member: SimMember, delayMs: number): void {
@@ -187,7 +186,7 @@ describe("a leader hands over", () => {
     const cluster = await VirtualCluster.start(3);
     const { leader, follower } = cluster;
     await put(cluster, follower, 80, large);
-    vi.spyOn(must(leader.device), "read").mockReturnValue(makeLatch().opened);
+    vi.spyOn(must(leader.device), "read").mockReturnValue(Promise.withResolvers<void>().promise);
     const request = DeleteRangeRequest.create({ key: utf8("key 0"), prevKv: true });
     follower.process?.run(() => {
       void follower.node?.propose("deleteRange", DeleteRangeRequest.encode(request));
@@ -305,7 +304,9 @@ describe("a member is stalled", () => {
 
   test("if removing old segments of its log hangs, which holds up checkpoints", async () => {
     const cluster = await VirtualCluster.start(3, { snapshotCount: 5 });
-    vi.spyOn(VirtualWal.prototype, "markSnapshot").mockReturnValueOnce(makeLatch().opened);
+    vi.spyOn(VirtualWal.prototype, "markSnapshot").mockReturnValueOnce(
+      Promise.withResolvers<void>().promise,
+    );
     await put(cluster, cluster.follower, 80, large);
     expect([said(cluster, "the disk hangs"), stalledOf(cluster).length]).toEqual([1, 1]);
   });

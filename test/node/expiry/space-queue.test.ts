@@ -64,14 +64,14 @@ it("waits as long as keys go, and then refuses for a while", async () => {
     room.changed(true, () => false);
   }
   expect(wentOn).toEqual([]);
-  expect(room.isInVain).toBe(false);
+  expect(room.failsFast).toBe(false);
   await pass(1_500);
   room.changed(false, () => false);
   await pass(1_500);
   expect(wentOn).toEqual(["a"]);
-  expect(room.isInVain).toBe(true);
+  expect(room.failsFast).toBe(true);
   await pass(10_000);
-  expect(room.isInVain).toBe(false);
+  expect(room.failsFast).toBe(false);
 });
 
 it("waits as long as the queue moves", async () => {
@@ -101,7 +101,7 @@ it("fails the writes that have waited through an outage, and lets later ones wai
   probes.shift()?.reject();
   await pass(0);
   expect(wentOn).toEqual(["a failed"]);
-  expect(room.isInVain).toBe(false);
+  expect(room.failsFast).toBe(false);
   await pass(1_500);
   await pass(1_500);
   expect(wentOn).toEqual(["a failed", "b"]);

@@ -35,7 +35,7 @@ class Member {
       step: () => this.#step(),
       load: () => Promise.resolve(),
       clock,
-      rest: { mustYield: () => writes.havePriority(this.store, this.nowMs) },
+      pacing: { mustYield: () => writes.havePriority(this.store, this.nowMs) },
       onFatal: (error) => {
         throw error;
       },

@@ -3,7 +3,7 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { type LogIndex, type MemberId, SeededRng, utf8 } from "../../../src/base/index.ts";
-import { gatherMsMax, gatherTurnsMax, RaftDriver } from "../../../src/node/loop/raft-driver.ts";
+import { batchMsMax, batchTicksMax, RaftDriver } from "../../../src/node/loop/raft-driver.ts";
 import { realClock } from "../../../src/node/real-clock.ts";
 import { bootstrapState, type Message, RaftNode } from "../../../src/raft/index.ts";
 
@@ -111,7 +111,7 @@ async function busyLeader(): Promise<DrivenMember> {
   leader.driver.propose(utf8("second"));
   expect(await leader.turn()).toEqual(["appendRequest", "write"]);
   leader.endWrite();
-  for (let turns = 0; turns <= gatherTurnsMax; turns++) {
+  for (let turns = 0; turns <= batchTicksMax; turns++) {
     await leader.turn();
   }
   leader.outbox.length = 0;
@@ -133,9 +133,9 @@ test("a busy member gathers until a turn brings nothing new", async () => {
 test("input without an end delays each write by a few turns only", async () => {
   const leader = await busyLeader();
   for (let writes = 0; writes < 3; writes++) {
-    for (let turns = 0; turns <= gatherTurnsMax; turns++) {
+    for (let turns = 0; turns <= batchTicksMax; turns++) {
       leader.driver.propose(utf8("more"));
-      expect((await leader.turn()).includes("write")).toBe(turns === gatherTurnsMax);
+      expect((await leader.turn()).includes("write")).toBe(turns === batchTicksMax);
     }
     leader.endWrite();
   }
@@ -145,7 +145,7 @@ test("a long turn ends the gathering", async () => {
   const leader = await busyLeader();
   leader.driver.propose(utf8("third"));
   expect(await leader.turn()).toEqual([]);
-  leader.nowMs += gatherMsMax;
+  leader.nowMs += batchMsMax;
   leader.driver.propose(utf8("fourth"));
   expect(await leader.turn()).toEqual(["appendRequest", "write"]);
   expect(leader.outbox).toMatchObject(twoEntries);

@@ -186,8 +186,8 @@ test("members that are gone for good are forgotten", async () => {
 test("there is news when the log has come further, whoever was told of it meanwhile", () => {
   applied = 7;
   introductions.own();
-  expect(introductions.takeNews()).toBe(true);
-  expect(introductions.takeNews()).toBe(false);
+  expect(introductions.takeProgress()).toBe(true);
+  expect(introductions.takeProgress()).toBe(false);
 });
 
 test.each([

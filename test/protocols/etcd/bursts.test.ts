@@ -2,7 +2,6 @@
 
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { fromUtf8, QuorateError, utf8 } from "../../../src/base/index.ts";
-import { makeLatch } from "../../../src/node/loop/latch.ts";
 import { Compare, DeleteRangeRequest, PutRequest, RangeRequest } from "../../../src/wire/index.ts";
 import { RangeStreamResponse, type RequestOp, TxnRequest } from "../../../src/wire/index.ts";
 import { FakeCall, handlerOf, joined, makeWorld, settled, type World } from "./harness.ts";
@@ -41,11 +40,11 @@ describe.for([
 ] as const)("of a burst of %s", ([method, request]) => {
   /** Nothing is applied before `open`. */
   async function burst(count: number) {
-    const latch = makeLatch();
+    const latch = Promise.withResolvers<void>();
     const apply = world.node.propose.bind(world.node);
     const propose = vi
       .spyOn(world.node, "propose")
-      .mockImplementation((kind, bytes) => latch.opened.then(() => apply(kind, bytes)));
+      .mockImplementation((kind, bytes) => latch.promise.then(() => apply(kind, bytes)));
     const calls = Array.from({ length: count }, () => new FakeCall(""));
     const errors: string[] = [];
     const replies = calls.map((call) =>
@@ -53,7 +52,7 @@ describe.for([
     );
     await settled();
     const open = async (): Promise<void> => {
-      latch.open();
+      latch.resolve();
       await Promise.all(replies);
     };
     return { propose, calls, errors, open };

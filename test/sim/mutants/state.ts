@@ -39,7 +39,7 @@ export const stateMutants: readonly Mutant[] = [
     name: "install-without-quiesce",
     bug: "a received state is put in place while the old one is being read",
     file: "src/node/apply/state-machine.ts",
-    find: "    this.#replacing = makeLatch();\n    await this.#loader.drain();\n",
+    find: "    this.#replacing = Promise.withResolvers<void>();\n    await this.#loader.drain();\n",
     replace: "",
   },
   {
@@ -109,11 +109,11 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "compaction-drops-newest",
     bug: "compaction takes a tombstone at the revision it keeps, and with it that revision",
-    file: "src/state/mvcc/history/compaction.ts",
+    file: "src/state/mvcc/compaction/compaction.ts",
     find: "if (head.deleted && revision < compacted) {",
     replace: "if (head.deleted && revision <= compacted) {",
     also: {
-      file: "src/state/mvcc/history/sweep.ts",
+      file: "src/state/mvcc/compaction/sweep.ts",
       find: "return block.lastRevision <= redoRevision && block.lastRevision < walked;",
       replace: "return block.lastRevision <= Math.max(walked, redoRevision);",
     },
@@ -121,7 +121,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: "walked-too-early",
     bug: "what compaction has marked counts as done before it is on disk",
-    file: "src/state/mvcc/history/compaction.ts",
+    file: "src/state/mvcc/compaction/compaction.ts",
     find: "const { redoRevision, walked } = state.durable;",
     replace:
       "const { redoRevision, walked } = { redoRevision: state.revision, walked: state.walked };",

@@ -6,7 +6,6 @@ import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 import type { LogIndex } from "../../../src/base/index.ts";
-import { makeLatch } from "../../../src/node/loop/latch.ts";
 import { openWal } from "../../../src/storage/index.ts";
 import type { Wal } from "../../../src/storage/wal/wal-contract.ts";
 import {
@@ -65,22 +64,22 @@ test("a write is on its way when append returns", async () => {
 
 test("appends go on while segments are removed, oldest first, and closing waits", async () => {
   const { path, wal } = await filledLog(400);
-  const [begun, allowed] = [makeLatch(), makeLatch()];
+  const [begun, allowed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const removed: string[] = [];
   beforeEachRemoval((file) => {
     removed.push(file);
-    begun.open();
-    return allowed.opened;
+    begun.resolve();
+    return allowed.promise;
   });
   const marks = [wal.markSnapshot(meta(300, 2), 300 as LogIndex)];
-  await begun.opened;
+  await begun.promise;
   await append(wal, 401, 700);
   marks.push(wal.markSnapshot(meta(600, 2), 600 as LogIndex));
   await append(wal, 701, 800);
   expect(removed).toEqual([segmentPath(path, 1)]);
 
   const closed = wal.close();
-  allowed.open();
+  allowed.resolve();
   await closed;
   const [first] = await listSegments(path);
   await Promise.all(marks);

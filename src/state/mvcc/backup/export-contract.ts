@@ -1,4 +1,4 @@
-// The part of mvcc/contract.ts by which backups read a whole store.
+// The interfaces by which backups read a whole store; part of mvcc/contract.ts.
 
 import type { Revision } from "../../../base/index.ts";
 

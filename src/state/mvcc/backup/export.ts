@@ -5,9 +5,9 @@
 import type { Revision } from "../../../base/index.ts";
 import type { ExportedEvent, HistoryExport } from "../contract.ts";
 import type { HistoryBlock } from "../history/history-block.ts";
-import { keptEvents } from "../history/kept-events.ts";
+import { keptEvents } from "./kept-events.ts";
 import { messageStart } from "../history/key-value-codec.ts";
-import { NewestPositions } from "../history/newest-positions.ts";
+import { NewestPositions } from "./newest-positions.ts";
 import { scanFrom } from "../history/scan-history.ts";
 import type { StoreState } from "../state.ts";
 

@@ -13,9 +13,9 @@ import { crc32c, partOf, QuorateError, utf8, writeU64 } from "../../../base/inde
 import type { Revision } from "../../../base/index.ts";
 import type { HashWalk } from "../contract.ts";
 import type { HistoryBlock } from "../history/history-block.ts";
-import { keptEvents } from "../history/kept-events.ts";
+import { keptEvents } from "./kept-events.ts";
 import { messageStart } from "../history/key-value-codec.ts";
-import type { NewestPositions } from "../history/newest-positions.ts";
+import type { NewestPositions } from "./newest-positions.ts";
 import { scanFrom } from "../history/scan-history.ts";
 import type { StoreState } from "../state.ts";
 

@@ -55,7 +55,7 @@ const markEvent = {
   isAttached: false,
 };
 
-/** An import that is cut off is begun anew, so no page need be written to keep a redo short. */
+/** An import that is cut off is started again, so no page need be written to keep a redo short. */
 const redoSizeBytesMax = Number.MAX_SAFE_INTEGER;
 
 export class HistoryImport {

@@ -1,4 +1,5 @@
-// Reads the index and history of a store apart, each in its own order, for a backup of its values.
+// Reads the index and history of a store separately, each in its own order, for a backup of its
+// values.
 
 import type { KeyRun, PutVisitor, ValueExport } from "../contract.ts";
 import { eventSizeAt, isDeletedAt, modRevisionAt, modSubAt } from "../tree/key-entry.ts";

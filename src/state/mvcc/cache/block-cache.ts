@@ -2,9 +2,9 @@
 //
 // When a block is evicted, the events that were searched for in it stay behind as a smaller block.
 // Frequently read keys that are scattered over history then need the memory of their pairs instead
-// of whole blocks. These parts may take half of the cache and are evicted only beyond that.
-// A pair whose place was known before its block came here (known-pairs.ts) needs no search, so it
-// is loaded once more before it stays.
+// of whole blocks. These parts may take half of the cache and are evicted only beyond that. A pair
+// whose location was known before its block came here (known-pairs.ts) needs no search, so it is
+// loaded once more before it stays.
 
 import { type BlockName, Cached, CachedBlocks } from "./cached-blocks.ts";
 import type { HistoryBlock } from "../history/history-block.ts";
@@ -62,7 +62,7 @@ export class BlockCache {
 
   /**
    * The block, or a part of it that has the event at a position; `index` is then set to the event's
-   * place, or to -1 if the whole block has no such event.
+   * index, or to -1 if the whole block has no such event.
    */
   find(
     name: BlockName,

@@ -1,4 +1,4 @@
-// Which part of the memory blocks of history keep, however many pages are in use.
+// Divides the memory budget between history blocks and index pages.
 //
 // Reads need a page and a block each. Writes of keys in no order need pages alone. Blocks would
 // take memory for nothing then, and pages be evicted before the commands that wait for them run.

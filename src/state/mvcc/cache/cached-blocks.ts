@@ -1,4 +1,4 @@
-// Blocks by their names, in the order in which they came or got their second chance.
+// The blocks of the cache by name, in second-chance (CLOCK) order.
 //
 // A Map has that order, too. But it finds its oldest entry by passing all that were deleted before
 // it, thousands in a cache that evicts all the time.

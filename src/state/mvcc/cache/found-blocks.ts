@@ -1,6 +1,6 @@
-// The blocks that one walk through keys has come to. The elements of a large collection mostly were
-// written together, in another order than theirs: so the walk comes back to each block again and
-// again, and would search for it in the block tree each time.
+// Remembers the blocks that one key scan has visited. The elements of a large collection mostly
+// were written together, in another order than theirs: so the walk comes back to each block again
+// and again, and would search for it in the block tree each time.
 
 import { CorruptionError } from "../../../base/index.ts";
 import { readBlockEntry } from "../tree/block-entry.ts";

@@ -1,4 +1,4 @@
-// Blocks that compaction wrote and that are not durable: found as cached ones, never evicted.
+// Pins blocks that compaction wrote in memory until they are durable.
 
 import type { BlockName } from "./cached-blocks.ts";
 import type { HistoryBlock } from "../history/history-block.ts";

@@ -1,11 +1,11 @@
-// Where the newest pairs of keys lie that were read lately. A read that finds its key here needs
-// neither the index nor the block tree, whose searches cost it more than all the rest.
+// Caches the location of the newest pair of recently read keys. A read that finds its key here
+// needs neither the index nor the block tree, whose searches cost it more than all the rest.
 //
-// The table has places in blocks that are in memory, by a hash of the key. The bytes there tell
-// whether the place is the key's. That nothing newer was written is up to the writer: it moves the
-// place of a key that it puts, and has that of a deleted one forgotten. Blocks are numbered here.
-// One that leaves memory, or of which events are taken back, loses its number, and nothing finds a
-// place in it any more.
+// The table has locations in blocks that are in memory, by a hash of the key. The bytes there tell
+// whether the location is the key's. That nothing newer was written is up to the writer: it updates
+// the location of a key that it puts, and has that of a deleted one forgotten. Blocks are numbered
+// here. One that leaves memory, or of which events are rolled back, loses its number, and nothing
+// finds a location in it any more.
 
 import type { HistoryBlock } from "../history/history-block.ts";
 import type { PairReader } from "../history/key-value-codec.ts";
@@ -146,7 +146,7 @@ export class KnownPairs {
     return hadPlace;
   }
 
-  /** The block leaves memory, or events of it are taken back. */
+  /** The block leaves memory, or events of it are rolled back. */
   drop(block: HistoryBlock | undefined): void {
     if (block !== undefined && this.#blockOf(block.number) === block) {
       this.#blocks[block.number & (this.#blocks.length - 1)] = undefined;

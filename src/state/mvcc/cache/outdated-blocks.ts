@@ -42,7 +42,7 @@ export class OutdatedBlocks {
   readonly #recent = new Fifo<WrittenBlock>();
   /** Below 0 when `#recent` has more than its share. */
   #roomBytes: number;
-  /** They take turns. */
+  /** They are visited round-robin. */
   readonly #older = new Fifo<WrittenBlock>();
 
   constructor(cache: BlockCache, memoryBudgetBytes: number) {

@@ -1,4 +1,4 @@
-// How large a new history block is (docs/decisions/leveldb.md).
+// Chooses the size of a new history block (docs/decisions/leveldb.md).
 //
 // Each block costs a row in the engine and work in every full collection. So values of some
 // kilobytes share wider blocks, unless the store is so large that reads would have to load those.

@@ -1,5 +1,5 @@
-// Where recent blocks begin, and how many events and bytes follow each. This tells how much a redo
-// would read.
+// Tracks where recent blocks begin and how many events and bytes follow each, to estimate the cost
+// of a redo.
 
 import type { HistoryBlock } from "./history-block.ts";
 
@@ -60,7 +60,7 @@ export class BlockStarts {
 
   /**
    * Where a redo after `redoRevision` must begin to read: at a block that begins with a revision,
-   * since the next checkpoint may ask for that whole revision again. Forgets older places.
+   * since the next checkpoint may ask for that whole revision again. Forgets older positions.
    */
   redoStart(redoRevision: number): { readonly revision: number; readonly sub: number } {
     const starts = this.#starts;

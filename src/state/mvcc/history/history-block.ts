@@ -87,7 +87,7 @@ export class HistoryBlock {
     this.bytes = bytes;
   }
 
-  /** An empty block to be filled, with room for one event whose body has `bodyBytes` at least. */
+  /** An empty block to be filled, with space for one event whose body has `bodyBytes` at least. */
   static make(targetBytes: number, bodyBytes: number): HistoryBlock {
     const need = singleEventBytes(bodyBytes);
     const block = new HistoryBlock(new Uint8Array(need > targetBytes ? need : targetBytes));
@@ -123,12 +123,14 @@ export class HistoryBlock {
   }
 
   /** Whether an event with so many jumps and so long a body fits. */
-  hasRoom(level: number, bodyBytes: number): boolean {
+  hasSpace(level: number, bodyBytes: number): boolean {
     const need = headBytesMax + level * jumpBytesMax + bodyBytes + offsetBytes;
     return this.recordBytes + need <= this.bytes.length;
   }
 
-  /** Appends an event that was measured and that `hasRoom` accepted; returns the bytes it takes. */
+  /**
+   * Appends an event that was measured and that `hasSpace` accepted; returns the bytes it takes.
+   */
   append(draft: EventDraft): number {
     const b = this.bytes;
     const { before, revision } = draft;
@@ -213,7 +215,7 @@ export class HistoryBlock {
     this.#offsets = undefined;
   }
 
-  /** Gives up its free room if that is more than a quarter. It must be sealed for good. */
+  /** Gives up its free space if that is more than a quarter. It must be sealed for good. */
   shrink(): void {
     if (this.recordBytes * 4 < this.bytes.length * 3) {
       this.bytes = this.bytes.slice(0, this.recordBytes);

@@ -82,7 +82,7 @@ export class History {
   append(draft: EventDraft): number {
     const length = measureBody(draft);
     this.bodyBytes = length;
-    if (!this.tail.hasRoom(draft.level, length)) {
+    if (!this.tail.hasSpace(draft.level, length)) {
       this.sealTail(length);
     }
     const size = this.tail.append(draft);
@@ -100,7 +100,7 @@ export class History {
     this.starts.add(events, bytes);
   }
 
-  /** Ends the tail block, if it has events, and begins one with room for `bodyBytes`. */
+  /** Ends the tail block, if it has events, and begins one with space for `bodyBytes`. */
   sealTail(bodyBytes: number): void {
     if (this.tail.count > 0) {
       this.tail.seal();

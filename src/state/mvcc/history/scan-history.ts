@@ -1,4 +1,4 @@
-// Reading through history in a store with little memory, as compaction, backups and hashes do.
+// Scans history with bounded read-ahead, for compaction, backups and hashes.
 
 import { blockShareMin } from "../cache/cache-share.ts";
 import type { HistoryBlock } from "./history-block.ts";
@@ -10,7 +10,7 @@ const aheadBytesMax = 4 * 1024 * 1024;
 
 /**
  * The cache is trimmed after each step of `stepBlocks`. What is read further ahead must fit into
- * the blocks' least share of it, or it would be evicted before its turn.
+ * the blocks' least share of it, or it would be evicted before it is used.
  */
 export function aheadBytesOf(state: StoreState, stepBlocks = 0): number {
   const keptBytes = (state.config.memoryBudgetBytes * blockShareMin) / 2;

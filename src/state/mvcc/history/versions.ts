@@ -4,7 +4,7 @@ import { CorruptionError } from "../../../base/index.ts";
 import type { HistoryBlock } from "./history-block.ts";
 import type { KeyEntry } from "../tree/key-entry.ts";
 import type { SeekResult } from "./history.ts";
-import type { ReplacedLater } from "./replaced-later.ts";
+import type { ReplacedLater } from "../compaction/replaced-later.ts";
 import type { StoreState } from "../state.ts";
 
 /**

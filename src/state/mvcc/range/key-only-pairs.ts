@@ -1,5 +1,5 @@
-// Encodes the pairs of a range that wants no values, many in one array. An array for each would
-// take most of the time of such a range.
+// Encodes the pairs of a range without values, many in one array. An array for each would take most
+// of the time of such a range.
 
 import { emptyBytes, newOffHeapBytes } from "../../../base/index.ts";
 import { encodeKeyOnly, keyTag, pairFieldTag, pairLength } from "../history/key-value-codec.ts";

@@ -1,4 +1,4 @@
-// Ranges in key order without filters, the usual kind. For each key this reads its page entry and
+// The fast path for ranges in key order without filters. For each key this reads its page entry and
 // creates a view of its pair in the history block. Pages whose pairs are joined already
 // (joined-pairs.ts) are answered from there. Ranges that want keys only need no history at all.
 
@@ -77,7 +77,7 @@ class Fields {
   #eventBytes = 0;
   /** Of blocks that were looked into or wanted for old versions. */
   #searchedBytes = 0;
-  /** There is a key behind those gathered. */
+  /** There is a key behind those collected. */
   more = false;
 
   constructor(state: StoreState, query: RangeQuery, revision: number) {
@@ -88,7 +88,7 @@ class Fields {
     this.#keysOnly = query.keysOnly ? new KeyOnlyPairs(this.list) : undefined;
   }
 
-  /** What was gathered stops short of the limit. */
+  /** What was collected stops short of the limit. */
   get isCut(): boolean {
     return this.more && this.#found < this.#max;
   }

@@ -1,4 +1,4 @@
-// Ranges by etcd's rules for revision, limit, filters and sorting.
+// Evaluates ranges by etcd's rules for revision, limit, filters and sorting.
 //
 // - `count` is the number of keys in the range at that revision, regardless of limit and filters.
 // - With a filter, or an order other than "none", the whole range is filtered, then sorted, then
@@ -28,7 +28,7 @@ import { encodeKeyOnly, type PairNumbers, PairView } from "../history/key-value-
 import { countVisible, visitEntries } from "../tree/page-walk.ts";
 import type { Page } from "../tree/page.ts";
 import { plainRange } from "./plain-range.ts";
-import { readKeys } from "./rows.ts";
+import { readKeys } from "../values/rows.ts";
 import type { StoreState } from "../state.ts";
 import { metaOf } from "../transaction/transaction.ts";
 import { existedAt, isNewestAt, seekVersion } from "../history/versions.ts";

@@ -1,4 +1,4 @@
-// Tells records of the engine that the store has deleted, and will never ask for.
+// Identifies records in the engine that the store no longer refers to.
 
 import { parseRecordKey } from "./record-keys.ts";
 import type { StoreState } from "../state.ts";

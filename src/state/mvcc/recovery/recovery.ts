@@ -3,7 +3,7 @@
 // Pages on disk are older than history. Recovery applies the events after `redoRevision` to them.
 // Each event contains the resulting entry of its key, so it can be applied to a page of any age;
 // pages that already include it skip it. Afterwards all pages are at the revision of the meta
-// record, and later commands can be executed. So a start reads only the directory and this piece of
+// record, and later commands can be executed. So a start reads only the directory and this part of
 // history.
 //
 // The caller can await and follows these steps (src/node/apply/open-store.ts):
@@ -17,8 +17,8 @@
 // each part of the page groups. They then end with writing what `finishPart()` returns. After each
 // of these batches the store is whole, with some groups newer than others, as after a checkpoint.
 //
-// This piece of history is never compacted, so a gap in it is a loss of data and refused, unless
-// the mark of `skipTo` follows.
+// This part of history is never compacted, so a gap in it is a loss of data and refused, unless the
+// mark of `skipTo` follows.
 
 import { assert, CorruptionError } from "../../../base/index.ts";
 import type { BatchOperation, Row } from "../../../storage/engine/engine.ts";
@@ -179,8 +179,8 @@ export class Recovery {
   }
 
   /**
-   * Wants what the events that are left need, so that it is loaded together: keys that were
-   * written at random need a page each, and a turn for each would be most of a start.
+   * Wants what the events that are left need, so that it is loaded together: keys that were written
+   * at random need a page each, and a round trip for each would be most of a start.
    */
   #lookAhead(): void {
     const { keys, leases, head, pair, pager } = this.#opened();

@@ -1,4 +1,5 @@
-// What a redo and its plan read: the headers of the page groups, and the end of history.
+// Parses the input of a redo and of its plan: the headers of the page groups, and the end of
+// history.
 
 import { CorruptionError, noLease } from "../../../base/index.ts";
 import type { LeaseId } from "../../../base/index.ts";

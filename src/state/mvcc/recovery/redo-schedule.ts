@@ -1,5 +1,5 @@
-// When changed pages must be written so that a redo keeps to its bound: as late as possible, and at
-// a bounded pace (docs/architecture/storage.md).
+// Schedules the write-back of dirty pages so that a redo keeps to its bound: as late as possible,
+// and at a bounded pace (docs/architecture/storage.md).
 //
 // Random writes change all groups at nearly the same time, so all would reach the bound together.
 // Instead, the oldest are written early, just so many that each of the others can follow in time.

@@ -1,4 +1,4 @@
-// New keys in order, on their way into the index. Their events are in history.
+// Bulk-inserts a sorted run of new keys into the index. Their events are in history.
 
 import { compareBytes } from "../../../base/index.ts";
 import { KeyEntry, keyImageBytesMax, keyPayloadBytes } from "../tree/key-entry.ts";
@@ -20,7 +20,7 @@ export const blockWord = 0;
 export const fieldWord = 1;
 export const startWord = 2;
 export const endWord = 3;
-/** The event's place in the revision, its bytes, and whether its value begins with a zero byte. */
+/** The event's index in the revision, its bytes, and whether its value begins with a zero byte. */
 export const subWord = 4;
 export const sizeWord = 5;
 export const zeroWord = 6;
@@ -104,8 +104,8 @@ class KeyRun implements EntryRun {
 }
 
 /**
- * The indexes of the keys in their order. A number holds what a key begins with, as far as there is
- * room for that, and its index: plain numbers are sorted several times as fast as anything else.
+ * The indexes of the keys in their order. A number holds what a key begins with, as far as that
+ * fits, and its index: plain numbers are sorted several times as fast as anything else.
  */
 function orderOf(keys: WrittenKeys): Uint32Array {
   const { count } = keys;

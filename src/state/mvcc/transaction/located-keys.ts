@@ -1,5 +1,5 @@
-// Where the keys lie that a transaction has looked at. What it writes it has mostly looked at
-// before, in the same order, and need not search for again.
+// Remembers the slots of the keys that a transaction has read. It mostly writes them afterwards, in
+// the same order, and need not search for them again.
 
 import type { PageRef } from "../tree/directory.ts";
 import type { PageTree } from "../tree/page-tree.ts";
@@ -13,7 +13,7 @@ export class LocatedKeys {
   readonly #keys: Uint8Array[] = [];
   readonly #refs: PageRef[] = [];
   readonly #slots: number[] = [];
-  /** How much of the lists counts: emptied, they would be allocated anew each time. */
+  /** How much of the lists counts: emptied, they would be allocated again each time. */
   #count = 0;
   #next = 0;
   /** Where the value lay that was read last: an element is mostly written after that. */

@@ -1,4 +1,4 @@
-// The keys that a transaction writes where there has never been one, such as the elements of a new
+// Buffers the keys that a transaction writes under a fresh prefix, such as the elements of a new
 // collection. A hash tells whether one was written already, so the index need not be searched. When
 // somebody wants more than single keys, or the transaction ends, all of them enter the index in
 // order, whole pages at a time.
@@ -25,7 +25,7 @@ import { hashOf } from "../cache/known-pairs.ts";
 import type { PageTree } from "../tree/page-tree.ts";
 import { visitEntries } from "../tree/page-walk.ts";
 
-/** There is room for so many at first. */
+/** The initial capacity. */
 const keysMin = 256;
 
 const everyPage = (): boolean => true;
@@ -125,7 +125,7 @@ export class NewKeys {
    */
   expect(prefix: Uint8Array, revision: number): void {
     this.settle();
-    // A transaction that was taken back may have left several pages there, without keys.
+    // A transaction that was rolled back may have left several pages there, without keys.
     visitEntries(this.#tree, prefix, prefixEnd(prefix), everyPage, everyPage);
     this.#tree.pager.throwIfMissing();
     this.#written = new Written(prefix, revision);

@@ -1,4 +1,4 @@
-// The images of key entries that a transaction has replaced, so that it can be undone. They are a
+// The undo log of a transaction: the images of the key entries that it has replaced. They are a
 // stack: each image is followed by its length, which is 0 for a key that had no entry. For most
 // deletions the first byte is enough, since their events tell the rest.
 

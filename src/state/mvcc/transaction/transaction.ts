@@ -8,7 +8,7 @@
 
 import { compareBytes, noLease, successor } from "../../../base/index.ts";
 import type { LeaseId, Revision, Steps } from "../../../base/index.ts";
-import { deleteInBulk } from "../tree/bulk-deletion.ts";
+import { deleteInBulk } from "./bulk-deletion.ts";
 import type { Deletion, KeyMeta, KeyRange, StoredEvent, StoredKeyValue } from "../contract.ts";
 import { HistoryEvent, readEvent } from "../history/event.ts";
 import { type EventDraft, EventHead } from "../history/history-block.ts";
@@ -189,7 +189,7 @@ export class Writer {
   *deleteLeaseKeys(lease: LeaseId): Steps<void> {
     const { keys, pager } = this.#state;
     this.settle();
-    // What is missing is named together, before anything must be taken back.
+    // What is missing is named together, before anything must be rolled back.
     yield* this.#forLeaseKeys(lease, (key) => keys.isLoaded(key));
     pager.throwIfMissing();
     yield* this.#forLeaseKeys(lease, (key) => {
@@ -273,7 +273,7 @@ export class Writer {
       : undefined;
   }
 
-  /** Takes everything back that was written since `begin`. */
+  /** Rolls back everything that was written since `begin`. */
   undo(): void {
     this.settle();
     const { keys, history } = this.#state;
@@ -356,8 +356,8 @@ export class Writer {
   }
 
   /**
-   * Calls `see` for the slots from `from` on, page by page, until it is time to pause. Returns where
-   * to go on; undefined at the end. Pages not in memory are wanted, unless all their keys are
+   * Calls `see` for the slots from `from` on, page by page, until it is time to pause. Returns
+   * where to go on; undefined at the end. Pages not in memory are wanted, unless all their keys are
    * deleted.
    */
   #visit(

@@ -1,4 +1,5 @@
-// Which keys belong to a lease: a tree of entries without content, named by the lease and the key.
+// The index of the keys of each lease: a tree of entries without content, named by the lease and
+// the key.
 
 import { emptyBytes, type LeaseId, noLease, partOf } from "../../../base/index.ts";
 import { setLease } from "../numbers.ts";

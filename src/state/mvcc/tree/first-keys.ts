@@ -11,7 +11,7 @@ interface Item {
   readonly firstKey: Uint8Array;
 }
 
-/** Made anew when the list changes. The first item counts as lowest. */
+/** Recreated when the list changes. The first item counts as lowest. */
 export class FirstKeys {
   readonly #items: readonly Item[];
   readonly #all: Run | undefined;

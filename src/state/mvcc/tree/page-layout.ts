@@ -1,4 +1,4 @@
-// Sizes within a page record (page.ts draws it), its head, and whether its entries are in order.
+// The sizes and the header of a page record (page.ts draws it), and the validation of its entries.
 
 import { skipEqual } from "../../../base/index.ts";
 import { getU24, getU32, headOf, setU24, setU32 } from "../numbers.ts";

@@ -1,4 +1,4 @@
-// Entries that go from one page to another.
+// Copies entries between pages, for merges and patches.
 //
 // Where keys are written at random a page changes in a few entries between two checkpoints. Then
 // only these are written, as a page of their own: a patch, which replaces the one before. It

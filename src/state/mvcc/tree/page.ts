@@ -11,8 +11,8 @@
 // once, which halves the index of path-like keys. The engine stores this buffer without its free
 // space, and it is used as it was loaded.
 //
-// Flag bit 0 hides an entry from the `visible` count (a tombstone), 4 to 6 count extras, 1 and 2 are
-// free for the tree.
+// Flag bit 0 hides an entry from the `visible` count (a tombstone), 4 to 6 count extras, 1 and 2
+// are free for the tree.
 
 import { commonLength, CorruptionError, emptyBytes, newBytes } from "../../../base/index.ts";
 import { putPart, skipEqual } from "../../../base/index.ts";
@@ -29,7 +29,7 @@ import {
   putHead,
   slotBytes,
 } from "./page-layout.ts";
-import type { ValueHashes } from "../range/value-hashes.ts";
+import type { ValueHashes } from "../values/value-hashes.ts";
 import type { VisibleSlots } from "./visible-slots.ts";
 
 export const extrasMax = 7;
@@ -56,7 +56,7 @@ export class Page {
   isHeld = false;
   /** Never evicted: the page that new entries are appended to without asking. */
   pinned = false;
-  /** Its pairs were read since it changed last; see range/joined-pairs.ts and range/search.ts. */
+  /** Its pairs were read since it changed last; see range/joined-pairs.ts and values/search.ts. */
   wasPassed = false;
   joined: JoinedPairs | undefined;
   valueHashes: ValueHashes | undefined;
@@ -401,7 +401,7 @@ export class Page {
     return true;
   }
 
-  /** Copies an entry behind the others, with room for an image of `imageBytes`. */
+  /** Copies an entry behind the others, with space for an image of `imageBytes`. */
   #relocate(slot: number, old: number, imageBytes: number): number {
     const b = this.bytes;
     const length = getU24(b, old);

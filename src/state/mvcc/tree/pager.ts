@@ -13,13 +13,13 @@ import { Page } from "./page.ts";
 import { applyPatch, makePatch } from "./page-parts.ts";
 import { describeRecord } from "../recovery/record-keys.ts";
 import type { RecordSpace } from "../recovery/record-keys.ts";
-import type { ValueHashes } from "../range/value-hashes.ts";
+import type { ValueHashes } from "../values/value-hashes.ts";
 
 /** What an object of a page in memory costs besides its buffer, bytes (measured, rounded up). */
 export const pageOverheadBytes = 400;
 /** What one reference in memory costs, bytes. */
 export const refOverheadBytes = 250;
-/** A record may come late, after it was written anew: so often it is asked for again. */
+/** A record may come late, after it was rewritten: so often it is asked for again. */
 const mismatchesMax = 16;
 /** Pages and groups looked at in one call, to find some that can be evicted. */
 export const evictionLooksMax = 1024;
@@ -356,7 +356,7 @@ export class Pager {
    * touched page is passed over once). Of a dirty one its patch stays, if it has one. Looks at a
    * bounded number of pages, since it is called after every batch, but at more than a batch has
    * brought; the next call goes on. Groups age at the same pace: otherwise the references to all
-   * pages that were ever written would stay, until they have left no room for pages.
+   * pages that were ever written would stay, until they have left no memory for pages.
    */
   evict(goalBytes: number): void {
     const excessPages = (this.memoryBytes - goalBytes) / this.limits.pageSizeBytesMax;
@@ -379,7 +379,7 @@ export class Pager {
       } else {
         this.leave(ref);
         ref.group.loadedPages--;
-        // The newest page has taken its place, and was loaded to be used: its turn comes last.
+        // The newest page has taken its place, and was loaded to be used: it is evicted last.
         this.#hand++;
       }
     }

@@ -1,7 +1,6 @@
-/**
- * Sums of the first items of a list of counts that change: a Fenwick tree. A change, a sum and a
- * search each take a logarithmic number of steps in one small array.
- */
+// A Fenwick tree: prefix sums over a list of counts that change.
+
+/** A change, a sum and a search each take a logarithmic number of steps in one small array. */
 export class PrefixSums {
   /** Place i, counted from 1, has the sum of the last (i & -i) counts up to the i-th. */
   readonly #sums: Int32Array;

@@ -1,4 +1,4 @@
-// What makes one page tree differ from another.
+// The parameters that distinguish one kind of page tree from another.
 
 import type { Page } from "./page.ts";
 

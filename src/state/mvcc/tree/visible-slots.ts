@@ -1,4 +1,4 @@
-// Which entries of a page are visible, a bit for each.
+// A bitmap of the visible entries of a page.
 //
 // A queue leaves tombstones before its head until compaction removes them. With these bits a read
 // passes 32 of them in a step. A page gets them when it is first read while it has hidden entries,

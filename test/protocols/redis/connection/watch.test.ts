@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { utf8 } from "../../../../src/base/index.ts";
-import { Compactor } from "../../../../src/state/mvcc/history/compaction.ts";
+import { Compactor } from "../../../../src/state/mvcc/compaction/compaction.ts";
 import { lookAt } from "../../../../src/protocols/redis/commands/watching.ts";
 import { unknownChanges } from "../../../../src/protocols/redis/executor/happened.ts";
 import { MemberData } from "../../../../src/protocols/redis/index.ts";

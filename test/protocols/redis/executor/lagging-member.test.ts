@@ -3,7 +3,6 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { must, nobody } from "../../../../src/base/index.ts";
-import { makeLatch } from "../../../../src/node/loop/latch.ts";
 import { PeerExchange } from "../../../../src/node/peers/peer-exchange.ts";
 import { MemberData } from "../../../../src/protocols/redis/index.ts";
 import { commandOf, RedisCluster } from "../support/redis-cluster.ts";
@@ -40,11 +39,11 @@ async function start() {
     hangDisk(): () => void {
       const device = must(follower.device);
       const write = device.write.bind(device);
-      const over = makeLatch();
+      const over = Promise.withResolvers<void>();
       const spy = vi.spyOn(device, "write");
-      spy.mockImplementation((...args) => over.opened.then(() => write(...args)));
+      spy.mockImplementation((...args) => over.promise.then(() => write(...args)));
       onTestFinished(() => spy.mockRestore());
-      return () => follower.process?.run(() => over.open());
+      return () => follower.process?.run(() => over.resolve());
     },
     /** The follower gets heartbeats, and no entries. Returns what ends it. */
     withholdEntries(): () => void {

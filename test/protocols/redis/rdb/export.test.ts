@@ -3,7 +3,7 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { concatBytes, emptyBytes, nobody, utf8 } from "../../../../src/base/index.ts";
-import { PinnedRevision } from "../../../../src/state/mvcc/range/pinned-revision.ts";
+import { PinnedRevision } from "../../../../src/state/mvcc/values/pinned-revision.ts";
 import type { QuorateNode } from "../../../../src/node/index.ts";
 import { exportIdleMsMax, Exports } from "../../../../src/protocols/redis/export/exports.ts";
 import { ByteReader } from "../../../../src/protocols/redis/rdb/byte-reader.ts";

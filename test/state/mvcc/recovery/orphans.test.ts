@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { dataRecords, mainRecords } from "../../../src/state/mvcc/index.ts";
-import { describeRecord, parseRecordKey } from "../../../src/state/mvcc/recovery/record-keys.ts";
-import { ColdStore } from "./support/cold-store.ts";
+import { dataRecords, mainRecords } from "../../../../src/state/mvcc/index.ts";
+import { describeRecord, parseRecordKey } from "../../../../src/state/mvcc/recovery/record-keys.ts";
+import { ColdStore } from "../support/cold-store.ts";
 
 it.each([
   [mainRecords, dataRecords],

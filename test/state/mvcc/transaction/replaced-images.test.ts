@@ -1,14 +1,14 @@
 // Of most deletions only one byte is noted for undoing them. The entries must come back whole.
 
 import { describe, expect, it } from "vitest";
-import { finish, noLease, SeededRng, toLeaseId, utf8 } from "../../../src/base/index.ts";
-import { dataRecords, mainRecords, numberMark } from "../../../src/state/mvcc/index.ts";
-import { keyPayloadBytes } from "../../../src/state/mvcc/tree/key-entry.ts";
-import { imageLength, Page } from "../../../src/state/mvcc/tree/page.ts";
-import { parseRecordKey } from "../../../src/state/mvcc/recovery/record-keys.ts";
-import { chosenSeed } from "../../support/seed.ts";
-import { ColdStore, everything } from "./support/cold-store.ts";
-import { hex } from "./support/expect.ts";
+import { finish, noLease, SeededRng, toLeaseId, utf8 } from "../../../../src/base/index.ts";
+import { dataRecords, mainRecords, numberMark } from "../../../../src/state/mvcc/index.ts";
+import { keyPayloadBytes } from "../../../../src/state/mvcc/tree/key-entry.ts";
+import { imageLength, Page } from "../../../../src/state/mvcc/tree/page.ts";
+import { parseRecordKey } from "../../../../src/state/mvcc/recovery/record-keys.ts";
+import { chosenSeed } from "../../../support/seed.ts";
+import { ColdStore, everything } from "../support/cold-store.ts";
+import { hex } from "../support/expect.ts";
 
 const seed = chosenSeed();
 const keyCount = 300;

@@ -1,9 +1,9 @@
-// Shows the rows that a range had at a revision, in steps of a few milliseconds.
+// Visits the rows that a range had at a revision, in chunks of a few milliseconds.
 //
 // Values lie in history in the order of their writing, which is not that of their keys. Read in the
 // order of the keys, each value of a range that is not in memory would cost a whole block. So rows
 // are taken in large batches: their positions from the index, then their pairs in the order of
-// history. Only then are they shown.
+// history. Only then are they visited.
 
 import { copyBytes, type Steps, successor } from "../../../base/index.ts";
 import type { ReadSteps, RowQuery, RowVisitor } from "../contract.ts";
@@ -21,7 +21,7 @@ const stepBytes = 2 * 1024 * 1024;
 /** Sorting so many takes some tens of milliseconds. */
 const batchRows = 2 ** 19;
 const batchBytes = 64 * 1024 * 1024;
-/** A double has room for so many places in history beside the number of a row. */
+/** A double can hold so many positions in history beside the number of a row. */
 const placesMax = 2 ** 53 / batchRows - 1;
 
 export function* visitInSteps(

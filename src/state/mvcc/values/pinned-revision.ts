@@ -1,4 +1,4 @@
-// The values of a store as they were at one revision, while it goes on changing. The revision may
+// A snapshot read: the values of a store at one revision, while it keeps changing. The revision may
 // be compacted meanwhile: that frees nothing until the reader is released.
 
 import {
@@ -15,8 +15,8 @@ import {
 import { modRevisionAt } from "../tree/key-entry.ts";
 import type { PairReader } from "../history/key-value-codec.ts";
 import { countKeys, isUnchangedSince, readPresence, readValue } from "./latest.ts";
-import { readMeta } from "./range.ts";
-import { visitInSteps } from "./rows-in-steps.ts";
+import { readMeta } from "../range/range.ts";
+import { visitInSteps } from "./chunked-rows.ts";
 import { readKeys, readRows, visitRows } from "./rows.ts";
 import { search } from "./search.ts";
 import type { StoreState } from "../state.ts";

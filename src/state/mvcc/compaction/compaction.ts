@@ -11,7 +11,7 @@
 // These steps are a round, which keeps its C when the store is compacted further. Otherwise
 // frequent compactions would never come to a sweep.
 //
-// All of it rests while a reader has pinned a revision below C. Writes that it does not keep up
+// All of it pauses while a reader has pinned a revision below C. Writes that it does not keep up
 // with must wait (compaction-pace.ts).
 //
 // After a crash some marks may be made twice, so that a block is examined in vain. None is lost,
@@ -24,10 +24,10 @@ import { blockLayout, positionBytes, positionKey, writeMoreDead } from "../tree/
 import { CompactionPace } from "./compaction-pace.ts";
 import { MissingRecords } from "../contract.ts";
 import type { PageRef } from "../tree/directory.ts";
-import type { HistoryBlock } from "./history-block.ts";
+import type { HistoryBlock } from "../history/history-block.ts";
 import type { Page } from "../tree/page.ts";
 import { PositionSet } from "./position-set.ts";
-import { aheadBytesOf, scanFrom } from "./scan-history.ts";
+import { aheadBytesOf, scanFrom } from "../history/scan-history.ts";
 import type { StoreState } from "../state.ts";
 import { Sweep } from "./sweep.ts";
 

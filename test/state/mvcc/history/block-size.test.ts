@@ -1,8 +1,8 @@
 // What values of some kilobytes cost in blocks and memory.
 
 import { expect, it } from "vitest";
-import { noLease, utf8 } from "../../../src/base/index.ts";
-import { ColdStore } from "./support/cold-store.ts";
+import { noLease, utf8 } from "../../../../src/base/index.ts";
+import { ColdStore } from "../support/cold-store.ts";
 
 const count = 210;
 const valueOf = (at: number, bytes: number): string => `${at} `.padEnd(bytes, "v");

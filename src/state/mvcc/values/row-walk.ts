@@ -45,7 +45,7 @@ export abstract class Collector {
   #limit: number;
   /** The key in hand was changed since, and history has found what it was. */
   #isChanged = false;
-  /** Keys gathered, and those that missing records may hold. */
+  /** Keys collected, and those that missing records may hold. */
   #found = 0;
   #taken = 0;
   /** Where the last of those lies. */

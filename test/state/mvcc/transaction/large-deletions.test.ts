@@ -1,8 +1,8 @@
 // Deletions of many pages of keys, whose entries grow and split their pages on the way.
 
 import { expect, it } from "vitest";
-import { finish, noLease, utf8 } from "../../../src/base/index.ts";
-import { emptyDataStore } from "./data-store.ts";
+import { finish, noLease, utf8 } from "../../../../src/base/index.ts";
+import { emptyDataStore } from "../data-store.ts";
 
 const keyCount = 6_000;
 const keyOf = (n: number): Uint8Array =>

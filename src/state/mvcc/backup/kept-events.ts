@@ -1,9 +1,10 @@
-// Which events of a block count for a hash or a backup, whether compaction has freed others or not.
+// Selects the events of a block that count for a hash or a backup, whether compaction has freed
+// others or not.
 
-import type { HistoryBlock } from "./history-block.ts";
+import type { HistoryBlock } from "../history/history-block.ts";
 import type { NewestPositions } from "./newest-positions.ts";
 import type { StoreState } from "../state.ts";
-import { isNewestAt } from "./versions.ts";
+import { isNewestAt } from "../history/versions.ts";
 
 export interface Keeping {
   /** All events from this revision on are kept. */

@@ -6,13 +6,13 @@
 // the index decides again for each event whether it is dead (replaced-later.ts).
 
 import { type BlockEntry, positionKey } from "../tree/block-entry.ts";
-import { HistoryBlock } from "./history-block.ts";
+import { HistoryBlock } from "../history/history-block.ts";
 import { findHidden } from "../tree/page-walk.ts";
 import type { PositionSet } from "./position-set.ts";
 import { ReplacedLater } from "./replaced-later.ts";
-import { aheadBlocks } from "./scan-history.ts";
+import { aheadBlocks } from "../history/scan-history.ts";
 import type { StoreState } from "../state.ts";
-import { seekNewest } from "./versions.ts";
+import { seekNewest } from "../history/versions.ts";
 
 /** Neighbours joined with a swept block on either side. */
 const joinedBlocksMax = 8;

@@ -1,13 +1,13 @@
 // Hash and export of a store that stands still do not read a page for each event.
 
 import { expect, it, vi } from "vitest";
-import { emptyBytes, noLease, type Revision, SeededRng, utf8 } from "../../../src/base/index.ts";
-import { dataRecords } from "../../../src/state/mvcc/index.ts";
-import { parseRecordKey } from "../../../src/state/mvcc/recovery/record-keys.ts";
-import { KeyValue } from "../../../src/wire/index.ts";
-import { chosenSeed } from "../../support/seed.ts";
-import { ColdStore, everything, plainQuery } from "./support/cold-store.ts";
-import { hex } from "./support/expect.ts";
+import { emptyBytes, noLease, type Revision, SeededRng, utf8 } from "../../../../src/base/index.ts";
+import { dataRecords } from "../../../../src/state/mvcc/index.ts";
+import { parseRecordKey } from "../../../../src/state/mvcc/recovery/record-keys.ts";
+import { KeyValue } from "../../../../src/wire/index.ts";
+import { chosenSeed } from "../../../support/seed.ts";
+import { ColdStore, everything, plainQuery } from "../support/cold-store.ts";
+import { hex } from "../support/expect.ts";
 
 const keyCount = 12_000;
 

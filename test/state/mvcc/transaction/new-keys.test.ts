@@ -2,11 +2,17 @@
 // answers, within the transaction and after it, and the events must be the same.
 
 import { expect, it } from "vitest";
-import { bytesToHex as hex, noLease, SeededRng, successor, utf8 } from "../../../src/base/index.ts";
-import type { ValueReader, ValueTransaction } from "../../../src/state/mvcc/contract.ts";
-import { dataRecords } from "../../../src/state/mvcc/index.ts";
-import { chosenSeed } from "../../support/seed.ts";
-import { ColdStore } from "./support/cold-store.ts";
+import {
+  bytesToHex as hex,
+  noLease,
+  SeededRng,
+  successor,
+  utf8,
+} from "../../../../src/base/index.ts";
+import type { ValueReader, ValueTransaction } from "../../../../src/state/mvcc/contract.ts";
+import { dataRecords } from "../../../../src/state/mvcc/index.ts";
+import { chosenSeed } from "../../../support/seed.ts";
+import { ColdStore } from "../support/cold-store.ts";
 
 const seed = chosenSeed();
 

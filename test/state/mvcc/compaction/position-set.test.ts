@@ -2,10 +2,10 @@
 // tells whether it keeps and frees the right ones.
 
 import { describe, expect, it } from "vitest";
-import { SeededRng } from "../../../src/base/index.ts";
-import { PositionSet } from "../../../src/state/mvcc/history/position-set.ts";
-import { chosenSeed } from "../../support/seed.ts";
-import { ColdStore } from "./support/cold-store.ts";
+import { SeededRng } from "../../../../src/base/index.ts";
+import { PositionSet } from "../../../../src/state/mvcc/compaction/position-set.ts";
+import { chosenSeed } from "../../../support/seed.ts";
+import { ColdStore } from "../support/cold-store.ts";
 
 const seed = chosenSeed();
 

@@ -1,5 +1,5 @@
-// Reading the latest values by key and by rank: with rows.ts what the data types of other
-// protocols are made of. Nothing is encoded; values are views of their history blocks.
+// Reads the latest values by key and by rank. With rows.ts this is the basis of Redis' data types.
+// Nothing is encoded; values are views of their history blocks.
 
 import { compareBytes, successor } from "../../../base/index.ts";
 import type { Presence } from "../contract.ts";
@@ -11,7 +11,7 @@ import {
   modRevisionAt,
   numberAt,
 } from "../tree/key-entry.ts";
-import { countAt } from "./range.ts";
+import { countAt } from "../range/range.ts";
 import { latest } from "./row-walk.ts";
 import type { StoreState } from "../state.ts";
 import { visibleAtRank, visibleBefore } from "../tree/visible-slots.ts";

@@ -1,8 +1,8 @@
 // Compaction while clients go on writing.
 
 import { describe, expect, it } from "vitest";
-import { bytesToHex, SeededRng } from "../../../src/base/index.ts";
-import { ColdStore, everything, plainQuery } from "./support/cold-store.ts";
+import { bytesToHex, SeededRng } from "../../../../src/base/index.ts";
+import { ColdStore, everything, plainQuery } from "../support/cold-store.ts";
 
 const mebibyte = 1024 * 1024;
 

@@ -1,5 +1,5 @@
-// 16 bits of a hash for each value of one page, by which a search passes the page without reading
-// history (search.ts). A change of the page discards them, and they are not stored.
+// A 16-bit hash of each value of one page, by which a search skips the page without reading history
+// (search.ts). A change of the page discards them, and they are not stored.
 
 import { hashOfPart } from "../numbers.ts";
 

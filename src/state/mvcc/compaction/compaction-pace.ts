@@ -1,4 +1,4 @@
-// Whether compaction keeps up with the writes.
+// Detects that compaction does not keep up with the writes.
 //
 // Each byte of new history must be walked once, and up to two bytes are swept for it. So while
 // compaction has work, each byte that is written adds to a debt, and four bytes that it works

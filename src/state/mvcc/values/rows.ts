@@ -1,4 +1,4 @@
-// Reading ranges of values, in either direction. Values are views of their blocks.
+// Reads ranges of values, in either direction. Values are views of their blocks.
 
 import { newBytes } from "../../../base/index.ts";
 import type { ReadAhead, RowVisitor, ValueRow } from "../contract.ts";

@@ -1,17 +1,23 @@
 // What a start after a crash may cost: history read again, records loaded, memory held.
 
 import { beforeAll, describe, expect, it } from "vitest";
-import { compareBytes, fromUtf8, type LeaseId, SeededRng, utf8 } from "../../../src/base/index.ts";
-import { groupsOfTree } from "../../../src/state/mvcc/tree/directory.ts";
-import { leaseLayout } from "../../../src/state/mvcc/tree/key-entry.ts";
+import {
+  compareBytes,
+  fromUtf8,
+  type LeaseId,
+  SeededRng,
+  utf8,
+} from "../../../../src/base/index.ts";
+import { groupsOfTree } from "../../../../src/state/mvcc/tree/directory.ts";
+import { leaseLayout } from "../../../../src/state/mvcc/tree/key-entry.ts";
 import {
   dataRecords,
   mainRecords,
   parseRecordKey,
-} from "../../../src/state/mvcc/recovery/record-keys.ts";
-import { parseGroup } from "../../../src/state/mvcc/recovery/redo-input.ts";
-import { attachmentKey } from "../../../src/state/mvcc/tree/attachments.ts";
-import { ColdStore } from "./support/cold-store.ts";
+} from "../../../../src/state/mvcc/recovery/record-keys.ts";
+import { parseGroup } from "../../../../src/state/mvcc/recovery/redo-input.ts";
+import { attachmentKey } from "../../../../src/state/mvcc/tree/attachments.ts";
+import { ColdStore } from "../support/cold-store.ts";
 
 const value = new Uint8Array(100).fill(0x76);
 

@@ -1,16 +1,16 @@
 // Deletes neighbouring keys of a page without decoding their entries, for ranges of very many keys.
 //
-// It writes the same bytes as `Writer` does key by key, but only in the common case: the key has
-// no lease, its event needs no jumps, and the tail block has room. Other keys are left to `Writer`.
+// It writes the same bytes as `Writer` does key by key, but only in the common case: the key has no
+// lease, its event needs no jumps, and the tail block has space. Other keys are left to `Writer`.
 
 import { joinHalves } from "../../../base/index.ts";
 import { deleteFlag, fixedBytes } from "../history/history-block.ts";
-import { anchorsMask, depthAt, leaseAt, levelOf, modAt, sizeAt, subAt } from "./key-entry.ts";
+import { anchorsMask, depthAt, leaseAt, levelOf, modAt, sizeAt, subAt } from "../tree/key-entry.ts";
 import { keyTag, modTag, pairFieldTag } from "../history/key-value-codec.ts";
 import { putVarint, varintLength } from "../numbers.ts";
-import { headerBytes, hiddenFlag } from "./page-layout.ts";
-import { imageLength } from "./page.ts";
-import type { ReplacedImages } from "../transaction/replaced-images.ts";
+import { headerBytes, hiddenFlag } from "../tree/page-layout.ts";
+import { imageLength } from "../tree/page.ts";
+import type { ReplacedImages } from "./replaced-images.ts";
 import type { StoreState } from "../state.ts";
 
 /** `Event.type` with the value DELETE. */
@@ -47,7 +47,7 @@ export function deleteInBulk(
     const keyBytes = prefixBytes + (head >>> 8);
     const pairBytes = 1 + varintLength(keyBytes) + keyBytes + modFieldBytes;
     const bodyBytes = 3 + varintLength(pairBytes) + pairBytes;
-    if (leaseBits !== 0 || levelOf(depth) > 0 || !tail.hasRoom(0, bodyBytes)) {
+    if (leaseBits !== 0 || levelOf(depth) > 0 || !tail.hasSpace(0, bodyBytes)) {
       break;
     }
     const mod = joinHalves(entries.getUint16(image + modAt), entries.getUint32(image + modAt + 2));
@@ -93,7 +93,7 @@ function putPosition(view: DataView, at: number, high: number, low: number, sub:
 
 /**
  * Returns where the copy ends. It reads and writes up to three bytes more: a page has its slots
- * there, and a block room for its table.
+ * there, and a block has space for its table.
  */
 function copyWords(
   to: DataView,

@@ -2,10 +2,10 @@
 // entries: splits, merges, keys that come and go.
 
 import { expect, it } from "vitest";
-import { noLease, SeededRng, utf8 } from "../../../src/base/index.ts";
-import type { ValueStore } from "../../../src/state/mvcc/contract.ts";
-import { chosenSeed } from "../../support/seed.ts";
-import { ColdStore } from "./support/cold-store.ts";
+import { noLease, SeededRng, utf8 } from "../../../../src/base/index.ts";
+import type { ValueStore } from "../../../../src/state/mvcc/contract.ts";
+import { chosenSeed } from "../../../support/seed.ts";
+import { ColdStore } from "../support/cold-store.ts";
 
 const seed = chosenSeed();
 

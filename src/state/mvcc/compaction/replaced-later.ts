@@ -1,11 +1,11 @@
-// The events up to a revision that events after it have replaced. A read at that revision still
-// sees them, although the index names newer ones.
+// Collects the events up to a revision that later events have replaced. A read at that revision
+// still sees them, although the index names newer ones.
 //
-// The pointers of a key's events tell the same (versions.ts), but each of them leads to another
-// block, mostly on disk. This reads the newer history once, in order, for all keys.
+// The pointers of a key's events tell the same (history/versions.ts), but each of them leads to
+// another block, mostly on disk. This reads the newer history once, in order, for all keys.
 
 import { PositionSet } from "./position-set.ts";
-import { scanFrom } from "./scan-history.ts";
+import { scanFrom } from "../history/scan-history.ts";
 import type { StoreState } from "../state.ts";
 
 export class ReplacedLater {

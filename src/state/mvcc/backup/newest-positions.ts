@@ -1,5 +1,6 @@
-// Tells a walk through history which events were the newest of their keys at a revision, without a
-// search in the index for each (docs/architecture/storage.md). The store must not change meanwhile.
+// Determines, for a scan of history, which events were the newest of their keys at a revision,
+// without a search in the index for each (docs/architecture/storage.md). The store must not change
+// meanwhile.
 //
 // The index is read in its own order, and the positions that it names are kept in sorted runs. For
 // keys that were changed after the revision, the later history is read in its order: their first
@@ -9,11 +10,11 @@
 import { CorruptionError, crc32c, emptyBytes, lowerBound } from "../../../base/index.ts";
 import { blockName } from "../cache/block-cache.ts";
 import type { BlockName } from "../cache/cached-blocks.ts";
-import type { HistoryBlock } from "./history-block.ts";
+import type { HistoryBlock } from "../history/history-block.ts";
 import { isDeletedAt, modRevisionAt, modSubAt } from "../tree/key-entry.ts";
 import { visitEntries } from "../tree/page-walk.ts";
 import type { Page } from "../tree/page.ts";
-import { scanFrom } from "./scan-history.ts";
+import { scanFrom } from "../history/scan-history.ts";
 import type { StoreState } from "../state.ts";
 
 /** Positions may take twice the store's budget, 8 bytes each. */
