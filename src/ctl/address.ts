@@ -1,4 +1,4 @@
-// Where an endpoint leads, as the client reads it, for what connects to a member without gRPC.
+// Parses an endpoint as the client does, for connections to a member that do not use gRPC.
 
 import { connect as connectPlain, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
@@ -7,7 +7,7 @@ import { type TlsOptions, usesTls } from "../client/transport/index.ts";
 export interface Address {
   readonly host: string;
   readonly port: number;
-  /** Of a socket in the file system, instead of host and port. */
+  /** A unix socket, instead of host and port. */
   readonly path?: string;
   /** Without it the connection is not encrypted. */
   readonly tls?: TlsOptions;

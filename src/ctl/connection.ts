@@ -9,7 +9,7 @@ import { goQuoteText } from "./output/go-text.ts";
 import type { Io } from "./terminal/io.ts";
 import type { Settings } from "./command-line/settings.ts";
 
-/** Where the parts of a TLS connection are, and what may be left out of it. */
+/** The paths and options of the TLS flags. */
 export interface TlsFiles {
   readonly cacert: string;
   readonly cert: string;
@@ -22,7 +22,7 @@ export interface TlsFiles {
 /** As Go's gRPC has it: servers take more frequent pings for an attack. */
 const pingIntervalMsMin = 10_000;
 
-/** What a client connects with. */
+/** The options of a client. */
 export type Connection = ClientOptions;
 
 /**
@@ -117,7 +117,7 @@ export async function discoverEndpoints(
   return found;
 }
 
-/** What to connect with, by the global flags. Asks for a password where one is missing. */
+/** The client options from the global flags. Prompts for a missing password. */
 export async function connectionOf(
   settings: Settings,
   io: Io,

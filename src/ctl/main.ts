@@ -32,7 +32,7 @@ export async function runControl(
     await run(args, environment, io);
     return 0;
   } catch (error) {
-    return tell(error, io, isDebug(args, environment));
+    return printFailure(error, io, isDebug(args, environment));
   } finally {
     await io.flush();
   }
@@ -62,7 +62,7 @@ async function run(args: readonly string[], environment: Environment, io: Io): P
   await runVerb(verb, argumentsOf(line, verb.flags), new Context(settings, environment, io));
 }
 
-/** Loads what formats help, a fifth of the time that a command takes to start, only for help. */
+/** Loaded lazily: the help formatter would add a fifth to the start of every command. */
 async function helpOn(path: readonly string[], io: Io): Promise<string> {
   const { helpText } = await import("./command-line/help.ts");
   return helpText(path, io);
@@ -97,7 +97,7 @@ async function runVerb(verb: Verb, argv: Arguments, context: Context): Promise<v
   }
 }
 
-/** A call that got no answer is told with what each endpoint does. */
+/** Adds a diagnosis of each endpoint to the error of a call that got no reply. */
 async function explained(error: unknown, context: Context, verb: Verb): Promise<unknown> {
   const failure = error instanceof ClientError ? callFailure(error) : error;
   const isMute =
@@ -132,8 +132,8 @@ function isDebug(args: readonly string[], environment: Environment): boolean {
   return args.includes("--debug") || args.includes("--debug=true") || boolOf(variable) === true;
 }
 
-/** Prints what a command failed with; its exit code. */
-function tell(error: unknown, io: Io, debug: boolean): number {
+/** Prints a command's error, and returns its exit code. */
+function printFailure(error: unknown, io: Io, debug: boolean): number {
   const failure = toCommandError(error);
   const { paint } = io.terminal.errors;
   if (failure.message !== "") {
@@ -161,7 +161,7 @@ function toCommandError(error: unknown): CommandError {
   return new CommandError(exitCodes.error, inspect(error), "this is a defect of quoratectl");
 }
 
-/** What a file, or the system, may answer. */
+/** An error of the file system or the operating system, not a bug. */
 function isExpected(error: unknown): error is Error {
   return (
     error instanceof ConfigError ||

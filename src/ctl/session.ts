@@ -1,6 +1,6 @@
-// A session is a lease that is kept alive. Locks and elections are queues of keys, as in etcd's
-// package concurrency: each participant puts a key below the queue's name that carries the id of
-// its lease. Its turn comes when no older participant is left.
+// Sessions, locks and elections, as in etcd's package concurrency. A session is a lease that is
+// kept alive. Each contender puts a key with its lease id below the queue's name, and holds the
+// lock once no older key is left.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { contenderId } from "../base/index.ts";
@@ -17,14 +17,17 @@ import { Compare, CompareTarget, PutRequest, RangeRequest, RequestOp } from "../
 import { CommandError, exitCodes, orFail } from "./command-line/failure.ts";
 import { bytesOf } from "./terminal/raw-text.ts";
 
-/** Disposing of it gives the lease back. */
+/** Disposing of it revokes the lease. */
 export class Session implements AsyncDisposable {
   readonly lease: bigint;
   /** The time to live that was granted. */
   readonly ttlMs: number;
   readonly #client: Client;
   readonly #over = new AbortController();
-  /** Before the last renewal was sent, so that the lease ends here before it does in the store. */
+  /**
+   * Taken before the last keep-alive was sent, so that the lease ends here before it does in the
+   * store.
+   */
   #renewedAt: Moment;
 
   private constructor(client: Client, lease: bigint, ttlMs: number, grantedAt: Moment) {
@@ -41,7 +44,7 @@ export class Session implements AsyncDisposable {
     return new Session(client, id, ttl * 1000, grantedAt);
   }
 
-  /** Aborts when the lease is gone or may be, or when the place of `endWith` is. */
+  /** Aborts when the lease has or may have expired, or when the key of `endWith` is deleted. */
   get over(): AbortSignal {
     return this.#over.signal;
   }
@@ -51,15 +54,15 @@ export class Session implements AsyncDisposable {
     return this.over.aborted ? 0 : Math.max(0, this.ttlMs - elapsedMs(this.#renewedAt));
   }
 
-  /** Ends the session when somebody deletes a place that was there at `revision`. */
-  endWith(place: Place, revision: number): void {
+  /** Ends the session when a key that existed at `revision` is deleted. */
+  endWith(contender: Contender, revision: number): void {
     const watch = async (): Promise<void> => {
       let seen: number | undefined = revision;
       while (
         seen !== undefined &&
-        (await awaitDelete(this.#client, place.key, seen + 1, this.over)) === "unknown"
+        (await awaitDelete(this.#client, contender.key, seen + 1, this.over)) === "unknown"
       ) {
-        seen = await revisionWith(this.#client, place, this.over);
+        seen = await revisionWith(this.#client, contender, this.over);
       }
     };
     this.#endAfter(watch());
@@ -70,7 +73,7 @@ export class Session implements AsyncDisposable {
     await this.#client.leaseRevoke(this.lease).catch(() => {});
   }
 
-  /** What cannot be renewed or watched is not known to be held. */
+  /** A lock whose lease cannot be renewed, or whose key cannot be watched, counts as lost. */
   #endAfter(work: Promise<void>): void {
     void work.catch(() => {}).finally(() => this.#over.abort());
   }
@@ -95,8 +98,8 @@ export class Session implements AsyncDisposable {
   }
 }
 
-/** A key in a queue. */
-export interface Place {
+/** A contender's key in a queue. */
+export interface Contender {
   readonly key: Uint8Array;
   readonly createRevision: number;
 }
@@ -107,13 +110,13 @@ function only(key: Uint8Array): RequestOp {
   });
 }
 
-/** Takes a place in the queue `name`; one that is there already keeps its turn and gets `value`. */
+/** Joins the queue `name`. An existing key keeps its position, and gets `value`. */
 export async function enter(
   client: Client,
   session: Session,
   name: string,
   value: Uint8Array,
-): Promise<Place> {
+): Promise<Contender> {
   const key = bytesOf(`${name}/${contenderId(session.lease)}`);
   const put = PutRequest.create({ key, value, lease: session.lease });
   const absent = Compare.create({
@@ -132,21 +135,21 @@ export async function enter(
 }
 
 /**
- * Waits until every participant of `name` that is older than `place` is gone; resolves with the revision
- * at which that was so. Fails with CommandError on an interrupt, or when the place is gone.
+ * Waits until all older keys of the queue `name` are gone, and resolves with that revision. Fails
+ * with CommandError on an interrupt, or when the caller's own key is gone.
  */
-export async function awaitTurn(
+export async function awaitPredecessors(
   client: Client,
   name: string,
-  place: Place,
+  contender: Contender,
   session: Session,
   interruption: AbortSignal,
 ): Promise<number> {
   try {
     const stop = AbortSignal.any([interruption, session.over]);
-    return await orFail(awaitOlder(client, name, place, stop));
+    return await orFail(awaitOlder(client, name, contender, stop));
   } catch (error) {
-    // These two win over whatever they make of a call.
+    // These two take precedence over the errors that they cause in a call.
     checkStop(interruption);
     throw session.over.aborted ? expired() : error;
   }
@@ -159,7 +162,7 @@ function expired(): CommandError {
 async function awaitOlder(
   client: Client,
   name: string,
-  place: Place,
+  contender: Contender,
   stop: AbortSignal,
 ): Promise<number> {
   for (;;) {
@@ -167,10 +170,10 @@ async function awaitOlder(
     const { contender, header } = await findContender(
       (request) => client.range(request, { signal: stop }),
       bytesOf(`${name}/`),
-      place.createRevision,
+      contender.createRevision,
     );
     if (contender === undefined) {
-      const revision = await revisionWith(client, place, stop);
+      const revision = await revisionWith(client, contender, stop);
       if (revision === undefined) {
         throw expired();
       }
@@ -180,10 +183,10 @@ async function awaitOlder(
   }
 }
 
-/** The store's revision, if it still has the place. */
+/** The store's revision, if the key still exists. */
 export async function revisionWith(
   client: Client,
-  { key, createRevision }: Place,
+  { key, createRevision }: Contender,
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const { kvs, header } = await client.range({ key }, { signal });
@@ -212,7 +215,7 @@ async function awaitDelete(
   return "unknown";
 }
 
-/** Fails when it is time to stop, as etcdctl does. */
+/** Throws after an interrupt, as etcdctl does. */
 export function checkStop(stop: AbortSignal): void {
   if (stop.aborted) {
     throw new CommandError(exitCodes.error, "context canceled");

@@ -1,4 +1,4 @@
-// A place where backups are kept: a directory, or a bucket of an S3-compatible storage.
+// The interface of a backup destination: a directory, or a bucket of an S3-compatible storage.
 
 import { CommandError, exitCodes } from "../command-line/failure.ts";
 
@@ -7,13 +7,13 @@ export interface StoredBackup {
   readonly sizeBytes: number;
 }
 
-/** Fails with errors that say what was not possible. */
+/** Errors name the operation that failed. */
 export interface BackupStore extends Disposable {
-  /** The backups that are whole, the oldest first. What others keep there is left out. */
+  /** The complete backups, the oldest first. Unrelated files are ignored. */
   list(): Promise<readonly StoredBackup[]>;
-  /** Where the file of a new backup is written before it is kept. */
+  /** Returns the temporary path to which a new backup is written. */
   prepare(name: string): Promise<string>;
-  /** Keeps a checked file from `prepare` under its name, once what is stored is the same. */
+  /** Stores a verified file from `prepare` under its name, and checks the stored copy. */
   keep(name: string, path: string): Promise<void>;
   /** Removes what `prepare` has made, if it is still there. */
   discard(path: string): Promise<void>;
@@ -21,7 +21,7 @@ export interface BackupStore extends Disposable {
   remove(name: string): Promise<void>;
 }
 
-/** The backup is in the store all the same, so a schedule need not make another one soon. */
+/** The backup was stored nevertheless, so a schedule need not retry soon. */
 export class FailureAfterSave extends CommandError {
   constructor(message: string) {
     super(exitCodes.io, message);
@@ -44,7 +44,7 @@ export function newestTimeMs(kept: readonly StoredBackup[]): number {
   return backupTimeMs(kept.at(-1)?.name ?? "") ?? 0;
 }
 
-/** When a backup was begun, milliseconds since 1970; undefined for a file of another kind. */
+/** When a backup started, Unix milliseconds; undefined for an unrelated file. */
 export function backupTimeMs(name: string): number | undefined {
   const [, day, hours, minutes, seconds] = namePattern.exec(name) ?? [];
   const timeMs = Date.parse(`${day}T${hours}:${minutes}:${seconds}Z`);

@@ -1,4 +1,4 @@
-// Which members may give a backup: those that have every acknowledged write, and no damage.
+// Selects the members that may be backed up: those with every acknowledged write and no corruption.
 
 import { grpcStatus, utf8 } from "../../base/index.ts";
 import { type Client, ClientError } from "../../client/transport/index.ts";
@@ -14,7 +14,7 @@ const rescue = "`snapshot save --without-quorum` saves what a member has, which 
  * endpoint.
  */
 export async function confirmCurrent(client: Client, endpoint: string): Promise<StatusResponse> {
-  // First, so that a member that is down is not taken for one without a quorum.
+  // First, so that a member that is down is not reported as lacking a quorum.
   const status = await client.status(endpoint);
   if (!(status.isLearner ? status.leader !== 0n : await answersRead(client))) {
     throw new CommandError(exitCodes.error, "the member is not in touch with a majority", rescue);
@@ -37,7 +37,7 @@ async function answersRead(client: Client): Promise<boolean> {
   }
 }
 
-/** The endpoints that may give a backup, in their order. Throws if there is none. */
+/** The endpoints that may be backed up, in order. Throws if there is none. */
 export async function fitEndpoints(context: Context): Promise<readonly string[]> {
   const probes = await Promise.all(context.endpoints.map((each) => probe(context, each)));
   const fit = probes.filter((each) => each.failure === undefined);

@@ -1,4 +1,4 @@
-// Backups in a directory. A file has its final name only when it is whole and on the disk.
+// Backups in a directory. A file gets its final name only when it is complete and synced.
 
 import { copyFile, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -43,7 +43,7 @@ export class DirectoryStore implements BackupStore {
         continue;
       }
       const path = join(this.#directory, name);
-      // It may have become whole meanwhile.
+      // It may have been completed and renamed meanwhile.
       const { mtimeMs } = await stat(path).catch(() => ({ mtimeMs: Date.now() }));
       if (Date.now() - mtimeMs > abandonedMs) {
         await rm(path, { force: true });

@@ -1,14 +1,14 @@
-// Finds the store that a command line names.
+// Opens the backup store that a command line names.
 
 import { type Arguments, type Context, textFlag } from "../command-line/context.ts";
 import { CommandError, exitCodes } from "../command-line/failure.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { DirectoryStore } from "./directory-store.ts";
 
-/** Makes a store, without any request yet. */
+/** Creates a store without sending any request. */
 export type OpenStore = (stop?: AbortSignal) => BackupStore;
 
-/** Throws for what no later attempt can mend: a wrong argument, or a package that is missing. */
+/** Throws for errors that no retry can fix: a bad argument, or a missing package. */
 export async function storeAt(
   context: Context,
   argv: Arguments,

@@ -1,11 +1,13 @@
-// Which backups may go. Those of a cluster that has lost its data must not push out the last one
-// that has it. Only their sizes are known without fetching them.
+// Protects backups from pruning after a sharp drop in size. Backups of a cluster that has lost its
+// data must not displace the last one that has it, and only sizes are known without a download.
 
 import type { StoredBackup } from "./backup-store.ts";
 
 const shrinkFactor = 4;
 
-/** Those that are far larger than all later ones. `backups` and the result begin with the oldest. */
+/**
+ * Those that are far larger than all later ones. `backups` and the result begin with the oldest.
+ */
 export function beforeShrinking(backups: readonly StoredBackup[]): readonly StoredBackup[] {
   const found: StoredBackup[] = [];
   let laterBytesMax = backups.at(-1)?.sizeBytes ?? 0;

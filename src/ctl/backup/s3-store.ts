@@ -28,7 +28,7 @@ import {
 
 /** By default the SDK waits for ever, and a storage that hangs would end the schedule. */
 const timeouts = { connectionTimeout: 10_000, socketTimeout: 120_000 };
-/** The SDK repeats a request, but not the download of a body that breaks off. */
+/** The SDK retries a request, but not an interrupted download of its body. */
 const downloadAttempts = 3;
 
 export interface S3Place {
@@ -51,7 +51,7 @@ export class S3Store implements BackupStore {
     this.#client = new S3Client({
       ...(endpoint === "" ? {} : { endpoint }),
       region: region || (() => (found ??= configuredRegion())),
-      // Every S3-compatible storage knows it, and needs no name in the DNS for a bucket.
+      // Every S3-compatible storage supports it, and a bucket then needs no DNS name.
       forcePathStyle: true,
       requestHandler: timeouts,
     });
@@ -155,7 +155,7 @@ export class S3Store implements BackupStore {
     }
   }
 
-  /** Whatever the SDK makes of a storage's answer, it is a failure of the storage. */
+  /** Reports every error of the SDK as a failure of the storage. */
   async #attempt<T>(action: string, name: string, work: () => Promise<T>): Promise<T> {
     try {
       return await work();

@@ -38,12 +38,12 @@ export class Context {
     this.timeoutMs = settings.durationMs("command-timeout");
   }
 
-  /** Reads certificates, asks for a password, looks endpoints up: before anything is connected. */
+  /** Reads certificates, prompts for a password and resolves endpoints, before any connection. */
   async prepare(): Promise<void> {
     this.#connection = await connectionOf(this.settings, this.io);
   }
 
-  /** What the client connects with. */
+  /** The options of the client. */
   get connection(): Connection {
     if (this.#connection === undefined) {
       throw new Error("a verb that is offline has no connection");
@@ -97,7 +97,7 @@ export class Context {
     printReport(this.io, this.format, report);
   }
 
-  /** A line on the terminal about something long; take it with `using`. */
+  /** A progress line on the terminal; take it with `using`. */
   progress(what: string): Progress {
     return new Progress(this.io, what);
   }
@@ -114,7 +114,7 @@ const flagsOfOptions: Readonly<Record<string, string>> = {
   "tls.privateKey": "key",
 };
 
-/** A refusal of endpoints or certificates names the flag, which begins with `flagPrefix`. */
+/** Errors about endpoints or certificates name the flag, which begins with `flagPrefix`. */
 export function connectOrFail(connection: Connection, flagPrefix = "--"): Client {
   try {
     return connect(connection);
@@ -192,7 +192,7 @@ export function memberArgument(argv: Arguments): bigint {
   return BigInt(`0x${text}`);
 }
 
-/** What Go says of a text that is no hex number of 64 bits. */
+/** Go's error for a text that is no 64-bit hex number; undefined if it is one. */
 export function hexFault(text: string): string | undefined {
   if (!/^[0-9a-fA-F]+$/.test(text)) {
     return `strconv.ParseUint: parsing ${goQuoteText(text)}: invalid syntax`;

@@ -80,7 +80,7 @@ function damaged(path: string, what: string): CommandError {
   );
 }
 
-/** Replaces the file whole; only its owner may read it. */
+/** Replaces the file atomically; only its owner may read it. */
 export async function writeContexts(path: string, { current, contexts }: Contexts): Promise<void> {
   const partial = `${path}.part`;
   try {
@@ -99,7 +99,7 @@ export async function writeContexts(path: string, { current, contexts }: Context
   }
 }
 
-/** The flags of the context `name`; an error that suggests when there is none. */
+/** The flags of the context `name`. For an unknown name, the error suggests a similar one. */
 export function contextNamed({ contexts }: Contexts, name: string): ContextFlags {
   const found = ownValue(contexts, name);
   if (found === undefined) {
@@ -116,8 +116,8 @@ export function contextNamed({ contexts }: Contexts, name: string): ContextFlags
 }
 
 /**
- * The values of the context in use. Who names a cluster otherwise gets nothing of it: a user and a
- * certificate are for the cluster that they were kept with. --context asks for one all the same.
+ * The values of the current context. They are ignored if the endpoints are given otherwise, since
+ * credentials belong to the cluster that they were saved with. --context overrides that.
  */
 export function contextLayer(environment: Environment, given: Settings): Layer {
   let flags: ContextFlags | undefined;

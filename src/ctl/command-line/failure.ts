@@ -18,10 +18,10 @@ export const exitCodes = {
 export class CommandError extends Error {
   override name = "CommandError";
   readonly exitCode: number;
-  /** What to try, as a line of its own. */
+  /** A suggestion, printed on a line of its own. */
   readonly hint: string | undefined;
 
-  /** An empty message ends the command without a word. */
+  /** An empty message exits silently. */
   constructor(exitCode: number, message: string, hint?: string, options?: ErrorOptions) {
     super(message, options);
     this.exitCode = exitCode;
@@ -29,7 +29,7 @@ export class CommandError extends Error {
   }
 }
 
-/** The text of whatever a call failed with; Go's where no server answered. */
+/** The message of a failed call; Go's text if no server replied. */
 export function callText(error: unknown): string {
   return error instanceof ClientError && isUnanswered(error)
     ? "context deadline exceeded"
@@ -50,7 +50,7 @@ export function systemText(error: unknown): string {
     : `${call}${path === undefined ? "" : ` ${path.replace("' -> '", " ")}`}: ${reason}`;
 }
 
-/** Runs `call`; a refusal of the server ends the command with its text inside `wrap`. */
+/** Runs `call`; an error from the server fails the command, with its text inside `wrap`. */
 export async function orFail<T>(
   call: Promise<T>,
   exitCode: number = exitCodes.error,
@@ -66,7 +66,7 @@ export async function orFail<T>(
   }
 }
 
-/** Whether no server's answer is in it: it could not be reached, or was too slow. */
+/** Whether the call got no reply: the server was unreachable, or too slow. */
 export function isUnanswered({ status, code, uncertain }: ClientError): boolean {
   return (
     code === undefined &&
@@ -74,14 +74,14 @@ export function isUnanswered({ status, code, uncertain }: ClientError): boolean 
   );
 }
 
-/** A call's refusal as the end of the command. Who is not let in has no connection. */
+/** Converts a call's error to the command's. A failed login counts as a bad connection. */
 export function callFailure(
   error: ClientError,
   exitCode: number = exitCodes.error,
   wrap: (text: string) => string = (text) => text,
 ): CommandError {
   if (isUnanswered(error)) {
-    // Whatever kept the answer away; ../main.ts tells why.
+    // ../main.ts diagnoses why there was no reply.
     return new CommandError(exitCode, wrap(callText(error)), undefined, { cause: error });
   }
   return error.code === "authFailed"

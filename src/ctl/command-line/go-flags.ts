@@ -6,7 +6,7 @@ import { CommandError, exitCodes } from "./failure.ts";
 import { goQuoteText } from "../output/go-text.ts";
 import { suggest } from "../../base/index.ts";
 
-/** As much of a flag as its reading needs. */
+/** The part of a flag's definition that the parser needs. */
 export interface ReadFlag {
   readonly name: string;
   readonly short?: string;
@@ -18,7 +18,7 @@ export interface ReadLine {
   /** Flags that were given, the last of several, by their long name. */
   readonly flags: ReadonlyMap<string, string>;
   readonly words: readonly string[];
-  /** Where in `words` those behind "--" begin; undefined without it. */
+  /** The index of the first word after "--"; undefined without it. */
   readonly dash: number | undefined;
 }
 
@@ -26,7 +26,7 @@ function refuse(message: string, hint?: string): never {
   throw new CommandError(exitCodes.error, message, hint);
 }
 
-/** The parts of `args`. Fails with CommandError. */
+/** Splits `args` into flags and words. Fails with CommandError. */
 export function readLine(args: readonly string[], table: readonly ReadFlag[]): ReadLine {
   const flags = new Map<string, string>();
   const words: string[] = [];
@@ -51,7 +51,7 @@ export function readLine(args: readonly string[], table: readonly ReadFlag[]): R
   return { flags, words, dash: undefined };
 }
 
-/** The parts of a line as verbs read them: flags by name, words under "--", where "--" stood. */
+/** The arguments as verbs read them: flags by name, words under "--", and the position of "--". */
 export function argumentsOf(
   line: ReadLine,
   flags: readonly ReadFlag[],
@@ -142,7 +142,7 @@ export function wholeOf(text: string): bigint | undefined {
 
 const durationPart = /^(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h)/;
 
-/** What Go says of a text that is no duration; undefined when it is one. */
+/** Go's error for an invalid duration; undefined for a valid one. */
 export function durationFault(text: string): string | undefined {
   let rest = text.replace(/^[-+]/, "");
   if (rest === "0") {
@@ -176,7 +176,7 @@ function checkFlag(flag: ReadFlag, text: string): void {
   }
 }
 
-/** What Go says of a text that `flag` cannot take; undefined when it can. */
+/** Go's error for an invalid value of `flag`; undefined for a valid one. */
 export function flagFault(flag: ReadFlag, text: string): string | undefined {
   switch (flag.kind) {
     case "bool":

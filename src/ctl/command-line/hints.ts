@@ -38,7 +38,7 @@ const ofStatus: Partial<Record<GrpcStatus, string>> = {
     "this server does not know the call; endpoint status prints its version",
 };
 
-/** A line that says what to try; undefined where there is nothing better than the error. */
+/** A suggestion; undefined if there is nothing to add to the error. */
 export function hintOf({ code, status, message }: ClientError): string | undefined {
   if (message.endsWith("or use RangeStream")) {
     return "get --stream reads a range of any size";

@@ -138,7 +138,7 @@ export const globalFlags: readonly GlobalFlag[] = [
   },
 ];
 
-/** One place that values come from: a value, or undefined. `origin` names it in errors. */
+/** A source of flag values. `origin` names it in errors. */
 export interface Layer {
   valueOf(flag: GlobalFlag): { readonly text: string; readonly origin: string } | undefined;
 }
@@ -213,7 +213,7 @@ export class Settings {
     return boolOf(this.text(name)) === true;
   }
 
-  /** A whole number; undefined for 0 and less. */
+  /** An integer; undefined for 0 and less. */
   limit(name: string): number | undefined {
     const value = Number(wholeOf(this.text(name)) ?? 0n);
     return value > 0 ? value : undefined;
@@ -223,7 +223,7 @@ export class Settings {
     return durationMs(this.text(name));
   }
 
-  /** The parts between commas, without repetitions and empty ones. */
+  /** A comma-separated list, without duplicates and empty items. */
   list(name: string): string[] {
     const parts = this.text(name).split(",");
     return [...new Set(parts.map((part) => part.trim()))].filter((part) => part !== "");

@@ -6,10 +6,10 @@ export interface VerbFlag {
   readonly name: string;
   /** One letter, for "-i". */
   readonly short?: string;
-  /** A "bool" takes no word after it. "whole" is checked to be a whole number of 64 bits. */
+  /** A "bool" takes no value. A "whole" is checked to be a 64-bit integer. */
   readonly kind: "bool" | "text" | "whole" | "duration";
   readonly doc: string;
-  /** What it is when it is not given, for help; empty for nothing. */
+  /** The default, for help; empty for none. */
   readonly default: string;
 }
 

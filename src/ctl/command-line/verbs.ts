@@ -52,7 +52,7 @@ export const verbs: readonly Verb[] = [
   completionVerb(() => verbs),
 ];
 
-/** What the first words of verbs of two words are called in help. */
+/** The help titles of command groups, by their first word. */
 export const families: Readonly<Record<string, string>> = {
   lease: "Leases",
   member: "Members",

@@ -7,7 +7,7 @@ import type { ReadFlag } from "./go-flags.ts";
 import { goQuoteText } from "../output/go-text.ts";
 import type { Verb } from "./verb.ts";
 
-/** What the first words of a line name: a verb, or a family of verbs when words are missing. */
+/** The verb that a line names, or the command group if words are missing. */
 export interface Named {
   readonly path: readonly string[];
   readonly verb: Verb | undefined;
@@ -15,7 +15,7 @@ export interface Named {
   readonly rest: readonly string[];
 }
 
-/** Verbs that etcdctl has: the beginning of one of them always means it, whatever else there is. */
+/** etcdctl's verbs: an abbreviation of one always means it, even if one of ours matches too. */
 const etcdctlWords: ReadonlySet<string> = new Set(
   (
     "alarm auth check compaction completion defrag del downgrade elect endpoint get help lease lock " +
@@ -41,7 +41,7 @@ function takesNext(arg: string, flags: readonly ReadFlag[]): boolean {
   return flag !== undefined && flag.kind !== "bool";
 }
 
-/** The first word that is no flag and belongs to none; undefined when there is none. */
+/** The first word that is neither a flag nor a flag's value; undefined if there is none. */
 export function firstWord(args: readonly string[], flags: readonly ReadFlag[]): string | undefined {
   for (let at = 0; at < args.length && args[at] !== "--"; at++) {
     const arg = args[at] ?? "";
@@ -82,7 +82,7 @@ export function nameVerb(
   return { path, verb: undefined, rest: args.filter((_, index) => !taken.has(index)) };
 }
 
-/** The words that may come behind those of `path`. */
+/** The subcommands of `path`. */
 export function wordsBehind(path: readonly string[], verbs: readonly Verb[]): string[] {
   const words = verbs
     .map(({ name }) => name.split(" "))

@@ -1,5 +1,5 @@
-// Asks all members everything that top and doctor need, in parallel. A member that does not answer
-// is part of the result.
+// Collects status and metrics from all members in parallel, for top and doctor. An unreachable
+// member is part of the result.
 
 import { MetricsText } from "../../base/index.ts";
 import type { Client } from "../../client/transport/index.ts";
@@ -8,7 +8,7 @@ import type { Context } from "../command-line/context.ts";
 import { orFail, textOf } from "../command-line/failure.ts";
 import { metricsReply } from "./member-metrics.ts";
 
-/** A member and where it is asked. */
+/** A member and its endpoint. */
 export interface MemberAddress {
   readonly id: bigint;
   readonly name: string;
@@ -26,14 +26,14 @@ export interface MemberReading {
   /** Undefined where it does not answer; `failure` says why. */
   readonly status: StatusResponse | undefined;
   readonly failure: string;
-  /** Other members answer at its address, so nothing is known of it. */
+  /** Another member answers at its address, so nothing is known of it. */
   readonly isHidden: boolean;
   /** How long its status took. */
   readonly tookMs: number;
   readonly metrics: MetricsText | undefined;
   /** Why a member that answers has no metrics. */
   readonly metricsFailure: string;
-  /** Its clock minus ours, as closely as its HTTP header tells. */
+  /** Its clock minus ours, by the Date header of its reply. */
   readonly clockOffsetMs: number | undefined;
 }
 
@@ -45,11 +45,11 @@ export async function membersOf(context: Context): Promise<MemberAddress[]> {
     endpoint: endpointOf(context, each),
   }));
   const endpoints = listed.map(({ endpoint }) => endpoint).filter((endpoint) => endpoint !== "");
-  return new Set(endpoints).size === endpoints.length ? listed : toldApart(context, listed);
+  return new Set(endpoints).size === endpoints.length ? listed : disambiguate(context, listed);
 }
 
-/** Members that advertise one address may be found at those that the user has named. */
-async function toldApart(
+/** Members that advertise the same address may be reachable at the user's endpoints. */
+async function disambiguate(
   context: Context,
   members: readonly MemberAddress[],
 ): Promise<MemberAddress[]> {
@@ -60,14 +60,14 @@ async function toldApart(
   }));
 }
 
-/** Who answers at an endpoint, or why nobody does. */
+/** The member at an endpoint, or why none replies. */
 interface EndpointAnswer {
   readonly endpoint: string;
   readonly memberId?: bigint | undefined;
   readonly failure?: string;
 }
 
-/** Those that the user has named. */
+/** Queries the user's endpoints. */
 export function askEndpoints({ client, endpoints }: Context): Promise<EndpointAnswer[]> {
   return Promise.all(
     endpoints.map((endpoint) =>
@@ -89,7 +89,7 @@ function addressOf({
   return { id, name, isLearner, peerUrls, clientUrls };
 }
 
-/** What the user named, if it is the member's: what it advertises may be out of reach from here. */
+/** Prefers the user's endpoint for a member, since the advertised one may be unreachable. */
 function endpointOf(context: Context, { clientUrls }: Member): string {
   const bare = (url: string): string => url.replace(/^\w+:\/\//, "").replace(/\/$/, "");
   const own = context.endpoints.find((named) =>
@@ -140,7 +140,7 @@ async function readMember(
   }
 }
 
-/** The cause in the middle of what grpc says. */
+/** Extracts the cause from a message of grpc-js. */
 export function reasonOf(text: string): string {
   const [, reason = text] = /Last error: (?:Error: )?(.*?)\. Resolution note/.exec(text) ?? [];
   return reason;
@@ -151,7 +151,7 @@ export function quorateVersionOf({ metrics }: MemberReading): string | undefined
   return metrics?.label("quorate_version", "version");
 }
 
-/** "node1", or where it is. */
+/** The member's name, or else its address. */
 export function titleOf({ name, endpoint, id }: MemberAddress): string {
   return name || endpoint || BigInt.asUintN(64, id).toString(16);
 }

@@ -1,4 +1,4 @@
-// Explains why a call got no answer: connects to each endpoint once more and describes what
+// Diagnoses a call that got no reply: connects to each endpoint once more and describes what
 // happens. Only a command that has already failed does this.
 
 import type { Socket } from "node:net";
@@ -7,7 +7,7 @@ import type { Connection } from "../connection.ts";
 import { textOf } from "../command-line/failure.ts";
 
 const probeTimeoutMs = 1_000;
-/** What a client of HTTP/2 says first, with empty settings. */
+/** The HTTP/2 connection preface, with empty settings. */
 const preface = Buffer.concat([
   Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
   Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]),
@@ -29,7 +29,7 @@ async function probe(connection: Connection, endpoint: string): Promise<string> 
   let socket: Socket | undefined;
   try {
     socket = socketTo(address, { ALPNProtocols: ["h2"] });
-    return await firstSign(socket, address.tls !== undefined);
+    return await firstResponse(socket, address.tls !== undefined);
   } catch (error) {
     return textOf(error);
   } finally {
@@ -37,8 +37,8 @@ async function probe(connection: Connection, endpoint: string): Promise<string> 
   }
 }
 
-/** What the other side does first. */
-function firstSign(socket: Socket, secure: boolean): Promise<string> {
+/** Describes the server's first response. */
+function firstResponse(socket: Socket, secure: boolean): Promise<string> {
   return new Promise((resolve) => {
     const timer = setTimeout(
       () => resolve("no answer; is the address right, and is it let through?"),

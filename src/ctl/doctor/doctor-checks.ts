@@ -29,13 +29,13 @@ export interface ClusterFacts {
   readonly before: readonly MemberReading[];
   readonly after: readonly MemberReading[];
   readonly alarms: readonly AlarmMember[];
-  /** Undefined where nobody could say. */
+  /** Undefined if no member could tell. */
   readonly authEnabled: boolean | undefined;
   readonly hashes: readonly HashFact[];
   readonly hashRevision: number;
-  /** What was asked for in vain, and why. */
+  /** The queries that failed, and why. */
   readonly unanswered: readonly Unanswered[];
-  /** Of those that the user has named. Asked only where one may be that of a hidden member. */
+  /** Among the user's endpoints. Probed only if one may belong to a hidden member. */
   readonly silentEndpoints: readonly Unanswered[];
   readonly certificates: readonly CertificateFact[];
   readonly nowMs: number;
@@ -49,7 +49,7 @@ const localHosts = /^(?:localhost|127\.|\[?::1\]?|unix)/;
 export function findingsOf(facts: ClusterFacts): Finding[] {
   const order = { problem: 0, warning: 1, note: 2 } as const;
   return [
-    ...checkAway(facts),
+    ...checkUnreachable(facts),
     ...checkEndpoints(facts),
     ...checkServing(facts),
     ...checkLeader(facts),
@@ -59,7 +59,7 @@ export function findingsOf(facts: ClusterFacts): Finding[] {
     ...checkVersions(facts),
     ...checkHashes(facts),
     ...checkCertificates(facts),
-    ...checkOpenness(facts),
+    ...checkExposure(facts),
     ...checkSize(facts),
     ...checkUnanswered(facts),
     ...checkData(facts.before, facts.after),
@@ -86,7 +86,7 @@ const note = (what: string, cause: string, ...mend: string[]): Finding => ({
   mend,
 });
 
-function checkAway({ after }: ClusterFacts): Finding[] {
+function checkUnreachable({ after }: ClusterFacts): Finding[] {
   return after
     .filter(({ status }) => status === undefined)
     .map(({ member, failure, isHidden }) => {
@@ -127,7 +127,7 @@ function checkEndpoints({ silentEndpoints }: ClusterFacts): Finding[] {
   );
 }
 
-/** Why a member that answers serves no writes, though others may. */
+/** Why a reachable member serves no writes, though others may. */
 function troubleOf({ before, after }: ClusterFacts, at: number): Finding | undefined {
   const { member, status, metrics } = after[at] as MemberReading;
   const logSeconds = metrics?.sum("quorate_disk_wal_write_pending_seconds") ?? 0;
@@ -155,7 +155,7 @@ function checkServing(facts: ClusterFacts): Finding[] {
   return facts.after.flatMap((_, at) => troubleOf(facts, at) ?? []);
 }
 
-/** So that silence on a matter is not taken for its health. */
+/** Reports checks that could not run, so that they are not taken as passed. */
 function checkUnanswered({ after, unanswered }: ClusterFacts): Finding[] {
   const metrics = after
     .filter(({ metricsFailure }) => metricsFailure !== "")
@@ -358,8 +358,8 @@ function checkCertificates({ certificates, nowMs }: ClusterFacts): Finding[] {
   });
 }
 
-/** What anybody on the network could do. */
-function checkOpenness({ after, authEnabled }: ClusterFacts): Finding[] {
+/** Warns of client ports without authentication or encryption. */
+function checkExposure({ after, authEnabled }: ClusterFacts): Finding[] {
   const open = [...new Set(after.flatMap(({ member }) => member.clientUrls))].filter((url) => {
     const host = url.replace(/^\w+:\/\//, "");
     return !localHosts.test(host) && !url.startsWith("unix");

@@ -19,7 +19,7 @@ export function checkData(
 function checkQuota({ member, metrics }: MemberReading): Finding[] {
   const quota = metrics?.sum("quorate_data_quota_bytes") ?? 0;
   const size = metrics?.sum("quorate_data_size_in_use_bytes") ?? 0;
-  // A cache that evicts is full as a rule.
+  // A cache that evicts is normally full.
   const evicts = metrics?.sum("quorate_data_evicts") === 1;
   return evicts || quota <= 0 || size < quotaShareMax * quota
     ? []
@@ -39,7 +39,7 @@ function checkQuota({ member, metrics }: MemberReading): Finding[] {
       ];
 }
 
-/** What is left to remove, where it is much and grows. */
+/** Warns of a large and growing backlog of deletions. */
 function checkBacklog(before: MemberReading | undefined, after: MemberReading): Finding[] {
   const [earlier = 0, now = 0] = [before, after].map((reading) =>
     reading?.metrics?.sum("quorate_data_expired_keys"),

@@ -123,7 +123,7 @@ function checkHeartbeats(before: MemberReading | undefined, after: MemberReading
 
 function uptimeHours({ metrics, atMs }: MemberReading): number {
   const started = metrics?.sum("process_start_time_seconds");
-  // `atMs` is monotonic; what is since the epoch now is close enough.
+  // `atMs` is monotonic; the current wall time is close enough.
   return started === undefined || atMs < 0 ? 0 : (Date.now() / 1_000 - started) / 3_600;
 }
 
@@ -144,7 +144,7 @@ function checkElections(after: MemberReading): Finding[] {
       ];
 }
 
-/** Each reading tells of the time since the one before it. */
+/** Each reading covers the time since the previous scrape. */
 function checkEventLoop(before: MemberReading | undefined, after: MemberReading): Finding[] {
   const { member } = after;
   const lag = Math.max(
@@ -165,7 +165,7 @@ function checkEventLoop(before: MemberReading | undefined, after: MemberReading)
       ];
 }
 
-/** Of etcd: Quorate uses freed space again by itself. */
+/** Only for etcd: Quorate reuses freed space by itself. */
 function checkFragments(reading: MemberReading): Finding[] {
   const { member, status } = reading;
   const { dbSize = 0, dbSizeInUse = 0 } = status ?? {};

@@ -1,11 +1,11 @@
 // The result of a check by the doctor.
 
 export interface Finding {
-  /** A problem hurts now; a warning will; a note is good to know. */
+  /** A problem has an effect now, a warning will have one, and a note is informational. */
   readonly severity: "problem" | "warning" | "note";
   /** One line. */
   readonly what: string;
   readonly cause: string;
-  /** Command lines that mend it, or a sentence. */
+  /** Command lines that fix it, or a sentence. */
   readonly mend: readonly string[];
 }

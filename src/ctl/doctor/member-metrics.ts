@@ -7,7 +7,7 @@ import { CommandError, exitCodes, textOf } from "../command-line/failure.ts";
 
 const timeoutMs = 5_000;
 
-/** What a member answers: its metrics, and its clock minus ours. */
+/** A member's metrics, and its clock minus ours. */
 export interface MetricsReply {
   readonly text: string;
   readonly clockOffsetMs: number | undefined;
@@ -62,7 +62,7 @@ export async function metricsReply(
   }
 }
 
-/** The header counts whole seconds: half of one is the middle. */
+/** The Date header is truncated to seconds, so half a second is added. */
 function offsetOf(date: string | undefined, startedMs: number): number | undefined {
   const theirs = date === undefined ? Number.NaN : Date.parse(date);
   return Number.isFinite(theirs) ? theirs + 500 - (startedMs + Date.now()) / 2 : undefined;

@@ -1,5 +1,5 @@
-// Finds endpoints that are not of one cluster. Each cluster may be well, and after a restore with
-// the default flags they even have the same ids.
+// Detects endpoints that belong to different clusters. Each cluster may be healthy, and after a
+// restore with the default flags they even have the same ids.
 
 import { idToHex } from "../../base/index.ts";
 import type { Context } from "../command-line/context.ts";
@@ -47,7 +47,7 @@ async function endpointsByCluster(context: Context): Promise<string[][]> {
   return [...groups.values()];
 }
 
-/** A text that is the same on all members of a cluster. */
+/** A fingerprint that is the same on all members of a cluster. */
 async function clusterAt(context: Context, endpoint: string): Promise<string> {
   const client = context.connectTo([endpoint]);
   try {

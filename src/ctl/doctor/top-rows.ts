@@ -4,7 +4,7 @@ import { bucketsBetween, idToHex, quantile } from "../../base/index.ts";
 import { type MemberReading, titleOf } from "./cluster-facts.ts";
 import { sizeText } from "../output/go-text.ts";
 
-/** One member; rates are a second, times in milliseconds; null where it does not say. */
+/** One member. Rates are per second, times in milliseconds; null if not reported. */
 export interface TopMember {
   readonly name: string;
   readonly endpoint: string;
@@ -69,7 +69,7 @@ export function topRows(
   };
 }
 
-/** Scripts read columns by their place: further ones come last. */
+/** Scripts read columns by position, so new ones are appended. */
 const header = [
   "member",
   "role",

@@ -1,4 +1,4 @@
-// What quoratectl and the supervisor of a locked command tell each other.
+// The IPC messages between quoratectl and the supervisor of a locked command.
 
 import type { Environment } from "../command-line/settings.ts";
 import type { ChildEnd } from "../terminal/child-process.ts";
@@ -27,7 +27,7 @@ export type Report =
   | { readonly kind: "started"; readonly pid: number }
   | { readonly kind: "ended"; readonly end: SupervisedEnd };
 
-/** The signals by which people and service managers end a program. */
+/** The termination signals of terminals and service managers. */
 export const endingSignals = ["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM"] as const;
 
 /** The system's monotonic clock, which is the same in all processes. */

@@ -1,4 +1,4 @@
-// A command that leads a session, and the processes that it has started.
+// Signals a command, which is a session leader, and all its descendants.
 
 import { readdirSync, readFileSync } from "node:fs";
 
@@ -19,7 +19,7 @@ export class ProcessTree {
     this.#sessions = new Set([leader]);
   }
 
-  /** False if no process was left that takes it. The signal 0 only asks that. */
+  /** False if no process received it. Signal 0 only tests that. */
   signal(signal: NodeJS.Signals | 0): boolean {
     const reached = this.#groups().filter((group) => {
       try {
@@ -31,7 +31,9 @@ export class ProcessTree {
     return reached.length > 0;
   }
 
-  /** Linux also shows the groups and sessions that children have made, as `timeout` and shells do. */
+  /**
+   * Linux also shows the groups and sessions that children have made, as `timeout` and shells do.
+   */
   #groups(): number[] {
     if (process.platform !== "linux") {
       return [this.#leader];

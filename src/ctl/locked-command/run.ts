@@ -14,12 +14,12 @@ import {
 } from "./messages.ts";
 import { ProcessTree } from "./process-tree.ts";
 
-/** The parts of the time to live that are left at SIGTERM and at SIGKILL. */
+/** The fractions of the time to live that remain at SIGTERM and at SIGKILL. */
 const terminatePart = 1 / 5;
 const killPart = 1 / 20;
 const updateIntervalMs = 100;
 
-/** They have passed if the session is over: somebody else may have the lock already. */
+/** In the past if the session has ended: another client may hold the lock already. */
 function deadlinesOf({ remainingMs, ttlMs }: Session): Deadlines {
   const endsAtMs = sharedClockMs() + remainingMs;
   return { terminateAtMs: endsAtMs - ttlMs * terminatePart, killAtMs: endsAtMs - ttlMs * killPart };

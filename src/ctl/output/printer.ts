@@ -31,7 +31,7 @@ export interface SnapshotFileStatus {
   readonly sizeBytes: number;
 }
 
-/** A range of keys that a role has something to do with. */
+/** A key range of a role's permission. */
 export interface RoleRange {
   readonly role: string;
   readonly key: Uint8Array;
@@ -81,7 +81,7 @@ export interface Printer {
   userRevokeRole(grant: RoleGrant, reply: wire.AuthUserRevokeRoleResponse): void;
 }
 
-/** A printer of the form `name` that refuses everything not in `printer`. */
+/** A printer for the format `name` that fails for every reply which `printer` lacks. */
 export function refuseOthers(name: string, printer: Partial<Printer>): Printer {
   const refuse = (): never => {
     throw new CommandError(exitCodes.badFeature, `${name} not supported as output format`);

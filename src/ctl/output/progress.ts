@@ -33,7 +33,7 @@ export class Progress implements Disposable {
     this.#draw(() => `${done} ${unit}`, done, total);
   }
 
-  /** What cannot be told as a number. */
+  /** A status without a number. */
   note(text: string): void {
     this.#draw(() => text, 0, undefined);
   }
@@ -76,7 +76,7 @@ function bar(done: number, total: number | undefined): string {
   return `[${"#".repeat(full)}${" ".repeat(barCells - full)}] ${percent}% `;
 }
 
-/** How long it still takes at the rate up to now. */
+/** The estimated time left, at the average rate so far. */
 function remaining(elapsedMs: number, done: number, total: number | undefined): string {
   if (total === undefined || done <= 0 || done >= total) {
     return "";

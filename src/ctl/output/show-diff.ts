@@ -8,7 +8,7 @@ import { isText, visible, visibleLine } from "./visible.ts";
 const changedLinesMax = 2_000;
 
 export interface Side {
-  /** What the side is called: "/app/a at revision 12". */
+  /** The label: "/app/a at revision 12". */
   readonly name: string;
   /** Undefined where there is no key. */
   readonly value: Uint8Array | undefined;
@@ -57,7 +57,7 @@ function nameOf({ name, value }: Side): string {
   return value === undefined ? `${name} (no such key)` : name;
 }
 
-/** What is no text, as one line each. */
+/** Binary values, escaped, on one line each. */
 function showBytes(io: Io, before: Side, after: Side): void {
   const { paint } = io.terminal.output;
   if (before.value !== undefined) {

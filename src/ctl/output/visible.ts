@@ -20,7 +20,7 @@ function escaped(code: number): string {
   return `\\x${code.toString(16).padStart(2, "0")}`;
 }
 
-/** Whether an editor and a diff can show it: text without control signs other than white space. */
+/** Whether it is text without control characters other than whitespace. */
 export function isText(bytes: Uint8Array): boolean {
   return isUtf8(bytes) && !bytes.some((byte) => byte < 0x20 && (byte < 0x09 || byte > 0x0d));
 }

@@ -8,9 +8,9 @@ import type { Environment } from "../command-line/settings.ts";
 
 /** How a command ended. */
 export interface ChildEnd {
-  /** What a shell would have as $?. */
+  /** The exit status, as a shell reports it. */
   readonly exitCode: number;
-  /** Empty for a good end; else Go's words: "exit status 3", "signal: killed". */
+  /** Empty for success; else Go's text: "exit status 3", "signal: killed". */
   readonly text: string;
 }
 
@@ -26,7 +26,7 @@ const signalTexts: Readonly<Record<string, string>> = {
 };
 
 export interface ChildOptions {
-  /** Runs it in a session and process group of its own, and tells their id. */
+  /** Runs it in a session and process group of its own, and reports their id. */
   readonly onSession?: (id: number) => void;
 }
 

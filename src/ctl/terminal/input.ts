@@ -6,7 +6,7 @@ import { TextLines } from "../../base/text/text-file.ts";
 const endOfText = "\u0003";
 const endOfInput = "\u0004";
 
-/** Keeps what came with a line and stands behind it for the next call. */
+/** Buffers what follows a line for the next call. */
 export class InputLines {
   readonly #stream: NodeJS.ReadStream;
   #chunks: AsyncIterator<Uint8Array> | undefined;
@@ -41,8 +41,7 @@ export class InputLines {
   }
 
   /**
-   * A line that the terminal does not show; `ask` says what for, once nothing is shown any longer.
-   * Undefined when Control-C is typed.
+   * Reads a line without echo; `ask` prints the prompt once echo is off. Undefined after Control-C.
    */
   async secret(ask: () => void): Promise<string | undefined> {
     const terminal = this.#stream as ReadStream;

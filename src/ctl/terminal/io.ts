@@ -20,15 +20,15 @@ export interface Io extends Output {
   write(...parts: readonly (string | Uint8Array)[]): void;
   /** Standard error, as it is: progress and questions. */
   errorWrite(text: string): void;
-  /** Resolves when the reader of standard output has taken what was written: between batches. */
+  /** Resolves when standard output has drained; call it between batches. */
   flush(): Promise<void>;
-  /** Standard input as it comes, for what is too long to be held. */
+  /** Standard input as a stream, for input that is too large to buffer. */
   stdinStream(): Readable;
   /** All of standard input. */
   readStdin(): Promise<Uint8Array>;
   /** The next line of standard input as text; undefined when there is none. */
   readLine(): Promise<string | undefined>;
-  /** Asks on the terminal for a text that is not shown; without one, a line of standard input. */
+  /** Prompts on the terminal without echo; without a terminal, reads a line of standard input. */
   askSecret(question: string): Promise<string>;
   /** Aborted at the first SIGINT or SIGTERM from now on; the next one ends the process. */
   interruption(): AbortSignal;
@@ -47,11 +47,11 @@ export class ProcessIo implements Io {
       output: screenOf(process.stdout, environment),
       errors: screenOf(process.stderr, environment),
     };
-    // A reader that has seen enough, such as `head`, closes the pipe: that is no failure.
+    // A reader such as `head` may close the pipe early, which is no failure.
     process.stdout.on("error", (error: NodeJS.ErrnoException) => {
       return error.code === "EPIPE" ? process.exit(0) : this.#failToWrite(error);
     });
-    // There is nowhere to tell of it, and the exit code must stay what it is.
+    // Such an error cannot be reported, and must not change the exit code.
     process.stderr.on("error", () => undefined);
   }
 
@@ -141,7 +141,7 @@ export class ProcessIo implements Io {
 const binaryHint =
   'in txn and watch a byte that is no text is written as "\\xe4", in double quotes';
 
-/** Standard input that is no text as a failure of the command. */
+/** Converts a decoding error of standard input to a CommandError. */
 function inputFailure(error: unknown, hint?: string): unknown {
   return error instanceof TextError
     ? new CommandError(exitCodes.invalidInput, `standard input, ${error.message}`, hint)

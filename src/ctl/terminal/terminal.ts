@@ -4,7 +4,7 @@
 
 import type { Environment } from "../command-line/settings.ts";
 
-/** One output stream, as far as its looks are concerned. */
+/** The display properties of an output stream. */
 export interface Screen {
   readonly isTerminal: boolean;
   /** Columns now; 80 where that is not known. */
@@ -33,7 +33,7 @@ const styles = {
 
 export type Style = keyof typeof styles;
 
-/** A text in a colour, or as it is where there are none. */
+/** Colours a text, if the stream supports it. */
 export type Paint = (style: Style, text: string) => string;
 
 export const plain: Paint = (_, text) => text;
@@ -43,7 +43,7 @@ export const coloured: Paint = (style, text) => {
   return text === "" ? "" : `\u001b[${on}m${text}\u001b[${off}m`;
 };
 
-/** The parts of a line that is bytes in a colour. */
+/** The same for bytes: returns the parts of the line. */
 export function paintBytes(
   paint: Paint,
   style: Style,
@@ -53,7 +53,7 @@ export function paintBytes(
   return on === "" ? [bytes] : [on ?? "", bytes, off ?? ""];
 }
 
-/** What a stream of a process says of itself. */
+/** The terminal properties of a stream of the process. */
 interface ScreenStream {
   readonly isTTY?: boolean;
   readonly columns?: number;
@@ -71,7 +71,7 @@ function hasColours(isTerminal: boolean, environment: Environment): boolean {
   return isTerminal && environment["TERM"] !== "dumb";
 }
 
-/** A terminal that was never told its size says 0. */
+/** A terminal whose size was never set reports 0. */
 function size(said: number | undefined, otherwise: number): number {
   return said === undefined || said === 0 ? otherwise : said;
 }

@@ -28,7 +28,7 @@ export const txnOpsDefault = 128;
 const batchKeys = 1_000;
 const batchBytesMax = 16 * 1024 * 1024;
 
-/** A file that can be read twice, and what messages call it. */
+/** A file that can be read twice, and its name in messages. */
 interface Input {
   readonly path: string;
   readonly name: string;
@@ -51,7 +51,7 @@ export async function importJson(context: Context, argv: Arguments, path: string
     const input = { path: spool?.path ?? path, name: path === "-" ? "standard input" : path };
     await new Import(context, argv).run(input, await checkInput(input, io, argv));
   } catch (error) {
-    // An interrupt wins over whatever it makes of reading and writing.
+    // An interrupt takes precedence over the errors that it causes.
     failIfInterrupted(io.interruption());
     throw error;
   }
@@ -83,7 +83,7 @@ async function checkInput(input: Input, io: Io, argv: Arguments): Promise<number
   return keys;
 }
 
-/** Undefined for a key that is not taken. Throws CommandError. */
+/** Undefined for a key outside the prefix. Throws CommandError. */
 function renamed(prefixes: KeyPrefixes, key: Uint8Array): Uint8Array | undefined {
   const name = prefixes.rename(key);
   if (name?.length === 0) {
@@ -95,7 +95,7 @@ function renamed(prefixes: KeyPrefixes, key: Uint8Array): Uint8Array | undefined
   return name;
 }
 
-/** Lines that hold, numbered in errors. An export that does not end is refused at its end. */
+/** Parses and validates the lines. A truncated export fails after its last line. */
 async function* linesOf(input: Input, io: Io): AsyncGenerator<TransferLine, void> {
   const { name } = input;
   let isEmpty = true;
@@ -179,14 +179,14 @@ class Import {
   readonly #context: Context;
   readonly #prefixes: KeyPrefixes;
   readonly #skipsExisting: boolean;
-  readonly #isTrial: boolean;
+  readonly #isDryRun: boolean;
   readonly #keepsLeases: boolean;
   readonly #restartsLeases: boolean;
   readonly #destination: Destination;
-  /** Seconds for which each is granted. */
+  /** The time to live to grant for each lease, seconds. */
   readonly #leases = new Map<bigint, number>();
   readonly #granted = new Set<bigint>();
-  /** Leases that have run out before the export or during the import. */
+  /** Leases that expired before the export or during the import. */
   readonly #ended = new Set<bigint>();
   #expired = 0;
   #written = 0;
@@ -197,7 +197,7 @@ class Import {
     this.#context = context;
     this.#prefixes = new KeyPrefixes(argv);
     this.#skipsExisting = isSet(argv, "skip-existing");
-    this.#isTrial = isSet(argv, "dry-run");
+    this.#isDryRun = isSet(argv, "dry-run");
     this.#keepsLeases = !isSet(argv, "no-leases");
     this.#restartsLeases = isSet(argv, "leases");
     this.#destination = new Destination(context.client, {
@@ -218,14 +218,14 @@ class Import {
       throw error;
     }
     const skipped = this.#skipped > 0 ? `, ${this.#skipped} skipped: they exist already` : "";
-    const verb = this.#isTrial ? "would be imported" : "imported";
+    const verb = this.#isDryRun ? "would be imported" : "imported";
     const expired = this.#expired > 0 ? `, ${this.#expired} left out: they have expired` : "";
     io.line(`${this.#chosen - this.#skipped - this.#expired} keys ${verb}${skipped}${expired}`);
   }
 
   async #readAndWrite(input: Input, total: number): Promise<void> {
     using progress = this.#context.progress("importing");
-    /** By the key in hex. They are written in any order, so none stands in it twice. */
+    /** By the key in hex. A batch is written in any order, so it must not hold a key twice. */
     const batch = new Map<string, PutRequest>();
     let batchBytes = 0;
     let seen = 0;
@@ -265,7 +265,7 @@ class Import {
     return PutRequest.create({ key, value: line.value, lease });
   }
 
-  /** A lease with the same id, granted when the first of its keys comes. */
+  /** Grants a lease with the same id when its first key arrives. */
   async #grant(id: bigint): Promise<void> {
     if (id === 0n || this.#granted.has(id)) {
       return;
@@ -274,7 +274,7 @@ class Import {
     const seconds = this.#leases.get(id);
     if (seconds === undefined) {
       this.#ended.add(id);
-    } else if (!this.#isTrial) {
+    } else if (!this.#isDryRun) {
       await this.#destination.side.call((client) => grantLease(client, id, seconds));
     }
   }
@@ -290,14 +290,14 @@ class Import {
       }
     } else {
       await this.#whileLeased(puts, async (living) => {
-        const written = this.#isTrial ? [] : living;
+        const written = this.#isDryRun ? [] : living;
         await this.#destination.putAll(written.map(operationOf));
         this.#written += written.length;
       });
     }
   }
 
-  /** Leaves out those whose leases have run out, as they would have been deleted by now. */
+  /** Skips keys whose leases have expired, since they would have been deleted by now. */
   async #whileLeased(
     puts: readonly PutRequest[],
     write: (living: readonly PutRequest[]) => Promise<void>,
@@ -336,7 +336,7 @@ class Import {
       result: CompareResult.EQUAL,
       targetUnion: { kind: "createRevision", value: 0 },
     });
-    const success = this.#isTrial ? [] : [operationOf(put)];
+    const success = this.#isDryRun ? [] : [operationOf(put)];
     if ((await orFail(this.#context.client.txn({ compare: [isAbsent], success }))).succeeded) {
       this.#written += success.length;
     } else {

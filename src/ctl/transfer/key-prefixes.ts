@@ -1,5 +1,4 @@
-// The flags --prefix, --dest-prefix and --no-dest-prefix of an import: which keys are taken, and
-// what they are called afterwards.
+// Filters and renames the keys of an import, by --prefix, --dest-prefix and --no-dest-prefix.
 
 import { type Arguments, isSet, textFlag } from "../command-line/context.ts";
 
@@ -19,7 +18,7 @@ export class KeyPrefixes {
     return this.from.length === 0;
   }
 
-  /** Undefined for a key that is not taken. */
+  /** Undefined for a key outside the prefix. */
   rename(key: Uint8Array): Uint8Array | undefined {
     return Buffer.compare(key.subarray(0, this.from.length), this.from) === 0
       ? Buffer.concat([this.#to, key.subarray(this.from.length)])

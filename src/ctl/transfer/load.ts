@@ -9,12 +9,12 @@ export interface Load {
   readonly prefix: string;
   readonly keyBytes: number;
   readonly valueBytes: number;
-  /** Most writes under way at a time. */
+  /** The most writes in flight. */
   readonly concurrency: number;
   /** Writes in all; undefined to go on for `durationMs`. */
   readonly count?: number;
   readonly durationMs?: number;
-  /** Most writes a second. */
+  /** The most writes per second. */
   readonly rate?: number;
   readonly stop: AbortSignal;
   onWritten(writtenInAll: number): void;
@@ -25,7 +25,7 @@ export interface LoadResult {
   readonly seconds: number;
   readonly slowestSeconds: number;
   readonly deviationSeconds: number;
-  /** How often each error came. */
+  /** The count of each error. */
   readonly errors: ReadonlyMap<string, number>;
 }
 
@@ -87,7 +87,7 @@ function randomKey({ prefix, keyBytes }: Load): Uint8Array {
   return key;
 }
 
-/** Mean and deviation as they come (Welford's method). */
+/** Running mean and deviation (Welford's method). */
 class Tally {
   writes = 0;
   readonly #errors = new Map<string, number>();

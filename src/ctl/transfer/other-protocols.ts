@@ -1,5 +1,5 @@
-// export and make-mirror use etcd's API, which does not show the keys of Redis and Memcached
-// clients. A copy of "everything" that lacks them is refused.
+// Refuses a full export or mirror that would silently omit the keys of Redis and Memcached clients,
+// which etcd's API does not show.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { MetricsText } from "../../base/index.ts";
@@ -13,7 +13,7 @@ export const etcdOnlyFlag: VerbFlag = boolFlag(
   "Copy etcd's keys although Redis or Memcached clients have some too; implied by a prefix",
 );
 
-/** A member counts keys that are not in its memory for the next reading of its metrics. */
+/** A member counts keys that are not in its memory asynchronously, for the next scrape. */
 const countingMs = 500;
 
 /** Rejects with CommandError unless a prefix or the flag chooses etcd's keys, or they are all. */
@@ -42,7 +42,7 @@ export async function refuseOtherProtocols(
   }
 }
 
-/** Of the first endpoint that has some. */
+/** From the first endpoint that serves metrics. */
 async function readMetrics({ connection }: Context): Promise<MetricsText> {
   let failure: unknown;
   for (const endpoint of connection.endpoints) {
@@ -59,7 +59,7 @@ async function readMetrics({ connection }: Context): Promise<MetricsText> {
   );
 }
 
-/** Empty for nothing. */
+/** Describes the stored keys; empty if there are none. */
 function contentsOf(metrics: MetricsText): string {
   const count = (pattern: RegExp): number =>
     metrics.sum("quorate_data_keys", (labels) => pattern.test(labels["database"] ?? "")) ?? 0;

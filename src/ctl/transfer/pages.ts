@@ -21,8 +21,8 @@ const pageBytesTarget = 4 * 1024 * 1024;
 const shrinkFactor = 8;
 
 /**
- * Pieces of the range that `request` asks for, in the order of keys; at least one, which may be
- * empty. A limit counts all of them together.
+ * The pages of the range that `request` asks for, in key order; at least one, which may be empty. A
+ * limit applies to their total.
  */
 export async function* readPages(
   client: Client,
@@ -72,7 +72,7 @@ function isLate(error: unknown): boolean {
   return error instanceof ClientError && error.status === grpcStatus.deadlineExceeded;
 }
 
-/** `begunRevision` is that of the pages before, if there were any. */
+/** `begunRevision` is the revision of earlier pages, if there were any. */
 function failureOf(error: unknown, begunRevision: number | undefined): unknown {
   if (!(error instanceof ClientError)) {
     return error;
@@ -90,14 +90,14 @@ function failureOf(error: unknown, begunRevision: number | undefined): unknown {
     : callFailure(error);
 }
 
-/** Such that a piece has about the size that is aimed at. */
+/** Estimates the number of keys for a page of `targetBytes`. */
 function nextPageKeys(kvs: readonly KeyValue[], targetBytes: number): number {
   const bytes = kvs.reduce((sum, { key, value }) => sum + key.length + value.length + 32, 0);
   const each = bytes / kvs.length;
   return Math.max(1, Math.min(pageKeysMax, Math.floor(targetBytes / each)));
 }
 
-/** The first key behind `key`. */
+/** The least key above `key`. */
 export function keyAfter(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1);
   next.set(key);

@@ -51,7 +51,7 @@ export function hexOf(lease: bigint): string {
   return BigInt.asUintN(64, lease).toString(16).padStart(16, "0");
 }
 
-/** What is wrong with a line, as text. */
+/** An invalid line; the message gives the cause. */
 export class LineFault extends Error {
   override name = "LineFault";
 }
@@ -72,7 +72,7 @@ export function parseLine(text: string): TransferLine {
     if (key.length === 0) {
       throw new LineFault('"key" is empty');
     }
-    const stranger = "value" in fields ? undefined : Object.keys(fields).find(isStranger);
+    const stranger = "value" in fields ? undefined : Object.keys(fields).find(isUnknownField);
     if (stranger !== undefined) {
       throw new LineFault(`it has ${JSON.stringify(stranger)} and no "value"`);
     }
@@ -101,12 +101,12 @@ export function parseLine(text: string): TransferLine {
   throw new LineFault('it has no "key"');
 }
 
-/** An empty value may be left out. Beside another field it is more likely misspelt. */
-function isStranger(name: string): boolean {
+/** An empty value may be omitted. Beside an unknown field it is more likely misspelt. */
+function isUnknownField(name: string): boolean {
   return !["key", "lease", "create_revision", "mod_revision", "version"].includes(name);
 }
 
-/** NaN for what is none. An object in a file may not even convert. */
+/** NaN for anything but a number. An object from a file may not even convert. */
 function numberOf(field: unknown): number {
   return typeof field === "object" ? Number.NaN : Number(field);
 }

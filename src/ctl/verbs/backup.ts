@@ -31,8 +31,8 @@ import { checkedSnapshot, saveSnapshot } from "./snapshot.ts";
 
 /** A backup that has failed is tried again after this, or sooner if one is due, milliseconds. */
 const retryMs = 60_000;
-/** Clocks may be set, so the time is looked at this often, milliseconds. */
-const lookMs = 60_000;
+/** The wall clock may be set, so it is polled at this interval. */
+const pollMs = 60_000;
 
 function argumentsOf(argv: Arguments, verb: string, most: number): string[] {
   const given = positionals(argv);
@@ -56,22 +56,22 @@ async function save(context: Context, argv: Arguments): Promise<void> {
   }
   const open = await storeAt(context, argv, place);
   const round = async (): Promise<void> => {
-    // Anew each time: after a long outage a client of S3 has used up its retries.
+    // Reopened each time: after a long outage an S3 client has used up its retry budget.
     using store = open(context.io.interruption());
-    await told(backUp(context, store, place, keepMax));
+    await withPlainErrors(backUp(context, store, place, keepMax));
   };
   await (everyMs === 0
     ? round()
     : schedule(context, round, await dueAt(context, open, everyMs), everyMs));
 }
 
-/** What is there counts, so that a restart makes no further backup. */
+/** Counts from the newest stored backup, so that a restart makes no extra one. */
 async function dueAt(context: Context, open: OpenStore, everyMs: number): Promise<number> {
   using store = open(context.io.interruption());
   return newestTimeMs(await listed(store)) + everyMs;
 }
 
-/** For what can do without the list. If the store is down, the backup will tell. */
+/** Empty if listing fails; the backup itself then reports the error. */
 function listed(store: BackupStore): Promise<readonly StoredBackup[]> {
   return store.list().catch(() => []);
 }
@@ -90,7 +90,7 @@ async function schedule(
     dueMs = Math.min(dueMs, Date.now() + everyMs);
     const restMs = dueMs - Date.now();
     if (restMs > 0) {
-      await sleep(Math.min(restMs, lookMs), undefined, { signal: stop }).catch(() => undefined);
+      await sleep(Math.min(restMs, pollMs), undefined, { signal: stop }).catch(() => undefined);
       continue;
     }
     dueMs = Date.now() + everyMs;
@@ -126,7 +126,7 @@ async function backUp(
     await store.discard(path);
   }
   if (keepMax > 0) {
-    await told(removeOld(context, store, name, keepMax)).catch((error: unknown) => {
+    await withPlainErrors(removeOld(context, store, name, keepMax)).catch((error: unknown) => {
       throw error instanceof CommandError ? new FailureAfterSave(error.message) : error;
     });
   }
@@ -179,8 +179,8 @@ async function saveFromAny(context: Context, path: string): Promise<void> {
   throw noBackup(attempts);
 }
 
-/** What a disk or a file is to blame for is told in one line. A TypeError is a defect. */
-async function told<T>(work: Promise<T>): Promise<T> {
+/** Turns I/O errors into one-line CommandErrors. A TypeError is a bug. */
+async function withPlainErrors<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
@@ -194,7 +194,7 @@ async function told<T>(work: Promise<T>): Promise<T> {
 async function list(context: Context, argv: Arguments): Promise<void> {
   const [place = ""] = argumentsOf(argv, "list", 1);
   using store = (await storeAt(context, argv, place))();
-  const kept = await told(store.list());
+  const kept = await withPlainErrors(store.list());
   if (kept.length === 0) {
     // Else a mistyped place would print nothing at all.
     context.io.errorLine(`${place} has no backup`);
@@ -210,7 +210,7 @@ async function fetchBackup(context: Context, argv: Arguments): Promise<void> {
   const [place = "", file] = argumentsOf(argv, "fetch", 2);
   using store = (await storeAt(context, argv, place))();
   const wanted = textFlag(argv, "name");
-  const kept = await told(store.list());
+  const kept = await withPlainErrors(store.list());
   const found = wanted === "" ? kept.at(-1) : kept.find(({ name }) => name === wanted);
   if (found === undefined) {
     throw new CommandError(exitCodes.error, `${place} has no backup${wanted && ` ${wanted}`}`);
@@ -221,9 +221,9 @@ async function fetchBackup(context: Context, argv: Arguments): Promise<void> {
   const path = file ?? found.name;
   const partial = `${path}.part`;
   try {
-    await told(store.fetch(found.name, partial));
-    const { revision } = await told(checkedSnapshot(partial));
-    await told(rename(partial, path));
+    await withPlainErrors(store.fetch(found.name, partial));
+    const { revision } = await withPlainErrors(checkedSnapshot(partial));
+    await withPlainErrors(rename(partial, path));
     context.io.line(`Fetched ${found.name} as ${path}: revision ${revision}`);
   } finally {
     await rm(partial, { force: true });

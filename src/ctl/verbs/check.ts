@@ -41,7 +41,7 @@ const dataSizes: Readonly<Record<Size, { readonly count: number; readonly client
 const perfDurationMs = 60_000;
 const perfPrefix = "/etcdctl-check-perf/";
 const dataPrefix = "/etcdctl-check-datascale/";
-/** What comes after the load may take longer than other calls. */
+/** Cleaning up may take longer than other calls. */
 const afterTimeoutMs = 30_000;
 
 /** A share of the rate below which the cluster fails, and seconds above which it does. */
@@ -60,7 +60,7 @@ function sizeOf(argv: Arguments): Size {
   return size;
 }
 
-/** The load must not mix with keys that are somebody's. */
+/** The load must not overwrite a user's keys. */
 async function mustBeEmpty(context: Context, prefix: string): Promise<void> {
   const { kvs } = await orFail(context.client.range({ ...prefixRange(prefix), limit: 1 }));
   if (kvs.length > 0) {
@@ -101,7 +101,7 @@ function printErrors(context: Context, { errors }: LoadResult): boolean {
   return errors.size === 0;
 }
 
-/** Writes for `durationMs` at the rate of a size, and judges what came of it. */
+/** Writes for `durationMs` at the rate of a size, and evaluates the result. */
 export async function checkPerf(
   context: Context,
   argv: Arguments,
@@ -132,7 +132,7 @@ export async function checkPerf(
   }
 }
 
-/** Prints how each limit is kept; whether all are. */
+/** Prints the result for each limit; returns whether all are met. */
 function judge(context: Context, result: LoadResult, rate: number): boolean {
   const { io } = context;
   const { paint } = io.terminal.output;

@@ -29,7 +29,7 @@ export async function endpointsOf(context: Context, argv: Arguments): Promise<re
   return members.flatMap((member) => member.clientUrls);
 }
 
-/** Asks each endpoint in turn; one that fails is told of, and fails the command at its end. */
+/** Queries each endpoint in order. A failure is reported, and fails the command at its end. */
 async function askEach<T>(
   context: Context,
   argv: Arguments,

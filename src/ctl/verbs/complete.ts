@@ -13,9 +13,9 @@ import type { Verb } from "../command-line/verb.ts";
 import { nameVerb, wordsBehind } from "../command-line/words.ts";
 
 export interface Candidate {
-  /** What the word becomes, whole. */
+  /** The completed word. */
   readonly word: string;
-  /** Beside it, where the shell can show that. */
+  /** A description, for shells that show one. */
   readonly doc: string;
 }
 
@@ -31,7 +31,7 @@ export interface CompletionSource {
 
 type Kind = "keys" | "leases" | "members" | "contexts" | "files" | "shells" | "nothing";
 
-/** What the arguments of verbs are; verbs that are not here take none that can be told. */
+/** The kinds of each verb's arguments. Verbs that are not listed get no completion. */
 const argumentKinds: Readonly<Record<string, readonly Kind[]>> = {
   get: ["keys", "keys"],
   put: ["keys"],
@@ -133,7 +133,7 @@ function flagCandidates(
     .filter(({ word }) => word.startsWith(current));
 }
 
-/** Values of `flag` that begin with `value`, each behind `start`. */
+/** Values of `flag` that begin with `value`, each prefixed with `start`. */
 async function valuesOf(
   source: CompletionSource,
   flag: ReadFlag,
@@ -212,8 +212,8 @@ async function fromCluster(
 }
 
 /**
- * Keys that begin with `current`, up to their next "/": a level at a time, as with directories. A
- * whole level is passed over in one step, however many keys are in it.
+ * Keys that begin with `current`, up to their next "/": one level at a time, like directories. One
+ * request skips a whole subtree, however many keys it has.
  */
 async function keysFrom({ client }: Context, current: string): Promise<Candidate[]> {
   const typed = bytesOf(current);
@@ -240,7 +240,7 @@ async function keysFrom({ client }: Context, current: string): Promise<Candidate
 
 const slash = 0x2f;
 
-/** `key` up to the first "/" behind its first `length` bytes, that included. */
+/** `key` up to and including the first "/" after its first `length` bytes. */
 function levelBytes(key: Uint8Array, length: number): Uint8Array {
   const end = key.indexOf(slash, length);
   return end < 0 ? key : key.subarray(0, end + 1);

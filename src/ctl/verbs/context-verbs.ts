@@ -7,7 +7,7 @@ import { readContexts, writeContexts } from "../command-line/contexts.ts";
 import { CommandError, exitCodes } from "../command-line/failure.ts";
 import { boolFlag, type Verb } from "../command-line/verb.ts";
 
-/** Global flags that say which cluster and who; the others are of a command. */
+/** The global flags that identify a cluster and a user; the others belong to a command. */
 const kept = [
   "endpoints",
   "user",

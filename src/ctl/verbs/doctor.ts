@@ -110,7 +110,7 @@ async function silentOf(context: Context): Promise<Unanswered[]> {
   );
 }
 
-/** Not one endpoint could say who the members are. */
+/** No endpoint could list the members. */
 async function unreachable(context: Context, error: unknown): Promise<Finding> {
   const answers = (await askEndpoints(context)).map(
     ({ endpoint, failure = "answers" }) => `${endpoint}: ${failure}`,
@@ -126,7 +126,7 @@ async function unreachable(context: Context, error: unknown): Promise<Finding> {
   };
 }
 
-/** All that answer have it. */
+/** The newest revision that all reachable members have. */
 function newestCommon(readings: readonly MemberReading[]): number {
   const revisions = readings.flatMap(({ status }) =>
     status === undefined ? [] : [status.header?.revision ?? 0],
@@ -165,7 +165,7 @@ async function certificatesOf(readings: readonly MemberReading[]): Promise<Certi
   return (await Promise.all(secure.map(certificateOf))).flat();
 }
 
-/** Of whatever serves there: what it is signed by is not the question. */
+/** Reads the server's certificate without verifying it. */
 function certificateOf(url: string): Promise<CertificateFact[]> {
   const { host, port } = addressOf(url, undefined);
   return new Promise((resolve) => {

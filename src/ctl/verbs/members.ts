@@ -35,7 +35,7 @@ function peerUrlsOf(argv: Arguments): string[] {
   return text.split(",");
 }
 
-/** What Go's client refuses before it asks. */
+/** The checks that Go's client makes before the call. */
 function checkPeerUrl(text: string): void {
   const fault = /^unixs?:\/\//.test(text)
     ? undefined

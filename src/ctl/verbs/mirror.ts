@@ -5,7 +5,7 @@
 // of the source stays in one transaction at the destination, if that takes as many operations.
 // Several small ones may be joined. Either cluster may be unavailable for a while: the watch
 // resumes, and unanswered writes are repeated, which is harmless. With --checkpoint a new process
-// continues where the last one stopped. Leases get twins at the destination
+// continues where the last one stopped. Leases get replicas at the destination
 // (mirror/mirror-leases.ts), and a side that was restored ends the mirror
 // (mirror/mirror-witnesses.ts).
 
@@ -55,7 +55,7 @@ async function makeMirror(context: Context, argv: Arguments): Promise<void> {
       prefix: options.prefix,
       destinationPrefix: options.destinationPrefix,
     };
-    refuseCircle(identity);
+    refuseLoop(identity);
     await refuseOtherProtocols(context, argv, options.prefix);
     await new Mirror(context, destination, identity, options).run();
   } finally {
@@ -118,7 +118,7 @@ async function destinationOf(
   };
 }
 
-/** With `connection` a failure is looked into there, not at --endpoints. */
+/** With `connection`, a failure is diagnosed there and not at --endpoints. */
 async function clusterOf(client: Client, which: string, connection?: Connection): Promise<string> {
   const wrap = (text: string): string => `the ${which} (${client.endpoints.join(",")}): ${text}`;
   try {
@@ -137,8 +137,8 @@ async function clusterOf(client: Client, which: string, connection?: Connection)
   }
 }
 
-/** What is copied must not be copied again. */
-function refuseCircle(identity: {
+/** Refuses a mirror whose destination lies within its source. */
+function refuseLoop(identity: {
   readonly source: string;
   readonly destination: string;
   readonly prefix: string;

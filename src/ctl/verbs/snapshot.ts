@@ -37,7 +37,7 @@ function fileArgument(argv: Arguments, verb: string): string {
   return file;
 }
 
-/** Into a file beside the final one, which is there only once it is whole and on the disk. */
+/** Writes to a temporary file, and renames it once it is complete and synced. */
 async function save(context: Context, argv: Arguments): Promise<void> {
   const path = fileArgument(argv, "save");
   const [endpoint = "", ...others] = context.endpoints;
@@ -62,7 +62,7 @@ async function save(context: Context, argv: Arguments): Promise<void> {
   context.io.line(`Snapshot saved at ${path}`);
 }
 
-/** Into a file that is then whole and on the disk. */
+/** Resolves when the file is complete and synced. */
 export async function saveSnapshot(
   context: Context,
   endpoint: string,
@@ -92,7 +92,7 @@ export async function saveSnapshot(
   }
 }
 
-/** Reads all of a snapshot, and compares the hash behind it. */
+/** Reads a whole snapshot, and verifies its trailing hash. */
 export async function checkedSnapshot(
   path: string,
 ): ReturnType<typeof import("../../server/snapshot-files.ts").statusOfSnapshot> {
@@ -100,7 +100,7 @@ export async function checkedSnapshot(
   return statusOfSnapshot(path, () => {}, { skipHashCheck: false });
 }
 
-/** As etcdctl ends, whatever stopped the save. */
+/** Exits as etcdctl does, whatever stopped the save. */
 function saveFailure(error: unknown, partial: string): CommandError {
   const text = systemText(error);
   const message = text.startsWith("open ") ? `could not open ${partial} (${text})` : text;
@@ -116,12 +116,12 @@ async function download(
   let sizeBytes = 0;
   let last = new Uint8Array(0);
   for await (const { blob, remainingBytes } of snapshot) {
-    // The hash is the last 32 bytes; whichever may be of it are held back.
+    // The hash is the last 32 bytes, so that many are held back.
     const held = Buffer.concat([last, blob]);
     const end = Math.max(0, held.length - hashBytes);
     hash.update(held.subarray(0, end));
     last = held.subarray(end);
-    // Unlike `write`, it goes on after a short write, and so hears of a full disk.
+    // Unlike `write`, it continues after a short write, and so detects a full disk.
     await file.writeFile(blob);
     sizeBytes += blob.length;
     progress.bytes(sizeBytes, sizeBytes + remainingBytes);
@@ -137,7 +137,7 @@ async function download(
 async function status(context: Context, argv: Arguments): Promise<void> {
   const path = fileArgument(argv, "status");
   const printer = context.printer();
-  // A copy of etcd's database file has no hash behind it.
+  // A copy of etcd's database file has no trailing hash.
   const skipHashCheck = (await stat(path)).size % alignmentBytes === 0;
   const { statusOfSnapshot } = await import("../../server/snapshot-files.ts");
   using progress = context.progress(path);
@@ -201,7 +201,7 @@ function bumpOf(argv: Arguments): { bumpRevision: number | "atStart"; markCompac
   return { bumpRevision: isChosen ? bumpRevision : "atStart", markCompacted };
 }
 
-/** What goes wrong with a file is told in one line. */
+/** Turns errors about a file into one-line CommandErrors. */
 async function offline<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;

@@ -30,7 +30,7 @@ async function readAll(context: Context): Promise<MemberReading[]> {
   return readMembers(context, context.client, await membersOf(context));
 }
 
-/** Two readings, for there to be rates. */
+/** Takes two readings, to compute rates. */
 async function printOnce(context: Context, intervalMs: number): Promise<void> {
   const before = await readAll(context);
   await sleep(intervalMs, undefined, { signal: context.io.interruption() }).catch(() => undefined);

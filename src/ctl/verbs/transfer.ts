@@ -1,5 +1,5 @@
-// export and import: keys as JSON lines (transfer/json-export.ts, transfer/json-import.ts), and those
-// of Redis clients as files of Redis (redis/redis-export.ts, redis/redis-import.ts).
+// export and import: keys as JSON lines (transfer/json-export.ts, transfer/json-import.ts), and
+// those of Redis clients as files of Redis (redis/redis-export.ts, redis/redis-import.ts).
 
 import { open, rename, rm } from "node:fs/promises";
 import {
@@ -85,7 +85,7 @@ async function exportKeys(context: Context, argv: Arguments): Promise<void> {
   }
 }
 
-/** Resolves with what it was, as text. */
+/** Resolves with a summary. */
 async function writeKeys(
   context: Context,
   argv: Arguments,

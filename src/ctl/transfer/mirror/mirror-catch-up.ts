@@ -11,7 +11,7 @@ import { type KeySpan, readPages } from "../pages.ts";
 
 const keysAtOnce = 100;
 
-/** Changes on different keys, some at a time: pairs as they are at `to`, and keys without one. */
+/** A batch of changes to distinct keys: the pairs at `to`, and the deleted keys. */
 export interface ChangedKeys {
   readonly puts: readonly KeyValue[];
   readonly deletes: readonly Uint8Array[];

@@ -1,7 +1,7 @@
-// Writes the operations of a mirror or an import in transactions of limited size, and repeats a
-// transaction until it is answered. Each operation sets a key to a state, so repeating is harmless.
-// But a member that stood still may execute the first attempt after later transactions. So each
-// requires that its keys have not changed since it was made.
+// Writes the operations of a mirror or an import in transactions of limited size, and retries each
+// until it gets a reply. The operations are idempotent, but a paused member may execute a first
+// attempt after later transactions. So each transaction requires that its keys have not changed
+// since it was built.
 
 import { emptyBytes } from "../../../base/index.ts";
 import { type Client, ClientError } from "../../../client/transport/index.ts";
@@ -13,14 +13,14 @@ import { type KeySpan, readPages } from "../pages.ts";
 
 export interface DestinationOptions extends SideOptions {
   readonly maxTxnOps: number;
-  /** Hear of what is written, and are checked meanwhile. */
+  /** Record the writes, and are checked between them. */
   readonly witnesses?: Witnesses;
 }
 
 /** etcd takes requests of 1.5 MiB; a larger single value has a transaction to itself. */
 export const txnBytesMax = 1024 * 1024;
 const atOnce = 8;
-/** Then somebody else keeps writing these keys. */
+/** After that, another client is assumed to keep writing these keys. */
 const guardedTriesMax = 3;
 
 /** Undefined when a transaction of `count` operations is beyond the members' --max-txn-ops. */
@@ -40,9 +40,9 @@ export class Destination {
   readonly #options: DestinationOptions;
   readonly side: MirrorSide;
   #mayCompare = true;
-  /** Operations that are there. */
+  /** The operations written so far. */
   count = 0;
-  /** The highest that the destination is known to have had. */
+  /** The highest revision seen at the destination. */
   revision = 0;
 
   constructor(client: Client, options: DestinationOptions) {
@@ -85,9 +85,9 @@ export class Destination {
     await this.#commitInOrder(batch);
   }
 
-  /** Waits while the destination is away. Reads `span` only if it seems to be below `expected`. */
+  /** Waits while the destination is unavailable. Reads `span` only if it seems below `expected`. */
   async learnRevision(expected: number, span: KeySpan): Promise<number> {
-    // It needs no rights, but a member that lags may answer it.
+    // It needs no permissions, but a lagging member may answer it.
     await this.#commit([]);
     if (this.revision < expected) {
       const asked = this.#client.range({ ...span, limit: 1, keysOnly: true });
@@ -137,12 +137,12 @@ export class Destination {
     const { header, succeeded } = await this.#client.txn({ compare, success });
     this.revision = Math.max(this.revision, header?.revision ?? 0);
     if (succeeded) {
-      await this.#testify(success, header?.revision ?? 0);
+      await this.#recordWitnesses(success, header?.revision ?? 0);
     }
     return succeeded;
   }
 
-  async #testify(written: readonly RequestOp[], revision: number): Promise<void> {
+  async #recordWitnesses(written: readonly RequestOp[], revision: number): Promise<void> {
     const { witnesses } = this.#options;
     if (witnesses === undefined) {
       return;

@@ -1,18 +1,20 @@
-// The leases of mirrored keys. Each has a twin of the same id at the destination, which the mirror
-// renews while the source's lives. So keys end there too when the mirror has stopped, unless their
-// holders have moved over and renew them.
+// Mirrors leases. Each source lease has a replica with the same id at the destination, which the
+// mirror renews while the original lives. So keys expire there too once the mirror has stopped,
+// unless their holders have moved over and renew them.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, ClientError } from "../../../client/transport/index.ts";
 import type { MirrorSide } from "./mirror-side.ts";
 
-/** A lease of up to so many seconds is taken for a session: its twin has the same time to live. */
+/**
+ * A lease of up to this many seconds counts as a session: its replica gets the same time to live.
+ */
 const sessionSecondsMax = 60;
 const tickMs = 200;
 const atOnce = 64;
 
-interface Twin {
-  /** When it is looked at next, by `performance.now`. */
+interface Replica {
+  /** When it is checked next, by `performance.now`. */
   dueMs: number;
   /** False if it may be the lease itself, which only its holder may renew. */
   readonly isRenewed: boolean;
@@ -22,10 +24,10 @@ export class MirroredLeases {
   readonly #source: MirrorSide;
   readonly #destination: MirrorSide;
   readonly #mayBeOneCluster: boolean;
-  readonly #twins = new Map<bigint, Twin>();
-  /** Whether there has been one. */
+  readonly #replicas = new Map<bigint, Replica>();
+  /** Whether any lease was mirrored. */
   isUsed = false;
-  /** A twin has run out before its lease, as in an outage, and its keys have gone with it. */
+  /** A replica expired before its original, as in an outage, and its keys were deleted. */
   hasLostKeys = false;
 
   constructor(source: MirrorSide, destination: MirrorSide, mayBeOneCluster: boolean) {
@@ -34,29 +36,29 @@ export class MirroredLeases {
     this.#mayBeOneCluster = mayBeOneCluster;
   }
 
-  /** Grants the twins that are missing. Resolves with the leases that have ended at the source. */
+  /** Grants the missing replicas. Resolves with the leases that have expired at the source. */
   async grant(ids: Iterable<bigint>): Promise<ReadonlySet<bigint>> {
     const ended = new Set<bigint>();
-    const missing = [...new Set(ids)].filter((id) => id !== 0n && !this.#twins.has(id));
+    const missing = [...new Set(ids)].filter((id) => id !== 0n && !this.#replicas.has(id));
     await inGroups(missing, async (id) => {
       const { ttl, grantedTtl } = await this.#source.call(timeToLive(id));
       if (ttl < 0) {
         ended.add(id);
         return;
       }
-      // A twin that was granted the whole of 30 days would outlive a lease that has one left.
+      // A replica with the full 30 days would outlive an original that has one day left.
       const seconds = Math.min(grantedTtl, Math.max(sessionSecondsMax, ttl + 1));
       const isNew = await this.#destination.call((client) => grantLease(client, id, seconds));
       this.isUsed = true;
       const isRenewed = isNew || !this.#mayBeOneCluster;
-      this.#twins.set(id, { dueMs: dueMsOf(isNew ? seconds : 0), isRenewed });
+      this.#replicas.set(id, { dueMs: dueMsOf(isNew ? seconds : 0), isRenewed });
     });
     return ended;
   }
 
-  /** After a write has missed a twin. */
+  /** Clears the cache, after a write has failed for a missing replica. */
   forget(): void {
-    this.#twins.clear();
+    this.#replicas.clear();
     this.hasLostKeys = true;
   }
 
@@ -65,24 +67,24 @@ export class MirroredLeases {
     for (;;) {
       await sleep(tickMs, undefined, { signal });
       const nowMs = performance.now();
-      const due = this.#twins.entries().filter(([, { dueMs }]) => dueMs < nowMs);
-      await inGroups(due.toArray(), ([id, twin]) => this.#renew(id, twin));
+      const due = this.#replicas.entries().filter(([, { dueMs }]) => dueMs < nowMs);
+      await inGroups(due.toArray(), ([id, replica]) => this.#renew(id, replica));
     }
   }
 
-  async #renew(id: bigint, twin: Twin): Promise<void> {
+  async #renew(id: bigint, replica: Replica): Promise<void> {
     const there = await this.#destination.call(timeToLive(id));
     const { ttl } = await this.#source.call(timeToLive(id));
     let seconds = there.ttl;
     // Both are rounded down to seconds.
     const isBehind = there.grantedTtl <= sessionSecondsMax || ttl > seconds + 1;
-    if (ttl >= 0 && seconds >= 0 && isBehind && twin.isRenewed) {
+    if (ttl >= 0 && seconds >= 0 && isBehind && replica.isRenewed) {
       const renewed = await this.#destination.call((client) => client.leaseKeepAliveOnce(id));
       seconds = renewed.ttl > 0 ? renewed.ttl : -1;
     }
-    twin.dueMs = dueMsOf(seconds);
+    replica.dueMs = dueMsOf(seconds);
     if (ttl < 0 || seconds < 0) {
-      this.#twins.delete(id);
+      this.#replicas.delete(id);
       this.hasLostKeys ||= ttl >= 0;
     }
   }

@@ -50,7 +50,7 @@ interface Position {
 /** etcdctl prints its count as often. */
 const reportIntervalMs = 30_000;
 const checkpointIntervalMs = 1_000;
-const watchOverMs = 1_000;
+const monitorIntervalMs = 1_000;
 
 export class Mirror {
   readonly #context: Context;
@@ -59,15 +59,15 @@ export class Mirror {
   readonly #identity: MirrorIdentity;
   readonly #options: MirrorOptions;
   readonly #span: KeySpan;
-  /** Aborted in the end, or with the failure of a task that runs beside the writes. */
+  /** Aborted at the end, or with the error of a background task. */
   readonly #ending = new AbortController();
   readonly #signal: AbortSignal;
   readonly #sourceSide: MirrorSide;
   readonly #leases: MirroredLeases;
   readonly #sourceWitnesses = new Witnesses("source");
   readonly #destinationWitnesses = new Witnesses("destination");
-  /** The write under way while changes are followed. */
-  #turn: Promise<unknown> = Promise.resolve();
+  /** The write in flight while changes are followed. */
+  #lastWrite: Promise<unknown> = Promise.resolve();
   #writtenMs = 0;
 
   constructor(
@@ -98,7 +98,7 @@ export class Mirror {
     const interruption = io.interruption();
     const timer = setInterval(() => io.line(String(this.#destination.count)), reportIntervalMs);
     try {
-      this.#runBeside(this.#leases.renewUntil(this.#signal));
+      this.#runInBackground(this.#leases.renewUntil(this.#signal));
       await this.#mirror();
       this.#signal.throwIfAborted();
     } catch (error) {
@@ -117,7 +117,7 @@ export class Mirror {
     io.line(String(this.#destination.count));
   }
 
-  #runBeside(task: Promise<never>): void {
+  #runInBackground(task: Promise<never>): void {
     task.catch((error: unknown) => this.#ending.abort(error));
   }
 
@@ -128,7 +128,7 @@ export class Mirror {
       await this.#catchUp(copied);
     } else {
       const position = { revision: copied };
-      this.#runBeside(this.#watchOver(position));
+      this.#runInBackground(this.#monitor(position));
       await this.#follow(position);
     }
   }
@@ -147,7 +147,7 @@ export class Mirror {
       checkNotBehind("destination", there, stored.destinationRevision);
       await this.#checkWitnesses();
       this.#leases.isUsed = stored.hasLeases && this.#options.keepsLeases;
-      // Nobody has renewed their twins meanwhile.
+      // Nobody has renewed their replicas meanwhile.
       this.#leases.hasLostKeys = this.#leases.isUsed;
       return stored;
     }
@@ -190,7 +190,7 @@ export class Mirror {
     }
   }
 
-  /** Both sides in the order of keys: what only the destination has is deleted. */
+  /** Merges both sides in key order, and deletes what only the destination has. */
   async #prune(revision: number): Promise<void> {
     const cut = utf8(this.#options.destinationPrefix).length;
     const kept = keysOf(readPages(this.#source, { ...this.#span, revision, keysOnly: true }));
@@ -215,7 +215,7 @@ export class Mirror {
     await this.#destination.putAll(surplus);
   }
 
-  /** Everything up to what is the newest revision now. */
+  /** Copies all changes up to the current revision. */
   async #catchUp(from: number): Promise<void> {
     const to = await this.#newest();
     using progress = this.#context.progress("catching up");
@@ -240,7 +240,7 @@ export class Mirror {
     );
     try {
       for await (const reply of this.#replies(watcher, position)) {
-        await this.#inTurn(async () => {
+        await this.#enqueueWrite(async () => {
           await this.#apply(reply);
           position.revision = Math.max(position.revision, revisionOf(reply));
         });
@@ -251,22 +251,22 @@ export class Mirror {
     }
   }
 
-  /** What no event tells: that a side was restored, or that leases have run out too early. */
-  async #watchOver(position: Position): Promise<never> {
+  /** Polls for what no event shows: a restored side, or leases that expired too early. */
+  async #monitor(position: Position): Promise<never> {
     for (;;) {
       const { revision } = position;
       if (revision >= this.#options.fromRevision) {
         checkNotBehind("source", await this.#newest(), revision);
       }
       await this.#checkWitnesses();
-      await this.#inTurn(() => this.#restoreLeased(position.revision));
-      await sleep(watchOverMs, undefined, { signal: this.#signal });
+      await this.#enqueueWrite(() => this.#restoreLeased(position.revision));
+      await sleep(monitorIntervalMs, undefined, { signal: this.#signal });
     }
   }
 
-  #inTurn(write: () => Promise<void>): Promise<unknown> {
-    this.#turn = this.#turn.then(write);
-    return this.#turn;
+  #enqueueWrite(write: () => Promise<void>): Promise<unknown> {
+    this.#lastWrite = this.#lastWrite.then(write);
+    return this.#lastWrite;
   }
 
   async #checkWitnesses(): Promise<void> {
@@ -326,7 +326,7 @@ export class Mirror {
     }
   }
 
-  /** Calls `write` once the leases of `pairs` have their twins, and again if one has run out. */
+  /** Calls `write` once the leases of `pairs` have replicas, and again if one has expired. */
   async #write(
     pairs: readonly KeyValue[],
     write: (putOf: (pair: KeyValue) => RequestOp) => Promise<void>,
@@ -349,7 +349,7 @@ export class Mirror {
     }
   }
 
-  /** Its clients may have deleted the key by the time it is looked for. */
+  /** The source's clients may have deleted the key by the time it is checked. */
   #noteOfSource(key: Uint8Array, revision: number, put: KeyValue | undefined): void {
     this.#sourceWitnesses.note({ ...witnessOf(key, revision, put), mayBeGone: true });
   }
@@ -397,7 +397,7 @@ function checkNotBehind(side: string, revision: number, known: number): void {
   }
 }
 
-/** Changes that nobody can tell any more. */
+/** The error for changes that were compacted. */
 function forgotten(revision: number, cause: unknown): CommandError {
   return new CommandError(
     exitCodes.error,
@@ -415,7 +415,7 @@ function deleteOf(key: Uint8Array): RequestOp {
   return { request: { kind: "requestDeleteRange", value: DeleteRangeRequest.create({ key }) } };
 }
 
-/** How far a watch has come. A reply without its id tells nothing (see mirror-catch-up.ts). */
+/** The progress of a watch. A reply without its id is unreliable (see mirror-catch-up.ts). */
 function revisionOf({ events, header, watchId }: WatchResponse): number {
   return events.at(-1)?.kv?.modRevision ?? (watchId < 0 ? 0 : (header?.revision ?? 0));
 }

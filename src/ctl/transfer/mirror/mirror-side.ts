@@ -1,5 +1,5 @@
-// A cluster that a mirror or an import works with. It may be away for a while: a call is repeated
-// until it is answered.
+// The source or destination of a mirror or an import. Calls are retried with backoff while that
+// cluster is unavailable.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { grpcStatus } from "../../../base/index.ts";
@@ -8,24 +8,24 @@ import { callFailure, exitCodes } from "../../command-line/failure.ts";
 
 export interface SideOptions {
   readonly signal: AbortSignal;
-  /** Hears that the cluster is away, and that it is back. */
+  /** Reports that the cluster has become unavailable, or available again. */
   readonly tell: (text: string) => void;
 }
 
 const retryMsMin = 100;
 const retryMsMax = 3_000;
 
-const passing: ReadonlySet<number> = new Set([
+const transient: ReadonlySet<number> = new Set([
   grpcStatus.unavailable,
   grpcStatus.deadlineExceeded,
   grpcStatus.cancelled,
 ]);
 
 /** The client is closed when another call has ended the command. */
-function isPassing(error: ClientError): boolean {
+function isTransient(error: ClientError): boolean {
   const { status, code } = error;
   return (
-    !(error instanceof ClientClosedError) && (passing.has(status) || code === "tooManyRequests")
+    !(error instanceof ClientClosedError) && (transient.has(status) || code === "tooManyRequests")
   );
 }
 
@@ -33,7 +33,7 @@ export class MirrorSide {
   readonly #name: "source" | "destination";
   readonly #client: Client;
   readonly #options: SideOptions;
-  #isAway = false;
+  #isUnavailable = false;
 
   constructor(name: "source" | "destination", client: Client, options: SideOptions) {
     this.#name = name;
@@ -41,15 +41,15 @@ export class MirrorSide {
     this.#options = options;
   }
 
-  /** `call` must be harmless to repeat. A refusal rejects with CommandError. */
+  /** `call` must be idempotent. A permanent error rejects with CommandError. */
   async call<T>(call: (client: Client) => Promise<T>): Promise<T> {
     const { signal, tell } = this.#options;
     for (let waitMs = retryMsMin; ; waitMs = Math.min(2 * waitMs, retryMsMax)) {
       signal.throwIfAborted();
       try {
         const result = await call(this.#client);
-        if (this.#isAway) {
-          this.#isAway = false;
+        if (this.#isUnavailable) {
+          this.#isUnavailable = false;
           tell(`the ${this.#name} answers again`);
         }
         return result;
@@ -57,11 +57,11 @@ export class MirrorSide {
         if (!(error instanceof ClientError)) {
           throw error;
         }
-        if (!isPassing(error)) {
+        if (!isTransient(error)) {
           throw callFailure(error, exitCodes.error, (text) => `the ${this.#name}: ${text}`);
         }
-        if (!this.#isAway) {
-          this.#isAway = true;
+        if (!this.#isUnavailable) {
+          this.#isUnavailable = true;
           tell(`the ${this.#name} does not answer, trying again (${error.message})`);
         }
         await sleep(waitMs, undefined, { signal });

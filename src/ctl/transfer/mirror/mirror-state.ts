@@ -7,7 +7,7 @@ import { isWitness, type Witness } from "./mirror-witnesses.ts";
 
 const format = 1;
 
-/** What a mirror copies, and where to; a file is good for one of these only. */
+/** What a mirror copies, and where to. A checkpoint is valid for one identity only. */
 export interface MirrorIdentity {
   /** Cluster of the source, hex. */
   readonly source: string;
@@ -18,14 +18,14 @@ export interface MirrorIdentity {
 }
 
 export interface MirrorPoint {
-  /** Everything up to this revision of the source is at the destination; once `copyFrom` is none. */
+  /** The source revision that the destination has reached, once `copyFrom` is undefined. */
   readonly revision: number;
-  /** While the first copy at `revision` is under way: the key that it goes on from. */
+  /** During the initial copy at `revision`: the key at which it resumes. */
   readonly copyFrom: Uint8Array | undefined;
 }
 
 export interface MirrorState extends MirrorPoint {
-  /** That of the destination when it had all this; 0 if unknown. */
+  /** The destination's revision at this checkpoint; 0 if unknown. */
   readonly destinationRevision: number;
   readonly sourceWitnesses: readonly Witness[];
   readonly destinationWitnesses: readonly Witness[];
@@ -87,7 +87,7 @@ function parse(path: string, text: string): Stored {
       return stored;
     }
   } catch {
-    // Told below.
+    // Reported below.
   }
   throw new CommandError(
     exitCodes.error,
@@ -101,7 +101,7 @@ function isPoint({ revision, copyFrom }: Stored): boolean {
   return (copyFrom === null || isKey) && Number.isSafeInteger(revision) && revision >= 0;
 }
 
-/** Replaces the file whole. */
+/** Replaces the file atomically. */
 export async function writeMirrorState(
   path: string,
   identity: MirrorIdentity,

@@ -1,7 +1,6 @@
-// How a mirror notices that a side was restored from a backup. The id of the cluster may be the
-// same then, and its revision may be higher than before: it was bumped, or others have written. So
-// the mirror remembers the last changes that it knows a side to have, and looks whether they are
-// still there.
+// Detects that a side of a mirror was restored from a backup. Its cluster id may be unchanged and
+// its revision even higher, after a bump or new writes. So the mirror remembers the side's last
+// known changes as witnesses, and checks that they are still there.
 
 import { crc32 } from "node:zlib";
 import { bytesToHex } from "../../../base/index.ts";
@@ -16,13 +15,13 @@ export interface Witness {
   readonly revision: number;
   /** CRC-32 of the value; null for a deletion. */
   readonly checksum: number | null;
-  /** Whether the key may be gone although it was put: by its lease, or by a deletion under way. */
+  /** Whether a key that was put may be missing: by lease expiry, or by a deletion in flight. */
   readonly mayBeGone: boolean;
 }
 
-/** More than one, for a key that is put and deleted again tells nothing. */
+/** More than one, since a key that is put and deleted again proves nothing. */
 const witnessesMax = 8;
-/** No cluster is stopped, restored and started in less. */
+/** No cluster is stopped, restored and restarted faster than this. */
 const trustedMs = 500;
 
 export const copyAnewHint: string =
@@ -65,7 +64,9 @@ export class Witnesses {
     this.list = [witness, ...others].sort((a, b) => b.revision - a.revision).slice(0, witnessesMax);
   }
 
-  /** These keys are about to be deleted. Should that get through unanswered, they are no proof. */
+  /**
+   * These keys are about to be deleted. That may succeed without a reply, so they prove nothing.
+   */
   excuse(keys: readonly Uint8Array[]): void {
     const names = new Set(keys.map(bytesToHex));
     this.list = this.list.map((each) =>
@@ -103,7 +104,7 @@ export class Witnesses {
     }
     if (typeof then === "object") {
       if (!witness.mayBeGone && (await pairAt(client, key, 0)) === "none") {
-        // Others have deleted it, which nobody can tell once its revision is compacted.
+        // Another client has deleted it, which cannot be verified once that revision is compacted.
         this.excuse([key]);
       }
       return then.modRevision === revision && crc32(then.value) === checksum;
@@ -112,7 +113,7 @@ export class Witnesses {
   }
 }
 
-/** "hidden" from a user who may only write. */
+/** "hidden" if the user has only write permission. */
 async function pairAt(
   client: Client,
   key: Uint8Array,

@@ -17,7 +17,7 @@ export interface RedisAddress extends Address {
 
 export interface RedisTimeouts {
   readonly dialMs: number;
-  /** How long a server may be silent while it owes an answer. */
+  /** How long a server may be silent while a reply is pending. */
   readonly answerMs: number;
 }
 
@@ -86,7 +86,7 @@ export class RedisConnection implements Disposable {
     return reply;
   }
 
-  /** Sends all at once; the answers in the same order. */
+  /** Pipelines the commands; the replies are in the same order. */
   runAll(commands: readonly Words[]): Promise<RedisReply[]> {
     if (this.#failure !== undefined) {
       return Promise.reject(this.#failure);
@@ -98,7 +98,7 @@ export class RedisConnection implements Disposable {
     return Promise.all(replies);
   }
 
-  /** Nobody waits for an answer any longer. For who only reads. */
+  /** Stops waiting for pending replies. Only for read-only use. */
   interrupt(): void {
     this.#failure ??= new CommandError(exitCodes.interrupted, "interrupted");
     this.#socket.destroy();
@@ -111,7 +111,7 @@ export class RedisConnection implements Disposable {
   /** Servers and proxies close idle connections, and reading a large file takes minutes. */
   #keepAlive(): void {
     if (this.#waiting.length === 0) {
-      // The next command tells of a failure.
+      // The next command reports a failure.
       this.run(["PING"]).catch(() => undefined);
     }
   }
@@ -119,7 +119,7 @@ export class RedisConnection implements Disposable {
   async #endIfSilent(): Promise<void> {
     const { bytesRead } = this.#socket;
     const [oldest] = this.#waiting;
-    // If this process was busy or stopped, the answer may only be unread.
+    // After a process pause the reply may only be unread.
     await nextTurn();
     if (oldest !== undefined && this.#socket.bytesRead === bytesRead) {
       this.#fail("no answer in time", "--command-timeout lets it wait longer");

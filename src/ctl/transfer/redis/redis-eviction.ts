@@ -1,10 +1,10 @@
-// import --redis into a cluster with an eviction policy: what does not fit would push out other
+// Checks that an import fits into a cluster with an eviction policy. Otherwise it would evict other
 // keys, imported ones too, while every write succeeds.
 
 import type { RedisConnection } from "./redis-connection.ts";
 import { informationOf } from "./redis-source.ts";
 
-/** Of the limit. Eviction begins there, or later in a large store. */
+/** A fraction of the quota. Eviction begins there, or later in a large store. */
 const usableShare = 0.9;
 
 export class EvictionCheck {

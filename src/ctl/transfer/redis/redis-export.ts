@@ -45,7 +45,7 @@ export async function exportRedis(
   }
   for (let writtenBytes = 0; ;) {
     const [piece, isLast, keys, libraries, scanned, total] = pieceOf(reply);
-    // The member reads on while this one is written. A failure is seen when its turn comes.
+    // Prefetches the next chunk while this one is written. An error surfaces when it is awaited.
     const next = isLast === 1 ? undefined : source.run(["EXPORT", "NEXT"]);
     next?.catch(() => undefined);
     await target.write(piece);

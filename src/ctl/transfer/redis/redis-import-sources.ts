@@ -20,7 +20,7 @@ import {
 } from "./redis-source.ts";
 import { createSpool } from "../spool.ts";
 
-/** A server is asked whether it was written to after so many keys. */
+/** A source server is checked for writes after this many keys. */
 const keysBetweenChecks = 1_000;
 
 const saveHint = "start Redis on the append-only files, and import what its SAVE writes";
@@ -76,7 +76,7 @@ async function checkIsSavedFile(path: string): Promise<void> {
   }
 }
 
-/** It is read twice: damage shows before the first key is written. */
+/** Read twice, so that corruption shows before the first key is written. */
 async function importFile(
   run: RedisImport,
   path: string,
@@ -109,7 +109,7 @@ async function* inDatabase(
   }
 }
 
-/** Another cluster gives its keys as of one moment, whatever is written meanwhile. */
+/** Another Quorate cluster exports a consistent snapshot, whatever is written meanwhile. */
 async function importMember(
   context: Context,
   run: RedisImport,
@@ -146,7 +146,7 @@ async function importServer(
   const server = new RedisServerKeys(connection, name, context.io.interruption());
   if (await server.isShard()) {
     run.refuseUnless("allow-shard", `${name} is one node of a Redis Cluster`, shardHint);
-    // Else a replica refers to its master.
+    // Otherwise a replica redirects to its master.
     await connection.run(["READONLY"]);
   }
   const checkUnchanged = async (): Promise<void> => {

@@ -1,7 +1,7 @@
 // import --redis: brings keys of Redis to the cluster, as a Redis client that sends RESTORE.
 //
-// The source (redis-import-sources.ts) is read twice: what would be lost is refused before the first
-// key is written, as far as that can be known.
+// The source (redis-import-sources.ts) is read twice: what would be lost is refused before the
+// first key is written, as far as that can be known.
 
 import { type Arguments, type Context, isSet } from "../../command-line/context.ts";
 import { CommandError, exitCodes, failIfInterrupted } from "../../command-line/failure.ts";
@@ -19,14 +19,14 @@ import {
 } from "./redis-large-values.ts";
 import type { RedisKey, RedisLibraryCode } from "./redis-source.ts";
 
-/** `key` is the name that it gets; `dumped` is what RESTORE takes. */
+/** `key` is the name at the destination; `dumped` is the payload of RESTORE. */
 interface Entry extends Pick<RedisKey, "databaseIndex" | "key" | "deadlineMs"> {
   readonly dumped: Uint8Array;
 }
 
 type Batch = [Entry, ...Entry[]];
 
-/** Sent at a time. */
+/** The limits of one pipeline. */
 const batchKeysMax = 1_000;
 const batchBytesMax = 1024 * 1024;
 
@@ -37,12 +37,12 @@ const stringTooLong = "a string may have 512 MiB at most, or 64 MiB during an up
 const evictionHint =
   "raise maxmemory, or set maxmemory-policy to noeviction; --allow-eviction imports all the same";
 
-/** Flags that ask for a loss. */
+/** Flags that accept a loss of data. */
 type LossFlag = "allow-stale" | "allow-shard" | "allow-eviction" | "skip-unsupported";
 
 const tooLarge = "ERR request is too large";
 
-/** Whether a command was refused for its size, or for the work that it is. */
+/** Whether a command was refused for its size or its cost. */
 function isTooMuch({ text }: RedisRefusal): boolean {
   return text.startsWith(tooLarge) || /^ERR too (?:many elements|much work)/.test(text);
 }
@@ -62,7 +62,7 @@ export class RedisImport {
   #skipped = 0;
   #expired = 0;
   #failed = 0;
-  /** What `check` has found: all keys, and the number and size of those that are taken. */
+  /** Found by `check`: the number of all keys, and the number and size of the selected ones. */
   #total = 0;
   #checked = 0;
   #totalBytes = 0;
@@ -114,10 +114,10 @@ export class RedisImport {
     return reply instanceof RedisRefusal ? reply.text : undefined;
   }
 
-  /** The first reading. It names the values that cannot be imported. */
+  /** The first pass. It reports the values that cannot be imported. */
   async check(keys: AsyncIterable<RedisKey>): Promise<void> {
     using progress = this.#context.progress("checking");
-    // Else the second reading names and counts them.
+    // Otherwise the second pass reports and counts them.
     const looksInside = this.#target === undefined || !isSet(this.#argv, "skip-unsupported");
     for await (const found of keys) {
       failIfInterrupted(this.#interruption);
@@ -133,7 +133,7 @@ export class RedisImport {
     }
   }
 
-  /** The second reading, unless this is a dry run. */
+  /** The second pass, unless this is a dry run. */
   async write(
     libraries: readonly RedisLibraryCode[],
     keys: AsyncIterable<RedisKey>,
@@ -169,7 +169,7 @@ export class RedisImport {
     }
   }
 
-  /** Each of one database. */
+  /** A batch holds keys of one database. */
   async *#batchesOf(keys: AsyncIterable<RedisKey>): AsyncGenerator<Batch, void> {
     using progress = this.#context.progress("importing");
     let batch: Batch | undefined;
@@ -196,7 +196,7 @@ export class RedisImport {
     yield* batch === undefined ? [] : [batch];
   }
 
-  /** Prints the summary. Fails with CommandError if keys are missing unasked. */
+  /** Prints the summary. Fails with CommandError if keys are missing and no flag allowed that. */
   finish(): void {
     const isTrial = this.#target === undefined;
     const imported = countText(isTrial ? this.#checked : this.#imported, this.#importedLibraries);
@@ -220,7 +220,7 @@ export class RedisImport {
     }
   }
 
-  /** Undefined for a key that is not brought over. */
+  /** Undefined for a key that is skipped. */
   #entryOf(
     { databaseIndex, deadlineMs, ...found }: RedisKey,
     namesFailure: boolean,
@@ -296,7 +296,7 @@ export class RedisImport {
     }
   }
 
-  /** What concerns one key is told, and the others go on. Anything else ends the import. */
+  /** An error about one key is reported, and the import continues. Any other ends it. */
   async #refused(entry: Entry, text: string): Promise<void> {
     if (text.startsWith("BUSYKEY")) {
       this.#skipped++;
@@ -317,7 +317,7 @@ export class RedisImport {
   }
 }
 
-/** Why no cluster would take it. */
+/** Why no cluster would accept the entry. */
 async function faultOf({ databaseIndex, dumped }: Entry): Promise<string | undefined> {
   if (databaseIndex >= databasesMax) {
     return `there are ${databasesMax} databases`;

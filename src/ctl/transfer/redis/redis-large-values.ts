@@ -1,8 +1,8 @@
-// Values that are larger than a command may be: RESTORE creates one with its first part, and other
+// Imports values that exceed the size of a command: RESTORE creates the first part, and other
 // commands add the rest.
 //
-// That happens under another name, which the key gets in the end. So a key is there whole or not at
-// all, and an old value stays until then. What an import leaves behind that was killed expires.
+// The value is built under a staging key and renamed at the end. So the import of a key is atomic,
+// and an old value stays until then. The staging key of a killed import expires.
 
 import { randomBytes } from "node:crypto";
 import type * as SavedFile from "../../../protocols/redis/rdb/saved-file.ts";
@@ -12,14 +12,14 @@ import type { RedisConnection } from "./redis-connection.ts";
 import { RedisRefusal, type RedisReply } from "./redis-replies.ts";
 import { elementCountOf, splitValue } from "./redis-value-parts.ts";
 
-/** All other writes wait for a RESTORE: for so many elements, a tenth of a second. */
+/** A RESTORE blocks all other writes: for this many elements, a tenth of a second. */
 const wholeElementsMax = 20_000;
 /** Members close the connection for a request of 64 MiB. */
 const wholeBytesMax = 32 * 1024 * 1024;
-/** A dump of no more bytes is sent without a look into it. */
+/** A dump up to this size is sent without being parsed. */
 export const unreadBytesMax: number = 32 * 1024;
 const dumpVersion = 12;
-/** How long a value may take to be written. */
+/** The time to live of a staging key. */
 const unfinishedMsMax = 24 * 3_600_000;
 
 const vanished = "it was evicted or deleted while it was written";
@@ -54,7 +54,7 @@ export async function writeInParts(
   if (skipsExisting && (await target.run(["EXISTS", key])) === 1) {
     return "BUSYKEY";
   }
-  // It begins with the key, so that the same rights are enough as a rule.
+  // It begins with the key, so that the same ACL patterns usually match.
   const name = Buffer.concat([key, Buffer.from(`:import:${randomBytes(8).toString("hex")}`)]);
   const value = await readDump(dumped);
   if (value === undefined) {
@@ -85,14 +85,14 @@ export async function writeInParts(
   return refusal;
 }
 
-/** Gives the key what was written under `name`, if that is whole. Resolves with the refusal. */
+/** Renames the staging key `name`, if it is complete. Resolves with the error, if any. */
 async function rename(
   target: RedisConnection,
   name: Uint8Array,
   { key, deadlineMs }: Omit<LargeValue, "dumped">,
   skipsExisting: boolean,
 ): Promise<string | undefined> {
-  // Parts that come after an eviction make the key anew, and then it has no deadline.
+  // After an eviction, later parts recreate the key without an expiry.
   const leftMs = await target.run(["PTTL", name]);
   if (typeof leftMs !== "number" || leftMs < 0) {
     return refusalOf([leftMs]) ?? vanished;
@@ -149,7 +149,7 @@ export async function unreadable(dumped: Uint8Array): Promise<string> {
 
 let format: Promise<typeof SavedFile> | undefined;
 
-/** Other commands start faster without it. */
+/** Loaded lazily, so that other commands start faster. */
 function loadFormat(): Promise<typeof SavedFile> {
   format ??= import("../../../protocols/redis/rdb/saved-file.ts");
   return format;

@@ -1,6 +1,6 @@
-// Reads what a Redis server answers (RESP2) from the bytes of a connection.
+// Parses RESP2 replies from a connection.
 
-/** A server's refusal of one command. */
+/** An error reply to one command. */
 export class RedisRefusal {
   readonly text: string;
 
@@ -11,7 +11,7 @@ export class RedisRefusal {
 
 export type RedisReply = string | number | null | Uint8Array | RedisRefusal | RedisReply[];
 
-/** What came is no answer of a Redis server. */
+/** The bytes are not RESP. */
 export class RedisReplyError extends Error {
   override name = "RedisReplyError";
 }
@@ -25,12 +25,12 @@ const depthMax = 8;
 export class ReplyReader {
   #chunks: Buffer[] = [];
   #bytes = 0;
-  /** How many bytes there must be for the next reply to be whole, as far as is known. */
+  /** A lower bound on the bytes that the next reply needs. */
   #bytesNeeded = 1;
   #buffer: Buffer = Buffer.alloc(0);
   #at = 0;
 
-  /** The replies that are whole now. Throws RedisReplyError. */
+  /** The replies that are now complete. Throws RedisReplyError. */
   push(chunk: Buffer): RedisReply[] {
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;

@@ -1,4 +1,4 @@
-// Where keys of Redis come from: a file that it saved, or a running server.
+// Reads Redis keys from an RDB file or from a running server.
 
 import { closeSync, openSync, readSync } from "node:fs";
 import { unescape } from "node:querystring";
@@ -21,10 +21,7 @@ export interface RedisKey {
 /** The code of a library of functions; undefined for one that is too long. */
 export type RedisLibraryCode = Uint8Array | undefined;
 
-/**
- * Fails with CommandError for a file that is damaged, behind the keys before the damage. `extras`
- * is filled on the way.
- */
+/** Fails with CommandError on corruption, after yielding the keys before it. Fills `extras`. */
 export async function* keysOfFile(
   path: string,
   extras?: SavedExtras,
@@ -92,7 +89,7 @@ export function parseRedisUrl(text: string): RedisUrl | undefined {
   };
 }
 
-/** Asked for at a time; their values are in memory together. */
+/** Keys per request; their values are in memory together. */
 const keysAtOnceMax = 64;
 const bytesAtOnceTarget = 8 * 1024 * 1024;
 
@@ -129,9 +126,9 @@ export class RedisServerKeys {
   readonly #server: RedisConnection;
   readonly #name: string;
   readonly #interruption: AbortSignal;
-  /** Follows the size of the values that have come. */
+  /** Adapts to the size of the values received. */
   #keysAtOnce = 1;
-  /** As the server has last counted them. */
+  /** The server's last count of changes. */
   #changes: string | undefined;
 
   constructor(server: RedisConnection, name: string, interruption: AbortSignal) {
@@ -142,7 +139,7 @@ export class RedisServerKeys {
 
   /** How many keys each database has. */
   async databases(): Promise<Map<number, number>> {
-    // INFO hides the keys from who may not list them, as if there were none.
+    // For a user who may not list keys, INFO reports none.
     this.#check(await this.#server.run(["SCAN", "0", "COUNT", "1"]));
     const reply = await this.#server.run(["INFO", "keyspace"]);
     if (isDenied(reply)) {
@@ -190,7 +187,7 @@ export class RedisServerKeys {
     }
     const [before, changes] = [this.#changes, persistence.get("rdb_changes_since_last_save")];
     this.#changes = changes;
-    // Saving sets it back.
+    // A save resets the counter.
     return before === undefined || changes === before || changes === "0"
       ? undefined
       : {
@@ -199,7 +196,7 @@ export class RedisServerKeys {
         };
   }
 
-  /** None of a server from before 7.0. */
+  /** Empty for a server before 7.0. */
   async libraries(onDenied: (text: string) => void): Promise<readonly RedisLibraryCode[]> {
     const reply = await this.#server.run(["FUNCTION", "DUMP"]);
     if (reply instanceof RedisRefusal && /^ERR unknown command/i.test(reply.text)) {
@@ -220,7 +217,7 @@ export class RedisServerKeys {
     databaseIndex: number,
     prefix: Uint8Array = new Uint8Array(0),
   ): AsyncGenerator<RedisKey, void> {
-    // Else a cache would take all keys for lately used. Redis before 7.2 refuses it.
+    // Otherwise the reads would reset every key's idle time. Redis before 7.2 refuses it.
     await this.#server.run(["CLIENT", "NO-TOUCH", "ON"]);
     this.#check(await this.#server.run(["SELECT", String(databaseIndex)]));
     let cursor = "0";

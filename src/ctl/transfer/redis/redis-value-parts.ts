@@ -1,5 +1,5 @@
-// Takes a value apart into a small one for RESTORE, and commands that add the rest. These are made
-// as they are sent, since the value may have many millions of elements.
+// Splits a large value into a small one for RESTORE, and commands that add the rest. These are
+// generated lazily, since the value may have many millions of elements.
 
 import type { RdbValue } from "../../../protocols/redis/rdb/saved-file.ts";
 
@@ -9,12 +9,14 @@ type ValueOf<Type> = RdbValue & { readonly type: Type };
 /** Far below what members take, unless --max-request-bytes is very small. */
 const partBytesMax = 64 * 1024;
 const elementOverheadBytes = 16;
-/** So many consumers and pending entries go with RESTORE, which alone keeps a consumer's times. */
+/**
+ * This many consumers and pending entries go with RESTORE, which alone keeps a consumer's times.
+ */
 const restoredInGroupsMax = 1_000;
 
 export interface ValueParts {
   readonly first: RdbValue;
-  /** In this order; those that stand together are sent together. */
+  /** In this order; each array is one pipeline. */
   readonly rest: Iterable<readonly Command[]>;
 }
 
@@ -23,30 +25,30 @@ export function splitValue(key: Uint8Array, value: RdbValue): ValueParts {
     case "string":
       return {
         first: { ...value, text: value.text.subarray(0, 1) },
-        rest: together(ranges(key, value.text)),
+        rest: batched(ranges(key, value.text)),
       };
     case "stream":
       return splitStream(key, value);
     case "hash": {
       const first = { ...value, fields: [{ ...firstOf(value.fields), deadlineMs: 0 }] };
-      return { first, rest: together(hashCommands(key, value)) };
+      return { first, rest: batched(hashCommands(key, value)) };
     }
     case "zset": {
       const rest = additions(["ZADD", key], value.members, ({ member, score }) => [
         scoreText(score),
         member,
       ]);
-      return { first: { ...value, members: [firstOf(value.members)] }, rest: together(rest) };
+      return { first: { ...value, members: [firstOf(value.members)] }, rest: batched(rest) };
     }
     default: {
       const head = [value.type === "list" ? "RPUSH" : "SADD", key];
       const rest = additions(head, value.elements, (element) => [element]);
-      return { first: { ...value, elements: [firstOf(value.elements)] }, rest: together(rest) };
+      return { first: { ...value, elements: [firstOf(value.elements)] }, rest: batched(rest) };
     }
   }
 }
 
-/** Of a stream, what its groups have counts too. */
+/** For a stream this includes the consumers and pending entries of its groups. */
 export function elementCountOf(value: RdbValue): number {
   switch (value.type) {
     case "string":
@@ -106,13 +108,13 @@ function splitStream(key: Uint8Array, stream: ValueOf<"stream">): ValueParts {
   const state = { lastId: 0n, maxDeletedId: 0n, added: stream.state.added };
   return {
     first: { ...stream, entries: [], state, groups },
-    rest: together(streamCommands(key, isClaimed ? stream : { ...stream, groups: [] })),
+    rest: batched(streamCommands(key, isClaimed ? stream : { ...stream, groups: [] })),
   };
 }
 
 /**
- * An entry may be pending although it was deleted or trimmed. XCLAIM takes only one that exists, so
- * it gets a stand-in for that time.
+ * An entry may be pending although it was deleted or trimmed. XCLAIM needs an existing entry, so a
+ * placeholder is added for that time.
  */
 function* streamCommands(
   key: Uint8Array,
@@ -186,8 +188,8 @@ function idText(id: bigint): string {
   return `${id >> 64n}-${BigInt.asUintN(64, id)}`;
 }
 
-/** As many lists of words at a time as fit into a part. */
-function* together(lists: Iterable<Command>): Generator<Command[], void> {
+/** Groups lists of words into batches that fit into a part. */
+function* batched(lists: Iterable<Command>): Generator<Command[], void> {
   let some: Command[] = [];
   let bytes = 0;
   for (const words of lists) {
@@ -219,7 +221,7 @@ function* additions<T>(
       }
     }
   }
-  for (const some of together(others())) {
+  for (const some of batched(others())) {
     yield head.concat(...some);
   }
 }

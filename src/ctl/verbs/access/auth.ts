@@ -14,7 +14,7 @@ function noArguments(argv: Arguments, what: string): void {
   }
 }
 
-/** The role root is given to the user root when only that is missing. */
+/** Grants the role root to the user root if only that is missing. */
 async function enable(context: Context, argv: Arguments): Promise<void> {
   noArguments(argv, "enable");
   const { client } = context;

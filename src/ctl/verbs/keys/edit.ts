@@ -51,7 +51,7 @@ async function edit(context: Context, argv: Arguments): Promise<void> {
 
 const fileNameLengthMax = 100;
 
-/** So that the editor knows the syntax. */
+/** With an extension, so that the editor recognises the syntax. */
 function fileName(key: Uint8Array, value: Uint8Array, extension: string): string {
   const name = basename(visible(key))
     .replaceAll(/[^\w.-]/g, "_")
@@ -151,7 +151,7 @@ class EditSession {
     }
   }
 
-  /** Editors end the last line; where the value had no such end it is taken away again. */
+  /** Removes the final newline that editors add, if the value had none. */
   async #typed(seen: KeyValue | undefined): Promise<Uint8Array> {
     const typed = await readFile(this.#path);
     const before = seen?.value ?? noBytes;
@@ -176,7 +176,7 @@ class EditSession {
     return undefined;
   }
 
-  /** "written", or what somebody else has made of the key. */
+  /** "written", or the key's current state after a conflict. */
   async #put(
     value: Uint8Array,
     seen: KeyValue | undefined,
@@ -202,7 +202,7 @@ class EditSession {
     return response?.kind === "responseRange" ? response.value.kvs[0] : undefined;
   }
 
-  /** Without somebody to ask, `fault` fails the command, and a conflict keeps the file. */
+  /** Without a terminal, `fault` fails the command, and a conflict keeps the file. */
   async #asks(question: string, fault: string | undefined): Promise<boolean> {
     const { io } = this.#context;
     if (!io.terminal.isInteractive) {

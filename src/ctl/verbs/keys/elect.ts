@@ -6,7 +6,7 @@ import { type KeyValue, RangeResponse, type ResponseHeader } from "../../../wire
 import { type Arguments, type Context, isSet, positionals } from "../../command-line/context.ts";
 import { CommandError, exitCodes, orFail } from "../../command-line/failure.ts";
 import { bytesOf } from "../../terminal/raw-text.ts";
-import { awaitTurn, enter, firstOf, Session } from "../../session.ts";
+import { awaitPredecessors, enter, firstOf, Session } from "../../session.ts";
 import { boolFlag, type Verb } from "../../command-line/verb.ts";
 
 const ttlSeconds = 60;
@@ -35,17 +35,17 @@ async function campaign(context: Context, name: string, proposal: string): Promi
   const { client } = context;
   await using session = await orFail(Session.open(client, ttlSeconds));
   const interruption = context.io.interruption();
-  const place = await orFail(enter(client, session, name, bytesOf(proposal)));
+  const contender = await orFail(enter(client, session, name, bytesOf(proposal)));
   try {
-    const revision = await awaitTurn(client, name, place, session, interruption);
-    session.endWith(place, revision);
-    printer.get(await orFail(client.range({ key: place.key })));
+    const revision = await awaitPredecessors(client, name, contender, session, interruption);
+    session.endWith(contender, revision);
+    printer.get(await orFail(client.range({ key: contender.key })));
     await firstOf(interruption, session.over);
     if (!interruption.aborted) {
       throw new CommandError(exitCodes.error, "elect: session expired");
     }
   } finally {
-    await client.deleteRange({ key: place.key }).catch(() => {});
+    await client.deleteRange({ key: contender.key }).catch(() => {});
   }
 }
 

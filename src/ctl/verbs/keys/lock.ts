@@ -9,7 +9,14 @@ import {
 } from "../../command-line/context.ts";
 import { CommandError, exitCodes, orFail } from "../../command-line/failure.ts";
 import { emptyBytes } from "../../../base/index.ts";
-import { awaitTurn, enter, firstOf, type Place, revisionWith, Session } from "../../session.ts";
+import {
+  awaitPredecessors,
+  enter,
+  firstOf,
+  type Contender,
+  revisionWith,
+  Session,
+} from "../../session.ts";
 import { textOfBytes } from "../../terminal/raw-text.ts";
 import { numberFlag, type Verb } from "../../command-line/verb.ts";
 
@@ -29,14 +36,14 @@ async function lock(context: Context, argv: Arguments): Promise<void> {
   const ttl = wholeFlag(argv, "ttl", ttlSecondsDefault);
   await using session = await orFail(Session.open(client, ttl));
   const interruption = io.interruption();
-  const place = await orFail(enter(client, session, name, emptyBytes));
+  const contender = await orFail(enter(client, session, name, emptyBytes));
   try {
-    const revision = await awaitTurn(client, name, place, session, interruption);
-    session.endWith(place, revision);
+    const revision = await awaitPredecessors(client, name, contender, session, interruption);
+    session.endWith(contender, revision);
     if (command.length > 0) {
-      return await runLocked(context, command, place, revision, session);
+      return await runLocked(context, command, contender, revision, session);
     }
-    const held = await orFail(client.range({ key: place.key }));
+    const held = await orFail(client.range({ key: contender.key }));
     if (held.kvs.length === 0) {
       throw new CommandError(exitCodes.error, "lock lost on init");
     }
@@ -46,7 +53,7 @@ async function lock(context: Context, argv: Arguments): Promise<void> {
       throw new CommandError(exitCodes.error, "session expired");
     }
   } finally {
-    await client.deleteRange({ key: place.key }).catch(() => {});
+    await client.deleteRange({ key: contender.key }).catch(() => {});
   }
 }
 
@@ -54,13 +61,13 @@ async function lock(context: Context, argv: Arguments): Promise<void> {
 async function runLocked(
   context: Context,
   command: readonly string[],
-  place: Place,
+  contender: Contender,
   revision: number,
   session: Session,
 ): Promise<void> {
   const environment = {
     ...context.environment,
-    ETCD_LOCK_KEY: textOfBytes(place.key),
+    ETCD_LOCK_KEY: textOfBytes(contender.key),
     ETCD_LOCK_REV: String(revision),
   };
   const end = await runSupervised(command, environment, session);
@@ -70,8 +77,8 @@ async function runLocked(
   if (end.text !== "") {
     throw new CommandError(end.exitCode, end.text);
   }
-  // The news of a loss may still be on its way.
-  const isLost = await revisionWith(context.client, place, session.over).then(
+  // The notification of a loss may still be in flight.
+  const isLost = await revisionWith(context.client, contender, session.over).then(
     (seen) => seen === undefined,
     () => session.over.aborted,
   );

@@ -88,7 +88,7 @@ async function* changesOf(
   }
 }
 
-/** Written again with the same value and lease is no difference. */
+/** A key that was rewritten with the same value and lease counts as unchanged. */
 function isSame(before: KeyValue | undefined, after: KeyValue | undefined): boolean {
   return before?.lease === after?.lease && sameValue(before?.value, after?.value);
 }
@@ -197,7 +197,7 @@ async function isConfirmed(
 }
 
 async function write(context: Context, changes: readonly Change[]): Promise<void> {
-  const living = new LivingLeases(context);
+  const living = new LiveLeases(context);
   using progress = context.progress("reverting");
   let partLength = txnOpsMax;
   for (let at = 0; at < changes.length;) {
@@ -242,7 +242,7 @@ function firstPart(changes: readonly Change[]): readonly Change[] {
   return count < 0 ? changes : changes.slice(0, Math.max(1, count));
 }
 
-/** That a key is still what it was when it was read. */
+/** A compare that the key has not changed since it was read. */
 export function unchanged(key: Uint8Array, seen: KeyValue | undefined): Compare {
   return Compare.create({
     key,
@@ -252,7 +252,7 @@ export function unchanged(key: Uint8Array, seen: KeyValue | undefined): Compare 
   });
 }
 
-async function undoing({ key, before }: Change, living: LivingLeases): Promise<RequestOp> {
+async function undoing({ key, before }: Change, living: LiveLeases): Promise<RequestOp> {
   if (before === undefined) {
     return { request: { kind: "requestDeleteRange", value: DeleteRangeRequest.create({ key }) } };
   }
@@ -261,8 +261,8 @@ async function undoing({ key, before }: Change, living: LivingLeases): Promise<R
   return { request: { kind: "requestPut", value } };
 }
 
-/** A key comes back with its lease only if that has not expired meanwhile. */
-class LivingLeases {
+/** A key is restored with its lease only if that has not expired meanwhile. */
+class LiveLeases {
   readonly #context: Context;
   readonly #known = new Map<bigint, boolean>([[0n, false]]);
 
@@ -270,7 +270,7 @@ class LivingLeases {
     this.#context = context;
   }
 
-  /** Of those that were asked for. */
+  /** Only for leases that `has` has checked. */
   hasEnded(id: bigint): boolean {
     return id !== 0n && this.#known.get(id) === false;
   }

@@ -27,7 +27,7 @@ function bad(message: string): CommandError {
   return new CommandError(exitCodes.badArguments, message);
 }
 
-/** Key and end of the variables; both empty when there are none. */
+/** Key and range end from the environment; both empty if they are not set. */
 function variableRange(context: Context): readonly string[] {
   const variable = (name: string): string =>
     context.environment[`QUORATECTL_${name}`] ?? context.environment[`ETCDCTL_${name}`] ?? "";
@@ -75,7 +75,7 @@ function requestOf(words: readonly string[], argv: Arguments): Partial<WatchCrea
   };
 }
 
-/** Prints what comes, until the watch fails. */
+/** Prints events until the watch fails. */
 async function follow(context: Context, watcher: Watcher, command: readonly string[]) {
   const printer = context.printer();
   try {
