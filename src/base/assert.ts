@@ -6,8 +6,8 @@ export class AssertionError extends Error {
 }
 
 /**
- * Throws AssertionError when `condition` is false. The message may be lazy, which makes a function at
- * each call: where every command passes, ask first and assert false.
+ * Throws AssertionError when `condition` is false. A lazy message allocates a closure on each call,
+ * so on a hot path test the condition first and assert false.
  */
 export function assert(
   condition: boolean,

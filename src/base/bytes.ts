@@ -13,15 +13,15 @@ const shortTextLength = 64;
 
 /** Up to here a loop copies bytes faster than a call. */
 const shortBytesMax = 48;
-/** The same where a view would have to be made first. */
+/** The same threshold where a view would have to be created first. */
 const shortPartBytesMax = 96;
 
 /** V8 keeps arrays up to this size in its own heap. Others cost a call of the allocator each. */
 const heapBytesMax = 64;
 
 /**
- * The bytes from `start` up to `end`; they must not be changed. A view of a short array that stands
- * for itself takes ten times as long as a copy, since V8 has to move the array out of its heap.
+ * The bytes from `start` up to `end`, which must not be changed. Short arrays are copied: a view
+ * would take ten times as long, since V8 has to move the array out of its heap.
  */
 export function partOf(bytes: Uint8Array, start: number, end: number = bytes.length): Uint8Array {
   if (bytes.length > heapBytesMax || bytes.byteOffset > 0) {
@@ -40,16 +40,16 @@ let slab = new Uint8Array(slabBytes);
 let slabAt = 0;
 
 /**
- * Zeros, as `new Uint8Array` gives them. Those that V8's heap does not hold share an allocation,
- * which costs a sixth. For what does not live long: one keeps the others in memory.
+ * A zeroed array. Those too large for V8's heap come from a shared slab, at a sixth of the cost.
+ * Only for short-lived data: one array keeps the whole slab alive.
  */
 export function newBytes(length: number): Uint8Array {
   return length <= heapBytesMax ? new Uint8Array(length) : newOffHeapBytes(length);
 }
 
 /**
- * The same for arrays that native code will read. V8 would move a small one out of its heap then,
- * into an allocation of its own.
+ * A zeroed array from the slab, for native code to read. V8 would otherwise move a small array out
+ * of its heap, into an allocation of its own.
  */
 export function newOffHeapBytes(length: number): Uint8Array {
   if (length > pieceBytesMax) {
@@ -94,7 +94,7 @@ export function fromUtf8(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }
 
-/** Keeps that mark: for names, passwords and values, of which it is a part. */
+/** Keeps a byte order mark: for names, passwords and values, of which it is a part. */
 export function fromUtf8Exactly(bytes: Uint8Array): string {
   return exactDecoder.decode(bytes);
 }
@@ -105,7 +105,7 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** In `newBytes`. */
+/** A copy that is allocated by `newBytes`. */
 export function copyOfPart(bytes: Uint8Array, start: number, end: number): Uint8Array {
   const copy = newBytes(end - start);
   putPart(copy, 0, bytes, start, end - start);
@@ -118,8 +118,8 @@ const wordwiseBytesMin = 256;
 const leadingBytes = 32;
 
 /**
- * Where a loop may begin that compares `length` bytes from these offsets on: those before are the
- * same. Long runs are passed several times as fast as by such a loop.
+ * Skips the equal prefix of two ranges of `length` bytes, several times as fast as a byte loop.
+ * Returns the offset at which such a loop may begin.
  */
 export function skipEqual(
   a: Uint8Array,
@@ -168,7 +168,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-/** How many bytes two keys have in common at their beginning. */
+/** The length of the common prefix of two keys. */
 export function commonLength(a: Uint8Array, b: Uint8Array): number {
   const end = a.length < b.length ? a.length : b.length;
   let length = skipEqual(a, 0, b, 0, end);

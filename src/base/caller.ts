@@ -1,19 +1,18 @@
 // The identity of a caller, as the request layer has determined it.
 
-/** A user and the auth revision at which the front door knew it. */
+/** A user, and the auth revision at which it was authenticated. */
 export interface Caller {
   readonly user: string;
   /** 0 for nobody: no token, no certificate. */
   readonly authRevision: number;
 }
 
-/** A call that brought nothing to know its user by. */
+/** An anonymous caller. */
 export const nobody: Caller = { user: "", authRevision: 0 };
 
 /**
- * The cluster itself: commands that no client asked for (leases that ran out, the quota's alarm,
- * automatic compaction, an element that goes back into its queue). No front door makes it of
- * anything that a client sent.
+ * The cluster itself, for commands that no client sent: lease expiry, the quota alarm, automatic
+ * compaction, requeueing an element. No protocol derives it from client input.
  */
 export const system: Caller = { user: "", authRevision: Number.MAX_SAFE_INTEGER };
 

@@ -1,6 +1,5 @@
-// Interfaces for what code gets passed in instead of accessing it directly: random numbers, time
-// and a logger. The deterministic core takes only random numbers; time reaches it as part of its
-// input.
+// Injected dependencies: random numbers, time and a logger. The deterministic core takes only
+// random numbers; time reaches it as part of its input.
 
 /** A seeded source of randomness. */
 export interface Rng {
@@ -52,7 +51,7 @@ export interface Timer {
   cancel(): void;
 }
 
-/** Time as a node sees it. Monotonic time rules everything inside; wall time is only for stamps. */
+/** A node's clock. All timing uses monotonic time; wall time is only for timestamps. */
 export interface Clock {
   /** Milliseconds, never falling, from an arbitrary start; fractions allowed. */
   monotonicMs(): number;
@@ -60,7 +59,7 @@ export interface Clock {
   wallMs(): number;
   /** Runs `callback` once after `delayMs`. */
   after(delayMs: number, callback: () => void): Timer;
-  /** Runs `callback` as soon as the current event is done (setImmediate's place). */
+  /** Runs `callback` after the current event, like setImmediate. */
   soon(callback: () => void): void;
 }
 
@@ -101,13 +100,17 @@ export const silentLogger: Logger = {
 const lineWindowMs = 1_000;
 const linesPerWindow = 10;
 
-/** A bound on log lines that load can cause: who is slow must not be made slower by saying so. */
+/**
+ * Rate-limits log lines that load can cause, so that logging does not slow an overloaded member.
+ */
 export class LineBudget {
   #windowStartMs = Number.NEGATIVE_INFINITY;
   #lines = 0;
   #silenced = 0;
 
-  /** Whether a line may be written now: how many were not since the last one, or undefined. */
+  /**
+   * If a line may be written now, the number suppressed since the last one; otherwise undefined.
+   */
   take(nowMs: number): number | undefined {
     if (nowMs - this.#windowStartMs >= lineWindowMs) {
       this.#windowStartMs = nowMs;

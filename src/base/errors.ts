@@ -137,7 +137,9 @@ export const errorTable = {
 
 export type ErrorCode = keyof typeof errorTable;
 
-/** An operational failure with a code of the table; thrown at async edges, a value below them. */
+/**
+ * An operational failure with a code from the table. Thrown by async code, returned by the core.
+ */
 export class QuorateError extends Error {
   override name = "QuorateError";
   readonly code: ErrorCode;
@@ -152,19 +154,19 @@ export class QuorateError extends Error {
   }
 }
 
-/** Throws what a check of rights answered, if it was not "yes". */
+/** Throws the error of a failed permission check. */
 export function permit(refusal: ErrorCode | undefined): void {
   if (refusal !== undefined) {
     throw new QuorateError(refusal);
   }
 }
 
-/** A fault in the program, which the member has logged already. Clients are told no more. */
+/** A bug that the member has already logged. Clients get no details. */
 export class InternalError extends Error {
   override name = "InternalError";
 }
 
-/** A disk or data failure that another replica might not see: whoever gets it stops the node. */
+/** A disk or data failure that may be local to this replica. It stops the node. */
 export class StorageError extends Error {
   override name = "StorageError";
 }
@@ -174,7 +176,7 @@ export class CorruptionError extends StorageError {
   override name = "CorruptionError";
 }
 
-/** Something came with a later version than this one. Nothing is wrong with it. */
+/** Intact data that was written by a later version. */
 export class LaterVersionError extends StorageError {
   override name = "LaterVersionError";
 
@@ -193,7 +195,7 @@ export const adviceToRejoin =
   "add) and start it empty, with --initial-cluster-state=existing: it is refilled by the others. " +
   "If it is the only member, restore a backup.";
 
-/** Adds the advice to what tells of damage and does not have it yet; all else stays as it is. */
+/** Adds the advice to a corruption error that lacks it; returns other errors unchanged. */
 export function withAdvice(error: unknown): unknown {
   return error instanceof CorruptionError && !error.message.includes(adviceToRejoin)
     ? new CorruptionError(`${error.message}. ${adviceToRejoin}`, { cause: error })
@@ -205,7 +207,7 @@ export class DecodeError extends Error {
   override name = "DecodeError";
 }
 
-/** Whether it failed for now, as without a leader or while the member stops. */
+/** Whether the failure is temporary, as without a leader or during shutdown. */
 export function isUnavailable(error: unknown): boolean {
   return error instanceof QuorateError && error.status === grpcStatus.unavailable;
 }

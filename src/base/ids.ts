@@ -51,8 +51,8 @@ export function idToHex(id: bigint): string {
 }
 
 /**
- * A lease in the keys "<name>/<lease>" by which contenders for a lock or an election wait for each
- * other, etcd's clients among them. Go prints a signed number there: -5 and not fffffffffffffffb.
+ * The lease id as it appears in the "<name>/<lease>" keys of locks and elections, which etcd's
+ * clients share. Go prints a signed number there: -5 and not fffffffffffffffb.
  */
 export function contenderId(lease: bigint): string {
   return BigInt.asIntN(64, lease).toString(16);
@@ -67,8 +67,8 @@ export function isContenderKey(key: Uint8Array, prefix: Uint8Array): boolean {
 }
 
 /**
- * The limits of the reads by which a contender is sought, one after the other. The first is enough
- * unless keys of nested names are in the way; 0 is no limit.
+ * The limits of successive range reads that search for a contender. The first suffices unless keys
+ * of nested names are in the way; 0 is no limit.
  */
 export const contenderSearchLimits = [1, 64, 0] as const;
 

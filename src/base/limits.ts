@@ -18,7 +18,7 @@ export const leaseTtlSecondsMax = 9_000_000_000;
  * maxGapBetweenApplyAndCommitIndex).
  */
 export const applyBacklogEntriesMax = 5_000;
-/** The least memory for caches that a member takes unless it is told, bytes. */
+/** The default minimum of a member's memory for caches, bytes. */
 export const memoryBudgetBytesDefault = 256 * 1024 * 1024;
 /** Longest delay of Node.js' timers, some 25 days. A longer one would fire at once. */
 export const timerMsMax = 2 ** 31 - 1;

@@ -14,7 +14,7 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** What a member must never forget (Raft section 5.2): durable before any message that shows it. */
+/** Raft's persistent state (section 5.2): durable before any message that depends on it is sent. */
 export interface HardState {
   readonly term: Term;
   /** The candidate voted for in `term`; 0n for none. */
@@ -37,14 +37,14 @@ export interface ConfState {
   readonly autoLeave: boolean;
 }
 
-/** Where a snapshot stands: the state after applying `index`. */
+/** The position of a snapshot: the state after applying `index`. */
 export interface SnapshotMeta {
   readonly index: LogIndex;
   readonly term: Term;
   readonly conf: ConfState;
 }
 
-/** A part of a log: entries that follow each other, and the position of the one before them. */
+/** Consecutive log entries, and the position of the entry before them. */
 export interface LogSlice {
   readonly previousIndex: LogIndex;
   readonly previousTerm: Term;

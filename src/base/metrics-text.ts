@@ -1,6 +1,6 @@
 // Parses the text format of Prometheus, in which members report their metrics.
 
-/** A histogram as it was at one moment, or what came between two. */
+/** A histogram at one moment, or the difference between two moments. */
 export interface Buckets {
   /** Upper bounds, ascending, the last one infinite, and how many values were at most that. */
   readonly bounds: readonly number[];
@@ -41,7 +41,7 @@ export class MetricsText {
     return this.#samples.get(name) ?? [];
   }
 
-  /** The sum over all labels that `select` takes; undefined where there is no such metric. */
+  /** The sum of the series that `select` accepts; undefined if there is none. */
   sum(name: string, select: (labels: Labels) => boolean = () => true): number | undefined {
     const chosen = this.samples(name).filter(({ labels }) => select(labels));
     return chosen.length === 0 ? undefined : chosen.reduce((total, { value }) => total + value, 0);
@@ -78,7 +78,7 @@ function numberOf(text: string): number {
   return text === "+Inf" ? Number.POSITIVE_INFINITY : Number(text);
 }
 
-/** What came between two readings; all of `after` where there is no `before`. */
+/** The observations between two readings; all of `after` if there is no `before`. */
 export function bucketsBetween(
   before: Buckets | undefined,
   after: Buckets | undefined,
@@ -90,7 +90,7 @@ export function bucketsBetween(
   return { bounds: after.bounds, counts };
 }
 
-/** As Prometheus estimates it: evenly within a bucket. Undefined where there is no value. */
+/** Interpolates linearly within a bucket, as Prometheus does. Undefined without observations. */
 export function quantile(buckets: Buckets | undefined, share: number): number | undefined {
   const total = buckets?.counts.at(-1) ?? 0;
   if (buckets === undefined || total === 0) {

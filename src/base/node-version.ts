@@ -1,5 +1,5 @@
-// The version of Node.js that the package needs. npm only warns of an older one, on which a member
-// would start and fail later, in the middle of applying an entry.
+// Checks the version of Node.js. npm only warns of an older one, on which a member would start and
+// fail later, in the middle of applying an entry.
 
 /** As `engines` in package.json. */
 const majorVersionMin = 26;

@@ -1,4 +1,4 @@
-// The bounds on revisions that a range may have, for the store and for ranges read in pieces.
+// The revision filters of a range request, for the store and for ranges that are read in chunks.
 
 /** 0 stands for no bound. */
 interface RevisionFilter {

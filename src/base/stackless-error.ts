@@ -1,5 +1,5 @@
-// The base of errors that are part of the usual flow, and thrown all the time. They are instances
-// of Error, but V8 does not make them: it would look at the stack, even to record none of it.
+// The base class of errors that are thrown as ordinary control flow. They are instances of Error,
+// but bypass its constructor, which walks the stack even when it records no frame.
 
 function Stackless(this: Error, message: string): void {
   this.message = message;

@@ -11,7 +11,7 @@ const views = [
   ["users", "Users"],
 ] as const;
 
-/** Of fields for names of keys, which are no prose. */
+/** Attributes of inputs for key names, which must not be autocorrected. */
 const verbatim = 'autocomplete="off" autocapitalize="none" spellcheck="false"';
 
 /** A list of keys beside the chosen one, which on a phone takes its place. */
@@ -66,7 +66,7 @@ const changesView = `
 </div>
 </section>`;
 
-/** A table with its title, and what stands there instead while it has no rows. */
+/** A titled table, with a placeholder for when it has no rows. */
 function tableCard(title: string, id: string, empty: string, ...columns: string[]): string {
   const heads = columns.map((column) => `<th scope="col">${column}</th>`).join("");
   return `<div class="card"><h2 id="${id}-title">${title}</h2>

@@ -5,7 +5,7 @@ import type { X509Certificate } from "node:crypto";
 import { lookup, reverse } from "node:dns/promises";
 import { isIP } from "node:net";
 
-/** What the check asks DNS. */
+/** The DNS lookups that the check needs. */
 export interface NameResolver {
   addressesOf(name: string): Promise<readonly string[]>;
   namesOf(address: string): Promise<readonly string[]>;
@@ -16,7 +16,7 @@ export const systemResolver: NameResolver = {
   namesOf: (address) => reverse(address),
 };
 
-/** Why a member calling from `remoteAddress` is refused; undefined to let it in. */
+/** Why a member that connects from `remoteAddress` is rejected; undefined to accept it. */
 export async function addressRefusal(
   certificate: X509Certificate,
   remoteAddress: string,
@@ -50,7 +50,7 @@ function namesIn({ subjectAltName = "" }: X509Certificate): {
   };
 }
 
-/** All lookups at once, and the first match decides: one of the two directions may be slow. */
+/** Runs all lookups concurrently and takes the first match, since one direction may be slow. */
 async function isAnyOf(
   address: string,
   dnsNames: readonly string[],

@@ -130,7 +130,7 @@ export class CertificateDirectory {
     });
   }
 
-  /** Without `publicKey` for the key that is here, or a new one. */
+  /** Without `publicKey`, uses the key in the directory or generates one. */
   #issue(
     name: string,
     commonName: string,
@@ -174,7 +174,7 @@ export class CertificateDirectory {
     return readOrRefuse(this.#pathOf(name, "key"), createPrivateKey);
   }
 
-  /** The key that is there, or a new one. */
+  /** Reads the key, after generating it if it is missing. */
   #keyOf(name: string): KeyObject {
     const path = this.#pathOf(name, "key");
     if (!existsSync(path)) {
@@ -230,7 +230,7 @@ function fileNameOf(name: string): string {
   return encodeURIComponent(name);
 }
 
-/** Of the many forms of an IPv6 address the short one. */
+/** Normalises an IPv6 address to its short form. */
 function shortHost(host: string): string {
   return isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host;
 }

@@ -25,20 +25,20 @@ const revocationCheckMs = 1_000;
 export class TlsCredentials {
   readonly #settings: TlsSettings;
   readonly #logger: Logger;
-  /** With the serial numbers in the chain of the other side. */
+  /** Open connections, with the serial numbers of the peer's chain. */
   readonly #connections = new Map<TLSSocket, readonly string[]>();
   #revocationTimer: NodeJS.Timeout | undefined;
   #material: TlsMaterial;
   #serverOptions: TlsOptions;
-  /** Of the files that are in use, and of the last ones that could not be used. */
-  #signature: string;
-  #failedSignature: string | undefined;
+  /** Fingerprints of the files in use, and of the last ones that failed to load. */
+  #fingerprint: string;
+  #failedFingerprint: string | undefined;
 
   /** Throws ConfigError when the files are not right. */
   constructor(settings: TlsSettings, logger: Logger) {
     this.#settings = settings;
     this.#logger = logger;
-    this.#signature = signatureOf(settings);
+    this.#fingerprint = fingerprintOf(settings);
     this.#material = loadMaterial(settings);
     this.#serverOptions = this.#optionsOf(this.#material);
     this.#warn();
@@ -49,7 +49,7 @@ export class TlsCredentials {
     return this.#settings.clientCertAuth || this.#settings.trustedCaFile !== "";
   }
 
-  /** For the next handshake as a server: another object whenever the files have changed. */
+  /** For the next server handshake. The object changes when the files do. */
   serverOptions(): TlsOptions {
     this.#refresh();
     return this.#serverOptions;
@@ -71,7 +71,7 @@ export class TlsCredentials {
     };
   }
 
-  /** The same as data for another thread, without the check of the server's names. */
+  /** The same as plain data for another thread, without the check of the server's names. */
   plainClientOptions(host: string): ConnectionOptions {
     this.#refresh();
     const name = this.#serverNameOf(host);
@@ -86,7 +86,7 @@ export class TlsCredentials {
     return this.#settings.serverName === "" ? host : this.#settings.serverName;
   }
 
-  /** Why the client at the other end of an accepted socket is refused; undefined to let it in. */
+  /** Why the client of an accepted socket is rejected; undefined to accept it. */
   refusal(socket: TLSSocket): string | undefined {
     const { allowedCommonNames, allowedHostNames } = this.#settings;
     const hasList = allowedCommonNames.length > 0 || allowedHostNames.length > 0;
@@ -107,13 +107,13 @@ export class TlsCredentials {
     if (allowedCommonNames.length > 0 && !allowedCommonNames.some((cn) => names.includes(cn))) {
       return `common name ${names.join(", ") || "(none)"} not allowed`;
     }
-    if (allowedHostNames.length > 0 && !allowedHostNames.some((h) => standsFor(certificate, h))) {
+    if (allowedHostNames.length > 0 && !allowedHostNames.some((h) => isValidFor(certificate, h))) {
       return `none of the allowed host names in the certificate`;
     }
     return undefined;
   }
 
-  /** Closes a connection that was let in when the certificate of its other side is revoked. */
+  /** Closes an accepted connection once its peer's certificate is revoked. */
   closeWhenRevoked(socket: TLSSocket): void {
     const certificate = this.#settings.crlFile === "" ? undefined : certificateOf(socket);
     if (certificate === undefined || socket.destroyed) {
@@ -163,16 +163,16 @@ export class TlsCredentials {
   }
 
   #refresh(): void {
-    const signature = signatureOf(this.#settings);
-    if (signature === this.#signature) {
+    const fingerprint = fingerprintOf(this.#settings);
+    if (fingerprint === this.#fingerprint) {
       return;
     }
     const { role } = this.#settings;
     try {
       this.#material = loadMaterial(this.#settings);
       this.#serverOptions = this.#optionsOf(this.#material);
-      this.#signature = signature;
-      this.#failedSignature = undefined;
+      this.#fingerprint = fingerprint;
+      this.#failedFingerprint = undefined;
       this.#logger.info(
         { role, "not-after": this.#material.notAfter },
         "reloaded TLS certificates",
@@ -181,8 +181,8 @@ export class TlsCredentials {
       this.#closeRevoked();
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      if (signature !== this.#failedSignature) {
-        this.#failedSignature = signature;
+      if (fingerprint !== this.#failedFingerprint) {
+        this.#failedFingerprint = fingerprint;
         this.#logger.warn({ role, reason }, "new TLS files cannot be used; keeping the old ones");
       }
     }
@@ -206,7 +206,7 @@ export class TlsCredentials {
 }
 
 /** Changes whenever one of the files does. */
-function signatureOf(settings: TlsSettings): string {
+function fingerprintOf(settings: TlsSettings): string {
   return filesOf(settings)
     .map((path) => {
       try {
@@ -245,7 +245,7 @@ function commonNames(certificate: PeerCertificate): string[] {
 }
 
 /** By its alternative names only, as in Go. */
-function standsFor(certificate: X509Certificate, host: string): boolean {
+function isValidFor(certificate: X509Certificate, host: string): boolean {
   const found =
     isIP(host) === 0
       ? certificate.checkHost(host, { subject: "never" })

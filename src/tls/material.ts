@@ -11,13 +11,13 @@ import { readRevocationLists, type RevokedSerials } from "./revocation.ts";
 import { type TlsSettings, tlsFlag } from "./settings.ts";
 
 export interface TlsMaterial {
-  /** Certificate, key and authorities for accepting. */
+  /** Certificate, key and authorities for incoming connections. */
   readonly server: SecureContextOptions;
-  /** The same for connecting, and ready made. */
+  /** The same for outgoing connections, as options and as a context. */
   readonly client: SecureContextOptions;
   readonly clientContext: SecureContext;
   readonly revoked: RevokedSerials;
-  /** The end of the certificates' validity, or of that of their issuers; the earliest. */
+  /** The earliest expiry of the certificates and their issuers. */
   readonly notAfter: Date;
   /** Private keys that others on this machine may read. */
   readonly exposedKeys: readonly string[];
@@ -32,7 +32,7 @@ interface Pair {
   readonly chain: Certificates;
 }
 
-/** Paths that a change of would matter. */
+/** The files that are watched for changes. */
 export function filesOf(settings: TlsSettings): string[] {
   const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile } = settings;
   return [certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile].filter(
@@ -60,7 +60,7 @@ export function loadMaterial(settings: TlsSettings): TlsMaterial {
   const client = { ...common, cert: own.cert, key: own.key };
   const keys = [...new Set([settings.keyFile, clientKeyFile])].filter((path) => path !== "");
   try {
-    // Made once for its errors: a listener makes its own from the options.
+    // Created only to validate the options: a listener creates its own.
     createSecureContext(server);
     return {
       server,

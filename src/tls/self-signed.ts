@@ -52,7 +52,7 @@ function isUsable(certFile: string, keyFile: string, hosts: readonly string[]): 
     );
     return named && certificate.checkPrivateKey(key) && endOf(certificate) > Date.now();
   } catch {
-    // Absent or broken: a new pair takes its place.
+    // Missing or corrupt: a new pair replaces it.
     return false;
   }
 }
@@ -80,7 +80,7 @@ async function writePair(
   replaceFile(certFile, certificate, 0o644);
 }
 
-/** The new file takes the old one's place at once, so that no reader sees a part of it. */
+/** Replaces a file atomically. */
 export function replaceFile(path: string, text: string, mode: number): void {
   writeFileSync(`${path}.tmp`, text, { mode });
   renameSync(`${path}.tmp`, path);

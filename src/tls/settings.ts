@@ -1,4 +1,4 @@
-// The settings of TLS for one kind of port, and etcd's names for versions and cipher suites.
+// TLS settings for client or peer ports, and etcd's names for versions and cipher suites.
 
 import { ConfigError, ownValue, quoted } from "../base/index.ts";
 
@@ -10,7 +10,7 @@ export interface TlsSettings {
   /** Paths; empty where there is none. Certificate and key come together. */
   readonly certFile: string;
   readonly keyFile: string;
-  /** What this server shows when it is the one that connects; else the two above. */
+  /** The certificate for outgoing connections; if empty, the two above. */
   readonly clientCertFile: string;
   readonly clientKeyFile: string;
   readonly trustedCaFile: string;
@@ -20,7 +20,7 @@ export interface TlsSettings {
   /** Not both; empty for any. */
   readonly allowedCommonNames: readonly string[];
   readonly allowedHostNames: readonly string[];
-  /** Make a certificate of one's own and trust everybody's. */
+  /** Generate a self-signed certificate and accept any peer's. */
   readonly auto: boolean;
   /** Do not compare a client's address with the names in its certificate. Peers only. */
   readonly skipAddressCheck: boolean;
@@ -29,7 +29,7 @@ export interface TlsSettings {
   readonly shape: TlsShape;
 }
 
-/** What holds for every port alike. */
+/** Protocol versions and ciphers, common to all ports. */
 export interface TlsShape {
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;

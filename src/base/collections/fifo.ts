@@ -1,7 +1,8 @@
-// A queue that may grow long. `shift` of an array moves all elements once there are thousands.
+// A queue with amortised O(1) operations. `Array.shift` moves all elements once there are
+// thousands.
 
 export class Fifo<T> {
-  /** The next one is the last. */
+  /** In reverse order. */
   #front: T[] = [];
   #back: T[] = [];
 

@@ -1,4 +1,4 @@
-// Lists of numbers.
+// Maximum and binary search for arrays of numbers.
 
 /**
  * At least 0. Unlike `Math.max(...values)` it takes any number of them without a stack overflow.

@@ -1,4 +1,4 @@
-// Tables that are asked for words from outside.
+// Looks up untrusted keys in plain objects.
 
 /** Unlike `table[name]` it is undefined for "constructor" and what else every object inherits. */
 export function ownValue<T>(table: Readonly<Record<string, T>>, name: string): T | undefined {

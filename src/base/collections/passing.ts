@@ -1,4 +1,4 @@
-// A map and a set that live long, for entries that live as long as a request.
+// A long-lived map and set for entries that live only as long as a request.
 //
 // V8 replaces the table of a Map every few deletions. Once a table is in the old generation, all
 // later ones are made there, and those that were replaced keep their entries alive until the next
@@ -8,9 +8,9 @@
 // Entries keep their order. They may be deleted during an iteration, but none may be added.
 // For keys that only rise, RisingMap avoids the same cost without copies.
 
-/** Between two copies. Each entry adds four more, so that copying costs each addition little. */
+/** Additions between two copies. Each entry adds four more, which amortises the copying. */
 const additionsMin = 256;
-/** Entries of a larger one get old anyway, and copying them would hold up others. */
+/** Entries of a larger collection are promoted anyway, and copying them would block the thread. */
 const copiedEntriesMax = 4096;
 
 function isCopyDue(additions: number, size: number): boolean {

@@ -1,16 +1,15 @@
-// A map for keys that only rise, such as sequence numbers and stream ids.
+// A map for monotonically increasing keys, such as sequence numbers and stream ids.
 
-/** Places at first, and at most; powers of two. */
-const placesMin = 8;
-const placesMax = 4096;
+/** The initial and the largest number of slots; powers of two. */
+const slotsMin = 8;
+const slotsMax = 4096;
 
 /**
- * A map whose keys are whole numbers, each above all before it, and mostly removed soon.
+ * A map for increasing integer keys, most of which are removed soon.
  *
- * A key's place follows from its last bits; what still stands there when a later key needs the
- * place moves to an ordinary map. That map alone would do, but for the garbage collector: it makes
- * its table anew after every few hundred removals, and an old table that has outlived some
- * collections keeps alive all that stood in it.
+ * A key's low bits select a slot in a ring. An entry that is still there when a later key needs the
+ * slot moves to an ordinary Map. That Map alone would burden the garbage collector: it rebuilds its
+ * table every few hundred removals, and a promoted table keeps all its former entries alive.
  */
 export class RisingMap<T extends object> {
   #keys: number[] = [];
@@ -19,7 +18,7 @@ export class RisingMap<T extends object> {
   readonly #old = new Map<number, T>();
 
   constructor() {
-    this.#resize(placesMin);
+    this.#resize(slotsMin);
   }
 
   get size(): number {
@@ -27,57 +26,57 @@ export class RisingMap<T extends object> {
   }
 
   get(key: number): T | undefined {
-    const place = this.#placeOf(key);
-    return this.#keys[place] === key ? this.#values[place] : this.#old.get(key);
+    const slot = this.#slotOf(key);
+    return this.#keys[slot] === key ? this.#values[slot] : this.#old.get(key);
   }
 
   /** `key` is above all keys before. */
   set(key: number, value: T): void {
-    const places = this.#keys.length;
-    if (this.#young * 4 >= places && places < placesMax) {
-      this.#resize(places * 2);
+    const slots = this.#keys.length;
+    if (this.#young * 4 >= slots && slots < slotsMax) {
+      this.#resize(slots * 2);
     }
-    const place = this.#placeOf(key);
-    const before = this.#values[place];
+    const slot = this.#slotOf(key);
+    const before = this.#values[slot];
     if (before === undefined) {
       this.#young++;
     } else {
-      this.#old.set(this.#keys[place] as number, before);
+      this.#old.set(this.#keys[slot] as number, before);
     }
-    this.#keys[place] = key;
-    this.#values[place] = value;
+    this.#keys[slot] = key;
+    this.#values[slot] = value;
   }
 
   delete(key: number): void {
-    const place = this.#placeOf(key);
-    if (this.#keys[place] !== key) {
+    const slot = this.#slotOf(key);
+    if (this.#keys[slot] !== key) {
       this.#old.delete(key);
-    } else if (this.#values[place] !== undefined) {
-      this.#values[place] = undefined;
+    } else if (this.#values[slot] !== undefined) {
+      this.#values[slot] = undefined;
       this.#young--;
     }
   }
 
-  /** What it holds now, in no order. */
+  /** The current values, in no order. */
   values(): T[] {
     return [...this.#old.values(), ...this.#values.filter((value) => value !== undefined)];
   }
 
-  #placeOf(key: number): number {
+  #slotOf(key: number): number {
     return key & (this.#keys.length - 1);
   }
 
-  #resize(places: number): void {
+  #resize(slots: number): void {
     const keys = this.#keys;
     const values = this.#values;
-    this.#keys = new Array<number>(places).fill(-1);
-    this.#values = new Array<T | undefined>(places).fill(undefined);
+    this.#keys = new Array<number>(slots).fill(-1);
+    this.#values = new Array<T | undefined>(slots).fill(undefined);
     for (const [i, value] of values.entries()) {
       if (value !== undefined) {
-        // Keys whose last bits differ still do when more of them are looked at.
+        // Keys that differ in their low bits still differ under a wider mask.
         const key = keys[i] as number;
-        this.#keys[this.#placeOf(key)] = key;
-        this.#values[this.#placeOf(key)] = value;
+        this.#keys[this.#slotOf(key)] = key;
+        this.#values[this.#slotOf(key)] = value;
       }
     }
   }

@@ -1,9 +1,9 @@
-// A semaphore whose waiters are served in their order, and may give up.
+// A FIFO semaphore whose waiters can cancel.
 
 export class Semaphore {
   #freeCount: number;
   readonly #waiting = new Set<() => void>();
-  /** Kept, since a new one would first step over all that were deleted. Never read to its end. */
+  /** Kept, since a new iterator would first skip all deleted entries. Never exhausted. */
   #next: Iterator<() => void> | undefined;
 
   constructor(count: number) {
@@ -40,7 +40,7 @@ export class Semaphore {
         isHeld = false;
         this.release();
       } else if (this.#waiting.delete(take)) {
-        // An iterator that stands still would keep every table that the set has outgrown.
+        // An idle iterator would keep every table alive that the set has outgrown.
         this.#next = undefined;
       }
     };

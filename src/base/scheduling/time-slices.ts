@@ -1,19 +1,19 @@
-// Bounds the time that one kind of work takes in a turn of the event loop. What comes after that
-// waits for later turns, in its order (docs/architecture/protocols.md).
+// Limits the time that one kind of work takes in a tick of the event loop. Further work is queued
+// for later ticks, in order.
 
 import type { Clock } from "../environment.ts";
 import { Fifo } from "../collections/fifo.ts";
 
 const sliceMs = 10;
-/** After the end of a turn, the next one is not looked for so long: most turns are far shorter. */
+/** After a tick has ended, timing resumes only after this long: most ticks are far shorter. */
 const unwatchedMs = 1;
 
-/** A request that waits for a shorter command in each of its turns is still in time. */
+/** A request that waits behind a shorter command in each tick still finishes in time. */
 const longCommandMs = 200;
 const cooldownShare = 1 / 4;
 const cooldownMsMax = 1_000;
 
-/** For how long others should have the thread after a command that has held it for `tookMs`. */
+/** How long to pause after a command that has blocked the thread for `tookMs`. */
 export function cooldownMsAfter(tookMs: number): number {
   return tookMs < longCommandMs ? 0 : Math.min(cooldownMsMax, tookMs * cooldownShare);
 }
@@ -24,19 +24,19 @@ export class TimeSlices {
   readonly #clock: LoopClock;
   readonly #isHeld: () => boolean;
   readonly #waiting = new Fifo<() => void>();
-  /** Whether `#endTurn` is due. */
+  /** Whether `#endTick` is scheduled. */
   #isWatching = false;
   /** When `#isWatching` last changed. */
   #sinceMs = Number.NEGATIVE_INFINITY;
   #sliceEndMs = 0;
 
-  /** No work is done while `isHeld`, which is asked in every turn. */
+  /** No work runs while `isHeld`, which is checked in every tick. */
   constructor(clock: LoopClock, isHeld: () => boolean = () => false) {
     this.#clock = clock;
     this.#isHeld = isHeld;
   }
 
-  /** Whether work may be done right now. If not, it is for `enqueue`. */
+  /** Whether work may run right now. If not, pass it to `enqueue`. */
   admits(): boolean {
     if (this.#waiting.length > 0 || this.#isHeld()) {
       return false;
@@ -51,13 +51,13 @@ export class TimeSlices {
     return true;
   }
 
-  /** Calls `work` at the end of this turn or of a later one. */
+  /** Calls `work` at the end of this tick or of a later one. */
   enqueue(work: () => void): void {
     this.#waiting.push(work);
     this.#watch();
   }
 
-  /** As `enqueue`, for work that runs later than `wake`, where it cannot be timed. */
+  /** Like `enqueue`, for work that runs after `wake` has returned and so cannot be timed. */
   enqueueAwaited(wake: () => void, estimatedMs: number): void {
     this.enqueue(() => {
       this.#sliceEndMs -= estimatedMs;
@@ -65,7 +65,7 @@ export class TimeSlices {
     });
   }
 
-  /** Does the work that has waited longest, whatever the time. */
+  /** Runs the oldest queued work, even if the slice is used up. */
   runFirst(): void {
     this.#waiting.shift()?.();
   }
@@ -74,13 +74,13 @@ export class TimeSlices {
     if (!this.#isWatching) {
       this.#isWatching = true;
       this.#sinceMs = this.#clock.monotonicMs();
-      this.#clock.soon(this.#endTurn);
+      this.#clock.soon(this.#endTick);
     }
   }
 
-  readonly #endTurn = (): void => {
+  readonly #endTick = (): void => {
     this.#sliceEndMs = this.#clock.monotonicMs() + sliceMs;
-    // What is enqueued meanwhile has had its turn.
+    // Work that is enqueued meanwhile waits for the next tick.
     let left = this.#isHeld() ? 0 : this.#waiting.length;
     try {
       for (; left > 0 && this.#clock.monotonicMs() < this.#sliceEndMs; left--) {

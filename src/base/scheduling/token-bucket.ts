@@ -13,7 +13,7 @@ export class TokenBucket {
     this.#tokens = burst;
   }
 
-  /** Adds tokens, as far as there is room. */
+  /** Adds tokens, up to the capacity. */
   give(count: number): void {
     this.#tokens = Math.min(this.#burst, this.#tokens + count);
   }

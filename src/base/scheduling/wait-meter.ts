@@ -21,7 +21,7 @@ export class WaitMeter {
     registry.onCollect(() => this.add(0));
   }
 
-  /** So many have begun to wait, or stopped (negative). */
+  /** Changes the length of the queue by `count`. */
   add(count: number): void {
     const nowMs = this.#clock.monotonicMs();
     this.#seconds.inc((this.#length * (nowMs - this.#sinceMs)) / 1_000);
@@ -30,7 +30,7 @@ export class WaitMeter {
   }
 }
 
-/** Those that wait, in the order in which they came. */
+/** A wait queue in arrival order, with its time metered. */
 export class WaitingSet<T> implements Iterable<T> {
   readonly #waiting = new Set<T>();
   readonly #meter: WaitMeter | undefined;

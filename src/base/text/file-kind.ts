@@ -1,5 +1,5 @@
-// Tells files apart by their first bytes, so that one which was given to the wrong command is not
-// reported as damaged.
+// Recognises file types by their magic bytes, so that a file given to the wrong command is not
+// reported as corrupt.
 
 import { bytesToHex } from "../bytes.ts";
 

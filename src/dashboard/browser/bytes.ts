@@ -1,8 +1,10 @@
 // Converts keys and values between the base64 of the JSON gateway, text and hex.
 
-/** Controls other than tab and line ends, and signs that turn the direction of the text around. */
+/** Control characters other than tab and line ends, and bidirectional overrides. */
 const unprintable = /[^\P{Cc}\t\n\r]|[\u202a-\u202e\u2066-\u2069]/u;
-/** In a name: all controls and marks of direction, and a backslash that looks like an escape. */
+/**
+ * In a key: all control and bidirectional characters, and a backslash that looks like an escape.
+ */
 const escaped = /[\p{Cc}\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]|\\(?=x[\da-f]{2})/gu;
 const escapedByte = /[^ -~]|\\(?=x[\da-f]{2})/g;
 const bytesPerLine = 16;
@@ -26,8 +28,8 @@ function binaryOf(bytes: Uint8Array): string {
 }
 
 /**
- * The bytes as text; undefined if they are none. Where `isCut`, more would follow, and an unfinished
- * letter at the end is left out.
+ * The bytes as text; undefined if they are binary. If `isCut`, the value was truncated, and an
+ * incomplete last character is dropped.
  */
 export function textOf(bytes: Uint8Array, isCut = false): string | undefined {
   const text = decoded(bytes, isCut);
@@ -43,19 +45,19 @@ function decoded(bytes: Uint8Array, isCut: boolean): string | undefined {
   }
 }
 
-/** Of a value in base64, as much as `previewText` shows. */
+/** The part of a base64 value that `previewText` shows. */
 export function shownPart(value: string): string {
   return value.slice(0, 4 * Math.ceil(previewBytes / 3));
 }
 
-/** How a value begins, in one line. The bytes may end inside of a letter. */
+/** A one-line preview of a value, which may be truncated within a character. */
 export function previewText(bytes: Uint8Array): string {
   const shown = bytes.subarray(0, previewBytes);
   const text = new TextDecoder().decode(shown).replace(/\ufffd$/, "");
   return keyText(new TextEncoder().encode(text.replaceAll(/\s+/g, " ")));
 }
 
-/** A key in one line: what is no text is escaped. */
+/** A key on one line, with binary bytes escaped. */
 export function keyText(bytes: Uint8Array): string {
   const escape = (byte: number): string => `\\x${hex(byte, 2)}`;
   return (
@@ -65,7 +67,7 @@ export function keyText(bytes: Uint8Array): string {
   );
 }
 
-/** Lines of position, bytes in hex and what of them is ASCII. */
+/** A hex dump: offset, bytes and ASCII. */
 export function hexDump(bytes: Uint8Array): string {
   const lines: string[] = [];
   for (let at = 0; at < bytes.length; at += bytesPerLine) {
@@ -83,7 +85,7 @@ function hex(value: number, digits: number): string {
   return value.toString(16).padStart(digits, "0");
 }
 
-/** Bytes as people write them: 16 a line. */
+/** Editable hex, 16 bytes a line. */
 export function hexText(bytes: Uint8Array): string {
   return Array.from(
     bytes,

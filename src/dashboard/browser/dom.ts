@@ -12,7 +12,7 @@ export function element<Tag extends keyof HTMLElementTagNameMap>(
   return filled(document.createElement(tag), attributes, children);
 }
 
-/** The same for the inside of an `svg`, and that itself. */
+/** The same for SVG elements. */
 export function vector<Tag extends keyof SVGElementTagNameMap>(
   tag: Tag,
   attributes: Attributes,
@@ -33,12 +33,12 @@ function filled<Made extends Element>(
   return made;
 }
 
-/** One of a `dl`. */
+/** A term and its description in a `dl`. */
 export function fact(name: string, value: Child): HTMLElement {
   return element("div", {}, element("dt", {}, name), element("dd", {}, value));
 }
 
-/** An element that the page's HTML has. */
+/** An element of the static HTML, by id. */
 export function found(id: string): HTMLElement {
   const there = document.getElementById(id);
   if (there === null) {
@@ -48,8 +48,8 @@ export function found(id: string): HTMLElement {
 }
 
 /**
- * Makes the content of `parent` what `children` are. What is the same already stays as it is: focus
- * and selection survive, and a screen reader tells only of what changed.
+ * Updates the children of `parent` in place. Unchanged nodes are kept, so that focus and selection
+ * survive, and a screen reader announces only what changed.
  */
 export function show(parent: Element, ...children: readonly Child[]): void {
   const next = children.map((child) =>

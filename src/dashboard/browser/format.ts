@@ -4,7 +4,7 @@ const compact = new Intl.NumberFormat("en", { notation: "compact", maximumFracti
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const sizeUnits = ["B", "KiB", "MiB", "GiB", "TiB"] as const;
 
-/** Stands where there is no value. */
+/** The placeholder for a missing value. */
 export const nothing = "–";
 
 /** "1,234". */
@@ -73,7 +73,7 @@ export function percentText(share: number): string {
   return `${precise(100 * share)}%`;
 }
 
-/** Three digits are enough to compare by. */
+/** Three significant digits. */
 function precise(value: number): string {
   return Number(value.toPrecision(value < 1 ? 2 : 3)).toString();
 }
@@ -83,7 +83,7 @@ export function hexId(decimal: string): string {
   return BigInt.asUintN(64, BigInt(decimal)).toString(16);
 }
 
-/** As people sort: "node2" before "node10". */
+/** Natural order: "node2" before "node10". */
 export function compareNames(a: string, b: string): number {
   return a.localeCompare(b, "en", { numeric: true });
 }

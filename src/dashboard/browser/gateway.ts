@@ -7,7 +7,7 @@ const permissionDenied = 7;
 const unavailable = 14;
 const unauthenticated = 16;
 
-/** An answer that is an error, with gRPC's code. */
+/** An error reply, with its gRPC code. */
 export class GatewayError extends Error {
   readonly code: number;
 
@@ -16,7 +16,7 @@ export class GatewayError extends Error {
     this.code = code;
   }
 
-  /** Whether signing in, or doing so anew, is the way on. */
+  /** Whether the user must sign in, or sign in again. */
   get wantsSignIn(): boolean {
     return (
       this.code === unauthenticated || /user name is empty|auth store is old/.test(this.message)
@@ -37,7 +37,7 @@ export class Gateway {
     return this.#post<Reply>(`v3/${path}`, request);
   }
 
-  /** Asks for what the member gathers for this page alone. */
+  /** Calls an endpoint of the dashboard's own API. */
   ask<Reply>(question: string, request: object = {}): Promise<Reply> {
     return this.#post<Reply>(`dashboard/data/${question}`, request);
   }
@@ -52,7 +52,7 @@ export class Gateway {
     return (await succeeded(response)).json() as Promise<Reply>;
   }
 
-  /** Calls a method whose answers are many, until it ends, or `signal` or an error ends it. */
+  /** Calls a streaming method, until it ends, fails or `signal` aborts. */
   async stream<Message>(
     path: string,
     requests: readonly object[],
@@ -102,7 +102,7 @@ export class Gateway {
     sessionStorage.setItem(tokenName, token ?? "");
   }
 
-  /** Has the members end the token. It is forgotten here even if that fails. */
+  /** Revokes the token. It is discarded locally even if that fails. */
   async signOut(): Promise<void> {
     const ended = this.ask("sign-out");
     this.forgetToken();
@@ -115,7 +115,7 @@ export class Gateway {
   }
 }
 
-/** Throws what the member answered if it refused. */
+/** Throws the member's error reply. */
 async function succeeded(response: Response): Promise<Response> {
   if (!response.ok) {
     const { code, message } = (await response.json().catch(() => ({}))) as Failure;
@@ -124,7 +124,7 @@ async function succeeded(response: Response): Promise<Response> {
   return response;
 }
 
-/** Whether the same request may succeed soon: nobody leads yet, or no answer came. */
+/** Whether a retry may succeed: there is no leader yet, or the request got no reply. */
 export function isPassing(error: unknown): boolean {
   return !(error instanceof GatewayError) || error.code === unavailable;
 }

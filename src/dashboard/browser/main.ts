@@ -1,5 +1,5 @@
-// The script of the dashboard. It asks the member that served it every two seconds while the page
-// is visible, and shows one view at a time.
+// The dashboard's entry point. It polls the serving member every two seconds while the page is
+// visible, and shows one view at a time.
 
 import { ClusterWatch } from "./cluster/cluster-watch.ts";
 import { showHealth, showSummary } from "./cluster/overview.ts";
@@ -33,7 +33,7 @@ const views = new Views(
   ]),
   showFailure,
 );
-/** Whether the views know what the user may do. */
+/** Whether the views have the user's permissions. */
 let isStarted = false;
 let answeredMs = nowMs();
 let polling = false;
@@ -43,7 +43,7 @@ function nowMs(): number {
   return performance.timeOrigin + performance.now();
 }
 
-/** Asks, and shows the answers. */
+/** Polls once and renders the result. */
 async function refresh(): Promise<void> {
   try {
     const hasChanged = await rights.load();
@@ -86,7 +86,7 @@ function showFailure(error: unknown): void {
   );
 }
 
-/** One look after the other, until the page is hidden or somebody must sign in. */
+/** Polls until the page is hidden or a sign-in is required. */
 async function poll(): Promise<void> {
   if (polling) {
     return;
@@ -101,14 +101,14 @@ async function poll(): Promise<void> {
   polling = false;
 }
 
-/** Another user than before gets a new page, so that nothing is left of what the last one saw. */
+/** Reloads the page for a different user, so that nothing of the previous user's data remains. */
 function welcome(user: string): void {
   if (rights.user === "" || rights.user === user) {
     isStarted = false;
     void poll();
     return;
   }
-  // Nor is the new one asked whether to keep what the last one was writing.
+  // Also skips the prompt about the previous user's unsaved changes.
   found("keys-key").replaceChildren();
   history.replaceState(null, "");
   location.reload();

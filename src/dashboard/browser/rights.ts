@@ -1,5 +1,4 @@
-// What the user of the page may read and change, so that the page asks for no more and offers no
-// more.
+// The user's read and write permissions, which limit what the page requests and offers.
 
 import { compareBytes, prefixEnd } from "../../base/bytes.ts";
 import type { RightsRow, SpanRow } from "../data/answers.ts";
@@ -45,7 +44,7 @@ export class Rights {
     );
   }
 
-  /** What may be read of the keys with that prefix. */
+  /** The readable key ranges below a prefix. */
   readableBelow(prefix: Uint8Array): readonly Span[] {
     const to = prefixEnd(prefix);
     return this.read.flatMap(({ begin, end }) => {

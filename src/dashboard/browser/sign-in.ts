@@ -10,7 +10,7 @@ export class SignIn {
   readonly #state = found("sign-in-state");
   readonly #signOut = found("sign-out") as HTMLButtonElement;
 
-  /** `onSignedIn` is called each time that somebody has signed in, `onAsked` before. */
+  /** `onAsked` is called when the form appears, `onSignedIn` after each sign-in. */
   constructor(gateway: Gateway, onSignedIn: (user: string) => void, onAsked: () => void) {
     this.#gateway = gateway;
     this.#onAsked = onAsked;
@@ -21,7 +21,7 @@ export class SignIn {
     this.#signOut.addEventListener("click", () => void this.#leave());
   }
 
-  /** Whether nothing can be asked until somebody signs in. */
+  /** Whether requests must wait for a sign-in. */
   get isWanted(): boolean {
     return !this.#form.hidden;
   }
@@ -54,7 +54,7 @@ export class SignIn {
       }
     }
     this.ask();
-    // The page then forgets all that it showed.
+    // Clears everything that the page has shown.
     location.reload();
   }
 

@@ -1,13 +1,13 @@
-// The views that the user chooses between. Only the one that is shown asks the member for anything.
+// Switches between the views. Only the visible one sends requests.
 
 import { found } from "./dom.ts";
 
 export interface View {
-  /** Loads what it shows: when it is chosen, and when the user's rights have changed. */
+  /** Loads the view: when it is selected, and when the user's permissions have changed. */
   start(): Promise<void>;
   /** Brings it up to date. `revision` is that of the store. */
   refresh(revision: string): Promise<void>;
-  /** Another view is shown. */
+  /** Called when another view is selected. */
   stop?(): void;
   /** The login has ended: drops what `start` would not replace. */
   clear?(): void;
@@ -18,7 +18,7 @@ export class Views {
   readonly #onFailure: (error: unknown) => void;
   #chosen: View | undefined;
 
-  /** By the ids of their sections; the first one is shown unless the address names another. */
+  /** Views by the ids of their sections; the first is shown unless the URL names another. */
   constructor(views: ReadonlyMap<string, View>, onFailure: (error: unknown) => void) {
     this.#views = views;
     this.#onFailure = onFailure;
@@ -29,7 +29,7 @@ export class Views {
     });
   }
 
-  /** Shows the view of the address anew. */
+  /** Restarts the view that the URL names. */
   start(): void {
     this.#chosen?.stop?.();
     this.#chosen = undefined;
@@ -47,7 +47,7 @@ export class Views {
     await this.#chosen?.refresh(revision);
   }
 
-  /** The address names the view, and nothing of what it shows. */
+  /** The URL holds only the name of the view, none of its state. */
   #choose(): void {
     const named = location.hash.slice(1);
     const id = this.#views.has(named) ? named : [...this.#views.keys()][0];

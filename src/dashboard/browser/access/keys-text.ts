@@ -1,4 +1,4 @@
-// Writes the keys of a permission as people think of them.
+// Formats the key range of a permission for display.
 
 import { prefixEnd } from "../../../base/bytes.ts";
 import { fromBase64, keyText, toBase64 } from "../bytes.ts";
@@ -6,7 +6,7 @@ import { fromBase64, keyText, toBase64 } from "../bytes.ts";
 /** In base64, the `range_end` that stands for every key from `key` on. */
 export const openEnd: string = toBase64(new Uint8Array(1));
 
-/** The keys that etcd's `key` and `range_end` name, in base64, for people. */
+/** Describes etcd's `key` and `range_end`, which are given in base64. */
 export function keysText(key: string, rangeEnd: string): string {
   const first = fromBase64(key);
   const start = keyText(first);

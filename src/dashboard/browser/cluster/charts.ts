@@ -10,7 +10,7 @@ const height = 48;
 /** Points further apart are not joined: the member did not run, or was blocked. */
 const gapMs = 20_000;
 
-/** A chart that stays in the page and is given what it shows anew. */
+/** A chart whose elements persist across updates. */
 export class Chart {
   readonly element = element("figure", { class: "chart" });
   readonly #title = element("figcaption");
@@ -36,11 +36,11 @@ export class Chart {
     frame.addEventListener("pointermove", (event) => {
       const box = frame.getBoundingClientRect();
       this.#pointer = (event.clientX - box.left) / box.width;
-      this.#tell();
+      this.#showValue();
     });
     frame.addEventListener("pointerleave", () => {
       this.#pointer = undefined;
-      this.#tell();
+      this.#showValue();
     });
   }
 
@@ -53,10 +53,10 @@ export class Chart {
     this.#title.textContent = series.title;
     this.#area.setAttribute("d", areaOf(runs));
     this.#line.setAttribute("d", linesOf(runs));
-    this.#tell();
+    this.#showValue();
   }
 
-  #tell(): void {
+  #showValue(): void {
     const { format, points } = this.#series ?? { format: String, points: [] };
     const peak = peakOf(points);
     const at = this.#pointer === undefined ? undefined : this.#pointAt(points, this.#pointer);
@@ -100,7 +100,7 @@ function runsOf(points: readonly Point[], peak: number, windowMs: number): Run[]
   return runs.filter((run) => run.length > 0);
 }
 
-/** A run of one point is a line of no length, which round ends make a dot. */
+/** A run of one point is a zero-length line, which round caps render as a dot. */
 function linesOf(runs: readonly Run[]): string {
   return runs.map((run) => `M${run.join("L")}${run.length === 1 ? "h0" : ""}`).join("");
 }

@@ -1,5 +1,4 @@
-// Asks the member for the state of the cluster, for the line at the top and the view of the
-// cluster.
+// Polls the member for the cluster's state, for the status line and the cluster view.
 
 import { MetricsText } from "../../../base/metrics-text.ts";
 import type { Gateway } from "../gateway.ts";
@@ -11,7 +10,7 @@ import {
   type StatusReply,
 } from "./cluster.ts";
 
-/** Round trips are measured every few seconds: so far back there is one. */
+/** Round trips are measured every few seconds, so this window contains one. */
 const recentMs = 30_000;
 
 export class ClusterWatch {
@@ -30,7 +29,7 @@ export class ClusterWatch {
       this.#gateway.metrics(),
       this.#gateway.call<StatusReply>("maintenance/status", {}),
     ]);
-    // Learners refuse to tell.
+    // Learners reject this call.
     const members =
       status.isLearner === true
         ? undefined

@@ -1,4 +1,4 @@
-// What the member that serves the page knows of the cluster, and a description of each problem.
+// Derives the cluster view and its list of problems from a member's status and metrics.
 
 import type { MetricsText } from "../../../base/metrics-text.ts";
 import { compareNames, countText, durationText, hexId, sizeText } from "../format.ts";
@@ -48,7 +48,7 @@ export interface MemberView {
   /** Where clients reach it; undefined until it has started once. */
   readonly clientUrl: string | undefined;
   readonly roundTripMs: number | undefined;
-  /** Log entries that the leader has and it has not; known to the leader, and of oneself. */
+  /** Replication lag in entries. The leader knows it of all members, others only of themselves. */
   readonly lagEntries: number | undefined;
 }
 
@@ -61,7 +61,7 @@ export interface Problem {
 export interface ClusterView {
   readonly members: readonly MemberView[];
   readonly problems: readonly Problem[];
-  /** Figures of the member that serves the page. */
+  /** Statistics of the member that serves the page. */
   readonly facts: readonly (readonly [name: string, value: string])[];
 }
 
@@ -69,8 +69,8 @@ const quotaWarningShare = 0.8;
 const hungSeconds = 5;
 
 /**
- * `list` is undefined from a learner, whose links then tell of the others. `earlier` is a reading
- * of some time ago, to tell round trips of now from those of long ago.
+ * `list` is undefined on a learner, whose peer connections are used instead. `earlier` is an older
+ * reading, to separate recent round trips from old ones.
  */
 export function clusterView(
   status: StatusReply,
@@ -107,7 +107,7 @@ export function clusterView(
   };
 }
 
-/** A learner and those that it has links to: their names and addresses are not known. */
+/** A learner and its connected peers, whose names and addresses it cannot list. */
 function linkedMembers(self: string, { metrics }: Reading): MembersReply {
   const links = metrics.samples("etcd_network_active_peers");
   const others = links.map(({ labels }) => BigInt(`0x${labels["Remote"]}`).toString());
@@ -166,7 +166,7 @@ function problemsOf(
   }
   const away = members.filter(({ connected }) => !connected);
   if (away.length > 0) {
-    problems.push(awayProblem(away, members));
+    problems.push(unreachableProblem(away, members));
   }
   const size = Number(status.dbSizeInUse ?? 0);
   const quota = Number(status.dbSizeQuota ?? 0);
@@ -200,7 +200,7 @@ function diskProblems(metrics: MetricsText): Problem[] {
   return seconds < hungSeconds ? [] : [problem];
 }
 
-/** Of what Redis and Memcached clients store. */
+/** Size and quota of the Redis and Memcached data. */
 function dataSizes(metrics: MetricsText): { readonly size: number; readonly quota: number } {
   return {
     size: metrics.sum("quorate_data_size_in_use_bytes") ?? 0,
@@ -210,7 +210,7 @@ function dataSizes(metrics: MetricsText): { readonly size: number; readonly quot
 
 function dataProblems(metrics: MetricsText): Problem[] {
   const { size, quota } = dataSizes(metrics);
-  // A cache that evicts is full as a rule.
+  // A cache that evicts is normally full.
   if (metrics.sum("quorate_data_evicts") === 1 || quota <= 0 || size < quotaWarningShare * quota) {
     return [];
   }
@@ -250,7 +250,7 @@ function alarmProblem(type: string, name: string): Problem {
   }
 }
 
-function awayProblem(away: readonly MemberView[], members: readonly MemberView[]): Problem {
+function unreachableProblem(away: readonly MemberView[], members: readonly MemberView[]): Problem {
   const names = away.map(({ name }) => name).join(", ");
   const voters = members.filter(({ role }) => role !== "learner");
   const spare = voters.filter(({ connected }) => connected).length - quorumOf(voters.length);

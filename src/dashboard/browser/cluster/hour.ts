@@ -1,4 +1,4 @@
-// The last hour of this member, from the figures that it keeps itself.
+// The time series of this member's last hour, from the samples that it records.
 
 import type { Hour as HourReply } from "../../data/answers.ts";
 import { millisecondsText, percentText, rateText, sizeText } from "../format.ts";
@@ -16,15 +16,13 @@ export interface Point {
 }
 
 const keptMs = 3_600_000;
-/** How far back charts go, minutes: no further than they must while the member is young. */
+/** Chart windows; the smallest that covers the member's uptime is used. */
 const windowsMinutes = [5, 15, 60] as const;
 
 const perSecond = (value: number): string => `${rateText(value)}/s`;
 const seconds = (value: number): string => millisecondsText(value * 1_000);
 
-/**
- * In the order of the page. What others than etcd's clients do is shown where they do something.
- */
+/** In the order of the page. Redis and Memcached series appear only when they have traffic. */
 const shown = [
   { name: "puts", title: "Puts", format: perSecond },
   { name: "transactions", title: "Transactions", format: perSecond },
@@ -48,7 +46,7 @@ export class Hour {
     this.#gateway = gateway;
   }
 
-  /** Asks for what is not known yet. */
+  /** Fetches the new samples. */
   async refresh(): Promise<void> {
     const lastMs = this.#samples.at(-1)?.[0] ?? 0;
     const { names, samples } = await this.#gateway.ask<HourReply>("hour", { after: lastMs });

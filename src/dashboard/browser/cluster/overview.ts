@@ -1,11 +1,10 @@
-// The state of the cluster: in a line, its problems, its members, and figures of the member that
-// serves the page.
+// Renders the cluster's status line, its problems, its members, and this member's statistics.
 
 import type { ClusterView, MemberView, Problem } from "./cluster.ts";
 import { element, fact, found, show } from "../dom.ts";
 import { countOf, countText, millisecondsText, nothing } from "../format.ts";
 
-/** What is seen whatever view is chosen. */
+/** The part that is visible in every view. */
 export function showHealth({ members, problems }: ClusterView): void {
   const self = members.find(({ isSelf }) => isSelf);
   const leader = members.find(({ role }) => role === "leader");
@@ -78,7 +77,7 @@ function memberRow(member: MemberView): HTMLElement {
   );
 }
 
-/** With a link to the page of another member, which knows more of it. */
+/** Links to another member's own dashboard. */
 function addressOf({ clientUrl, isSelf }: MemberView): HTMLElement {
   const text = clientUrl?.replace(/^https?:\/\//, "") ?? "not started yet";
   const isWeb = clientUrl !== undefined && /^https?:\/\//.test(clientUrl);

@@ -1,4 +1,4 @@
-// What has happened to the cluster, as the member that serves the page has seen it.
+// Renders the cluster events that the serving member has recorded.
 
 import type { Happening } from "../../data/answers.ts";
 import { element, found, show } from "../dom.ts";

@@ -1,4 +1,4 @@
-// The view of the cluster: its members, the last hour of this one, and what has happened.
+// The cluster view: members, this member's last hour, and the timeline of events.
 
 import { found, show } from "../dom.ts";
 import type { Gateway } from "../gateway.ts";

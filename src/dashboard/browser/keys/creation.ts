@@ -1,4 +1,4 @@
-// The form that makes a key.
+// The form that creates a key.
 
 import { toBase64 } from "../bytes.ts";
 import { element } from "../dom.ts";
@@ -10,9 +10,7 @@ import { createPair } from "./pairs.ts";
 /** The longest lease of etcd's API. */
 const lifetimeSecondsMax = 9_000_000_000;
 
-/**
- * `folder` is what the name begins with, as text. `onDone` gets the key in base64, if one was made.
- */
+/** `folder` is the initial prefix of the name. `onDone` gets the new key in base64, if any. */
 export function creationForm(
   gateway: Gateway,
   folder: string,

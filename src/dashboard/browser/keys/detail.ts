@@ -1,4 +1,4 @@
-// One key: what it is, its value, its history, and the forms that change it.
+// The detail pane of a key: its metadata, value and history, and the forms that change it.
 
 import { fromBase64, keyText } from "../bytes.ts";
 import { element, fact, show } from "../dom.ts";
@@ -56,7 +56,7 @@ export class KeyDetail {
     this.#refreshLease();
   }
 
-  /** Follows what others do with the key. What is being written stays. */
+  /** Shows changes by other clients, without discarding an open editor. */
   async refresh(): Promise<void> {
     const { gateway } = this.#options;
     const known = this.#pair;
@@ -66,7 +66,7 @@ export class KeyDetail {
     const isShown = (): boolean => this.#pair === known && this.#editor === undefined;
     if (isShown() && (await revisionOf(gateway, this.key)) !== known?.mod_revision) {
       const pair = await readPair(gateway, this.key);
-      // Somebody may have begun to write meanwhile.
+      // The user may have opened the editor meanwhile.
       if (isShown()) {
         this.#show(pair);
       }
@@ -74,11 +74,11 @@ export class KeyDetail {
     this.#refreshLease();
   }
 
-  /** Renewals make the time that is left longer again. */
+  /** Keep-alives extend the remaining time. */
   #refreshLease(): void {
     const id = this.#pair?.lease;
     if (id !== undefined) {
-      // Only the leader knows it. Nothing else waits for one.
+      // Only the leader knows the time to live, and the rest of the pane must not wait for one.
       this.#options.gateway
         .call<TimeToLiveReply>("lease/timetolive", { ID: id })
         .then((reply) => this.#showLease(id, reply))
@@ -184,7 +184,7 @@ export class KeyDetail {
 
   async #save(value: string): Promise<void> {
     const { gateway, onChanged } = this.#options;
-    const outcome = await putPair(gateway, this.key, value, this.#expected).catch(sayFailure);
+    const outcome = await putPair(gateway, this.key, value, this.#expected).catch(rethrowForUser);
     if (outcome.done) {
       onChanged();
       await this.load();
@@ -193,7 +193,7 @@ export class KeyDetail {
     }
   }
 
-  /** Nothing was saved: the user sees what somebody else made of the key, and decides. */
+  /** After a failed compare: shows the key's current value and lets the user decide. */
   #showConflict(mine: string, current: KeyValue | undefined): void {
     const theirs = fromBase64(current?.value ?? "");
     const revision = current?.mod_revision ?? "0";
@@ -204,7 +204,7 @@ export class KeyDetail {
     const overwrite = element("button", { type: "button" }, overwriteText);
     const take = element("button", { type: "button" }, keepText);
     overwrite.addEventListener("click", () => {
-      // With what the user has written since.
+      // Saves the editor's current text.
       this.#expected = revision;
       this.#editor?.element.requestSubmit();
     });
@@ -235,7 +235,7 @@ export class KeyDetail {
     const sure = element("button", { type: "button", class: "danger" }, "Delete this key");
     const cancel = element("button", { type: "button" }, "Cancel");
     sure.addEventListener("click", () => {
-      this.#delete().catch((error: unknown) => this.#tell(error));
+      this.#delete().catch((error: unknown) => this.#showError(error));
     });
     cancel.addEventListener("click", () => this.#notice.replaceChildren());
     this.#notice.replaceChildren(element("div", { class: "actions" }, sure, cancel));
@@ -245,7 +245,7 @@ export class KeyDetail {
   async #delete(): Promise<void> {
     const { gateway, onChanged } = this.#options;
     const expected = this.#pair?.mod_revision ?? "0";
-    const outcome = await deletePair(gateway, this.key, expected).catch(sayFailure);
+    const outcome = await deletePair(gateway, this.key, expected).catch(rethrowForUser);
     if (outcome.done || outcome.current === undefined) {
       onChanged();
       this.#show(undefined);
@@ -261,14 +261,14 @@ export class KeyDetail {
     );
   }
 
-  #tell(error: unknown): void {
+  #showError(error: unknown): void {
     const text = error instanceof Error ? error.message : "";
     this.#notice.replaceChildren(element("p", { class: "problem critical" }, text));
   }
 }
 
-/** For a change: an error whose message can be shown. */
-export function sayFailure(error: unknown): never {
+/** Rethrows a failed change with a message for the user. */
+export function rethrowForUser(error: unknown): never {
   const doubt = isPassing(error) ? " The change may have been made, or may still be made." : "";
   throw new Error(failureText(error) + doubt);
 }

@@ -1,4 +1,4 @@
-// The form in which a value is written: as text, or as hex where it is none.
+// The form that edits a value: as text, or as hex if it is binary.
 
 import { fromHex, hexText, textOf, toBase64 } from "../bytes.ts";
 import { element } from "../dom.ts";
@@ -6,7 +6,7 @@ import { compactJson, formattedJson } from "./json-text.ts";
 
 export interface EditorOptions {
   readonly value: Uint8Array;
-  /** What is done with the value in base64; rejects with what to say. */
+  /** Saves the value, given in base64; rejects with a message for the user. */
   readonly onSave: (value: string) => Promise<void>;
   readonly onCancel: () => void;
   /** Fields above that of the value. */
@@ -38,7 +38,9 @@ export class Editor {
       element("div", { class: "actions" }, save, cancel),
     );
     cancel.addEventListener("click", onCancel);
-    this.#text.addEventListener("input", () => this.#say(this.#form.warning(this.#text.value)));
+    this.#text.addEventListener("input", () =>
+      this.#showStatus(this.#form.warning(this.#text.value)),
+    );
     this.element.addEventListener("keydown", (event) => {
       if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) {
         this.element.requestSubmit();
@@ -49,10 +51,10 @@ export class Editor {
       const bytes = this.#form.bytes(this.#text.value);
       if (bytes !== undefined && !save.disabled) {
         save.disabled = true;
-        this.#say("Saving…");
+        this.#showStatus("Saving…");
         onSave(toBase64(bytes))
-          .then(() => this.#say(""))
-          .catch((error: unknown) => this.#say(error instanceof Error ? error.message : ""))
+          .then(() => this.#showStatus(""))
+          .catch((error: unknown) => this.#showStatus(error instanceof Error ? error.message : ""))
           .finally(() => {
             save.disabled = false;
           });
@@ -64,7 +66,7 @@ export class Editor {
     this.#text.focus();
   }
 
-  #say(text: string): void {
+  #showStatus(text: string): void {
     this.#state.replaceChildren(text);
   }
 }
@@ -75,12 +77,12 @@ export function hasUnsavedChanges(parent: Element): boolean {
   return text !== null && text.value !== text.defaultValue;
 }
 
-/** Whether nothing would be lost, or the user gives up what is written there. */
+/** Whether there are no unsaved changes, or the user agrees to discard them. */
 export function mayReplace(parent: Element): boolean {
   return !hasUnsavedChanges(parent) || confirm("Give up the changes to this value?");
 }
 
-/** How a value stands in the form, and how it is taken out of it. */
+/** Converts between a value and the text in the form. */
 interface ValueForm {
   readonly text: string;
   /** Undefined if it cannot be saved so. */
@@ -92,7 +94,7 @@ interface ValueForm {
 function formOf(value: Uint8Array): ValueForm {
   const text = textOf(value);
   const withoutCrLf = text?.replaceAll("\r\n", "\n") ?? "";
-  // A form has no other line ends than its own.
+  // A textarea normalises line ends.
   const isCrLf = withoutCrLf !== text && withoutCrLf.replaceAll("\n", "\r\n") === text;
   if (text === undefined || (text.includes("\r") && !isCrLf)) {
     return {
@@ -102,7 +104,7 @@ function formOf(value: Uint8Array): ValueForm {
     };
   }
   const json = formattedJson(text);
-  // JSON in one line is written over several, and saved in one again.
+  // Compact JSON is edited formatted, and saved compact again.
   const isCompact = json !== undefined && compactJson(text) === text;
   return {
     text: isCompact ? json : withoutCrLf,

@@ -1,21 +1,21 @@
-// Lays JSON out anew without reading its values: numbers of any length stay as they are written.
+// Reformats JSON without parsing its values, so that numbers of any length are preserved.
 
 const tokenPattern = /"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s[\]{},:"]+/g;
 const indent = "  ";
 /** Deeper lines are not indented further: what is nested very deeply would take gigabytes. */
 const indentsMax = 20;
 
-/** The text over lines, or undefined if it is no JSON object or array. */
+/** The indented text; undefined if it is no JSON object or array. */
 export function formattedJson(text: string): string | undefined {
   return isStructure(text) ? joined(text, true) : undefined;
 }
 
-/** The same without any space between; undefined if it is no JSON object or array. */
+/** The text without whitespace; undefined if it is no JSON object or array. */
 export function compactJson(text: string): string | undefined {
   return isStructure(text) ? joined(text, false) : undefined;
 }
 
-/** Single numbers and words are text to most people. */
+/** Bare numbers and literals count as plain text. */
 function isStructure(text: string): boolean {
   if (!/^\s*[[{]/.test(text)) {
     return false;

@@ -1,5 +1,5 @@
-// Keys as the store has them, and the changes that the page makes to them. Each change compares
-// what the key was when it was read, so that it never overwrites that of somebody else.
+// Reads and writes keys. Each write is a compare-and-swap on the revision that was read, so it
+// never overwrites another client's change.
 
 import { type Gateway, isPassing } from "../gateway.ts";
 
@@ -23,16 +23,16 @@ interface TxnReply {
   readonly responses?: readonly { readonly response_range?: RangeReply }[];
 }
 
-/** While the cluster elects a leader a change waits; the user need not press twice. */
+/** Retries cover a leader election, so that the user need not submit again. */
 const attemptsMax = 3;
 
-/** What a change came to: done, or what the key is instead of what was expected. */
+/** The result of a change: success, or the key's current state after a failed compare. */
 export type Outcome =
   | { readonly done: true }
   | {
       readonly done: false;
       readonly current: KeyValue | undefined;
-      /** An earlier attempt was not answered, and may have been carried out. */
+      /** An earlier attempt got no reply, and may have been applied. */
       readonly isRepeated: boolean;
     };
 
@@ -67,7 +67,7 @@ export function putPair(
   return put(gateway, { key, value, ...kept }, expectedRevision);
 }
 
-/** Makes a key that must not exist yet. With a lifetime it ends by itself. */
+/** Creates a key that must not exist yet, optionally with a time to live. */
 export function createPair(
   gateway: Gateway,
   key: string,

@@ -1,5 +1,4 @@
-// The earlier values of a key, back to its creation as far as history is kept, each with what it
-// changed.
+// Lists a key's revisions with their diffs, back to its creation or the last compaction.
 
 import { fromBase64 } from "../bytes.ts";
 import { element } from "../dom.ts";
@@ -20,9 +19,9 @@ export class Revisions {
   readonly #more = element("button", { type: "button", class: "plain" }, "Show older");
   readonly #note = element("p", { class: "quiet" });
   #newest: KeyValue;
-  /** The oldest that was read, whose difference needs the one before. */
+  /** The oldest loaded revision, whose diff needs its predecessor. */
   #oldest: KeyValue;
-  /** One change of the list at a time. */
+  /** Serialises updates of the list. */
   #work: Promise<void> = Promise.resolve();
 
   /** `onRestore` is given when the user may change the key. */
@@ -40,7 +39,7 @@ export class Revisions {
     return this.#work;
   }
 
-  /** Adds what the key has become since; what the user is reading stays where it is. */
+  /** Prepends newer revisions without disturbing those that are shown. */
   follow(newest: KeyValue): Promise<void> {
     this.#work = this.#work.then(() => this.#loadNewer(newest));
     return this.#work;

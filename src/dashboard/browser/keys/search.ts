@@ -1,5 +1,5 @@
-// Finds keys by a part of their name: first those that begin with it, which takes no time, then
-// those that contain it, for which the member looks at all keys in steps.
+// Finds keys by a substring: first prefix matches, which are cheap, then all other matches, for
+// which the member scans the keys page by page.
 
 import type { FoundKeys, KeyLevel, KeyRow } from "../../data/answers.ts";
 import { fromBase64, keyText, toBase64 } from "../bytes.ts";
@@ -8,7 +8,7 @@ import { clockText, countText } from "../format.ts";
 import type { TreeLine } from "./tree.ts";
 
 const rowsMax = 200;
-/** A search that looks at no more keys is repeated when keys change. */
+/** A search that scans no more keys than this is repeated when keys change. */
 const quickKeysMax = 20_000;
 
 export class KeySearch {
@@ -17,10 +17,10 @@ export class KeySearch {
   readonly #gateway: Gateway;
   readonly #onChange: () => void;
   #found: readonly KeyRow[] = [];
-  /** By the last run that has ended; undefined before. */
+  /** Keys scanned by the last finished run; undefined before. */
   #examined: number | undefined;
   #state = "Searching…";
-  /** Counts the runs: a new one ends the one before. */
+  /** The number of the current run; a new run cancels the previous one. */
   #run = 0;
 
   constructor(gateway: Gateway, text: string, onChange: () => void) {
@@ -37,7 +37,7 @@ export class KeySearch {
     return this.#examined !== undefined && this.#examined <= quickKeysMax;
   }
 
-  /** What a quick run has found stays until the next one has ended. */
+  /** The results of a quick run stay until the next run has finished. */
   async run(): Promise<void> {
     const run = ++this.#run;
     const showsProgress = !this.isQuick;
@@ -64,7 +64,7 @@ export class KeySearch {
         if (run !== this.#run) {
           return;
         }
-        // Those that begin with it are there already.
+        // Prefix matches are already listed.
         found.push(...reply.rows.filter(({ key }) => !beginsWith(fromBase64(key), prefix)));
         examined += reply.examined;
         after = reply.next;

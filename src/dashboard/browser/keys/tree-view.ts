@@ -12,11 +12,11 @@ export class TreeView {
   readonly #list: HTMLElement;
   readonly #onChoose: (line: TreeLine) => void;
   #lines: readonly TreeLine[] = [];
-  /** The line that the keyboard is at. */
+  /** The line with the keyboard focus. */
   #current = 0;
   #selected = "";
 
-  /** `onChoose` is told of a line that was clicked, or chosen by a key. */
+  /** `onChoose` is called for a line that was clicked or activated by keyboard. */
   constructor(list: HTMLElement, onChoose: (line: TreeLine) => void) {
     this.#list = list;
     this.#onChoose = onChoose;
@@ -49,7 +49,7 @@ export class TreeView {
     }
   }
 
-  /** Whether the key means something here. */
+  /** Returns whether the key press was handled. */
   #press(key: string): boolean {
     const line = this.#lines[this.#current];
     switch (key) {

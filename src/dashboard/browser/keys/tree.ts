@@ -1,5 +1,5 @@
-// The tree of keys as far as it was opened. Each level is loaded when somebody opens its folder,
-// and in pages, so the size of the store does not matter.
+// The expanded part of the key tree. Each folder is loaded on demand and in pages, so the size of
+// the store does not matter.
 
 import type { KeyLevel, KeyRow } from "../../data/answers.ts";
 import { fromBase64, keyText, toBase64 } from "../bytes.ts";
@@ -12,7 +12,7 @@ interface Level extends KeyLevel {
 /** One line of the tree as it is shown. */
 export interface TreeLine {
   readonly kind: "folder" | "key" | "more" | "note";
-  /** In base64: of the folder, of the key, or of the folder that goes on or that is described. */
+  /** In base64: the key, or the folder that the line shows, continues or describes. */
   readonly path: string;
   /** 1 for the top. */
   readonly depth: number;
@@ -23,7 +23,7 @@ export interface TreeLine {
 }
 
 const pageRows = 100;
-/** As many as the member tells in one answer. */
+/** The most rows that the member returns in one reply. */
 const answerRowsMax = 1_000;
 const top = "";
 
@@ -65,7 +65,7 @@ export class KeyTree {
     await this.#load(path, this.#levels.get(path));
   }
 
-  /** Brings what can be seen up to date. */
+  /** Reloads the visible folders. */
   async refresh(): Promise<void> {
     await Promise.all(
       this.#shownFolders.map((path) => {

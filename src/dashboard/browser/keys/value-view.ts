@@ -7,7 +7,7 @@ import { formattedJson } from "./json-text.ts";
 
 type Format = "JSON" | "Text" | "Hex";
 
-/** Of bytes or letters: a browser shows no more without effort. */
+/** Bytes or characters; more would slow the browser down. */
 const shownMax = 64 * 1024;
 const partPattern = /("(?:[^"\\]|\\.)*")(\s*:)?|-?\d[\d.eE+-]*|\b(?:true|false|null)\b/g;
 
@@ -60,7 +60,7 @@ export function valueView(value: Uint8Array, sizeBytes = value.length): readonly
   ];
 }
 
-/** The text in pieces, of which names, texts and numbers have a colour. */
+/** Syntax highlighting for names, strings and numbers. */
 function colouredJson(text: string): (Node | string)[] {
   const pieces: (Node | string)[] = [];
   let at = 0;

@@ -1,4 +1,4 @@
-// The view of keys: the tree or what a search found on one side, the chosen key on the other.
+// The keys view: the tree or the search results on one side, the selected key on the other.
 
 import { fromBase64, textOf } from "../bytes.ts";
 import { found } from "../dom.ts";
@@ -13,7 +13,7 @@ import { KeyTree, type TreeLine } from "./tree.ts";
 import { TreeView } from "./tree-view.ts";
 
 const typingPauseMs = 200;
-/** Where the browser remembers how keys are divided. */
+/** The localStorage key of the chosen delimiter. */
 const delimiterName = "quorate-delimiter";
 const delimiterDefault = "/";
 const otherDelimiter = ":";
@@ -63,13 +63,13 @@ export class KeysView implements View {
     found("new-key").hidden = this.#rights.write.length === 0;
     this.#follow(history.state);
     if (this.#isBegun) {
-      // What was open stays so while another view is shown.
+      // Folders stay expanded while another view is shown.
       await this.#reload();
       return;
     }
     this.#isBegun = true;
     await this.#begin();
-    // A store whose keys are all divided otherwise is shown so.
+    // Falls back to the other delimiter if the default one yields no folders.
     const isChosen = localStorage.getItem(delimiterName) !== null;
     const names = this.#tree.lines().map(({ text }) => text);
     if (!isChosen && this.#tree.isFlat && names.some((name) => name.includes(otherDelimiter))) {
@@ -90,7 +90,7 @@ export class KeysView implements View {
     this.#show();
   }
 
-  /** Brings the tree or what was found up to date. */
+  /** Reloads the tree or the search results. */
   async #reload(): Promise<void> {
     await (this.#search?.run() ?? this.#tree.refresh());
     this.#show();
@@ -137,7 +137,7 @@ export class KeysView implements View {
     }
   }
 
-  /** Shows what the browser's history names. What is being written stays while that is no key. */
+  /** Shows the key of a history entry. An open editor stays if the entry names no key. */
   #follow(state: unknown): void {
     const key = keyOf(state);
     const isOther = key !== undefined && key !== this.#detail?.key;

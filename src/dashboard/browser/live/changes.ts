@@ -1,4 +1,4 @@
-// The view of changes: what happens to the keys below a prefix, the newest first.
+// The changes view: a live list of events below a prefix, the newest first.
 
 import { fromBase64, keyText, previewText } from "../bytes.ts";
 import { element, found, show } from "../dom.ts";
@@ -10,7 +10,7 @@ import { type Change, follow } from "./feed.ts";
 
 const keptChanges = 300;
 const typingPauseMs = 300;
-/** Changes that come together are shown together. */
+/** Rendering is batched at this interval. */
 const showEveryMs = 200;
 
 export class ChangesView implements View {
@@ -19,7 +19,7 @@ export class ChangesView implements View {
   readonly #prefix = found("changes-prefix") as HTMLInputElement;
   readonly #list = found("changes-list");
   readonly #pauseButton = found("changes-pause");
-  /** A text stands where some are missing. */
+  /** A string marks a gap. */
   #changes: (Change | string)[] = [];
   #feed: AbortController | undefined;
   #typing: ReturnType<typeof setTimeout> | undefined;
@@ -82,10 +82,10 @@ export class ChangesView implements View {
     this.#show();
     const spans = this.#rights.readableBelow(new TextEncoder().encode(this.#prefix.value));
     if (spans.length === 0) {
-      this.#say("This user may not read keys that begin so.");
+      this.#showStatus("This user may not read keys that begin so.");
       return;
     }
-    this.#say("Connecting…");
+    this.#showStatus("Connecting…");
     const listener = {
       onChanges: (changes: readonly Change[]) => this.#add(changes),
       onCompacted: (revision: number) =>
@@ -93,7 +93,7 @@ export class ChangesView implements View {
           `Changes before revision ${countText(revision)} may be missing: history was compacted.`,
         ),
       onState: (isLive: boolean, reason?: unknown) =>
-        this.#say(isLive ? "" : `${failureText(reason)} Trying again…`),
+        this.#showStatus(isLive ? "" : `${failureText(reason)} Trying again…`),
     };
     void follow(this.#gateway, spans, listener, this.#feed.signal);
   }
@@ -110,7 +110,7 @@ export class ChangesView implements View {
       this.#missed += changes.length;
     }
     this.#changes = [...changes.toReversed(), ...this.#changes].slice(0, keptChanges);
-    // A watch outlives its token, and a hidden page does not ask whether that is still valid.
+    // A watch outlives its token, and a hidden page does not check whether that is still valid.
     this.#hasUnshown ||= document.hidden;
     if (!this.#hasUnshown) {
       this.#showing ??= setTimeout(() => this.#show(), showEveryMs);
@@ -132,7 +132,7 @@ export class ChangesView implements View {
     }
   }
 
-  #say(text: string): void {
+  #showStatus(text: string): void {
     show(found("changes-state"), text);
   }
 }

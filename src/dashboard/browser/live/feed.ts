@@ -1,5 +1,5 @@
-// Follows the changes of keys over a watch. After an interruption it goes on where it was, so no
-// change is missed while history is kept.
+// Watches keys, and resumes at the last revision after a disconnect, so that no event is missed
+// unless it was compacted.
 
 import { shownPart, toBase64 } from "../bytes.ts";
 import { type Gateway, GatewayError } from "../gateway.ts";
@@ -40,9 +40,9 @@ const pauseMs = 1_000;
 
 export interface FeedListener {
   onChanges(changes: readonly Change[]): void;
-  /** Changes before that revision cannot be told any more. */
+  /** Events before this revision were compacted. */
   onCompacted(revision: number): void;
-  /** Whether changes come; `reason` tells why not. */
+  /** Whether the watch is connected; `reason` tells why not. */
   onState(isLive: boolean, reason?: unknown): void;
 }
 
@@ -53,7 +53,7 @@ export async function follow(
   listener: FeedListener,
   signal: AbortSignal,
 ): Promise<void> {
-  /** Of each span the revision up to which its changes have come; 0 before the first answer. */
+  /** For each span, the last revision that was received; 0 before the first reply. */
   const followed = spans.map(() => 0);
   while (!signal.aborted) {
     const requests = spans.map(({ begin, end }, at) => ({

@@ -45,7 +45,7 @@ export class LeasesView implements View {
   }
 }
 
-/** Fills the body of a table, which is there only while it has rows. */
+/** Fills a table, which is hidden while it has no rows. */
 function showRows(id: string, rows: readonly HTMLElement[], isWhole: boolean): void {
   const body = found(id);
   show(body, ...rows);
@@ -75,7 +75,7 @@ function nameOf({ name }: QueueRow): string {
   return keyText(fromBase64(name));
 }
 
-/** Who campaigns says who it is; who wants a lock says nothing. */
+/** A candidate's key has a value; that of a lock's waiter is empty. */
 function isElection({ holder }: QueueRow): boolean {
   return holder !== undefined && holder.value !== "";
 }

@@ -1,4 +1,4 @@
-// Recognises the instances of services among the keys with a lease.
+// Recognises service instances among the keys with a lease.
 
 import type { LeaseRow } from "../../data/answers.ts";
 import { fromBase64, keyText, textOf } from "../bytes.ts";

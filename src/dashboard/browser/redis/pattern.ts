@@ -1,4 +1,4 @@
-// What is typed into the search for Redis keys, as a pattern of SCAN.
+// Converts the text of the Redis key search to a SCAN pattern.
 
 /**
  * With `*` or `?` it is a pattern. Other text is looked for anywhere in the key, in any case of the

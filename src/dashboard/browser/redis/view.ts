@@ -1,5 +1,4 @@
-// The view of what Redis clients store: keys with their types, and the chosen one as what it is. It
-// changes nothing.
+// The read-only Redis view: keys with their types, and the selected key's value.
 
 import type { RedisKeyRow, RedisKeys, RedisValue } from "../../data/answers.ts";
 import { fromBase64, keyText, textOf } from "../bytes.ts";
@@ -32,10 +31,10 @@ export class RedisView implements View {
   #keys: readonly RedisKeyRow[] = [];
   #next: string | undefined;
   #chosen: string | undefined;
-  /** Whether the list has failed or the store is empty, so that asking again disturbs nobody. */
+  /** Whether the list failed to load or is empty, so that a reload disturbs nobody. */
   #isBlank = false;
-  /** Counts what was asked for, so that the answer to an older question is not shown. */
-  #asked = 0;
+  /** The number of the latest request; replies to older ones are discarded. */
+  #latestRequest = 0;
   #pause: ReturnType<typeof setTimeout> | undefined;
 
   constructor(gateway: Gateway) {
@@ -72,9 +71,9 @@ export class RedisView implements View {
     }
   }
 
-  /** The keys behind `after`, or the first ones. */
+  /** Loads the keys after `after`, or the first page. */
   async #load(after: string): Promise<void> {
-    const asked = ++this.#asked;
+    const asked = ++this.#latestRequest;
     this.#isBlank = false;
     const request = {
       database: this.#databaseIndex,
@@ -83,13 +82,13 @@ export class RedisView implements View {
     };
     try {
       const reply = await this.#gateway.ask<RedisKeys>("redis-keys", request);
-      if (asked === this.#asked) {
+      if (asked === this.#latestRequest) {
         this.#keys = after === "" ? reply.keys : [...this.#keys, ...reply.keys];
         this.#next = reply.next;
         this.#show(reply.databases);
       }
     } catch (error) {
-      if (asked === this.#asked) {
+      if (asked === this.#latestRequest) {
         [this.#keys, this.#isBlank, this.#more.hidden] = [[], true, true];
         this.#showKeys();
         show(found("redis-state"), failureText(error));
@@ -240,7 +239,7 @@ function elementRow(type: string, row: readonly string[]): HTMLElement {
   return element("tr", {}, cell(id), cell(pairs.join("\n")));
 }
 
-/** Lines stay lines here, where there is room for them. */
+/** Preserves line breaks. */
 function elementText(value: string): string {
   const bytes = fromBase64(value);
   return textOf(bytes) ?? keyText(bytes);
