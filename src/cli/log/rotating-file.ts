@@ -2,6 +2,10 @@
 // log that has grown too large is renamed: log.txt becomes log-2026-11-25T07-10-00.000.txt. Backups
 // beyond a number or an age are deleted, and older ones are compressed if the settings say so.
 //
+// No transport of pino has these rules. pino-roll lacks maxage, compress and localtime, and never
+// writes to the configured path. pino-rotating-file-stream lacks maxage, and stops for good after
+// one failed write.
+//
 // Lines are written synchronously. When writing fails the server goes on: the line is lost, and
 // standard error gets one message.
 
