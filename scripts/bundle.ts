@@ -33,6 +33,8 @@ const options = {
   absWorkingDir: root,
   bundle: true,
   packages: "external",
+  // One small function is used, and loading the package's modules would slow every start.
+  alias: { "@exodus/bytes/encoding-lite.js": "./node_modules/@exodus/bytes/encoding-lite.js" },
   platform: "node",
   target: "node26",
   logLevel: "warning",
