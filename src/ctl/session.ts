@@ -167,19 +167,19 @@ async function awaitOlder(
 ): Promise<number> {
   for (;;) {
     checkStop(stop);
-    const { contender, header } = await findContender(
+    const { contender: older, header } = await findContender(
       (request) => client.range(request, { signal: stop }),
       bytesOf(`${name}/`),
       contender.createRevision,
     );
-    if (contender === undefined) {
+    if (older === undefined) {
       const revision = await revisionWith(client, contender, stop);
       if (revision === undefined) {
         throw expired();
       }
       return revision;
     }
-    await awaitDelete(client, contender.key, (header?.revision ?? 0) + 1, stop);
+    await awaitDelete(client, older.key, (header?.revision ?? 0) + 1, stop);
   }
 }
 
