@@ -3,7 +3,7 @@
 import { toBase64 } from "../bytes.ts";
 import { element } from "../dom.ts";
 import type { Gateway } from "../gateway.ts";
-import { sayFailure } from "./detail.ts";
+import { rethrowForUser } from "./detail.ts";
 import { Editor } from "./editor.ts";
 import { createPair } from "./pairs.ts";
 
@@ -39,7 +39,7 @@ export function creationForm(
     onSave: async (value) => {
       const key = toBase64(new TextEncoder().encode(name.value));
       const seconds = lifetime.value === "" ? undefined : Number(lifetime.value);
-      const outcome = await createPair(gateway, key, value, seconds).catch(sayFailure);
+      const outcome = await createPair(gateway, key, value, seconds).catch(rethrowForUser);
       if (!outcome.done) {
         throw new Error("There is a key of that name already. Nothing was saved.");
       }
