@@ -45,8 +45,6 @@ const packages = [
   ...["zod", "keyv", "cache-manager", "unstorage", "express", "express-rate-limit"],
   ...["@types/node", "@types/express"],
 ];
-/** The folder of programs with cache-manager, which needs that version. */
-const withKeyv5 = "with-keyv5";
 
 let folder = "";
 let node: EmbeddedNode;
@@ -60,19 +58,12 @@ beforeAll(async () => {
   for (const name of packages) {
     await symlink(join(root, "node_modules", name), join(folder, "node_modules", name));
   }
-  const modules = join(folder, withKeyv5, "node_modules");
-  await mkdir(modules, { recursive: true });
-  await symlink(join(root, "node_modules", "keyv5"), join(modules, "keyv"));
   await writeFile(join(folder, "package.json"), JSON.stringify({ type: "module" }));
 });
 afterAll(async () => {
   await node?.close();
   await rm(folder, { recursive: true, force: true });
 });
-
-function folderOf(program: string): string {
-  return program.includes('"cache-manager"') ? join(folder, withKeyv5) : folder;
-}
 
 /** The text with addresses on loopback and a folder of the test in the place of those named. */
 function placed(text: string, ports: ReadonlyMap<string, number>): string {
@@ -138,7 +129,7 @@ describe("programs in the documents", () => {
     "are valid in strict TypeScript",
     async () => {
       for (const { name, text } of programs) {
-        await writeFile(join(folderOf(text), `${name}.ts`), text);
+        await writeFile(join(folder, `${name}.ts`), text);
       }
       await writeFile(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions }));
       const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
@@ -170,7 +161,7 @@ describe("programs in the documents", () => {
           .replace('name: "a"', `name: "${member}"`)
           .replace("members.a", `members.${member}`)
           .replaceAll("10.0.0.1:2379", `10.0.0.${i + 1}:2379`);
-        const file = join(folderOf(text), `${name}${member}.mjs`);
+        const file = join(folder, `${name}${member}.mjs`);
         const program = language === "ts" ? await readFile(join(folder, "out", `${name}.js`)) : own;
         await writeFile(file, placed(program.toString(), places));
         await runProgram(file, placed(own, places), servers);

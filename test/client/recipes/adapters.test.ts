@@ -14,7 +14,6 @@ import { startTestNode, type TestMember } from "../../../src/testing/index.ts";
 
 // Without their types, the project compiles where they are not installed.
 const load = createRequire(import.meta.url);
-const { createCache } = load("cache-manager");
 const { rateLimit } = load("express-rate-limit");
 const { createStorage } = load("unstorage");
 
@@ -100,7 +99,11 @@ describe.each(keyvs)("keyv $version", ({ Keyv, keyPrefix }) => {
   });
 });
 
-it.each(keyvs)("is a store of cache-manager with Keyv $version", async ({ Keyv, keyPrefix }) => {
+it.each([
+  ...keyvs.map((keyv) => ({ ...keyv, manager: "cache-manager7" })),
+  ...keyvs.slice(1).map((keyv) => ({ ...keyv, manager: "cache-manager" })),
+])("is a store of $manager with Keyv $version", async ({ manager, Keyv, keyPrefix }) => {
+  const { createCache } = load(manager);
   const cache = createCache({ stores: [quorateStore(Keyv, store, { prefix })], ttl: 60_000 });
   const compute = vi.fn<() => Promise<string>>(async () => "loaded");
   expect(await cache.wrap("a", compute)).toBe("loaded");

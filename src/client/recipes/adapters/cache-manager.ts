@@ -1,4 +1,4 @@
-// quorate/cache-manager: a store for cache-manager 6 and 7, whose stores are those of Keyv.
+// quorate/cache-manager: a store for cache-manager 6 to 8, whose stores are those of Keyv.
 //
 //   import { createCache } from "cache-manager";
 //   import { Keyv } from "keyv";
