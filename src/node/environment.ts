@@ -1,4 +1,4 @@
-// What every part of a node may depend on. Each picks the members that it needs.
+// The dependencies that all parts of a node share. Each picks the members that it needs.
 
 import type { NodeConfig, NodeDevices } from "./devices.ts";
 import type { Lifecycle } from "./lifecycle.ts";

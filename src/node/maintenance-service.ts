@@ -9,7 +9,7 @@ import { timed } from "./metrics/work-metrics.ts";
 import type { Parts } from "./parts.ts";
 
 type MaintenanceParts = Parts<
-  "clock" | "disk" | "metrics" | "lifecycle" | "machine" | "checkpointer" | "compactor"
+  "clock" | "disk" | "metrics" | "lifecycle" | "machine" | "checkpointer" | "compaction"
 >;
 
 export class MaintenanceService implements Maintenance {
@@ -33,7 +33,7 @@ export class MaintenanceService implements Maintenance {
   }
 
   compactionDone(): Promise<void> {
-    return this.#parts.compactor.done();
+    return this.#parts.compaction.done();
   }
 
   async backup(caller: Caller, storageVersion: string, signal: AbortSignal): Promise<Backup> {

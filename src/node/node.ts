@@ -306,11 +306,11 @@ export class QuorateNode implements NodeHandle {
   }
 
   #housekeeping(nowMs: number): void {
-    const { compactor, snapshots } = this.#replica;
+    const { compaction, snapshots } = this.#replica;
     this.#replica.expireRequests(nowMs);
     this.#tokens.expire(nowMs);
     this.leases.tick();
-    compactor.resume();
+    compaction.resume();
     this.#space.tick(nowMs);
     this.#disk.files.tick(nowMs);
     this.#expiry.tick(nowMs);

@@ -1,8 +1,9 @@
-// What the services of a node are built on. Each picks the parts that it needs.
+// The parts of the replica that the services of a node depend on. Each picks the parts that it
+// needs.
 
 import type { StateMachine } from "./apply/state-machine.ts";
 import type { Checkpointer } from "./checkpoints/checkpointer.ts";
-import type { Compactor } from "./compaction/compactor.ts";
+import type { CompactionTask } from "./compaction/compaction-task.ts";
 import type { Environment } from "./environment.ts";
 import type { RaftDriver } from "./loop/raft-driver.ts";
 import type { RequestDeadlines } from "./loop/request-deadlines.ts";
@@ -19,7 +20,7 @@ export interface ReplicaParts {
   readonly driver: RaftDriver;
   readonly machine: StateMachine;
   readonly checkpointer: Checkpointer;
-  readonly compactor: Compactor;
+  readonly compaction: CompactionTask;
   readonly deadlines: RequestDeadlines;
   readonly proposals: PendingProposals;
   readonly proposer: Proposer;

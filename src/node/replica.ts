@@ -8,7 +8,7 @@ import type { OpenedState } from "./apply/replicated-state.ts";
 import { StateMachine } from "./apply/state-machine.ts";
 import type { Checkpointer } from "./checkpoints/checkpointer.ts";
 import { makeCheckpointer } from "./checkpoints/make-checkpointer.ts";
-import { Compactor } from "./compaction/compactor.ts";
+import { CompactionTask } from "./compaction/compaction-task.ts";
 import type { Environment } from "./environment.ts";
 import type { DataResult } from "./handle.ts";
 import { type BackgroundTask, taskOnState } from "./loop/background-task.ts";
@@ -48,7 +48,7 @@ export class Replica implements ReplicaParts {
   readonly driver: RaftDriver;
   readonly machine: StateMachine;
   readonly checkpointer: Checkpointer;
-  readonly compactor: Compactor;
+  readonly compaction: CompactionTask;
   readonly deadlines: RequestDeadlines;
   readonly proposals: PendingProposals;
   readonly proposer: Proposer;
@@ -80,8 +80,8 @@ export class Replica implements ReplicaParts {
     this.stateReads = new StateReads(parts, this.linearizable);
     this.proposer = new Proposer(parts, this.readIndex, hooks.beforeCommands);
     this.#raft.onHeldProposals((held) => this.proposer.beforeCommands(held));
-    this.checkpointer = makeCheckpointer(parts, () => this.compactor.resume());
-    this.compactor = new Compactor(parts, this.checkpointer);
+    this.checkpointer = makeCheckpointer(parts, () => this.compaction.resume());
+    this.compaction = new CompactionTask(parts, this.checkpointer);
     this.membership = new MembershipApplier(parts, hooks.onMembersChange);
     this.snapshots = makeSnapshotExchange(parts, this.checkpointer);
     this.#watchCatchUp = taskOnState(parts, 0, () => machine.state.hub.catchUp());
@@ -90,7 +90,7 @@ export class Replica implements ReplicaParts {
 
   /** Begins to take part; the links must be open. */
   start(): void {
-    this.compactor.wake();
+    this.compaction.wake();
     hastenElection(this.#raft, this.#environment.config, this.machine.state.membership.confState);
     this.driver.schedule();
   }
@@ -109,7 +109,7 @@ export class Replica implements ReplicaParts {
   /** Stops the loop and fails waiting requests. The engine may still be written. */
   async stop(): Promise<void> {
     this.linearizable.stop();
-    this.compactor.stop();
+    this.compaction.stop();
     this.#watchCatchUp.stop();
     this.machine.state.hub.close();
     await this.driver.stop();
@@ -152,8 +152,8 @@ export class Replica implements ReplicaParts {
       onProgress: (index) => this.#onProgress(index),
       onWork: this.driver.keepAlive.onWork,
       onFull: () => this.checkpointer.nudge(),
-      onCompactionWaitBegin: () => this.compactor.writesStalled(),
-      onCompactionWaitEnd: (waitedMs) => this.compactor.writesResumed(waitedMs),
+      onCompactionWaitBegin: () => this.compaction.writesStalled(),
+      onCompactionWaitEnd: (waitedMs) => this.compaction.writesResumed(waitedMs),
       onFatal: lifecycle.fail,
     });
   }
@@ -198,7 +198,7 @@ export class Replica implements ReplicaParts {
     const { origin, sequence, result, isPart } = outcome;
     const isLate = this.proposals.applied(origin, sequence, result, isPart);
     if (result.kind === "compaction") {
-      this.compactor.wake();
+      this.compaction.wake();
     } else if (isOfDataStore(result)) {
       this.#hooks.onDataResult(result, isLate);
       this.#cooldown.noteCommand(nowMs - elapsedMs);

@@ -25,7 +25,7 @@ export class CallerWatches implements CallerWatchStream, WatchStreamSink {
   /** Why the watch that is being cancelled may not go on. */
   #denial: ErrorCode | undefined;
 
-  /** `node` is asked for its users anew each time: a received snapshot brings others. */
+  /** `node` is asked for its users each time: a received snapshot brings others. */
   constructor(node: Node, hub: Pick<WatchHub, "openStream">, sink: CallerWatchSink) {
     this.#node = node;
     this.#sink = sink;

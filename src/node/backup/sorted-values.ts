@@ -1,5 +1,5 @@
 // Reads all values of the data store in key order, by an external sort, for a backup
-// (docs/decisions/backups.md).
+// (docs/architecture/storage.md).
 //
 // Keys are ordered by a hash, and values by the time of their writing. Reading small values key by
 // key would read a whole block for each. So they are sorted through a file instead:

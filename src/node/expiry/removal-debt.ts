@@ -54,7 +54,7 @@ export class RemovalDebt {
     }
   }
 
-  /** Counts anew from the next maintenance on. */
+  /** Counts from zero from the next maintenance on. */
   clear(): void {
     this.records = 0;
     this.isRemovalDue = false;

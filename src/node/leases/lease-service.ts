@@ -168,7 +168,7 @@ export class LeaseService {
     await Promise.race([Promise.allSettled(proposals), late]);
   }
 
-  /** Seconds granted anew, 0 when there is no such lease. */
+  /** The renewed TTL in seconds, 0 when there is no such lease. */
   keepAlive(id: LeaseId): Promise<number> {
     return this.#leader.ask({
       here: () => this.#renew(id),

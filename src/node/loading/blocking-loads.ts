@@ -1,4 +1,4 @@
-// Loads records synchronously in the middle of an execution (docs/decisions/blocking-loads.md).
+// Loads records synchronously in the middle of an execution (docs/architecture/storage.md).
 //
 // A dry run cannot tell what depends on a record that is missing, or on the command's own writes.
 // Such a command would start again for each record, at a cost that grows with the square of their

@@ -1,4 +1,5 @@
-// Membership changes between their encoding in the log (quoratepb.ConfChange) and the core's form.
+// Converts membership changes between their encoding in the log (quoratepb.ConfChange) and the
+// core's form.
 
 import { DecodeError, toMemberId } from "../../base/index.ts";
 import type { ConfChange as RaftConfChange, ConfChangeStep } from "../../raft/index.ts";

@@ -4,7 +4,7 @@
 // The condition is stricter than that for a promotion by hand, for which a learner needs nine
 // tenths of the log. The last tenth can take hours, and a voter that cannot keep up endangers the
 // quorum. If a promotion is refused, because too few members are healthy or another change is in
-// progress, it is tried again. A new leader starts measuring anew, which costs a second.
+// progress, it is tried again. A new leader starts measuring again, which costs a second.
 
 import { idToHex, type MemberId } from "../../base/index.ts";
 import type { RaftStatus } from "../../raft/index.ts";

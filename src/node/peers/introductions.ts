@@ -1,5 +1,5 @@
-// Members introduce themselves to each other before anything else, and refuse those that have lost
-// data.
+// Checks the introduction that each member sends before anything else, and refuses members that
+// have lost data.
 //
 // Raft is safe only if no member forgets its votes and the entries that it has acknowledged. A
 // member whose disk was emptied or replaced by an older copy has forgotten them, and its vote could
@@ -100,8 +100,8 @@ export class Introductions {
   /** Persists this member's election promise when due; `tell` is called when there is a new one. */
   keepPromise(nowMs: number, tell: () => void): void {
     this.#promise.tick(nowMs).then(
-      (isNews) => {
-        if (isNews) {
+      (isNew) => {
+        if (isNew) {
           tell();
         }
       },
@@ -112,9 +112,9 @@ export class Introductions {
   /** Whether this member's log has come further since this was last asked. */
   takeProgress(): boolean {
     const { applied } = this.#node.raft();
-    const hasNews = applied > this.#toldIndex;
+    const hasProgressed = applied > this.#toldIndex;
     this.#toldIndex = applied;
-    return hasNews;
+    return hasProgressed;
   }
 
   /** Whether `id` was refused when it last introduced itself. */

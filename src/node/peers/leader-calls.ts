@@ -1,5 +1,5 @@
-// Calls that only the leader can answer: lease renewals, the remaining time of leases, and changes
-// of the members. Other members forward them.
+// Forwards the calls that only the leader can answer: lease renewals, the remaining time of leases,
+// and changes of the members.
 //
 // If the leader steps down, is removed or dies before it has answered, the call is sent again until
 // a leader answers or the time limit is reached, as in etcd's LeaseRenew. A call that must not be

@@ -1,6 +1,6 @@
-// Proposals that wait for their result. Each command carries the member that proposed it and a
-// sequence number, by which that member finds the waiting caller when it applies the entry. The
-// origin is chosen anew at each start, so entries from before a restart match no caller.
+// Tracks the proposals that wait for their result. Each command carries the member that proposed it
+// and a sequence number, by which that member finds the waiting caller when it applies the entry.
+// The origin is chosen at random at each start, so entries from before a restart match no caller.
 
 import { emptyBytes, QuorateError, RisingMap } from "../../base/index.ts";
 import type { ErrorCode } from "../../base/index.ts";

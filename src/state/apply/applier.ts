@@ -15,7 +15,7 @@ import { CommandTable } from "./command-table.ts";
 import type { CommandDefinition, Execution, Position, ReplicatedParts } from "./definition.ts";
 import type { AnyOperation } from "./operation.ts";
 import {
-  dataTrialLimits,
+  dataDryRunLimits,
   namedTogetherMin,
   RecordingTransaction,
 } from "./recording-transaction.ts";
@@ -279,13 +279,13 @@ export class Applier {
     try {
       const command = decodeRawCommand(data);
       const definition = this.#table.definitionOf(command);
-      const trial =
+      const dryRun =
         definition.isOnData === true
-          ? new RecordingTransaction(dataStore, dataStore, dataTrialLimits)
+          ? new RecordingTransaction(dataStore, dataStore, dataDryRunLimits)
           : new RecordingTransaction(store, dataStore);
-      trial.onWork = this.#commits.onWork;
-      definition.touch(trial, definition.message.decode(command.body), this.#partOf(index));
-      return { keys: trial.missing, sizeBytes: trial.missingBytes };
+      dryRun.onWork = this.#commits.onWork;
+      definition.touch(dryRun, definition.message.decode(command.body), this.#partOf(index));
+      return { keys: dryRun.missing, sizeBytes: dryRun.missingBytes };
     } catch (error) {
       if (error instanceof DecodeError) {
         return { keys: [], sizeBytes: 0 };

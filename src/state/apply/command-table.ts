@@ -70,7 +70,7 @@ function onKeys(operation: Operation<unknown, unknown>): Run {
   const run = (transaction: WriteTransaction, request: unknown): unknown =>
     operation.execute(transaction, request);
   return {
-    touch: (trial, request) => tryOut(() => operation.execute(trial, request)),
+    touch: (dryRun, request) => tryOut(() => operation.execute(dryRun, request)),
     execute({ store }, request, commits) {
       const value = committed(store.transact(run, request), commits);
       return { kind: "operation", revision: store.revision, value };
@@ -82,7 +82,7 @@ function onKeys(operation: Operation<unknown, unknown>): Run {
 function onData(operation: DataOperation<unknown, unknown>): Run {
   return {
     isOnData: true,
-    touch: (trial, request, part) => tryOut(() => tryOnData(operation, trial, request, part)),
+    touch: (dryRun, request, part) => tryOut(() => tryOnData(operation, dryRun, request, part)),
     execute({ data, features, bumps }, request, sink, { part = 0, clockAgeMs, rights }) {
       const context = {
         featureLevel: features.value,

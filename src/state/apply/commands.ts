@@ -137,7 +137,7 @@ export const commands: Definitions = {
     message: LeaseRevokeRequest,
     stoppedBy: byCorruption,
     rights: (caller, { id }) => caller.login() ?? caller.lease(id),
-    touch: (trial, { id }) => touchLease(trial, id),
+    touch: (dryRun, { id }) => touchLease(dryRun, id),
     execute: revokeLease,
   },
   /** Remaining TTLs, proposed by the leader. */
@@ -157,7 +157,7 @@ export const commands: Definitions = {
     message: LeaseExpiry,
     stoppedBy: byCorruption,
     rights: onlyRoot,
-    touch: (trial, { ids }) => ids.forEach((id) => touchLease(trial, id)),
+    touch: (dryRun, { ids }) => ids.forEach((id) => touchLease(dryRun, id)),
     execute: expireLeases,
   },
   alarm: {

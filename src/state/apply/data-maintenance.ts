@@ -20,7 +20,7 @@ import type {
   DataStoreResult,
 } from "./command.ts";
 import { transactInParts } from "./data-operation.ts";
-import type { Position, ReplicatedParts, TrialTransaction } from "./definition.ts";
+import type { Position, ReplicatedParts, DryRunTransaction } from "./definition.ts";
 import { tryOut } from "./recording-transaction.ts";
 
 /** The date may be off by so much. Each correction changes what EXPIRETIME answers. */
@@ -129,7 +129,7 @@ export function maintainData(
 }
 
 /** Keys that are evicted were not used for long: mostly they are not in memory. */
-export function touchEvicted(trial: TrialTransaction, { evicted }: DataMaintenance): void {
+export function touchEvicted(dryRun: DryRunTransaction, { evicted }: DataMaintenance): void {
   const always = Number.MAX_SAFE_INTEGER as Revision;
-  tryOut(() => evict(trial, trial, new KeySpace(trial, trial), evicted, always));
+  tryOut(() => evict(dryRun, dryRun, new KeySpace(dryRun, dryRun), evicted, always));
 }

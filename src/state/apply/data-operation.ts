@@ -175,11 +175,11 @@ export function transactInParts<Value>(
 /** Executes it on a transaction that writes nothing. */
 export function tryOnData(
   operation: DataOperation<unknown, unknown>,
-  trial: DataTransaction,
+  dryRun: DataTransaction,
   request: unknown,
   first = 0,
 ): void {
-  const guard = new GuardedTransaction(trial);
+  const guard = new GuardedTransaction(dryRun);
   const parts = new Parts(guard, noFailures, first);
   operation.execute(guard, request, parts, { featureLevel: newestFeatureLevel, clockAgeMs: 0 });
 }

@@ -44,7 +44,7 @@ export type Execution = CommandResult | Steps<CommandResult>;
  * A transaction for dry runs: it writes nothing, and notes which records are not in memory
  * (recording-transaction.ts).
  */
-export type TrialTransaction = Omit<
+export type DryRunTransaction = Omit<
   ValueTransaction,
   "deleteLeaseKeys" | "deleteRange" | "expectNewKeys"
 > &
@@ -68,7 +68,7 @@ export interface CommandDefinition<Request> {
    * Only a hint for prefetching: the execution names what it still misses. `part` is as in
    * `Position`.
    */
-  touch(trial: TrialTransaction, request: Request, part: number | undefined): void;
+  touch(dryRun: DryRunTransaction, request: Request, part: number | undefined): void;
   /**
    * Executes it. What it writes is added to `commits`. May throw MissingRecords, in any step, and
    * is then executed again from the beginning.

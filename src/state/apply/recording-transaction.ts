@@ -22,7 +22,7 @@ import type {
   ValueRow,
 } from "../mvcc/contract.ts";
 import { MissingRecords, nameOfRecord } from "../mvcc/index.ts";
-import type { TrialTransaction } from "./definition.ts";
+import type { DryRunTransaction } from "./definition.ts";
 
 const noPairs: RangeResult = { kvs: [], more: false, count: 0 };
 const noMatches: SearchResult = {
@@ -34,14 +34,14 @@ const noMatches: SearchResult = {
 };
 
 /** Beyond these a dry run ends by an error, so it must run in `tryOut`. */
-export interface TrialLimits {
+export interface DryRunLimits {
   readonly missesMax: number;
   readonly missingBytesMax: number;
   /** Rows of one range, once something was missed. It is listed no further, without an error. */
   readonly rowsMax: number;
 }
 
-const noLimits: TrialLimits = {
+const noLimits: DryRunLimits = {
   missesMax: Number.POSITIVE_INFINITY,
   missingBytesMax: Number.POSITIVE_INFINITY,
   rowsMax: Number.POSITIVE_INFINITY,
@@ -51,25 +51,25 @@ const noLimits: TrialLimits = {
  * For commands on the data store. Values that a dry run misses do not count as work, so it would go
  * on where the command itself is refused, and have all of them loaded.
  */
-export const dataTrialLimits: TrialLimits = { ...noLimits, missingBytesMax: 128 * 1024 * 1024 };
+export const dataDryRunLimits: DryRunLimits = { ...noLimits, missingBytesMax: 128 * 1024 * 1024 };
 
 /**
  * The dry run of a read ends there, also where the read waits for a key to appear. What is loaded
  * then takes the next dry run further. A collection whose size it has missed looks small, so it
  * would list at once what the read itself takes in steps.
  */
-const readTrialLimits: TrialLimits = { ...dataTrialLimits, missesMax: 4096, rowsMax: 8192 };
+const readDryRunLimits: DryRunLimits = { ...dataDryRunLimits, missesMax: 4096, rowsMax: 8192 };
 
 /** Writes in one dry run. An operation that waits to see its own writes would never end. */
 const writesMax = 10_000;
 
 /** What is not in memory looks as if it did not exist. */
-export class RecordingTransaction implements TrialTransaction {
-  onWork: TrialTransaction["onWork"];
+export class RecordingTransaction implements DryRunTransaction {
+  onWork: DryRunTransaction["onWork"];
   readonly #store: StoreReader;
   readonly #values: ValueReader;
   readonly #missing = new Map<string, Uint8Array>();
-  readonly #limits: TrialLimits;
+  readonly #limits: DryRunLimits;
   #misses = 0;
   #missingBytes = 0;
   #writes = 0;
@@ -77,7 +77,7 @@ export class RecordingTransaction implements TrialTransaction {
   #listed = 0;
 
   /** `values` is the data store, which `store` may be too. */
-  constructor(store: StoreReader, values: ValueReader, limits: TrialLimits = noLimits) {
+  constructor(store: StoreReader, values: ValueReader, limits: DryRunLimits = noLimits) {
     this.#store = store;
     this.#values = values;
     this.#limits = limits;
@@ -228,7 +228,7 @@ export class RecordingTransaction implements TrialTransaction {
 
   #countWrite(): void {
     this.#writes++;
-    assert(this.#writes <= writesMax, "a trial run without end");
+    assert(this.#writes <= writesMax, "a dryRun run without end");
   }
 
   #try<T>(read: () => T, otherwise: T): T {
@@ -243,7 +243,7 @@ export class RecordingTransaction implements TrialTransaction {
       this.#missingBytes += this.#missing.size > size ? error.sizeBytes : 0;
       const { missesMax, missingBytesMax } = this.#limits;
       const goesOn = ++this.#misses <= missesMax && this.#missingBytes <= missingBytesMax;
-      assert(goesOn, "a trial run that misses too much");
+      assert(goesOn, "a dryRun run that misses too much");
       return otherwise;
     }
   }
@@ -275,10 +275,10 @@ export function readTogetherFrom<T, Values extends ValueReader>(
     if (!(error instanceof MissingRecords) || error.keys.length >= namedTogetherMin) {
       throw error;
     }
-    const trial = new RecordingTransaction(data, values, readTrialLimits);
-    tryOut(() => read(trial));
-    const sizeBytes = Math.max(error.sizeBytes, trial.missingBytes);
-    throw new MissingRecords([...error.keys, ...trial.missing], error.isRepeated, sizeBytes);
+    const dryRun = new RecordingTransaction(data, values, readDryRunLimits);
+    tryOut(() => read(dryRun));
+    const sizeBytes = Math.max(error.sizeBytes, dryRun.missingBytes);
+    throw new MissingRecords([...error.keys, ...dryRun.missing], error.isRepeated, sizeBytes);
   }
 }
 

@@ -1,6 +1,6 @@
-// A restore and --force-new-cluster lose writes whose numbers clients still hold: revisions, cas
-// tokens, and the auth revision in signed tokens. The bump moves all of them beyond what was given
-// out, so that none means two things (docs/decisions/revision-bump.md).
+// Bumps revisions after a restore or --force-new-cluster. Both lose writes whose numbers clients
+// still hold: revisions, cas tokens, and the auth revision in signed tokens. The bump moves all of
+// them beyond what was given out, so that none means two things (docs/decisions/revision-bump.md).
 //
 // It is requested on the disk and done by the first command of the next leader. So all members come
 // to the same numbers, and those can follow the clock: a backup that is restored twice gets higher

@@ -17,7 +17,7 @@ export interface AclFault {
   readonly at: number;
 }
 
-type Draft<T> = { -readonly [Field in keyof T]: T[Field] };
+type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 
 const allKeys = "~*";
 const allChannels = "&*";
@@ -46,7 +46,7 @@ function including(list: readonly string[], item: string): readonly string[] {
   return list.includes(item) ? list : [...list, item];
 }
 
-function changeSelector(selector: Draft<AclSelector>, word: string): AclFaultReason | undefined {
+function changeSelector(selector: Mutable<AclSelector>, word: string): AclFaultReason | undefined {
   if (word === "resetkeys") {
     selector.keys = [];
   } else if (word === "resetchannels") {
@@ -67,12 +67,12 @@ function changeSelector(selector: Draft<AclSelector>, word: string): AclFaultRea
   return undefined;
 }
 
-class UserDraft implements AclUser {
+class UserBuilder implements AclUser {
   isEnabled = false;
   takesAnyPassword = false;
   skipsSanitizing = false;
   passwordHashes: readonly string[] = [];
-  selectors: Draft<AclSelector>[];
+  selectors: Mutable<AclSelector>[];
   readonly createdRevision: number;
   readonly #empty: AclSelector;
   #isInParentheses = false;
@@ -130,12 +130,14 @@ export function changedAcl(
   { modifiers, opensChannels }: AclChange,
   revision: number,
 ): AclUser | AclFault {
-  const draft = new UserDraft(before, opensChannels, revision);
+  const builder = new UserBuilder(before, opensChannels, revision);
   for (const [at, word] of modifiers.entries()) {
-    const reason = draft.change(word);
+    const reason = builder.change(word);
     if (reason !== undefined) {
       return { reason, at };
     }
   }
-  return draft.sizeBytes > rulesBytesMax ? { reason: "tooLarge", at: modifiers.length - 1 } : draft;
+  return builder.sizeBytes > rulesBytesMax
+    ? { reason: "tooLarge", at: modifiers.length - 1 }
+    : builder;
 }

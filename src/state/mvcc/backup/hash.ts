@@ -64,7 +64,7 @@ export class KvHash implements HashWalk {
   #step(): boolean {
     this.#state.throwIfHalfWritten();
     if (this.#state.compacted !== this.#compacted) {
-      this.#beginAnew();
+      this.#restart();
     }
     if (this.#newest?.readOn() === true) {
       return true;
@@ -99,7 +99,7 @@ export class KvHash implements HashWalk {
     return to === block.count && block !== history.tail;
   }
 
-  #beginAnew(): void {
+  #restart(): void {
     this.#compacted = this.#state.compacted;
     if (this.#upTo < this.#compacted) {
       throw new QuorateError("compacted");

@@ -11,7 +11,7 @@
 import { assert, CorruptionError, emptyBytes, noLease } from "../../../base/index.ts";
 import type { LeaseId } from "../../../base/index.ts";
 import type { Store } from "../contract.ts";
-import type { EventDraft } from "../history/history-block.ts";
+import type { NewEvent } from "../history/history-block.ts";
 import { keyImageBytesMax, levelOf } from "../tree/key-entry.ts";
 import { emptyMeta, StoreState } from "../state.ts";
 import type { StoreConfig } from "../state.ts";
@@ -97,15 +97,15 @@ export class HistoryImport {
     const lease = event.isTombstone ? noLease : event.lease;
     const to = event.isAttached ? lease : noLease;
     needAttachments(this.#state.leases, key, from, to);
-    const draft = this.#draft(event, lease);
+    const newEvent = this.#newEvent(event, lease);
     pager.revision = revision - 1;
-    const size = history.append(draft);
-    entry.deleted = draft.deleted;
-    entry.create = draft.create;
-    entry.version = draft.version;
-    entry.lease = draft.lease;
-    entry.noteValue(draft.value);
-    entry.advance(draft.depth, draft.level, revision, sub, size);
+    const size = history.append(newEvent);
+    entry.deleted = newEvent.deleted;
+    entry.create = newEvent.create;
+    entry.version = newEvent.version;
+    entry.lease = newEvent.lease;
+    entry.noteValue(newEvent.value);
+    entry.advance(newEvent.depth, newEvent.level, revision, sub, size);
     entry.write(this.#image);
     keys.set(slot, key, this.#image, revision);
     reattach(this.#state.leases, key, from, to);
@@ -139,7 +139,7 @@ export class HistoryImport {
     return this.store.isWrittenBack && this.store.pendingBytes === 0;
   }
 
-  #draft(event: ImportedEvent, lease: LeaseId): EventDraft {
+  #newEvent(event: ImportedEvent, lease: LeaseId): NewEvent {
     const { entry } = this.#state;
     const depth = (entry.depth + 1) >>> 0;
     return {

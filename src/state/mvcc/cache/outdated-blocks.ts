@@ -41,7 +41,7 @@ export class OutdatedBlocks {
   readonly #replaced: number[] = [];
   readonly #recent = new Fifo<WrittenBlock>();
   /** Below 0 when `#recent` has more than its share. */
-  #roomBytes: number;
+  #freeBytes: number;
   /** They are visited round-robin. */
   readonly #older = new Fifo<WrittenBlock>();
 
@@ -50,7 +50,7 @@ export class OutdatedBlocks {
     const bits = Math.min(ringBitsMax, Math.ceil(Math.log2(1 + memoryBudgetBytes * countsShare)));
     this.#counts = new Uint8Array(1 << bits);
     this.#mask = (1 << bits) - 1;
-    this.#roomBytes = Math.floor(memoryBudgetBytes * recentShare);
+    this.#freeBytes = Math.floor(memoryBudgetBytes * recentShare);
   }
 
   /** `events` is undefined if there are very many. */
@@ -88,15 +88,15 @@ export class OutdatedBlocks {
   noteWritten({ firstRevision, firstSub, lastRevision, bytes }: HistoryBlock): void {
     const name = blockName(firstRevision, firstSub);
     this.#recent.push({ name, sizeBytes: bytes.length, fromRevision: firstRevision, lastRevision });
-    this.#roomBytes -= bytes.length;
+    this.#freeBytes -= bytes.length;
   }
 
   /** Leaves those up to the `compacted` revision to compaction, which needs them. */
   drop(compacted: number): void {
-    while (this.#roomBytes < 0) {
+    while (this.#freeBytes < 0) {
       this.#subtractReplaced();
       const aged = this.#recent.shift() as WrittenBlock;
-      this.#roomBytes += aged.sizeBytes;
+      this.#freeBytes += aged.sizeBytes;
       this.#judge(aged, compacted);
       for (let looks = Math.min(looksPerBlock, this.#older.length); looks > 0; looks--) {
         this.#judge(this.#older.shift() as WrittenBlock, compacted);

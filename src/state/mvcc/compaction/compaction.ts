@@ -14,7 +14,7 @@
 // All of it pauses while a reader has pinned a revision below C. Writes that it does not keep up
 // with must wait (compaction-pace.ts).
 //
-// After a crash some marks may be made twice, so that a block is examined in vain. None is lost,
+// After a crash some marks may be made twice, so that a block is examined needlessly. None is lost,
 // since the stored `walked` never exceeds the marks on disk. Blocks that a restart would read, for
 // its pages or for a repeated walk, are not swept. All changes of a sweep are in one checkpoint.
 

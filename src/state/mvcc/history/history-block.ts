@@ -46,7 +46,7 @@ const leaseFlag = 4;
 const previousLeaseFlag = 8;
 
 /** One event to be appended. */
-export interface EventDraft {
+export interface NewEvent {
   deleted: boolean;
   key: Uint8Array;
   value: Uint8Array;
@@ -131,25 +131,25 @@ export class HistoryBlock {
   /**
    * Appends an event that was measured and that `hasSpace` accepted; returns the bytes it takes.
    */
-  append(draft: EventDraft): number {
+  append(newEvent: NewEvent): number {
     const b = this.bytes;
-    const { before, revision } = draft;
+    const { before, revision } = newEvent;
     const start = this.end;
-    const lease = draft.lease;
+    const lease = newEvent.lease;
     const previousLease = before.deleted ? noLease : before.lease;
     b[start] =
-      (draft.deleted ? deleteFlag : 0) |
-      (!draft.deleted && draft.version === 1 ? createdFlag : 0) |
+      (newEvent.deleted ? deleteFlag : 0) |
+      (!newEvent.deleted && newEvent.version === 1 ? createdFlag : 0) |
       (lease === noLease ? 0 : leaseFlag) |
       (previousLease === noLease ? 0 : previousLeaseFlag) |
-      (draft.level << 4);
+      (newEvent.level << 4);
     setU48(b, start + 1, revision);
-    setU32(b, start + 7, draft.sub);
-    let at = putVarint(b, start + fixedBytes, draft.depth);
+    setU32(b, start + 7, newEvent.sub);
+    let at = putVarint(b, start + fixedBytes, newEvent.depth);
     at = putVarint(b, at, revision - before.mod);
     at = putVarint(b, at, before.sub);
     at = putVarint(b, at, before.size);
-    for (let k = 1; k <= draft.level; k++) {
+    for (let k = 1; k <= newEvent.level; k++) {
       const known = k <= before.anchors;
       at = putVarint(b, at, known ? revision - (before.anchorRevision[k] as number) : revision);
       at = putVarint(b, at, known ? (before.anchorSub[k] as number) : 0);
@@ -162,8 +162,8 @@ export class HistoryBlock {
       setLease(b, at, previousLease);
       at += 8;
     }
-    this.end = putBody(b, at, draft);
-    return this.enter(start, revision, draft.sub);
+    this.end = putBody(b, at, newEvent);
+    return this.enter(start, revision, newEvent.sub);
   }
 
   /** Appends the entries from..to of another block as they are. */
@@ -392,43 +392,43 @@ export function singleEventBytes(bodyBytes: number): number {
   return 1 + headBytesMax + 7 * jumpBytesMax + bodyBytes + offsetBytes + countBytes;
 }
 
-/** Length of an event's body; notes the pair's in the draft. */
-export function measureBody(draft: EventDraft): number {
-  const pair = draft.deleted
-    ? pairLength(draft.key.length, 0, draft.revision, 0, 0, noLease)
+/** Length of an event's body; notes the pair's in `newEvent`. */
+export function measureBody(newEvent: NewEvent): number {
+  const pair = newEvent.deleted
+    ? pairLength(newEvent.key.length, 0, newEvent.revision, 0, 0, noLease)
     : pairLength(
-        draft.key.length,
-        draft.create,
-        draft.revision,
-        draft.version,
-        draft.value.length,
-        draft.lease,
+        newEvent.key.length,
+        newEvent.create,
+        newEvent.revision,
+        newEvent.version,
+        newEvent.value.length,
+        newEvent.lease,
       );
-  draft.pairBytes = pair;
-  return (draft.deleted ? 3 : 1) + varintLength(pair) + pair;
+  newEvent.pairBytes = pair;
+  return (newEvent.deleted ? 3 : 1) + varintLength(pair) + pair;
 }
 
 const noBytes = new Uint8Array(0);
 
-function putBody(b: Uint8Array, start: number, draft: EventDraft): number {
+function putBody(b: Uint8Array, start: number, newEvent: NewEvent): number {
   let at = start;
-  if (draft.deleted) {
+  if (newEvent.deleted) {
     b[at++] = 0x08;
     b[at++] = 0x01;
   }
   b[at++] = pairFieldTag;
-  at = putVarint(b, at, draft.pairBytes);
-  return draft.deleted
-    ? putPair(b, at, draft.key, 0, draft.revision, 0, noBytes, noLease)
+  at = putVarint(b, at, newEvent.pairBytes);
+  return newEvent.deleted
+    ? putPair(b, at, newEvent.key, 0, newEvent.revision, 0, noBytes, noLease)
     : putPair(
         b,
         at,
-        draft.key,
-        draft.create,
-        draft.revision,
-        draft.version,
-        draft.value,
-        draft.lease,
+        newEvent.key,
+        newEvent.create,
+        newEvent.revision,
+        newEvent.version,
+        newEvent.value,
+        newEvent.lease,
       );
 }
 

@@ -12,7 +12,7 @@ import { type BlockEntry, positionBytes, positionKey, sizeMismatch } from "../tr
 import { BlockStarts, isAtOrAfter } from "./block-starts.ts";
 import type { BlockName } from "../cache/cached-blocks.ts";
 import type { Group } from "../tree/directory.ts";
-import { type EventDraft, HistoryBlock, measureBody } from "./history-block.ts";
+import { type NewEvent, HistoryBlock, measureBody } from "./history-block.ts";
 import { getU32, getU48 } from "../numbers.ts";
 import { visitEntries } from "../tree/page-walk.ts";
 import type { Page } from "../tree/page.ts";
@@ -79,13 +79,13 @@ export class History {
   }
 
   /** Appends an event; returns the bytes that it takes. The last `bodyBytes` are its body. */
-  append(draft: EventDraft): number {
-    const length = measureBody(draft);
+  append(newEvent: NewEvent): number {
+    const length = measureBody(newEvent);
     this.bodyBytes = length;
-    if (!this.tail.hasSpace(draft.level, length)) {
+    if (!this.tail.hasSpace(newEvent.level, length)) {
       this.sealTail(length);
     }
-    const size = this.tail.append(draft);
+    const size = this.tail.append(newEvent);
     this.block = this.tail;
     this.index = this.tail.count - 1;
     if (this.index === 0) {

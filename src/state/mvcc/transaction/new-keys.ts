@@ -6,7 +6,7 @@
 // Their events are in history as usual, and that is where their keys and values are read meanwhile.
 
 import { compareBytes, prefixEnd } from "../../../base/index.ts";
-import type { EventDraft } from "../history/history-block.ts";
+import type { NewEvent } from "../history/history-block.ts";
 import {
   blockWord,
   endWord,
@@ -65,14 +65,14 @@ class Written implements WrittenKeys {
     return false;
   }
 
-  add(hash: number, block: Uint8Array, field: number, draft: EventDraft, size: number): void {
+  add(hash: number, block: Uint8Array, field: number, newEvent: NewEvent, size: number): void {
     if (this.count * keyWords === this.words.length) {
       this.#grow();
     }
     if (this.blocks.at(-1) !== block) {
       this.blocks.push(block);
     }
-    const { key, value, sub } = draft;
+    const { key, value, sub } = newEvent;
     const { words } = this;
     const at = this.count * keyWords;
     const start = keyStart(block, field, key.length);
@@ -157,8 +157,8 @@ export class NewKeys {
    * Adds the key that `find` has just not found. Its event was appended to history, where it takes
    * so many bytes; its pair is the field at an offset of the block.
    */
-  add(block: Uint8Array, field: number, draft: EventDraft, size: number): void {
-    (this.#written as Written).add(this.#hash, block, field, draft, size);
+  add(block: Uint8Array, field: number, newEvent: NewEvent, size: number): void {
+    (this.#written as Written).add(this.#hash, block, field, newEvent, size);
   }
 
   /** Puts them into the index if some may lie in a range that is to be read. */

@@ -3,7 +3,7 @@
 // deletions the first byte is enough, since their events tell the rest.
 
 import { putPart } from "../../../base/index.ts";
-import type { EventDraft } from "../history/history-block.ts";
+import type { NewEvent } from "../history/history-block.ts";
 import { keyImageBytesMax, keyPayloadBytes } from "../tree/key-entry.ts";
 import { imageLength, type Page } from "../tree/page.ts";
 import type { StoreState } from "../state.ts";
@@ -12,7 +12,7 @@ import type { StoreState } from "../state.ts";
 const pieceBytes = 64 * 1024;
 
 /** A deletion's event names what it changes in the entry, except for anchors and a number. */
-export function areFlagsEnough({ deleted, level, before }: EventDraft): boolean {
+export function areFlagsEnough({ deleted, level, before }: NewEvent): boolean {
   return deleted && level === 0 && before.number === 0;
 }
 
@@ -53,7 +53,7 @@ export class ReplacedImages {
       this.pushFlags(page.bytes[page.imageAt(slot)] as number);
       return;
     }
-    this.#makeRoom();
+    this.#reserve();
     const piece = this.#piece;
     const end = this.#end;
     let length = 0;
@@ -69,12 +69,12 @@ export class ReplacedImages {
 
   /** Notes the first byte of an image, where that is enough. */
   pushFlags(flags: number): void {
-    this.#makeRoom();
+    this.#reserve();
     this.#piece[this.#end++] = flags;
     this.#piece[this.#end++] = 1;
   }
 
-  #makeRoom(): void {
+  #reserve(): void {
     if (this.#end + keyImageBytesMax >= this.#piece.length) {
       this.#full.push(this.#piece.subarray(0, this.#end));
       this.#piece = new Uint8Array(pieceBytes);

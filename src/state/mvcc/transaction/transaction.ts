@@ -11,7 +11,7 @@ import type { LeaseId, Revision, Steps } from "../../../base/index.ts";
 import { deleteInBulk } from "./bulk-deletion.ts";
 import type { Deletion, KeyMeta, KeyRange, StoredEvent, StoredKeyValue } from "../contract.ts";
 import { HistoryEvent, readEvent } from "../history/event.ts";
-import { type EventDraft, EventHead } from "../history/history-block.ts";
+import { type NewEvent, EventHead } from "../history/history-block.ts";
 import { hasLeaseAt, isDeletedAt, keyImageBytesMax, levelOf } from "../tree/key-entry.ts";
 import { isSingleKey, toBounds } from "../key-range.ts";
 import { type PairNumbers, PairView } from "../history/key-value-codec.ts";
@@ -49,13 +49,13 @@ export class Writer {
   #sincePause = 0;
   readonly #isWatched: boolean;
   readonly #image = new Uint8Array(keyImageBytesMax);
-  readonly #draft: EventDraft;
+  readonly #newEvent: NewEvent;
 
   constructor(state: StoreState) {
     this.#state = state;
     this.#isWatched = state.config.records !== dataRecords;
     this.keepsEvents = this.#isWatched;
-    this.#draft = {
+    this.#newEvent = {
       deleted: false,
       key: noBytes,
       value: noBytes,
@@ -120,12 +120,12 @@ export class Writer {
     const previousLease = entry.deleted ? noLease : entry.lease;
     needAttachments(this.#state.leases, key, previousLease, lease);
     const replaced = entry.deleted ? undefined : metaOf(entry);
-    const draft = this.#draft;
-    draft.deleted = false;
-    draft.value = value;
-    draft.lease = lease;
-    draft.create = entry.deleted ? this.#state.revision + 1 : entry.create;
-    draft.version = entry.deleted ? 1 : entry.version + 1;
+    const newEvent = this.#newEvent;
+    newEvent.deleted = false;
+    newEvent.value = value;
+    newEvent.lease = lease;
+    newEvent.create = entry.deleted ? this.#state.revision + 1 : entry.create;
+    newEvent.version = entry.deleted ? 1 : entry.version + 1;
     this.#write(key, slot);
     reattach(this.#state.leases, key, previousLease, lease);
     this.#state.putBytes += key.length + value.length;
@@ -135,25 +135,25 @@ export class Writer {
   /** A key that is written for the first time, and enters the index with others like it. */
   #putNew(key: Uint8Array, value: Uint8Array): void {
     const { entry, history, newKeys } = this.#state;
-    const draft = this.#draft;
+    const newEvent = this.#newEvent;
     entry.clear();
-    draft.deleted = false;
-    draft.key = key;
-    draft.value = value;
-    draft.revision = this.#state.revision + 1;
-    draft.sub = this.#written;
-    draft.depth = 1;
-    draft.level = 0;
-    draft.create = draft.revision;
-    draft.version = 1;
-    draft.lease = noLease;
-    const size = history.append(draft);
+    newEvent.deleted = false;
+    newEvent.key = key;
+    newEvent.value = value;
+    newEvent.revision = this.#state.revision + 1;
+    newEvent.sub = this.#written;
+    newEvent.depth = 1;
+    newEvent.level = 0;
+    newEvent.create = newEvent.revision;
+    newEvent.version = 1;
+    newEvent.lease = noLease;
+    const size = history.append(newEvent);
     const { bytes, end } = history.block;
-    newKeys.add(bytes, end - history.bodyBytes, draft, size);
+    newKeys.add(bytes, end - history.bodyBytes, newEvent, size);
     this.#replaced.push(this.#state.keys.page, -1);
     this.#written++;
     this.#state.putBytes += key.length + value.length;
-    this.#state.visibleRevision = draft.revision;
+    this.#state.visibleRevision = newEvent.revision;
   }
 
   delete(key: Uint8Array, wantPrevious: boolean): Deletion {
@@ -395,29 +395,29 @@ export class Writer {
       entry.clear();
     }
     const previousLease = entry.lease;
-    const draft = this.#draft;
-    draft.deleted = true;
-    draft.value = noBytes;
-    draft.lease = noLease;
-    draft.create = entry.create;
-    draft.version = entry.version;
+    const newEvent = this.#newEvent;
+    newEvent.deleted = true;
+    newEvent.value = noBytes;
+    newEvent.lease = noLease;
+    newEvent.create = entry.create;
+    newEvent.version = entry.version;
     this.#write(key, slot);
     reattach(this.#state.leases, key, previousLease, noLease);
   }
 
-  /** Appends the drafted event and moves the key's entry, which is in `entry`, on to it. */
+  /** Appends the prepared event and moves the key's entry, which is in `entry`, on to it. */
   #write(key: Uint8Array, slot: number): void {
     const { keys, entry, history } = this.#state;
-    const draft = this.#draft;
+    const newEvent = this.#newEvent;
     const revision = this.#state.revision + 1;
-    draft.key = key;
-    draft.revision = revision;
-    draft.sub = this.#written;
-    draft.depth = (entry.depth + 1) >>> 0;
-    draft.level = levelOf(draft.depth);
-    const size = history.append(draft);
+    newEvent.key = key;
+    newEvent.revision = revision;
+    newEvent.sub = this.#written;
+    newEvent.depth = (entry.depth + 1) >>> 0;
+    newEvent.level = levelOf(newEvent.depth);
+    const size = history.append(newEvent);
     const { pairs } = history.cache;
-    if (draft.deleted) {
+    if (newEvent.deleted) {
       pairs.forget(key);
     } else {
       pairs.move(key, history.block, history.block.end - history.bodyBytes);
@@ -425,15 +425,15 @@ export class Writer {
     if (this.keepsEvents) {
       this.#keepEvent();
     }
-    this.#replaced.push(keys.page, slot, areFlagsEnough(draft));
+    this.#replaced.push(keys.page, slot, areFlagsEnough(newEvent));
     this.#written++;
-    const keepsLength = slot >= 0 && draft.level <= entry.anchors;
-    entry.deleted = draft.deleted;
-    entry.create = draft.create;
-    entry.version = draft.version;
-    entry.lease = draft.lease;
-    entry.noteValue(draft.value);
-    entry.advance(draft.depth, draft.level, revision, draft.sub, size);
+    const keepsLength = slot >= 0 && newEvent.level <= entry.anchors;
+    entry.deleted = newEvent.deleted;
+    entry.create = newEvent.create;
+    entry.version = newEvent.version;
+    entry.lease = newEvent.lease;
+    entry.noteValue(newEvent.value);
+    entry.advance(newEvent.depth, newEvent.level, revision, newEvent.sub, size);
     if (keepsLength) {
       keys.rewrite(slot, entry, revision);
     } else {
@@ -446,8 +446,8 @@ export class Writer {
   /** The event that was appended last, before the entry moves on to it. */
   #keepEvent(): void {
     const { entry, history } = this.#state;
-    const draft = this.#draft;
-    if (draft.sub === keptEventsMax) {
+    const newEvent = this.#newEvent;
+    if (newEvent.sub === keptEventsMax) {
       this.events = noEvents;
       this.keepsEvents = false;
       return;
@@ -457,16 +457,16 @@ export class Writer {
       block.bytes,
       block.end - history.bodyBytes,
       block.end,
-      draft.deleted,
+      newEvent.deleted,
       entry.deleted,
-      draft.revision,
-      draft.sub,
+      newEvent.revision,
+      newEvent.sub,
       entry.mod,
       entry.sub,
-      draft.lease,
+      newEvent.lease,
       entry.deleted ? noLease : entry.lease,
     );
-    if (draft.sub === 0) {
+    if (newEvent.sub === 0) {
       this.events = [event];
     } else {
       this.events.push(event);

@@ -113,7 +113,9 @@ export class PageTree {
     this.#add(0 - count, 0, 0, revision);
   }
 
-  /** `rewrite` in any page that is in memory. Nothing moves, so slots of other entries stay good. */
+  /**
+   * `rewrite` in any page that is in memory. Nothing moves, so slots of other entries stay good.
+   */
   overwrite(ref: PageRef, slot: number, image: Uint8Array): void {
     this.page = ref.page as Page;
     this.ref = ref;
@@ -369,7 +371,7 @@ export class PageTree {
     }
   }
 
-  /** Counts a page's entries anew, when the list of its group changes. */
+  /** Recounts a page's entries, when the list of its group changes. */
   #measure(ref: PageRef): void {
     const page = ref.page as Page;
     ref.visible = page.visible;

@@ -170,7 +170,7 @@ export class Page {
     if (!this.#hasPrefix(key)) {
       this.#rebuild(key, need + this.#prefixBytes);
     } else if (this.#freeBytes() < need) {
-      this.#makeRoom(key, need);
+      this.#grow(key, need);
     }
     const b = this.bytes;
     const prefix = this.#prefixBytes;
@@ -204,7 +204,7 @@ export class Page {
     if (oldFlags >> 4 !== flags >> 4) {
       const need = this.#entryBytes(entry) + extrasMax * extraBytes;
       if (this.#freeBytes() < need) {
-        this.#makeRoom(undefined, need);
+        this.#grow(undefined, need);
         b = this.bytes;
         entry = this.#entryAt(slot);
       }
@@ -232,7 +232,7 @@ export class Page {
   /** Gets `bytes` free for entries to come, where there is less. */
   reserve(bytes: number): void {
     if (this.#freeBytes() < bytes) {
-      this.#makeRoom(undefined, bytes);
+      this.#grow(undefined, bytes);
     }
   }
 
@@ -416,7 +416,7 @@ export class Page {
   }
 
   /** Gets at least `needBytes` free for `key`. */
-  #makeRoom(key: Uint8Array | undefined, needBytes: number): void {
+  #grow(key: Uint8Array | undefined, needBytes: number): void {
     if (this.#garbageBytes > 0 || this.count === 0) {
       this.#rebuild(key, needBytes);
       return;
@@ -429,7 +429,7 @@ export class Page {
     this.bytes = larger;
   }
 
-  /** Lays the page out anew, without garbage, with at least `needBytes` free for `key`. */
+  /** Rebuilds the page, without garbage, with at least `needBytes` free for `key`. */
   #rebuild(key: Uint8Array | undefined, needBytes: number): void {
     this.#adopt(this.#copy(0, this.count, key, needBytes, needBytes === 0 ? 0 : this.#slackBytes));
   }

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { tryOnData } from "../../../../src/state/apply/data-operation.ts";
 import type { DataTransaction } from "../../../../src/state/apply/operation.ts";
 import {
-  dataTrialLimits,
+  dataDryRunLimits,
   RecordingTransaction,
   tryOut,
 } from "../../../../src/state/apply/recording-transaction.ts";
@@ -54,11 +54,11 @@ it("does not have gigabytes loaded for a script that will be refused", () => {
       throw new MissingRecords([copyBytes(key)], false, sizeBytes);
     },
   };
-  const trial = new RecordingTransaction(store, onDisk as never, dataTrialLimits);
+  const trial = new RecordingTransaction(store, onDisk as never, dataDryRunLimits);
   const args = ["for i = 1, 5000 do redis.call('get', i) end", "0"].map(utf8);
   const request = RedisTransaction.create({
     commands: [{ databaseIndex: 0, name: "eval_ro", args }],
   });
   tryOut(() => tryOnData(redisTransaction, trial, request));
-  expect(trial.missing.length).toBe(dataTrialLimits.missingBytesMax / sizeBytes + 1);
+  expect(trial.missing.length).toBe(dataDryRunLimits.missingBytesMax / sizeBytes + 1);
 });

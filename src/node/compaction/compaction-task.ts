@@ -6,17 +6,17 @@ import type { Environment } from "../environment.ts";
 import { type BackgroundTask, taskOnState } from "../loop/background-task.ts";
 import { SteadyWrites } from "./steady-writes.ts";
 
-interface CompactorParts extends Pick<Environment, "config" | "clock" | "metrics" | "lifecycle"> {
+interface CompactionParts extends Pick<Environment, "config" | "clock" | "metrics" | "lifecycle"> {
   readonly machine: Pick<StateMachine, "state" | "step" | "load">;
 }
 
-export class Compactor {
-  readonly #parts: CompactorParts;
+export class CompactionTask {
+  readonly #parts: CompactionParts;
   readonly #checkpointer: Pick<Checkpointer, "nudge" | "flush">;
   readonly #task: BackgroundTask;
   #isStopped = false;
 
-  constructor(parts: CompactorParts, checkpointer: Pick<Checkpointer, "nudge" | "flush">) {
+  constructor(parts: CompactionParts, checkpointer: Pick<Checkpointer, "nudge" | "flush">) {
     const { config, clock, machine } = parts;
     this.#parts = parts;
     this.#checkpointer = checkpointer;
