@@ -6,6 +6,9 @@ export declare function fits<Released, _Today extends Released>(): void;
 /** Today's type has all names that the released one had. */
 export declare function has<Released extends Today, Today>(): Released;
 
+/** For `extends`, which takes no `import(...)` by itself. */
+export type Same<Type> = Type;
+
 /** For types with parameters. */
 export declare function forAll(check: unknown): void;
 

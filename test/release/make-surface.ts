@@ -2,7 +2,7 @@
 //
 //   node test/release/make-surface.ts [COMMIT]
 //
-// Run it for each release, and commit what it writes beside the lists of the older ones.
+// Run it for each release, and commit what it writes in place of the lists of the one before.
 //
 // `generated/COMMIT.txt` has a line for each flag, command, route and gRPC method. `COMMIT.ts` is a
 // program that compiles only while the package still exports each type and function;
@@ -20,7 +20,7 @@ import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { API } from "typescript/sync";
-import { buildRelease, firstRelease } from "../support/released.ts";
+import { buildRelease, lastRelease } from "../support/released.ts";
 import { ReleasedTypes } from "./released-types.ts";
 import { describeSurface } from "./surface.ts";
 
@@ -34,7 +34,17 @@ const entries = {
   client: ["dist/client/index.d.ts", "src/client/transport/index.ts"],
   server: ["dist/server/start-node.d.ts", "src/server/start-node.ts"],
   testing: ["dist/testing/index.d.ts", "src/testing/index.ts"],
+  keyv: ["dist/recipes/keyv.d.ts", "src/client/recipes/adapters/keyv.ts"],
+  cacheManager: ["dist/recipes/cache-manager.d.ts", "src/client/recipes/adapters/cache-manager.ts"],
+  unstorage: ["dist/recipes/unstorage.d.ts", "src/client/recipes/adapters/unstorage.ts"],
+  expressRateLimit: [
+    "dist/recipes/express-rate-limit.d.ts",
+    "src/client/recipes/adapters/express-rate-limit.ts",
+  ],
 } as const;
+
+/** Exported only for the recipes. No page has named them, and they are gone. */
+const undocumented = ["takeTurn"];
 
 /** Paths that are not etcd's JSON gateway; those of the peer port begin with "peer". */
 const plainRoutes = [
@@ -49,7 +59,7 @@ const plainRoutes = [
   "peer/version",
 ];
 
-const commit = process.argv[2] ?? firstRelease;
+const commit = process.argv[2] ?? lastRelease;
 const name = commit.slice(0, 7);
 const release = await buildRelease(commit);
 await writeFile(join(generated, `${name}.txt`), `${(await surfaceLines()).join("\n")}\n`);
@@ -61,7 +71,9 @@ async function surfaceLines(): Promise<string[]> {
     const { stdout } = await run(process.execPath, [control, "help", ...words]);
     return stdout;
   });
-  const { gatewayRoutes } = (await import(join(release, "dist/http/gateway-routes.js"))) as {
+  const { gatewayRoutes } = (await import(
+    join(release, "dist/http/gateway/gateway-routes.js")
+  )) as {
     readonly gatewayRoutes: Readonly<Record<string, unknown>>;
   };
   const gateway = Object.keys(gatewayRoutes).map((path) => `/v3/${path}`);
@@ -83,7 +95,7 @@ async function typesProgram(): Promise<string> {
     }
     const types = new ReleasedTypes(project, release);
     for (const [entry, [then]] of Object.entries(entries)) {
-      types.addEntry(entry, join(release, then));
+      types.addEntry(entry, join(release, then), undocumented);
     }
     const imports = Object.entries(entries).map(
       ([entry, [, now]]) =>

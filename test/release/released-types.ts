@@ -49,14 +49,15 @@ export class ReleasedTypes {
   }
 
   /** All that the module at `path` exports; `entry` is what the program calls today's module. */
-  addEntry(entry: string, path: string): void {
+  addEntry(entry: string, path: string, omitted: readonly string[]): void {
     const { program, checker } = this.#project;
     const file = program.getSourceFile(path);
     const module = file === undefined ? undefined : checker.getSymbolAtLocation(file);
     if (module === undefined) {
       throw new Error(`${path} exports nothing`);
     }
-    const found = checker.getExportsOfModule(module).map((symbol): [string, Copy] => {
+    const kept = checker.getExportsOfModule(module).filter(({ name }) => !omitted.includes(name));
+    const found = kept.map((symbol): [string, Copy] => {
       const copy = this.#copyOf(this.#target(symbol));
       copy.today ??= `${entry}.${symbol.name}`;
       return [symbol.name, copy];
@@ -84,7 +85,7 @@ export class ReleasedTypes {
     return [
       `// What ${commit} exported, by make-surface.ts. It compiles only while all of it is there.`,
       "",
-      'import { fits, forAll, has, type Options } from "../fits.ts";',
+      'import { fits, forAll, has, type Options, type Same } from "../fits.ts";',
       ...imports,
       ...checks,
       "",
@@ -98,9 +99,10 @@ export class ReleasedTypes {
     if (known !== undefined) {
       return known;
     }
-    let { name } = symbol;
+    const stem = symbol.name === "default" ? "defaultExport" : symbol.name;
+    let name = stem;
     for (let other = 2; this.#names.has(name); other++) {
-      name = `${symbol.name}${other}`;
+      name = `${stem}${other}`;
     }
     this.#names.add(name);
     const copy: Copy = { name, symbol, today: undefined, isValueNeeded: false };
@@ -202,10 +204,10 @@ export class ReleasedTypes {
       return this.#classText(copy, node as ClassDeclaration);
     }
     const text = editedText(node, [...this.#nameEdits(node), ...methodEdits(node)]).replace(
-      /^(?:export )?(?:declare )?/,
+      /^(?:export )?(?:declare |default )?/,
       "",
     );
-    const head = new RegExp(`^(function|const|interface|type) ${copy.symbol.name}\\b`);
+    const head = /^(function|const|interface|type) \w+/;
     const isType = /^(?:interface|type) /.test(text);
     return `export ${isType ? "" : "declare "}${text.replace(head, `$1 ${copy.name}`)}`;
   }
@@ -224,8 +226,12 @@ export class ReleasedTypes {
     const { parameters, args } = generic;
     const heritage = (node.heritageClauses ?? []).map(text);
     const bases = heritage.map((one) => one.replace(/^(?:extends|implements) /, "")).join(", ");
-    const body = instance.map(text).join("\n");
-    const extending = bases === "" ? "" : ` extends ${bases}`;
+    // An interface takes no initializer, which a constant field has in place of its type.
+    const body = instance
+      .map((member) => text(member).replace(/^(readonly \w+) =/, "$1:"))
+      .join("\n");
+    const extending =
+      bases === "" ? "" : ` extends ${bases.replace(/import\(\S+\)\.\w+/, "Same<$&>")}`;
     const head = `${name}${unusedMarked(generic, bases + body)}${extending}`;
     const shape = `export interface ${head} {\n${body}\n}`;
     if (today === undefined) {

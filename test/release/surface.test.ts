@@ -1,4 +1,4 @@
-// What released versions offered, this one offers too: flags, commands, routes, methods, types. The
+// What the last release offered, this one offers too: flags, commands, routes, methods, types. The
 // lists are in generated/; make-surface.ts says how the next release gets its own.
 
 import { execFile } from "node:child_process";
@@ -89,7 +89,7 @@ it("exports all types and functions, and finds out when it does not", async () =
   for (const release of releases) {
     await program(release, await readFile(join(generated, `${release}.ts`), "utf8"));
   }
-  let lossy = await readFile(join(generated, "bea8550.ts"), "utf8");
+  let lossy = await readFile(join(generated, "cc4ed0b.ts"), "utf8");
   for (const [there, was] of losses) {
     expect(lossy.includes(there), there).toBe(true);
     lossy = lossy.replace(there, was);

@@ -22,7 +22,7 @@ const settings = ["tsconfig.json", "tsconfig.build.json"] as const;
 const buildTools: readonly string[] = ["typescript", "esbuild", "@types/node", "@types/yargs"];
 
 /** Builds the version of `commit` unless that was done before. The folder is a package's root. */
-export async function buildRelease(commit: string = firstRelease): Promise<string> {
+export async function buildRelease(commit: string = lastRelease): Promise<string> {
   const folder = join(root, "build", "released", commit);
   if (existsSync(folder)) {
     return folder;
