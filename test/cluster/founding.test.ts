@@ -3,8 +3,8 @@
 import { execFile } from "node:child_process";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { Redis } from "ioredis";
 import { expect, it } from "vitest";
+import { askRedis, levelOf } from "./ask-member.ts";
 import { newestFeatureLevel } from "../../src/base/index.ts";
 import { connect, keyBytes } from "../../src/client/transport/index.ts";
 import { freePorts } from "../support/ports.ts";
@@ -13,20 +13,6 @@ import { ClusterProcesses, MemberProcess } from "../support/processes.ts";
 const quoratectl = new URL("../../dist/cli/quoratectl.js", import.meta.url).pathname;
 const ctl = (...args: string[]): Promise<unknown> =>
   promisify(execFile)(process.execPath, [quoratectl, ...args]);
-
-async function levelOf({ endpoint }: MemberProcess): Promise<number> {
-  const metrics = await (await fetch(`http://${endpoint}/metrics`)).text();
-  return Number(/^quorate_feature_level (\d+)$/m.exec(metrics)?.[1]);
-}
-
-async function askRedis(member: MemberProcess, name: string, ...args: string[]): Promise<unknown> {
-  const redis = new Redis(member.options.clientPort, "127.0.0.1");
-  try {
-    return await redis.call(name, args);
-  } finally {
-    redis.disconnect();
-  }
-}
 
 /** Starts two of three, and the third when they have stored something. */
 async function expectNewestLevel({ members }: ClusterProcesses): Promise<void> {

@@ -1,23 +1,24 @@
-// Clusters of the releases whose members are replaced by this version one by one, and back, while
-// clients write: every acknowledged write is there once, and all members hold the same.
+// Members are replaced one by one with the next release while clients write: every acknowledged
+// write is there once, and all members hold the same.
 
 import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
+import { askRedis, levelOf } from "./ask-member.ts";
 import { newestFeatureLevel } from "../../src/base/index.ts";
 import { connect, keyBytes } from "../../src/client/transport/index.ts";
 import { KvClient } from "../support/kv-client.ts";
 import { ClusterProcesses, type MemberProcess, serverCommand } from "../support/processes.ts";
-import { buildRelease, lastRelease } from "../support/released.ts";
+import { buildRelease, firstRelease, lastRelease } from "../support/released.ts";
 import { DataLoad } from "./data-load.ts";
 import { eventually } from "./growing-cluster.ts";
 import { WriteLoad } from "./write-load.ts";
 
-let releasedCommand: string;
+let firstCommand: string;
 let lastCommand: string;
 
 // Each is some 15 s of work for one core, unless it was built before.
 beforeAll(async () => {
-  releasedCommand = join(await buildRelease(), "bin/quorate");
+  firstCommand = join(await buildRelease(firstRelease), "bin/quorate");
   lastCommand = join(await buildRelease(lastRelease), "bin/quorate");
 }, 300_000);
 
@@ -33,14 +34,25 @@ async function hashesOf(members: readonly MemberProcess[]): Promise<string[]> {
   return replies.map(({ hash, compactRevision }) => `${hash} since ${compactRevision}`);
 }
 
-it("replaces members one by one under load, and takes the old version back", async () => {
+it("refuses peers of 0.1.0, and upgrades their cluster by way of 0.2.0", async () => {
   await using cluster = await ClusterProcesses.create(3);
-  await Promise.all(cluster.members.map((member) => member.start({ command: releasedCommand })));
+  await Promise.all(cluster.members.map((member) => member.start({ command: firstCommand })));
   const client = connect({ endpoints: cluster.endpoints });
   const { id } = await client.leaseGrant({ ttl: 30 });
   await client.put({ key: keyBytes("leased"), value: keyBytes("1"), lease: id });
   const load = new WriteLoad(cluster.endpoints, 2);
-  for (const command of [serverCommand, releasedCommand]) {
+  const [early, other] = cluster.members as [MemberProcess, MemberProcess];
+  await early.stop();
+  const starting = early.start().then(
+    () => "serves",
+    () => "has never served",
+  );
+  await expect.poll(() => early.log).toContain("refused a member of Quorate 0.1.0");
+  await expect.poll(() => other.log).toContain("protocolVersion");
+  await load.progress(20, 10_000);
+  await early.stop();
+  expect(await starting).toBe("has never served");
+  for (const command of [lastCommand, serverCommand]) {
     for (const member of cluster.members) {
       await member.stop();
       await load.progress(20, 10_000);
@@ -57,11 +69,6 @@ it("replaces members one by one under load, and takes the old version back", asy
   expect((await client.range({ key: keyBytes("leased") })).count).toBe(1);
   client.close();
 }, 120_000);
-
-async function levelOf({ endpoint }: MemberProcess): Promise<number> {
-  const metrics = await (await fetch(`http://${endpoint}/metrics`)).text();
-  return Number(/^quorate_feature_level (\d+)$/m.exec(metrics)?.[1]);
-}
 
 it("upgrades 0.2.0 under writes of Redis, Lua, ACL, Memcached and etcd's clients", async () => {
   await using cluster = await ClusterProcesses.create(3);
@@ -96,3 +103,12 @@ it("upgrades 0.2.0 under writes of Redis, Lua, ACL, Memcached and etcd's clients
   expect(found.flatMap(({ problems }) => problems)).toEqual([]);
   expect(new Set(found.map((each) => each.data)).size).toBe(1);
 }, 180_000);
+
+it("founds a cluster together with members of 0.2.0, at their level", async () => {
+  await using cluster = await ClusterProcesses.create(2);
+  const [older, newer] = cluster.members as [MemberProcess, MemberProcess];
+  await Promise.all([older.start({ command: lastCommand }), newer.start()]);
+  await expect.poll(() => Promise.all(cluster.members.map(levelOf))).toEqual([31, 31]);
+  expect(await askRedis(newer, "INCR", "n")).toBe(1);
+  expect(await askRedis(older, "INCR", "n")).toBe(2);
+}, 60_000);

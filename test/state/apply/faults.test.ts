@@ -23,6 +23,7 @@ import { AuthStore } from "../../../src/state/auth/index.ts";
 import {
   CorruptionError,
   fromUtf8,
+  newestFeatureLevel,
   noLease,
   system,
   toClusterId,
@@ -86,6 +87,7 @@ class World {
       features: new FeatureLevel(),
       bumps: new RevisionBumps(),
     };
+    parts.features.raise(newestFeatureLevel);
     this.#applier = new Applier(parts, [this.#operation]);
   }
 

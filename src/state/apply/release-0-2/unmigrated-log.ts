@@ -1,9 +1,9 @@
 // Detects Redis and Memcached writes that release 0.2 logged below its own feature level.
 //
-// A restored cluster of that release began at level 1, or 17 if it had ACL users, and any cluster
-// could pass through level 1, 5 or 17. It stayed there until one member had heard all others.
-// This version has not the behaviour of those levels, so it stops before it would come to another
-// result.
+// A restored cluster of that release began at level 1, or 17 with ACL users and no keys, and any
+// cluster could pass through level 1, 5 or 17. It stayed there until one member had heard all
+// others. This version lacks the behaviour of those levels, so it stops before it would come to
+// another result.
 
 import { commands } from "../commands.ts";
 import { isOperation } from "../command-table.ts";

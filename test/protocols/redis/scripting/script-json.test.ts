@@ -27,7 +27,7 @@ it.each([
   ["return cjson.encode(setmetatable({a = 1}, {__is_cjson_array = true}))", "[]"],
   ["return cjson.encode({setmetatable({}, {}), cjson.decode('[]')})", "[{},{}]"],
   ["return ('b'):match(('a*a-'):rep(300) .. 'b')", "b"],
-  ["return ('a'):rep(300):match(('a?'):rep(300))", "failed"],
+  ["return ('a'):rep(300):match(('a?'):rep(300))", "ERR pattern too complex"],
 ])("%s", (body, expected) => {
   expect(run(body)).toBe(expected);
 });
@@ -36,7 +36,11 @@ it("nests data 1,000 deep at most, whatever a script sets", () => {
   const nested = (depth: number) => `
     cjson.decode_max_depth(5000) cjson.encode_max_depth(5000) ${marked}
     return #cjson.encode({cjson.decode(('['):rep(${depth}) .. (']'):rep(${depth}))})`;
-  expect([999, 1000, 1001].map((depth) => run(nested(depth)))).toEqual([2000, "failed", "failed"]);
+  expect([999, 1000, 1001].map((depth) => run(nested(depth)))).toEqual([
+    2000,
+    expect.stringMatching(/^ERR .*nest/),
+    expect.stringMatching(/^ERR .*nest/),
+  ]);
 });
 
 it("reads a number of millions of digits", () => {

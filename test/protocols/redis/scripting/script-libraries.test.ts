@@ -24,10 +24,13 @@ it.each([
   ["(string.gsub('aa', 'a', 'b', nil))", "bb"],
   ["cjson.decode('\"a\\tb\"')", "a\tb"],
   ["bit.bor('x', 1)", "failed"],
-  ["redis.call('RPUSH', 'l', 1) and redis.call('MEMORY', 'USAGE', 'l', 'SAMPLES', 0)", 113],
+  ["redis.call('RPUSH', 'l', 1) and redis.call('MEMORY', 'USAGE', 'l', 'SAMPLES', 0)", 117],
   ["redis.call('MEMORY', 'USAGE', 'nothing')", null],
   ["redis.call('HSET', 'h', 'a', 1, 'b', 2, 'c', 3) and redis.call('HSCAN', 'h', 0)[2][1]", "a"],
-  ["redis.call('MEMORY', 'PURGE')", "failed"],
+  [
+    "redis.call('MEMORY', 'PURGE')",
+    "ERR This Redis command is not supported in scripts, and nothing was changed",
+  ],
 ])("%s", (call, expected) => {
   const script = `local ok, value = pcall(function() return ${call} end) if ok then return value end return 'failed'`;
   expect(new CommandWorld().run("EVAL", script, 0)).toBe(expected);
