@@ -64,6 +64,7 @@ const name = commit.slice(0, 7);
 const release = await buildRelease(commit);
 await writeFile(join(generated, `${name}.txt`), `${(await surfaceLines()).join("\n")}\n`);
 await writeFile(join(generated, `${name}.ts`), await typesProgram());
+await run("npx", ["biome", "format", "--write", generated], { cwd: root });
 
 async function surfaceLines(): Promise<string[]> {
   const control = join(release, "dist/cli/quoratectl.js");
