@@ -121,7 +121,7 @@ export class LeaderRole {
   }
 
   /** Whether proposals of so many bytes are taken. None is too large for an idle leader. */
-  hasRoomFor(bytes: number): boolean {
+  hasCapacityFor(bytes: number): boolean {
     const { log, limits } = this.#core;
     const held = this.#uncommittedBytes;
     const backlog = log.unappliedBytes - held - (log.lastIndex - log.commit) * entryOverheadBytes;
@@ -133,7 +133,7 @@ export class LeaderRole {
     if (this.#transferee !== noMember) {
       return { kind: "refused", reason: "transferring" };
     }
-    if (!this.hasRoomFor(data.length)) {
+    if (!this.hasCapacityFor(data.length)) {
       return { kind: "refused", reason: "backlog" };
     }
     this.#uncommittedBytes += data.length;

@@ -268,8 +268,8 @@ export class RaftNode implements RaftCore {
     this.#core.log.compactTo(keepFrom);
   }
 
-  hasRoomFor(bytes: number): boolean {
-    return this.#role.kind !== "leader" || this.#role.hasRoomFor(bytes);
+  hasCapacityFor(bytes: number): boolean {
+    return this.#role.kind !== "leader" || this.#role.hasCapacityFor(bytes);
   }
 
   get logSizeBytes(): number {

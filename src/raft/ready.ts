@@ -188,7 +188,7 @@ export interface RaftCore {
   /** Drops the entries before `keepFrom`, which is at most one beyond the applied index. */
   compactTo(keepFrom: LogIndex): void;
   /** False for a leader that would drop some of so many bytes of forwarded proposals. */
-  hasRoomFor(bytes: number): boolean;
+  hasCapacityFor(bytes: number): boolean;
   /** Size of the entries in memory. */
   readonly logSizeBytes: number;
   /** The least index from which on the entries in memory take at most `bytesMax`. */

@@ -58,7 +58,7 @@ export function makePeerExchange(parts: PeerParts, services: PeerServices): Peer
       driver.reportUnreachable(to);
       services.leadership.unreachable(to);
     },
-    hasRoomFor: (bytes) => driver.raft.hasRoomFor(bytes),
+    hasCapacityFor: (bytes) => driver.raft.hasCapacityFor(bytes),
     faultOf: (proposal) => machine.state.applier.faultOf(proposal),
     proposalsRefused: (count) => metrics.proposalsFailed.inc(count),
     isRemoved: (id) => parts.membership.isRemovedForGood(id),

@@ -40,7 +40,7 @@ export interface PeerExchangeNode {
   busy(from: MemberId): void;
   unreachable(to: MemberId): void;
   /** Whether so many bytes of forwarded proposals would be taken. */
-  hasRoomFor(bytes: number): boolean;
+  hasCapacityFor(bytes: number): boolean;
   /** Why apply could not read a command, if that is so. */
   faultOf(proposal: Uint8Array): DecodeError | undefined;
   /** So many forwarded proposals cannot be read here. */
@@ -137,7 +137,7 @@ export class PeerExchange implements PeerHandlers {
       let bytes = ownEntryBytesMax;
       const proposals = this.#readable(from, message.proposals).filter((proposal) => {
         bytes += proposal.length;
-        if (!this.#node.hasRoomFor(bytes)) {
+        if (!this.#node.hasCapacityFor(bytes)) {
           // Its number stays free for when it comes again.
           return false;
         }
