@@ -7,9 +7,9 @@
 
 import { readFile, writeFile } from "node:fs/promises";
 import { page, table } from "../scripts/reference/markdown.ts";
-import { plotSvg } from "./plot.ts";
-import type { Results } from "./results.ts";
-import { plots } from "./scaling.ts";
+import { plotSvg } from "./harness/plot.ts";
+import type { Results } from "./harness/results.ts";
+import { plots } from "./etcd/scaling.ts";
 
 const docs = new URL("../docs/", import.meta.url);
 const recorded = new URL("performance/results.json", docs);

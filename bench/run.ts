@@ -1,15 +1,16 @@
 // npm run bench: Quorate beside etcd, redis-server and memcached in one run.
 //
-// All of a kind run at the same time and take turns, row by row and round by round. The figures are
+// All of a kind run at the same time and alternate, row by row and round by round. The figures are
 // medians of rounds, and what counts is their ratio. Without an `etcd` on the PATH only those of
 // Quorate are printed.
 //
 //   npm run bench -- --nodes=3 --rounds=5 --seconds=2 --rows="put, 100,range" --keys=100000 --json
 //
 // `--rows` takes names of rows, and words that names have. Without it h2load checks the figures,
-// and the rows of Redis and Memcached clients follow (doors.ts).
-// `--all` adds the rows with a million keys and a restart (million.ts), large deletions and many
-// leases (bulk.ts), the comparison with what is possible (limits.ts) and the curves (scaling.ts):
+// and the rows of Redis and Memcached clients follow (redis/comparison.ts).
+// `--all` adds the rows with a million keys and a restart (storage/million.ts), large deletions and
+// many leases (storage/bulk.ts), the comparison with what is possible (etcd/limits.ts) and the
+// curves (etcd/scaling.ts):
 // some 50 minutes. `npm run bench:docs` does that, and report.ts puts the results into the docs.
 
 import { execFileSync } from "node:child_process";
@@ -20,19 +21,19 @@ import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { quorateVersion } from "../src/server/index.ts";
 import { readArguments } from "../test/support/read-arguments.ts";
-import { measureBulk } from "./bulk.ts";
-import { clientRows } from "./client-rows.ts";
-import { measureDoors } from "./doors.ts";
-import { firstPuts, firstWatches, measureFirstSeconds } from "./first-seconds.ts";
-import { measureLimits, withH2load } from "./limits.ts";
-import { measure, type RowFigures, systemNames, withSystems } from "./measure.ts";
-import { measureMillion } from "./million.ts";
-import type { Options, Results } from "./results.ts";
-import { type Row, rows } from "./rows.ts";
-import { measureScaling } from "./scaling.ts";
-import { measureSecured, securedRows } from "./secured.ts";
-import { etcdVersion, type System } from "./systems.ts";
-import { printTable } from "./table.ts";
+import { measureBulk } from "./storage/bulk.ts";
+import { clientRows } from "./etcd/client-rows.ts";
+import { measureProtocols } from "./redis/comparison.ts";
+import { firstPuts, firstWatches, measureFirstSeconds } from "./etcd/first-seconds.ts";
+import { measureLimits, withH2load } from "./etcd/limits.ts";
+import { measure, type RowFigures, systemNames, withSystems } from "./harness/measure.ts";
+import { measureMillion } from "./storage/million.ts";
+import type { Options, Results } from "./harness/results.ts";
+import { type Row, rows } from "./etcd/rows.ts";
+import { measureScaling } from "./etcd/scaling.ts";
+import { measureSecured, securedRows } from "./etcd/secured.ts";
+import { etcdVersion, type System } from "./harness/systems.ts";
+import { printTable } from "./harness/table.ts";
 
 function readOptions(): Options {
   const { values } = parseArgs({
@@ -136,7 +137,7 @@ async function main(): Promise<void> {
     resident,
     stores: large?.stores ?? [],
     bulk: options.all ? await measureBulk(options.rounds) : [],
-    doors: options.only.length === 0 ? await measureDoors(options) : [],
+    doors: options.only.length === 0 ? await measureProtocols(options) : [],
     limits: options.all
       ? await measureLimits(options.rounds, options.seconds)
       : { log: [], h2load: options.only.length === 0 ? await withH2load() : undefined },

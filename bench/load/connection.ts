@@ -1,5 +1,5 @@
 // A gRPC client light enough not to be the bottleneck: HTTP/2 frames written by hand, headers as
-// indexes into the dynamic table after the first request, one buffer for what leaves in a turn,
+// indexes into the dynamic table after the first request, one buffer for what leaves in a tick,
 // answers not decoded beyond what tells success. It serves the benchmarks only and trusts its
 // server.
 
@@ -23,7 +23,7 @@ const windowBytes = 0x7fff_0000;
 const frameHeaderBytes = 9;
 /** What one read of the socket takes at most; one buffer for the life of the connection. */
 const readBytes = 256 * 1024;
-/** What leaves in a turn, unless it is more. */
+/** What leaves in a tick, unless it is more. */
 const writeBytes = 64 * 1024;
 const messagePrefixBytes = 5;
 const noBytes = Buffer.alloc(0);
@@ -236,7 +236,7 @@ export class LoadConnection {
     return at + frameHeaderBytes;
   }
 
-  /** Room for that many bytes in what leaves at the end of the turn. */
+  /** Space for that many bytes in what leaves at the end of the tick. */
   #reserve(bytes: number): number {
     const at = this.#outLength;
     this.#outLength += bytes;

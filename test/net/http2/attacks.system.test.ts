@@ -1,4 +1,4 @@
-// Every bound of bench/limits.ts, attacked over a real socket with raw frames.
+// Every bound of src/net/http2/limits.ts, attacked over a real socket with raw frames.
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { utf8 } from "../../../src/base/index.ts";

@@ -6,12 +6,12 @@ import {
   RangeResponse,
   WatchCreateRequest,
   WatchRequest,
-} from "../src/wire/index.ts";
-import { closedLoop } from "./load/closed-loop.ts";
-import { LoadConnection } from "./load/connection.ts";
-import { median, systemNames } from "./measure.ts";
-import { System, type SystemName } from "./systems.ts";
-import { ask, fill, keyOf, leaseGrant } from "./workloads.ts";
+} from "../../src/wire/index.ts";
+import { closedLoop } from "../load/closed-loop.ts";
+import { LoadConnection } from "../load/connection.ts";
+import { median, systemNames } from "../harness/measure.ts";
+import { System, type SystemName } from "../harness/systems.ts";
+import { ask, fill, keyOf, leaseGrant } from "../etcd/workloads.ts";
 
 export interface BulkFigures {
   /** With its unit. */

@@ -6,7 +6,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { median, withSystems } from "./measure.ts";
+import { median, withSystems } from "../harness/measure.ts";
 import { keyOf } from "./workloads.ts";
 
 const rounds = 5;

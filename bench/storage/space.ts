@@ -5,8 +5,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Redis } from "ioredis";
-import { readArguments } from "../test/support/read-arguments.ts";
-import { System } from "./systems.ts";
+import { readArguments } from "../../test/support/read-arguments.ts";
+import { System } from "../harness/systems.ts";
 
 const mib = 1024 * 1024;
 const clients = 8;

@@ -4,10 +4,10 @@
 //   npm run bench:large -- --keys=10000000 --value-bytes=256 --hot=20000 --json
 
 import { parseArgs } from "node:util";
-import { readArguments } from "../test/support/read-arguments.ts";
-import { closedLoop } from "./load/closed-loop.ts";
-import { System } from "./systems.ts";
-import { fill, put, range } from "./workloads.ts";
+import { readArguments } from "../../test/support/read-arguments.ts";
+import { closedLoop } from "../load/closed-loop.ts";
+import { System } from "../harness/systems.ts";
+import { fill, put, range } from "../etcd/workloads.ts";
 
 const mib = 1024 * 1024;
 const flags = ["--memory-budget=256MiB"];

@@ -1,15 +1,15 @@
 // npm run bench:commands: the CPU time of single Redis commands on one member, beside redis-server
-// that syncs each write. They take turns, and the figures are medians. Linux only.
+// that syncs each write. They alternate, and the figures are medians. Linux only.
 //
 //   npm run bench:commands -- --rows=SCAN,PFCOUNT --rounds=5 --seconds=1
 
 import { parseArgs } from "node:util";
-import { RedisServer } from "../test/protocols/redis/compare/redis-server.ts";
-import { ClusterProcesses, type MemberProcess } from "../test/support/processes.ts";
+import { RedisServer } from "../../test/protocols/redis/compare/redis-server.ts";
+import { ClusterProcesses, type MemberProcess } from "../../test/support/processes.ts";
 import { measureCost, sendPipelines, type Server } from "./command-cost.ts";
 import { commandRows, filling, isStoring } from "./command-rows.ts";
-import { redisFlags } from "./doors.ts";
-import { median } from "./measure.ts";
+import { redisFlags } from "./comparison.ts";
+import { median } from "../harness/measure.ts";
 
 const warmUpSeconds = 1;
 

@@ -1,9 +1,9 @@
-// npm run bench:redis: the rows of Redis and Memcached clients alone (doors.ts).
+// npm run bench:redis: the rows of Redis and Memcached clients alone (comparison.ts).
 //
 //   npm run bench:redis -- --rounds=5 --seconds=4
 
 import { parseArgs } from "node:util";
-import { describeDoor, measureDoors } from "./doors.ts";
+import { describeProtocolRow, measureProtocols } from "./comparison.ts";
 
 const { values } = parseArgs({
   options: {
@@ -12,4 +12,4 @@ const { values } = parseArgs({
   },
 });
 const effort = { rounds: Number(values.rounds), seconds: Number(values.seconds) };
-await measureDoors(effort, (figures) => console.log(describeDoor(figures)));
+await measureProtocols(effort, (figures) => console.log(describeProtocolRow(figures)));

@@ -1,11 +1,11 @@
-// Rows measured on systems that run side by side and take turns, so that a noisy machine is noisy
+// Rows measured on systems that run side by side and alternate, so that a noisy machine is noisy
 // for all; the figures are medians of the rounds.
 
 import { setTimeout } from "node:timers/promises";
-import type { LoadResult } from "./load/closed-loop.ts";
-import type { Row } from "./rows.ts";
+import type { LoadResult } from "../load/closed-loop.ts";
+import type { Row } from "../etcd/rows.ts";
 import { hasEtcd, System, type SystemName, type SystemOptions } from "./systems.ts";
-import { fill } from "./workloads.ts";
+import { fill } from "../etcd/workloads.ts";
 
 export interface RowFigures {
   readonly row: string;
@@ -100,7 +100,7 @@ export async function measure(
     await settle(system);
   }
   for (let round = 0; round < rounds; round++) {
-    // The order turns round by round, so that neither always runs on the other's heels.
+    // The order rotates round by round, so that neither always runs on the other's heels.
     for (const system of round % 2 === 0 ? systems : [...systems].reverse()) {
       const before = system.usage().cpuSeconds;
       const result = await run(system);

@@ -5,9 +5,9 @@
 import { performance } from "node:perf_hooks";
 import { Client, credentials } from "@grpc/grpc-js";
 import { Etcd3 } from "etcd3";
-import { Quorate } from "../src/client/sdk/index.ts";
-import { PutRequest, PutResponse, RangeRequest, RangeResponse } from "../src/wire/index.ts";
-import type { LoadResult } from "./load/closed-loop.ts";
+import { Quorate } from "../../src/client/sdk/index.ts";
+import { PutRequest, PutResponse, RangeRequest, RangeResponse } from "../../src/wire/index.ts";
+import type { LoadResult } from "../load/closed-loop.ts";
 import type { Row } from "./rows.ts";
 import { keyOf } from "./workloads.ts";
 

@@ -1,12 +1,12 @@
 // What publishing a commit costs in the watch hub, alone, without store or network: with nobody
 // watching, with many watches of one key, with many watches of other keys and ranges, and how
-// fast watches catch up with history. Run: node bench/watch-hub.ts
+// fast watches catch up with history. Run: node bench/micro/watch-hub.ts
 
-import { SeededRng, noLease, utf8 } from "../src/base/index.ts";
-import type { Revision } from "../src/base/index.ts";
-import type { Commit, StoreReader } from "../src/state/mvcc/contract.ts";
-import type { WatchNotice, WatchOptions } from "../src/state/watch/contract.ts";
-import { WatchHub } from "../src/state/watch/hub.ts";
+import { SeededRng, noLease, utf8 } from "../../src/base/index.ts";
+import type { Revision } from "../../src/base/index.ts";
+import type { Commit, StoreReader } from "../../src/state/mvcc/contract.ts";
+import type { WatchNotice, WatchOptions } from "../../src/state/watch/contract.ts";
+import { WatchHub } from "../../src/state/watch/hub.ts";
 
 const message = new Uint8Array(300);
 

@@ -1,8 +1,8 @@
 // What a store of a million keys costs, beside etcd: puts, resident memory, and a restart.
 
-import { measure, type Effort, type RowFigures, withSystems } from "./measure.ts";
-import { rowNamed } from "./rows.ts";
-import type { SystemName } from "./systems.ts";
+import { measure, type Effort, type RowFigures, withSystems } from "../harness/measure.ts";
+import { rowNamed } from "../etcd/rows.ts";
+import type { SystemName } from "../harness/systems.ts";
 
 export interface StoreFigures {
   readonly system: SystemName;

@@ -1,9 +1,9 @@
 // npm run bench:bursts: hundreds of large requests at once, to three members.
 
 import { randomBytes } from "node:crypto";
-import { type Client, connect } from "../src/client/transport/index.ts";
-import { median, systemNames } from "./measure.ts";
-import { System, type SystemName } from "./systems.ts";
+import { type Client, connect } from "../../src/client/transport/index.ts";
+import { median, systemNames } from "../harness/measure.ts";
+import { System, type SystemName } from "../harness/systems.ts";
 import { keyOf } from "./workloads.ts";
 
 interface Burst {

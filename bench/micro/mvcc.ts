@@ -1,18 +1,18 @@
 // What the MVCC store costs by itself: time of one call, memory of one key, bytes written for one
 // put, redo, compaction and hashing of one event. No disk: records are kept in a map.
 //
-//   node bench/mvcc.ts [keys = 100000]
+//   node bench/micro/mvcc.ts [keys = 100000]
 
-import { noLease, utf8 } from "../src/base/index.ts";
-import { decodeMeta } from "../src/state/mvcc/recovery/checkpoint.ts";
-import type { RangeQuery, Store } from "../src/state/mvcc/contract.ts";
+import { noLease, utf8 } from "../../src/base/index.ts";
+import { decodeMeta } from "../../src/state/mvcc/recovery/checkpoint.ts";
+import type { RangeQuery, Store } from "../../src/state/mvcc/contract.ts";
 import {
   mainRecords,
   MissingRecords,
   Recovery,
   storeConfigDefault,
-} from "../src/state/mvcc/index.ts";
-import type { BatchOperation, Row } from "../src/storage/engine/engine.ts";
+} from "../../src/state/mvcc/index.ts";
+import type { BatchOperation, Row } from "../../src/storage/engine/engine.ts";
 
 const keyCount = Number.parseInt(process.argv[2] ?? "100000", 10);
 const rounds = Math.max(100_000, keyCount);

@@ -13,9 +13,9 @@ import {
   RangeRequest,
   RangeResponse,
   TxnRequest,
-} from "../src/wire/index.ts";
-import { closedLoop, type LoadResult, summarize } from "./load/closed-loop.ts";
-import { LoadConnection } from "./load/connection.ts";
+} from "../../src/wire/index.ts";
+import { closedLoop, type LoadResult, summarize } from "../load/closed-loop.ts";
+import { LoadConnection } from "../load/connection.ts";
 
 const kv = "/etcdserverpb.KV/";
 /** Bytes of a value, where nothing else is said. */

@@ -1,9 +1,9 @@
 // How rates go with value size, keys, watchers and members, on Quorate and etcd side by side.
 
-import { closedLoop } from "./load/closed-loop.ts";
-import { type Effort, measure, withSystems } from "./measure.ts";
+import { closedLoop } from "../load/closed-loop.ts";
+import { type Effort, measure, withSystems } from "../harness/measure.ts";
 import { type Row, rowNamed } from "./rows.ts";
-import type { SystemName } from "./systems.ts";
+import type { SystemName } from "../harness/systems.ts";
 import { put, watchFanOut } from "./workloads.ts";
 
 export interface Point {

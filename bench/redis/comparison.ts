@@ -1,9 +1,9 @@
-// The Redis and Memcached doors beside redis-server and memcached, where those are installed.
+// The Redis and Memcached front ends beside redis-server and memcached, where those are installed.
 //
 // redis-server runs with appendfsync always: that is the promise which comes closest to Quorate's.
 // memcached keeps its data in memory alone. Its clients are connections of this process, which may
 // be slower than the servers: so compare rates of memcached's rows with each other only. The jobs
-// are BullMQ's, each step of which is a script. All systems run at the same time and take turns,
+// are BullMQ's, each step of which is a script. All systems run at the same time and alternate,
 // round by round; the figures are medians. Before a row, each system serves it for some seconds:
 // one runs compiled code at once, the others once they have been used.
 
@@ -12,17 +12,17 @@ import { promisify } from "node:util";
 import {
   isMemcachedInstalled,
   MemcachedServer,
-} from "../test/protocols/memcached/compare/peers.ts";
-import { isRedisInstalled, RedisServer } from "../test/protocols/redis/compare/redis-server.ts";
-import { ClusterProcesses } from "../test/support/processes.ts";
+} from "../../test/protocols/memcached/compare/peers.ts";
+import { isRedisInstalled, RedisServer } from "../../test/protocols/redis/compare/redis-server.ts";
+import { ClusterProcesses } from "../../test/support/processes.ts";
 import { measureConnecting, reconnectingClients } from "./connecting.ts";
 import { type JobStep, jobSteps, measureJobs } from "./job-queues.ts";
-import { median } from "./measure.ts";
+import { median } from "../harness/measure.ts";
 import { measureMemcached, type MemcachedLoad } from "./memcached-clients.ts";
 import { queueClients, queueLoads } from "./queues.ts";
 import { redisBenchmark, type RedisClients } from "./redis-benchmark.ts";
 import { sharedLoads } from "./shared-connections.ts";
-import { leaderFirst } from "./systems.ts";
+import { leaderFirst } from "../harness/systems.ts";
 import { workerLoads } from "./workers.ts";
 
 const run = promisify(execFile);
@@ -38,7 +38,7 @@ export const redisFlags: readonly string[] = [
 ];
 
 /** Requests or jobs a second in one row. */
-export interface DoorFigures {
+export interface ProtocolFigures {
   readonly row: string;
   readonly peer: "redis-server" | "memcached";
   readonly peerPerSecond: number;
@@ -99,7 +99,7 @@ async function leaderPortOf({ members }: ClusterProcesses): Promise<number> {
 /** Measures one row on the peer and on the clusters. */
 type Compare = (
   row: string,
-  peer: { readonly name: DoorFigures["peer"]; readonly port: number },
+  peer: { readonly name: ProtocolFigures["peer"]; readonly port: number },
   measureRate: (port: number) => Promise<number>,
   warmUp?: (port: number) => Promise<unknown>,
 ) => Promise<void>;
@@ -139,11 +139,11 @@ async function compareRedis(compare: Compare, seconds: number): Promise<void> {
 }
 
 /** Measures rows one by one, and hands each on when it is there. */
-export async function measureDoors(
+export async function measureProtocols(
   { rounds, seconds }: { readonly rounds: number; readonly seconds: number },
-  onFigures: (figures: DoorFigures) => void = () => undefined,
-): Promise<readonly DoorFigures[]> {
-  const all: DoorFigures[] = [];
+  onFigures: (figures: ProtocolFigures) => void = () => undefined,
+): Promise<readonly ProtocolFigures[]> {
+  const all: ProtocolFigures[] = [];
   // What other rows have written would still be on its way to the disk, and slow down each write.
   await run("sync", []);
   await using one = await ClusterProcesses.start(1);
@@ -182,7 +182,12 @@ export async function measureDoors(
 }
 
 /** One row as a line of text. */
-export function describeDoor({ row, peer, peerPerSecond, perSecond }: DoorFigures): string {
+export function describeProtocolRow({
+  row,
+  peer,
+  peerPerSecond,
+  perSecond,
+}: ProtocolFigures): string {
   const cells = ["1 member", "3 members"].map((name, at) => {
     const rate = perSecond[at] as number;
     return `${name} ${Math.round(rate)}/s (${(rate / peerPerSecond).toFixed(2)}x)`;

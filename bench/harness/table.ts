@@ -1,6 +1,6 @@
 // The comparison as text: a line a row and system, and the ratio where both were measured.
 
-import { describeDoor } from "./doors.ts";
+import { describeProtocolRow } from "../redis/comparison.ts";
 import type { Results } from "./results.ts";
 
 const columns = [
@@ -73,7 +73,7 @@ export function printTable(results: Results): void {
   if (limits.h2load !== undefined) {
     lines.push(`h2load: ${JSON.stringify(limits.h2load)}`);
   }
-  lines.push("", ...doors.map(describeDoor));
+  lines.push("", ...doors.map(describeProtocolRow));
   process.stdout.write(`${lines.join("\n")}\n`);
 }
 

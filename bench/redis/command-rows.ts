@@ -1,6 +1,6 @@
 // The data and the commands of `npm run bench:commands`.
 
-import type { CommandLine } from "../test/protocols/redis/compare/connection.ts";
+import type { CommandLine } from "../../test/protocols/redis/compare/connection.ts";
 
 /** Of each large collection, and of the keys that are strings. */
 export const elementCount = 5_000;

@@ -1,9 +1,9 @@
 // The first seconds of a new cluster, when a process still compiles what it runs.
 
-import type { LoadResult } from "./load/closed-loop.ts";
-import { median, type RowFigures, systemNames } from "./measure.ts";
+import type { LoadResult } from "../load/closed-loop.ts";
+import { median, type RowFigures, systemNames } from "../harness/measure.ts";
 import { rowNamed } from "./rows.ts";
-import { System } from "./systems.ts";
+import { System } from "../harness/systems.ts";
 import { watchFanOut } from "./workloads.ts";
 
 interface FirstRow {

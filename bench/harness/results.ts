@@ -1,11 +1,11 @@
 // What a run of the benchmark writes as JSON, and the options that it ran with.
 
-import type { BulkFigures } from "./bulk.ts";
-import type { DoorFigures } from "./doors.ts";
-import type { LimitFigures } from "./limits.ts";
+import type { BulkFigures } from "../storage/bulk.ts";
+import type { ProtocolFigures } from "../redis/comparison.ts";
+import type { LimitFigures } from "../etcd/limits.ts";
 import type { Effort, RowFigures } from "./measure.ts";
-import type { StoreFigures } from "./million.ts";
-import type { Point } from "./scaling.ts";
+import type { StoreFigures } from "../storage/million.ts";
+import type { Point } from "../etcd/scaling.ts";
 
 /** What a run writes as JSON. */
 export interface Results {
@@ -20,7 +20,7 @@ export interface Results {
   readonly stores: readonly StoreFigures[];
   readonly bulk: readonly BulkFigures[];
   /** Of Redis and Memcached clients. */
-  readonly doors: readonly DoorFigures[];
+  readonly doors: readonly ProtocolFigures[];
   readonly limits: LimitFigures;
   readonly scaling: readonly Point[];
 }

@@ -8,10 +8,10 @@
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { readArguments } from "../test/support/read-arguments.ts";
-import { rowNamed } from "./rows.ts";
+import { readArguments } from "../../test/support/read-arguments.ts";
+import { rowNamed } from "../etcd/rows.ts";
 import { System } from "./systems.ts";
-import { fill } from "./workloads.ts";
+import { fill } from "../etcd/workloads.ts";
 
 interface Profile {
   readonly nodes: readonly {

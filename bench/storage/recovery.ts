@@ -8,19 +8,19 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
-import { readArguments } from "../test/support/read-arguments.ts";
-import { closedLoop } from "./load/closed-loop.ts";
-import { median, systemNames } from "./measure.ts";
-import { redisBenchmark } from "./redis-benchmark.ts";
-import { System, type SystemName } from "./systems.ts";
-import { compact, fill, put } from "./workloads.ts";
+import { readArguments } from "../../test/support/read-arguments.ts";
+import { closedLoop } from "../load/closed-loop.ts";
+import { median, systemNames } from "../harness/measure.ts";
+import { redisBenchmark } from "../redis/redis-benchmark.ts";
+import { System, type SystemName } from "../harness/systems.ts";
+import { compact, fill, put } from "../etcd/workloads.ts";
 
 const valueBytes = 100;
 const overwrites = 400_000;
 /** Of one round of the load that runs beside a backup. */
 const roundWrites = 10_000;
 const backupSecondsMax = 600;
-const client = new URL("../dist/cli/quoratectl.js", import.meta.url).pathname;
+const client = new URL("../../dist/cli/quoratectl.js", import.meta.url).pathname;
 
 interface Store {
   readonly system: SystemName;

@@ -2,13 +2,13 @@
 // user whose role grants a prefix.
 
 import { createSecureContext } from "node:tls";
-import { prefixEnd, utf8 } from "../src/base/index.ts";
-import { methods, type UnaryMethod } from "../src/client/transport/methods.ts";
-import { AuthUserAddRequest, PermissionType } from "../src/wire/index.ts";
-import { CertificateFolder } from "../test/support/certificates.ts";
-import { type Effort, measure, type RowFigures, withSystems } from "./measure.ts";
+import { prefixEnd, utf8 } from "../../src/base/index.ts";
+import { methods, type UnaryMethod } from "../../src/client/transport/methods.ts";
+import { AuthUserAddRequest, PermissionType } from "../../src/wire/index.ts";
+import { CertificateFolder } from "../../test/support/certificates.ts";
+import { type Effort, measure, type RowFigures, withSystems } from "../harness/measure.ts";
 import { type Row, rowNamed } from "./rows.ts";
-import type { System } from "./systems.ts";
+import type { System } from "../harness/systems.ts";
 import { ask } from "./workloads.ts";
 
 const login = { name: "bench", password: "bench" };

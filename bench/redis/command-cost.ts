@@ -3,7 +3,7 @@
 import { on } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
-import { type CommandLine, encodeLines } from "../test/protocols/redis/compare/connection.ts";
+import { type CommandLine, encodeLines } from "../../test/protocols/redis/compare/connection.ts";
 import { elementCount, lineOf } from "./command-rows.ts";
 
 export interface Server {

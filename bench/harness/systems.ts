@@ -8,13 +8,13 @@ import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { RangeRequest, StatusRequest, StatusResponse } from "../src/wire/index.ts";
-import { serverCommand } from "../test/support/processes.ts";
-import { LoadConnection } from "./load/connection.ts";
+import { RangeRequest, StatusRequest, StatusResponse } from "../../src/wire/index.ts";
+import { serverCommand } from "../../test/support/processes.ts";
+import { LoadConnection } from "../load/connection.ts";
 
 export type SystemName = "quorate" | "etcd";
 
-const serverScript = new URL("../dist/cli/quorate.cjs", import.meta.url).pathname;
+const serverScript = new URL("../../dist/cli/quorate.cjs", import.meta.url).pathname;
 const ticksPerSecond = 100;
 const pageBytes = 4096;
 
@@ -142,7 +142,7 @@ export class System {
         `--initial-advertise-peer-urls=${peer}`,
         `--initial-cluster=${cluster}`,
         "--log-level=error",
-        // etcd's largest; large.ts goes beyond.
+        // etcd's largest; storage/large.ts goes beyond.
         `--quota-backend-bytes=${this.name === "etcd" ? 8 * 1024 ** 3 : -1}`,
         ...(this.name === "etcd" ? ["--logger=zap"] : quorateFlags),
         ...(tls ? tlsFlags(tls) : []),

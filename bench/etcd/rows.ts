@@ -1,8 +1,8 @@
 // The rows of the comparison.
 
-import { RangeRequestSortOrder, RangeRequestSortTarget } from "../src/wire/index.ts";
-import { closedLoop, type LoadResult } from "./load/closed-loop.ts";
-import type { Credentials } from "./load/connection.ts";
+import { RangeRequestSortOrder, RangeRequestSortTarget } from "../../src/wire/index.ts";
+import { closedLoop, type LoadResult } from "../load/closed-loop.ts";
+import type { Credentials } from "../load/connection.ts";
 import {
   compact,
   compareAndPut,
